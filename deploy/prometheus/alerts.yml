@@ -1,4 +1,4 @@
-# Alerts for operators. The runbook of each is a section of docs/operations.md.
+# Alerts for operators. The runbook of each is in docs/operations.md.
 # The Prometheus job that scrapes the silos must be named bloomcoin.
 groups:
   - name: bloomcoin-silos
@@ -24,6 +24,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is running but not ready"
           runbook: docs/operations.md#bloomsilonotready
+      - alert: BloomNeedsAttention
+        expr: max by (condition) (bloom_node_condition{job="bloomcoin"}) == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.condition }}: bloom status says what has happened and what to do"
+          runbook: docs/operations.md#bloomneedsattention
       - alert: BloomSiloLost
         expr: >-
           sum(max by (roles) (bloom_cluster_silos{job="bloomcoin"}))
@@ -53,7 +60,7 @@ groups:
       - alert: BloomMemoryNearLimit
         expr: >-
           max by (job, instance) (dotnet_process_memory_working_set_bytes{job="bloomcoin"})
-          / max by (job, instance) (bloom_process_memory_limit_bytes{job="bloomcoin"}) > 0.9
+          / max by (job, instance) (bloom_process_memory_limit_bytes{job="bloomcoin"}) > 0.8
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -76,13 +83,6 @@ groups:
         annotations:
           summary: "No silo hosts the chain's writer: blocks cannot be accepted"
           runbook: docs/operations.md#bloomnowriter
-      - alert: BloomTipTooOld
-        expr: min(bloom_chain_tip_unchanged_seconds{job="bloomcoin"}) > 3600
-        for: 5m
-        labels: { severity: critical }
-        annotations:
-          summary: "The tip has not changed for {{ $value | humanizeDuration }}"
-          runbook: docs/operations.md#bloomtiptooold
       - alert: BloomSyncStuck
         expr: >-
           max(bloom_sync_state{job="bloomcoin", state="Blocks"}) == 1
@@ -98,13 +98,6 @@ groups:
         annotations:
           summary: "A reorganisation removed seven or more blocks from the best chain"
           runbook: docs/operations.md#bloomdeepreorganisation
-      - alert: BloomMiningStopped
-        expr: sum(bloom_miner_rounds_total{job="bloomcoin"}) > 0 and sum(increase(bloom_miner_rounds_total{job="bloomcoin"}[10m])) == 0
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: "Mining has stopped"
-          runbook: docs/operations.md#bloomminingstopped
 
   - name: bloomcoin-peers
     rules:

@@ -13,6 +13,10 @@ public sealed record BlockBatch([property: Id(0)] byte[] Blob)
 
     public static readonly BlockBatch Empty = new([]);
 
+    /// <summary>Whether a miner of this node has just sealed the only block. It is then stored only if it still follows the tip.</summary>
+    [Id(1)]
+    public bool IsSealedHere { get; init; }
+
     /// <inheritdoc cref="LengthPrefixed.TryTake"/>
     public static bool TryTake(ref ReadOnlyMemory<byte> rest, out ReadOnlyMemory<byte> block) => LengthPrefixed.TryTake(ref rest, out block);
 

@@ -12,7 +12,15 @@ public sealed record TipNews([property: Id(0)] HeaderRange Headers, [property: I
 /// <param name="Source">The connection that delivered them; null if none did.</param>
 /// <param name="Again">Whether to announce them also to peers that have already received the announcement.</param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("gateway.transactions.v1")]
-public sealed record TransactionNews([property: Id(0)] byte[] Txids, [property: Id(1)] Guid? Source, [property: Id(2)] bool Again);
+public sealed record TransactionNews([property: Id(0)] byte[] Txids, [property: Id(1)] Guid? Source, [property: Id(2)] bool Again)
+{
+    /// <summary>
+    /// The transactions themselves if they were refused because pending ones spend the same outputs. The mempool does not keep them, so the gateways answer
+    /// the peers that request them.
+    /// </summary>
+    [Id(3)]
+    public TransactionBatch? Rivals { get; init; }
+}
 
 /// <summary>Peers of one gateway.</summary>
 /// <param name="Peers">The requested peers.</param>

@@ -63,7 +63,36 @@ public interface IChainGrain : IGrainWithIntegerKey
 /// <param name="Sealers">The sealers of up to 200 last blocks, oldest first. Without meaning on mainnet.</param>
 [GenerateSerializer, Immutable, Alias("chain.end.v1")]
 public sealed record ChainEnd(
-    [property: Id(0)] ChainTip Tip, [property: Id(1)] uint Timestamp, [property: Id(2)] uint Difficulty, [property: Id(3)] Hash256[] Sealers);
+    [property: Id(0)] ChainTip Tip, [property: Id(1)] uint Timestamp, [property: Id(2)] uint Difficulty, [property: Id(3)] Hash256[] Sealers)
+{
+    /// <summary>How many blocks follow the last one with a payment; null if none is known.</summary>
+    [Id(4)]
+    public int? BlocksSincePayment { get; init; }
+
+    /// <summary>Whether the chain goes on as it should; null if nobody expects blocks, as on mainnet, or if it is not known yet.</summary>
+    [Id(5)]
+    public ChainPace? Pace { get; init; }
+}
+
+/// <summary>Whether a sealed chain goes on as it should.</summary>
+/// <param name="State">What the chain does.</param>
+/// <param name="NextBlockBy">When the next block is due at the latest; null unless the chain is idle.</param>
+[GenerateSerializer, Immutable, Alias("chain.pace.v1")]
+public sealed record ChainPace([property: Id(0)] PaceState State, [property: Id(1)] DateTimeOffset? NextBlockBy = null);
+
+/// <summary>What a sealed chain does.</summary>
+[Alias("chain.pace.state.v1")]
+public enum PaceState
+{
+    /// <summary>A block is due, and sealers work on it.</summary>
+    Working = 0,
+
+    /// <summary>There is nothing to confirm, so no block is due.</summary>
+    Idle = 1,
+
+    /// <summary>A block has been due for more than ten block times. The node's conditions name the missing sealers.</summary>
+    Stalled = 2,
+}
 
 /// <summary>A network's name and the hash of its genesis block.</summary>
 [GenerateSerializer, Immutable, Alias("chain.identity.v1")]
@@ -130,4 +159,10 @@ public enum RefusalKind
     /// penalty. This node cannot follow a chain that contains the block.
     /// </summary>
     Unsupported = 5,
+
+    /// <summary>
+    /// The sealer is none in this node's definition of the network. If trusted or outbound peers send such blocks, the definition may be outdated
+    /// (spec/networks 1.5), and they get no penalty.
+    /// </summary>
+    UnknownSealer = 6,
 }

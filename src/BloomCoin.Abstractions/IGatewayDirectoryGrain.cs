@@ -21,6 +21,11 @@ public interface IGatewayDirectoryGrain : IGrainWithStringKey
     /// <summary>Removes a gateway that shuts down, and notifies the others at once.</summary>
     [Alias("leave")]
     Task Leave(SiloAddress gateway);
+
+    /// <summary>Returns whether a gateway trusts an address (spec/networks 4). Called before an address would be banned for its score.</summary>
+    /// <param name="account">An IPv4 address, or an IPv6 /64, of which one trusted address is enough.</param>
+    [Alias("trusts")]
+    Task<bool> Trusts(string account);
 }
 
 /// <summary>The state of one gateway.</summary>
@@ -35,7 +40,12 @@ public sealed record GatewayReport(
     [property: Id(1)] ulong Nonce,
     [property: Id(2)] string[] Addresses,
     [property: Id(3)] int Connections,
-    [property: Id(4)] NetworkCount[] Networks);
+    [property: Id(4)] NetworkCount[] Networks)
+{
+    /// <summary>The networks whose peers it trusts, in CIDR form, separated by commas. Null from an older gateway.</summary>
+    [Id(5)]
+    public string? Trusted { get; init; }
+}
 
 /// <summary>The number of connections of one network.</summary>
 /// <param name="Network">The key of the /16 or IPv6 /32, as NetworkGroup computes it; never 0.</param>
@@ -66,4 +76,12 @@ public sealed record ClusterView(
     [property: Id(5)] string[] Addresses,
     [property: Id(6)] int OtherConnections,
     [property: Id(7)] NetworkCount[] OtherNetworks,
-    [property: Id(8)] NetworkCount[] Drop);
+    [property: Id(8)] NetworkCount[] Drop)
+{
+    /// <summary>
+    /// The nonce that all gateways use in new VERSION messages, so that peers count the cluster as one node: the first that was reported. Zero from an older
+    /// directory.
+    /// </summary>
+    [Id(9)]
+    public ulong Node { get; init; }
+}

@@ -18,6 +18,10 @@ public interface ILedgerGrain : IGrainWithIntegerKey
     [Alias("unspent")]
     Task<Unspent[]> GetUnspent(Hash256 address, OutPoint? after, int count);
 
+    /// <summary>Returns what a payment from an address can spend now, pending transactions included.</summary>
+    [Alias("available")]
+    Task<AvailableFunds> GetAvailable(Hash256 address);
+
     /// <summary>Returns those of the outputs that are on the best chain, spent or not.</summary>
     /// <param name="outputs">At most 1000 outputs.</param>
     [Alias("outputs")]
@@ -37,7 +41,7 @@ public interface ILedgerGrain : IGrainWithIntegerKey
     [Alias("payments")]
     Task<BlockPayment[]> ListPayments(int start, int count, int perBlock);
 
-    /// <summary>Returns number and sum of all unspent outputs. This reads all of them.</summary>
+    /// <summary>Returns number and sum of all unspent outputs.</summary>
     [Alias("supply")]
     Task<Supply> GetSupply();
 
@@ -82,6 +86,32 @@ public sealed record Balance(
 public sealed record Unspent(
     [property: Id(0)] OutPoint Output, [property: Id(1)] ulong Amount, [property: Id(2)] int Height, [property: Id(3)] bool IsCoinbase);
 
+/// <summary>What an address can pay with. The three sums are what it owns once all pending transactions are in a block.</summary>
+/// <param name="Height">The height of the tip.</param>
+/// <param name="Available">
+/// The sum, in units, that payments can spend now: outputs that the next block may spend and that no pending transaction spends, including those of
+/// pending transactions.
+/// </param>
+/// <param name="Immature">The sum of the coinbase outputs that are less than 7 blocks old, in units.</param>
+/// <param name="Waiting">
+/// The sum of outputs of pending transactions that can be spent after the next block, in units: too many pending transactions depend on each other.
+/// </param>
+/// <param name="Outputs">The largest available outputs, largest first, as many as one transaction can spend: at most 999.</param>
+[GenerateSerializer, Immutable, Alias("ledger.available.v1")]
+public sealed record AvailableFunds(
+    [property: Id(0)] int Height,
+    [property: Id(1)] ulong Available,
+    [property: Id(2)] ulong Immature,
+    [property: Id(3)] ulong Waiting,
+    [property: Id(4)] AvailableOutput[] Outputs);
+
+/// <summary>An output that a payment can spend now.</summary>
+/// <param name="Output">The reference to the output.</param>
+/// <param name="Amount">The amount in units.</param>
+/// <param name="IsPending">Whether a pending transaction creates it.</param>
+[GenerateSerializer, Immutable, Alias("ledger.available.output.v1")]
+public readonly record struct AvailableOutput([property: Id(0)] OutPoint Output, [property: Id(1)] ulong Amount, [property: Id(2)] bool IsPending);
+
 /// <summary>An output of the best chain.</summary>
 /// <param name="Output">The reference to the output.</param>
 /// <param name="Amount">The amount in units.</param>
@@ -109,7 +139,20 @@ public readonly record struct TransactionPlace([property: Id(0)] int Height, [pr
 /// <param name="Timestamp">The timestamp of its block, in Unix seconds.</param>
 [GenerateSerializer, Immutable, Alias("ledger.address.payment.v1")]
 public sealed record AddressPayment(
-    [property: Id(0)] Hash256 Txid, [property: Id(1)] TransactionPlace Place, [property: Id(2)] ulong Received, [property: Id(3)] ulong Sent, [property: Id(4)] uint Timestamp);
+    [property: Id(0)] Hash256 Txid, [property: Id(1)] TransactionPlace Place, [property: Id(2)] ulong Received, [property: Id(3)] ulong Sent, [property: Id(4)] uint Timestamp)
+{
+    /// <summary>The balance of the address after the transaction; null while a node completes the data of an older version.</summary>
+    [Id(5)]
+    public UInt128? Balance { get; init; }
+
+    /// <summary>Who paid the address, or whom the address paid; null if there is nobody else, as for a reward.</summary>
+    [Id(6)]
+    public Hash256? Other { get; init; }
+
+    /// <summary>Whether there are more than the <see cref="Other"/> one.</summary>
+    [Id(7)]
+    public bool HasOthers { get; init; }
+}
 
 /// <summary>What a transaction in a block pays to an address that did not pay the transaction.</summary>
 /// <param name="Txid">The txid.</param>
@@ -158,7 +201,12 @@ public sealed record FoundBlock(
     [property: Id(2)] ChainWork Work,
     [property: Id(3)] bool OnBestChain,
     [property: Id(4)] byte[] Bytes,
-    [property: Id(5)] Confirmations? Confirmations = null);
+    [property: Id(5)] Confirmations? Confirmations = null)
+{
+    /// <summary>The transaction of the coins that exist from the start. It belongs to block 0, but not to its bytes (spec/networks 1.6). Null for other blocks.</summary>
+    [Id(6)]
+    public byte[]? GenesisTransaction { get; init; }
+}
 
 /// <summary>
 /// How many sealers have confirmed a block of the best chain: they sealed it or a block after it. A block that <see cref="Majority"/> sealers have

@@ -34,6 +34,24 @@ public interface IMempoolGrain : IGrainWithIntegerKey
     Task<bool[]> FindSpent(OutPoint[] outputs);
 
     /// <summary>
+    /// Returns for each txid whether it is a pending transaction that can still be lost: another node holds one that spends the same output, or an output of
+    /// a transaction on which it depends.
+    /// </summary>
+    /// <param name="txids">At most 1000 txids.</param>
+    [Alias("contested"), AlwaysInterleave]
+    Task<bool[]> FindContested(Hash256[] txids);
+
+    /// <summary>Returns the txids of up to 500 transactions that pay an address, those with the largest amounts.</summary>
+    [Alias("paying"), AlwaysInterleave]
+    Task<Hash256[]> FindPaying(Hash256 address);
+
+    /// <summary>Returns what the mempool adds to the unspent outputs that an address has on the chain, and what it takes away.</summary>
+    /// <param name="address">The address.</param>
+    /// <param name="outputs">At most 1000 outputs on the chain.</param>
+    [Alias("funds"), AlwaysInterleave]
+    Task<PendingFunds> GetFunds(Hash256 address, OutPoint[] outputs);
+
+    /// <summary>
     /// Returns the txids (32 bytes each) with the highest fee rates. Every transaction comes after those on which it depends.
     /// </summary>
     /// <param name="count">The most txids to return, 1 to 5000.</param>
@@ -99,7 +117,15 @@ public sealed record SubmitReport([property: Id(0)] SubmitVerdict[] Verdicts);
 [GenerateSerializer, Immutable, Alias("mempool.verdict.v1")]
 public sealed record SubmitVerdict(
     [property: Id(0)] Hash256? Txid, [property: Id(1)] SubmitOutcome Outcome, [property: Id(2)] int Rule, [property: Id(3)] string Reason,
-    [property: Id(4)] bool HasBadSignature = false, [property: Id(5)] int? Height = null);
+    [property: Id(4)] bool HasBadSignature = false, [property: Id(5)] int? Height = null)
+{
+    /// <summary>
+    /// The height of the block that spends an output of this invalid transaction, or of one on which it depends, in another one. While that block is on the chain,
+    /// the transaction cannot be. Null if no such block was found.
+    /// </summary>
+    [Id(6)]
+    public int? RivalHeight { get; init; }
+}
 
 /// <summary>The outcomes of submitting a transaction.</summary>
 [Alias("mempool.outcome.v1")]
@@ -126,6 +152,15 @@ public enum SubmitOutcome
     /// <summary>The transaction is already in a block of the best chain.</summary>
     Confirmed = 6,
 }
+
+/// <summary>The part of an address's funds that depends on pending transactions.</summary>
+/// <param name="Tip">The hash of the tip on which the pending transactions are valid; null while the mempool is being brought to a new tip.</param>
+/// <param name="Spent">For each requested output whether a pending transaction spends it.</param>
+/// <param name="Available">Outputs of pending transactions that one new transaction can spend all together, largest first.</param>
+/// <param name="Waiting">The sum of the other unspent outputs of pending transactions, in units. They can be spent after the next block.</param>
+[GenerateSerializer, Immutable, Alias("mempool.funds.v1")]
+public sealed record PendingFunds(
+    [property: Id(0)] Hash256? Tip, [property: Id(1)] bool[] Spent, [property: Id(2)] AvailableOutput[] Available, [property: Id(3)] ulong Waiting);
 
 /// <summary>Transactions for the next block.</summary>
 /// <param name="Tip">The hash of the tip on which they are valid.</param>

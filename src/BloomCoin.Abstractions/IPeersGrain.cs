@@ -49,3 +49,94 @@ public sealed record GatewayLoad(
     [property: Id(4)] long MessagesSent,
     [property: Id(5)] long BytesReceived,
     [property: Id(6)] long BytesSent);
+
+/// <summary>Connected peers.</summary>
+/// <param name="Peers">The requested peers in the requested order.</param>
+/// <param name="Total">The number of all peers of the gateways that answered.</param>
+/// <param name="SilentGateways">The number of gateways that did not answer. Their peers are missing.</param>
+[GenerateSerializer, Immutable, Alias("peers.list.v1")]
+public sealed record PeerList([property: Id(0)] PeerView[] Peers, [property: Id(1)] int Total, [property: Id(2)] int SilentGateways);
+
+/// <summary>A connected peer.</summary>
+/// <param name="Address">The address as address:port.</param>
+/// <param name="Outbound">True if this node dialled the peer.</param>
+/// <param name="UserAgent">Its user agent, with unprintable characters escaped.</param>
+/// <param name="Version">Its protocol version.</param>
+/// <param name="Services">The service bits in its VERSION (spec/wire-protocol 3).</param>
+/// <param name="Height">The highest height that it has claimed. Not verified.</param>
+/// <param name="Coherence">The order parameter of the last phases that it sent or announced, from 0 to 1; null before the first.</param>
+/// <param name="Ping">The time between the last PING and its answer; null before the first.</param>
+/// <param name="BytesReceived">The number of bytes received from it.</param>
+/// <param name="BytesSent">The number of bytes sent to it.</param>
+/// <param name="Age">The time since the handshake.</param>
+/// <param name="Gateway">The silo that holds the socket.</param>
+/// <param name="Score">The reputation of its address, from 0 to 2.</param>
+[GenerateSerializer, Immutable, Alias("peers.view.v1")]
+public sealed record PeerView(
+    [property: Id(0)] string Address,
+    [property: Id(1)] bool Outbound,
+    [property: Id(2)] string UserAgent,
+    [property: Id(3)] uint Version,
+    [property: Id(4)] ulong Services,
+    [property: Id(5)] uint Height,
+    [property: Id(6)] float? Coherence,
+    [property: Id(7)] TimeSpan? Ping,
+    [property: Id(8)] long BytesReceived,
+    [property: Id(9)] long BytesSent,
+    [property: Id(10)] TimeSpan Age,
+    [property: Id(11)] string Gateway,
+    [property: Id(12)] double Score);
+
+/// <summary>The properties by which peers can be sorted.</summary>
+[Alias("peers.order.v1")]
+public enum PeerOrder
+{
+    /// <summary>The time since the handshake.</summary>
+    Age = 0,
+    Address = 1,
+    Direction = 2,
+    Agent = 3,
+    Height = 4,
+    Coherence = 5,
+
+    /// <summary>
+    /// The reputation of their addresses. If there are more peers than requested, only those with the oldest connections are sorted.
+    /// </summary>
+    Score = 6,
+    Ping = 7,
+
+    /// <summary>Bytes in both directions.</summary>
+    Bytes = 8,
+    Gateway = 9,
+}
+
+/// <summary>Sorts peers, for the gateways and for the grain that merges their answers.</summary>
+public static class PeerOrders
+{
+    /// <summary>Returns the first peers in an order. Peers without a value come last.</summary>
+    public static PeerView[] First(IEnumerable<PeerView> peers, PeerOrder order, bool descending, int count)
+    {
+        var known = order switch
+        {
+            PeerOrder.Coherence => peers.OrderBy(peer => peer.Coherence is null),
+            PeerOrder.Ping => peers.OrderBy(peer => peer.Ping is null),
+            _ => peers.OrderBy(_ => 0),
+        };
+        var ordered = order switch
+        {
+            PeerOrder.Address => Then(peer => peer.Address),
+            PeerOrder.Direction => Then(peer => peer.Outbound),
+            PeerOrder.Agent => Then(peer => peer.UserAgent),
+            PeerOrder.Height => Then(peer => peer.Height),
+            PeerOrder.Coherence => Then(peer => peer.Coherence),
+            PeerOrder.Score => Then(peer => peer.Score),
+            PeerOrder.Ping => Then(peer => peer.Ping),
+            PeerOrder.Bytes => Then(peer => peer.BytesReceived + peer.BytesSent),
+            PeerOrder.Gateway => Then(peer => peer.Gateway),
+            _ => Then(peer => peer.Age),
+        };
+        return [.. ordered.ThenBy(peer => peer.Address, StringComparer.Ordinal).Take(count)];
+
+        IOrderedEnumerable<PeerView> Then<TKey>(Func<PeerView, TKey> key) => descending ? known.ThenByDescending(key) : known.ThenBy(key);
+    }
+}

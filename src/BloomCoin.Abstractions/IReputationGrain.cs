@@ -86,9 +86,7 @@ public readonly record struct MessageBudget([property: Id(0)] byte Type, [proper
 /// <param name="Type">The message type (spec/wire-protocol 2).</param>
 /// <param name="PerMinute">The limit per minute, at least 1.</param>
 /// <param name="Spent">The number of messages accepted since the last call.</param>
-/// <param name="AsksAgain">
-/// Whether the gateway calls again as soon as its lease is used up, so that a smaller lease is enough. Version 0.1.0 does not.
-/// </param>
+/// <param name="AsksAgain">Not used: every gateway calls again as soon as its lease is used up.</param>
 [GenerateSerializer, Immutable, Alias("reputation.spent.v1")]
 public readonly record struct SpentBudget(
     [property: Id(0)] byte Type, [property: Id(1)] int PerMinute, [property: Id(2)] int Spent, [property: Id(3)] bool AsksAgain = true);

@@ -44,7 +44,16 @@ public sealed record SyncPeer(
     [property: Id(1)] Guid Connection,
     [property: Id(2)] uint ClaimedHeight,
     [property: Id(3)] Hash256? Announced,
-    [property: Id(4)] bool IsTrusted = false);
+    [property: Id(4)] bool IsTrusted = false)
+{
+    /// <summary>Equal for all connections to one trusted node, so that it counts as one peer; null for any other connection.</summary>
+    [Id(5)]
+    public string? Node { get; init; }
+
+    /// <summary>Whether the operator trusts the peer or this node has dialled it. Strangers cannot bring this about.</summary>
+    [Id(6)]
+    public bool IsChosen { get; init; }
+}
 
 /// <summary>The progress of the sync.</summary>
 /// <param name="IsRunning">Whether it is downloading. False while no peer has a better chain.</param>

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Sockets;
+using BloomCoin.Chain;
 
 namespace BloomCoin.Abstractions;
 
@@ -8,7 +9,7 @@ namespace BloomCoin.Abstractions;
 public static class PeerAddress
 {
     /// <summary>The port on which nodes listen for peers by default.</summary>
-    public const int DefaultPort = 8333;
+    public const int DefaultPort = HostAndPort.DefaultPort;
 
     private const string Prefix = "peer:";
     private const string AddressPrefix = "ip:";
@@ -75,9 +76,9 @@ public static class PeerAddress
             address = endpoint.Address;
         }
 
-        // The parser also accepts forms such as "12" and "10.1", which are usually mistakes.
+        // The parser also reads 010 as the octal number of 8, and 10.1 as 10.0.0.1.
         var isV4 = address.AddressFamily == AddressFamily.InterNetwork;
-        if (isV4 && (bare != text || bare.Count(c => c == '.') != 3)) return false;
+        if (isV4 && (bare != text || bare.Split(':')[0] != address.ToString())) return false;
         account = AccountOf(address);
         return true;
     }

@@ -9,7 +9,29 @@ namespace BloomCoin.Api;
 /// <param name="Outputs">The number of unspent outputs.</param>
 /// <param name="Unspent">The unspent outputs; null if they were not requested.</param>
 public sealed record BalanceFacts(
-    string Address, int Height, ulong Total, ulong Spendable, ulong Immature, long Outputs, IReadOnlyList<UnspentFacts>? Unspent);
+    string Address, int Height, ulong Total, ulong Spendable, ulong Immature, long Outputs, IReadOnlyList<UnspentFacts>? Unspent)
+{
+    /// <summary>The part that a payment can spend now, pending transactions included; null if it was not requested.</summary>
+    public ulong? Available { get; init; }
+
+    /// <summary>The part that can be spent after the next block; null if it was not requested.</summary>
+    public ulong? Waiting { get; init; }
+}
+
+/// <summary>What an address can pay with, pending transactions included. Amounts are in units.</summary>
+/// <param name="Address">The address.</param>
+/// <param name="Height">The height of the tip.</param>
+/// <param name="Available">The sum that payments can spend now.</param>
+/// <param name="Immature">The sum of coinbase outputs that are less than 7 blocks old.</param>
+/// <param name="Waiting">The sum that can be spent after the next block, because it depends on too many pending transactions.</param>
+/// <param name="Outputs">The largest available outputs, largest first, as many as one transaction can spend.</param>
+public sealed record AvailableFacts(string Address, int Height, ulong Available, ulong Immature, ulong Waiting, IReadOnlyList<AvailableOutputFacts> Outputs);
+
+/// <summary>An output that a payment can spend now.</summary>
+/// <param name="Output">The output as txid:index.</param>
+/// <param name="Amount">The amount in units.</param>
+/// <param name="Pending">Whether a pending transaction creates it.</param>
+public sealed record AvailableOutputFacts(string Output, ulong Amount, bool Pending);
 
 /// <summary>A page of the unspent outputs of an address.</summary>
 /// <param name="Height">The height of the tip.</param>
@@ -40,7 +62,22 @@ public sealed record HistoryPage(string Address, int IndexedHeight, IReadOnlyLis
 /// <param name="Received">The sum of its outputs that pay the address, in units.</param>
 /// <param name="Sent">The sum of the address's outputs that it spends, in units. The balance changed by received - sent.</param>
 /// <param name="Coinbase">Whether it pays the reward of a block.</param>
-public sealed record HistoryFacts(string Txid, int? Height, string Time, ulong Received, ulong Sent, bool Coinbase);
+public sealed record HistoryFacts(string Txid, int? Height, string Time, ulong Received, ulong Sent, bool Coinbase)
+{
+    /// <summary>Who pays the address, or whom the address pays; null if there is nobody else, as for a reward.</summary>
+    public string? Other { get; init; }
+
+    /// <summary>True if there are more than the <see cref="Other"/> one; otherwise null.</summary>
+    public bool? AndOthers { get; init; }
+
+    /// <summary>What its payments to the address are for, or all its payments if the address pays; null if they have no references.</summary>
+    public IReadOnlyList<string>? References { get; init; }
+
+    /// <summary>
+    /// True if a pending transaction can still be lost, because another node has accepted one that spends the same output; otherwise null.
+    /// </summary>
+    public bool? Contested { get; init; }
+}
 
 /// <summary>What a search has found.</summary>
 /// <param name="Kind">"block", "transaction" or "address".</param>

@@ -20,9 +20,15 @@ namespace BloomCoin.Api;
 [JsonSerializable(typeof(FoundTransactionFacts))]
 [JsonSerializable(typeof(SignedTransaction))]
 [JsonSerializable(typeof(SubmittedFacts))]
+[JsonSerializable(typeof(SignedTransactions))]
+[JsonSerializable(typeof(SubmittedListFacts))]
 [JsonSerializable(typeof(MempoolFacts))]
 [JsonSerializable(typeof(PaymentsFacts))]
+[JsonSerializable(typeof(PaymentRequestFacts))]
+[JsonSerializable(typeof(PayeeTable))]
+[JsonSerializable(typeof(PayeesFacts))]
 [JsonSerializable(typeof(BalanceFacts))]
+[JsonSerializable(typeof(AvailableFacts))]
 [JsonSerializable(typeof(UnspentPage))]
 [JsonSerializable(typeof(HistoryPage))]
 [JsonSerializable(typeof(PhasesFacts))]
@@ -37,6 +43,7 @@ namespace BloomCoin.Api;
 [JsonSerializable(typeof(AddressToBan))]
 [JsonSerializable(typeof(AddressesFacts))]
 [JsonSerializable(typeof(EventFacts))]
+[JsonSerializable(typeof(PaymentEventFacts))]
 [JsonSerializable(typeof(SearchFacts))]
 [JsonSerializable(typeof(ProblemFacts))]
 public sealed partial class ApiJson : JsonSerializerContext
@@ -52,4 +59,11 @@ public sealed partial class ApiJson : JsonSerializerContext
 /// <param name="Rule">The rule that a block or transaction breaks (spec/chain 7); null or 0 if it breaks none.</param>
 /// <param name="Outcome">Why a transaction was rejected: Invalid, Conflict, FeeTooLow or NotRelayed.</param>
 /// <param name="Height">The height of the block that was rejected in an import.</param>
-public sealed record ProblemFacts(int? Status, string? Title, string? Detail, int? Rule, string? Outcome, int? Height);
+public sealed record ProblemFacts(int? Status, string? Title, string? Detail, int? Rule, string? Outcome, int? Height)
+{
+    /// <summary>
+    /// The block that spends an output of a rejected transaction, or of one on which it depends, in another transaction. Once this block is final, the rejected
+    /// transaction can never be in a block. Null if there is no such block.
+    /// </summary>
+    public BlockPlaceFacts? Rival { get; init; }
+}

@@ -29,7 +29,16 @@ public sealed record StatusFacts(
     IReadOnlyList<GatewayFacts> Gateways,
     IReadOnlyList<SiloFacts> Silos,
     HealthFacts? Health = null,
-    string? Version = null);
+    string? Version = null)
+{
+    /// <summary>Whether the chain goes on as it should; null if nobody expects blocks, as on mainnet.</summary>
+    public PaceFacts? Pace { get; init; }
+}
+
+/// <summary>Whether a chain goes on as it should.</summary>
+/// <param name="State">"idle" while there is nothing to confirm, "working" while a block is due, "stalled" if it has been due for more than ten block times.</param>
+/// <param name="NextBlockBy">When the next block of an idle chain is due at the latest.</param>
+public sealed record PaceFacts(string State, string? NextBlockBy = null);
 
 /// <summary>The health of a silo, as at /health/ready.</summary>
 /// <param name="Status">"Healthy"; "Degraded" if it works with a limitation; "Unhealthy" if it cannot serve peers and requests.</param>
@@ -73,13 +82,36 @@ public sealed record SyncFacts(bool Running, int Height, int HeaderHeight, int P
 /// <param name="Changes">The later sets of sealers.</param>
 /// <param name="Seeds">The first peers of a node.</param>
 public sealed record NetworkFacts(
-    string Name, string Genesis, string GenesisTime, uint BlockTime, SealersFacts? Sealers, IReadOnlyList<SealersFacts> Changes, IReadOnlyList<string> Seeds);
+    string Name, string Genesis, string GenesisTime, uint BlockTime, SealersFacts? Sealers, IReadOnlyList<SealersFacts> Changes, IReadOnlyList<string> Seeds)
+{
+    /// <summary>What people read after amounts.</summary>
+    /// <remarks>Older nodes do not send it.</remarks>
+    public string Symbol { get => field ?? "BLOOM"; init; }
+
+    /// <summary>What each block creates, in units; null for the reward of mainnet, which halves.</summary>
+    public ulong? Reward { get; init; }
+
+    /// <summary>The coins that exist from the start; null if there are none.</summary>
+    public IReadOnlyList<AllocationFacts>? Allocations { get; init; }
+
+    /// <summary>The seconds between two blocks while there is nothing to confirm; null if blocks never pause.</summary>
+    public uint? IdleTime { get; init; }
+}
+
+/// <summary>Coins that exist from the start of a network.</summary>
+/// <param name="Address">The owner.</param>
+/// <param name="Amount">The amount in units.</param>
+public sealed record AllocationFacts(string Address, ulong Amount);
 
 /// <summary>The sealers from a height on.</summary>
 /// <param name="Height">The first height at which they seal.</param>
 /// <param name="Keys">Their public keys.</param>
 /// <param name="Needed">How many of them must run for blocks to be added: more than half. As many keys control the network.</param>
-public sealed record SealersFacts(int Height, IReadOnlyList<string> Keys, int Needed);
+public sealed record SealersFacts(int Height, IReadOnlyList<string> Keys, int Needed)
+{
+    /// <summary>What each block creates from this height on, in units; null if that does not change here.</summary>
+    public ulong? Reward { get; init; }
+}
 
 /// <summary>An event of the node.</summary>
 /// <param name="Position">The position in the event log. Reading can resume after it.</param>
@@ -93,3 +125,12 @@ public sealed record EventFacts(string Position, string Time, string Kind, strin
 {
     public override string ToString() => $"{Time} {Kind} {Text}";
 }
+
+/// <summary>What has become of a payment to an address.</summary>
+/// <param name="Position">Where to continue after this event.</param>
+/// <param name="State">"pending", "in_block", "final" or "undone". A payment that was undone can be pending again.</param>
+/// <param name="Output">The output that pays the address, as txid:index. It identifies the payment.</param>
+/// <param name="Amount">The amount in units.</param>
+/// <param name="Reference">What the payment is for; null if it has no reference.</param>
+/// <param name="Height">The height of its block; null if it is in none.</param>
+public sealed record PaymentEventFacts(string Position, string State, string Output, ulong Amount, string? Reference, int? Height);

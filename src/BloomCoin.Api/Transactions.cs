@@ -4,7 +4,7 @@ namespace BloomCoin.Api;
 /// <param name="Txid">The transaction id.</param>
 /// <param name="Bytes">The size in bytes.</param>
 /// <param name="Coinbase">Whether it is a coinbase transaction, which pays the reward of a block.</param>
-/// <param name="Inputs">The spent outputs; empty for a coinbase.</param>
+/// <param name="Inputs">The spent outputs; empty for a coinbase, and for the coins that exist from the start of a network.</param>
 /// <param name="Outputs">The outputs.</param>
 /// <param name="LockTime">The lowest height of a block that may contain it.</param>
 /// <param name="Fee">The fee in units; null for a coinbase, and if an amount is unknown.</param>
@@ -21,13 +21,23 @@ public sealed record InputFacts(string Output, ulong? Amount = null, string? Add
 /// <param name="Amount">The amount in units.</param>
 /// <param name="Address">The owner, who is paid.</param>
 /// <param name="Change">Whether it returns to an address that paid the transaction.</param>
-public sealed record OutputFacts(ulong Amount, string Address, bool Change = false);
+public sealed record OutputFacts(ulong Amount, string Address, bool Change = false)
+{
+    /// <summary>What the payment is for; null if it has no reference. The outputs of amount 0 after this one then hold the text instead of addresses.</summary>
+    public string? Reference { get; init; }
+}
 
 /// <summary>A transaction and its block.</summary>
 /// <param name="Transaction">The transaction.</param>
 /// <param name="Block">The block that contains it; null if it is pending.</param>
 /// <param name="Received">When the node received it; null if it is in a block.</param>
-public sealed record FoundTransactionFacts(TransactionFacts Transaction, BlockPlaceFacts? Block, string? Received = null);
+public sealed record FoundTransactionFacts(TransactionFacts Transaction, BlockPlaceFacts? Block, string? Received = null)
+{
+    /// <summary>
+    /// True if a pending transaction can still be lost, because another node has accepted one that spends the same output; otherwise null.
+    /// </summary>
+    public bool? Contested { get; init; }
+}
 
 /// <summary>A block of the best chain.</summary>
 /// <param name="Height">The height.</param>
@@ -45,6 +55,21 @@ public sealed record SignedTransaction(string? Hex);
 /// <param name="WasHeld">Whether the node already had the transaction.</param>
 /// <param name="Height">The height of the block that contains it; null if it is pending.</param>
 public sealed record SubmittedFacts(string Txid, bool WasHeld, int? Height);
+
+/// <summary>Transactions to submit in one request.</summary>
+/// <param name="Hex">1 to 1000 transactions as hexadecimal digits. One that spends an output of another comes after it.</param>
+public sealed record SignedTransactions(IReadOnlyList<string>? Hex);
+
+/// <summary>The results of a request with several transactions.</summary>
+/// <param name="Transactions">A result for each, in the same order.</param>
+public sealed record SubmittedListFacts(IReadOnlyList<SubmissionFacts> Transactions);
+
+/// <summary>What has become of one of several submitted transactions.</summary>
+/// <param name="Txid">The transaction id; null if the digits are no transaction.</param>
+/// <param name="Outcome">Accepted, AlreadyHeld or Confirmed if the node has it; otherwise Invalid, Conflict, FeeTooLow or NotRelayed.</param>
+/// <param name="Height">The height of the block that contains it; null if there is none.</param>
+/// <param name="Detail">Why it was rejected, in one sentence; null if the node has it.</param>
+public sealed record SubmissionFacts(string? Txid, string Outcome, int? Height, string? Detail);
 
 /// <summary>The mempool and its transactions with the highest fee rates.</summary>
 /// <param name="Count">The number of pending transactions.</param>
@@ -73,4 +98,13 @@ public sealed record PaymentsFacts(IReadOnlyList<PaymentFacts> Payments);
 /// <param name="Amount">The amount in units.</param>
 /// <param name="Height">The height of its block; null if it is pending.</param>
 /// <param name="Time">The timestamp of its block, or when the node received it.</param>
-public sealed record PaymentFacts(string Txid, string To, ulong Amount, int? Height, string Time);
+public sealed record PaymentFacts(string Txid, string To, ulong Amount, int? Height, string Time)
+{
+    /// <summary>What it is for; null if it has no reference. Several outputs of a transaction to the same address can have one each.</summary>
+    public IReadOnlyList<string>? References { get; init; }
+
+    /// <summary>
+    /// True if a pending transaction can still be lost, because another node has accepted one that spends the same output; otherwise null.
+    /// </summary>
+    public bool? Contested { get; init; }
+}

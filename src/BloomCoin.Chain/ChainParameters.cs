@@ -6,8 +6,10 @@ namespace BloomCoin.Chain;
 /// <summary>A network's chain: its first block and its rules.</summary>
 public sealed class ChainParameters
 {
+    private readonly string _name;
+
     private ChainParameters(string name, uint blockSeconds, Block genesis, IRuleSet rules) =>
-        (Name, BlockSeconds, Genesis, Rules) = (name, blockSeconds, genesis, rules);
+        (_name, BlockSeconds, Genesis, Rules) = (name, blockSeconds, genesis, rules);
 
     /// <summary>The network of the public implementation 0.1.0: a block every seven minutes. This node follows it but cannot mine on it.</summary>
     public static ChainParameters Mainnet { get; } = Unsealed("mainnet", genesisTimestamp: 1_700_000_000, blockSeconds: 420);
@@ -16,7 +18,7 @@ public sealed class ChainParameters
     public static ChainParameters Devnet { get; } = Sealed(NetworkDefinition.Devnet);
 
     /// <summary>The name that is shown to people.</summary>
-    public string Name { get; }
+    public string Name => Definition?.Name ?? _name;
 
     /// <summary>The target time between two blocks, in seconds (rule 5).</summary>
     public uint BlockSeconds { get; }
@@ -24,8 +26,17 @@ public sealed class ChainParameters
     /// <summary><see cref="BlockSeconds"/> as a time span.</summary>
     public TimeSpan BlockTime => TimeSpan.FromSeconds(BlockSeconds);
 
+    /// <summary>The time between two blocks while there is nothing to confirm; null if blocks never pause. A policy of sealers, not a rule.</summary>
+    public TimeSpan? IdleTime => Definition?.IdleTime is { } seconds ? TimeSpan.FromSeconds(seconds) : null;
+
+    /// <summary>What people read after amounts.</summary>
+    public string Symbol => Definition?.Symbol ?? NetworkDefinition.DefaultSymbol;
+
     /// <summary>The block at height 0.</summary>
     public Block Genesis { get; }
+
+    /// <summary>The transaction that creates the allocations of the definition; null if there are none. People see it as the transaction of block 0.</summary>
+    public Transaction? GenesisTransaction { get; private init; }
 
     /// <summary>The hash of the block at height 0. It identifies the network.</summary>
     public Hash256 GenesisHash => Genesis.Hash;
@@ -36,11 +47,26 @@ public sealed class ChainParameters
     /// <summary>The definition of a sealed network; null for mainnet.</summary>
     public NetworkDefinition? Definition => (Rules as SealedRules)?.Network;
 
+    /// <summary>The file from which the host has read the definition; null if it is built in.</summary>
+    public string? File { get; set; }
+
+    /// <summary>Replaces the definition by a newer one of the same network (spec/networks 1.5). It holds for all blocks that are checked from now on.</summary>
+    /// <exception cref="ArgumentException">The definition has another identity.</exception>
+    public void Redefine(NetworkDefinition definition)
+    {
+        if (Rules is not SealedRules rules || definition.ComputeIdentity() != rules.Network.ComputeIdentity())
+            throw new ArgumentException($"it defines another network than {Name}", nameof(definition));
+        rules.Network = definition;
+    }
+
     /// <summary>Returns the parameters of a sealed network.</summary>
     public static ChainParameters Sealed(NetworkDefinition definition)
     {
         var genesis = Chain.Genesis.Create(definition.GenesisTime, definition.ComputeIdentity());
-        return new ChainParameters(definition.Name, definition.BlockTime, genesis, new SealedRules(definition, genesis.Hash));
+        return new ChainParameters(definition.Name, definition.BlockTime, genesis, new SealedRules(definition, genesis.Hash))
+        {
+            GenesisTransaction = definition.CreateGenesisTransaction(),
+        };
     }
 
     /// <summary>Returns the parameters of a network with the rules of version 0.1.0. Besides mainnet, only tests need one.</summary>
@@ -79,22 +105,5 @@ public static class Genesis
         var certificate = Certificate.Create(0, rounds[..Constants.RequiredRounds], rounds[Constants.RequiredRounds..], rounded);
         var header = new BlockHeader(1, default, identity, timestamp, Constants.EasiestDifficulty, Nonce, r, psi, Constants.Oscillators);
         return Block.Create(header, certificate, []);
-    }
-}
-
-/// <summary>The units that a block creates.</summary>
-public static class Rewards
-{
-    /// <summary>The reward before the first halving, in units: floor(phi^4 * 10^8).</summary>
-    public const ulong First = 685_410_196;
-
-    /// <summary>The number of blocks between two halvings: the Lucas number L20.</summary>
-    public const int HalvingInterval = 15_127;
-
-    /// <summary>Returns the reward at a height, in units. The coinbase may take it in addition to the block's fees.</summary>
-    public static ulong At(int height)
-    {
-        var halvings = height / HalvingInterval;
-        return halvings < 64 ? First >> halvings : 0;
     }
 }

@@ -1,7 +1,5 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using System.Text.Json;
-using System.Text.Json.Serialization;
 
 namespace BloomCoin.Chain;
 
@@ -10,7 +8,7 @@ namespace BloomCoin.Chain;
 /// <param name="GenesisTime">The timestamp of the genesis block, in Unix seconds.</param>
 /// <param name="BlockTime">The mean time between two blocks, in seconds.</param>
 /// <param name="Sealers">The Ed25519 public keys that may seal blocks, from block 1 on.</param>
-/// <param name="Changes">Later sets of sealers, in ascending order of their heights.</param>
+/// <param name="Changes">Later sets of sealers and rewards, in ascending order of their heights.</param>
 /// <param name="Seeds">The first peers of a node, as host:port.</param>
 public sealed record NetworkDefinition(
     string Name, uint GenesisTime, uint BlockTime, IReadOnlyList<Hash256> Sealers, IReadOnlyList<SealerChange> Changes, IReadOnlyList<string> Seeds)
@@ -24,15 +22,40 @@ public sealed record NetworkDefinition(
     /// <summary>The largest accepted file, in bytes: enough for a hundred changes of a hundred sealers.</summary>
     public const int MaxFileLength = 1024 * 1024;
 
-    private const int MaxNameLength = 32;
+    /// <summary>The largest reward, in units: 1 000 coins.</summary>
+    public const ulong MaxReward = 1_000 * Constants.UnitsPerBloom;
+
+    /// <summary>The most allocations. Their transaction has 80 KB then.</summary>
+    public const int MaxAllocations = 2_000;
+
+    /// <summary>The largest sum of all allocations, in units: 90 000 000 coins. JavaScript can compute with it without rounding.</summary>
+    public const ulong MaxAllocated = 90_000_000 * Constants.UnitsPerBloom;
+
+    /// <summary>The longest idle time, in seconds.</summary>
+    public const uint MaxIdleTime = 600;
+
+    /// <summary>The symbol of a network that names none.</summary>
+    public const string DefaultSymbol = "BLOOM";
 
     /// <summary>The network for development. Everybody can derive the private key of its only sealer (spec/networks 1.4).</summary>
     public static NetworkDefinition Devnet { get; } = new(
         "devnet", GenesisTime: 1_735_689_600, BlockTime: 5,
         [Hash256.Parse("1dc72aadefae14b0e846eed4cd638157cea018933debc080a07d6987ba85caf4")], Changes: [], Seeds: []);
 
+    /// <summary>What each block creates, in units; null for the reward of mainnet, which halves.</summary>
+    public ulong? Reward { get; init; }
+
+    /// <summary>The coins that exist from the start, in any order. A network that has some also has a <see cref="Reward"/>.</summary>
+    public IReadOnlyList<TransactionOutput> Allocations { get; init; } = [];
+
+    /// <summary>The seconds between two blocks while there is nothing to confirm; null if blocks never pause.</summary>
+    public uint? IdleTime { get; init; }
+
+    /// <summary>What people read after amounts.</summary>
+    public string Symbol { get; init; } = DefaultSymbol;
+
     /// <summary>
-    /// Identifies the network in its genesis block. It depends on the first sealers only, so the network stays the same when its sealers change.
+    /// Identifies the network in its genesis block. It depends on the first sealers and the first reward only, so the network stays the same when they change.
     /// </summary>
     public Hash256 ComputeIdentity()
     {
@@ -46,7 +69,26 @@ public sealed record NetworkDefinition(
         }
 
         foreach (var sealer in Sealers.Order()) hash.AppendData(sealer.ToArray());
+        if (Reward is { } reward) AppendCoins(hash, reward);
         return new Hash256(hash.GetHashAndReset());
+    }
+
+    /// <summary>
+    /// Creates the transaction whose outputs are the allocations; null if there are none. It is not part of the genesis block's bytes, and spends nothing.
+    /// </summary>
+    public Transaction? CreateGenesisTransaction() => Allocations.Count == 0
+        ? null
+        : Transaction.Create([new(new OutPoint(ComputeIdentity(), uint.MaxValue), default)], [.. SortedAllocations()]);
+
+    /// <summary>Returns what the block at a height creates, in units; null for the reward of mainnet.</summary>
+    public ulong? RewardAt(int height)
+    {
+        for (var i = Changes.Count - 1; i >= 0; i--)
+        {
+            if (height >= Changes[i].Height && Changes[i].Reward is { } reward) return reward;
+        }
+
+        return Reward;
     }
 
     /// <summary>Returns the keys that may seal the block at a height.</summary>
@@ -64,98 +106,35 @@ public sealed record NetworkDefinition(
     public bool MaySeal(Hash256 key) => Sealers.Contains(key) || Changes.Any(change => change.Sealers.Contains(key));
 
     /// <summary>Reads a definition file.</summary>
-    /// <param name="json">The contents of the file, in UTF-8.</param>
+    /// <param name="json">The contents of the file, in UTF-8, or in the encoding of its byte order mark.</param>
     /// <exception cref="FormatException">The file is not a valid definition. The message names the field and what is accepted.</exception>
-    public static NetworkDefinition Parse(ReadOnlySpan<byte> json)
-    {
-        NetworkFile file;
-        try
-        {
-            file = JsonSerializer.Deserialize(json, NetworkFileContext.Default.NetworkFile) ?? throw new FormatException("the file contains null");
-        }
-        catch (JsonException exception)
-        {
-            throw new FormatException(exception.Message, exception);
-        }
-
-        var sealers = ReadSealers(file.Sealers, "sealers");
-        var changes = (file.Changes ?? []).Select((change, i) => new SealerChange(change.Height, ReadSealers(change.Sealers, $"changes[{i}].sealers"))).ToList();
-        for (var i = 0; i < changes.Count; i++)
-            Require(changes[i].Height > (i == 0 ? 1 : changes[i - 1].Height), $"changes[{i}].height", $"{changes[i].Height}", "heights above 1, in ascending order");
-        Require(IsName(file.Name), "name", file.Name, $"1 to {MaxNameLength} of a-z, 0-9 and -");
-        Require(file.Name is not ("mainnet" or "devnet"), "name", file.Name, "a name that is not built in");
-        Require(file.BlockTime is >= MinBlockTime and <= MaxBlockTime, "blockTime", $"{file.BlockTime}", $"{MinBlockTime} to {MaxBlockTime} seconds");
-        return new NetworkDefinition(file.Name, file.GenesisTime, file.BlockTime, sealers, changes, file.Seeds ?? []);
-    }
+    public static NetworkDefinition Parse(ReadOnlySpan<byte> json) => NetworkFile.Read(json);
 
     /// <summary>Returns the definition file.</summary>
-    public string ToJson() => JsonSerializer.Serialize(
-        new NetworkFile
+    public string ToJson() => NetworkFile.Write(this);
+
+    private void AppendCoins(IncrementalHash hash, ulong reward)
+    {
+        Span<byte> entry = stackalloc byte[sizeof(ulong) + sizeof(uint)];
+        BinaryPrimitives.WriteUInt64LittleEndian(entry, reward);
+        BinaryPrimitives.WriteUInt32LittleEndian(entry[sizeof(ulong)..], (uint)Allocations.Count);
+        hash.AppendData(entry);
+        foreach (var (amount, address) in SortedAllocations())
         {
-            Name = Name,
-            GenesisTime = GenesisTime,
-            BlockTime = BlockTime,
-            Sealers = ToText(Sealers),
-            Changes = Changes.Count == 0 ? null : [.. Changes.Select(change => new SealerChangeFields { Height = change.Height, Sealers = ToText(change.Sealers) })],
-            Seeds = Seeds.Count == 0 ? null : [.. Seeds],
-        },
-        NetworkFileContext.Default.NetworkFile) + "\n";
-
-    private static string[] ToText(IEnumerable<Hash256> sealers) => [.. sealers.Select(sealer => sealer.ToString())];
-
-    private static bool IsName(string name) =>
-        name.Length is >= 1 and <= MaxNameLength && name.All(letter => char.IsAsciiLetterLower(letter) || char.IsAsciiDigit(letter) || letter == '-');
-
-    private static Hash256[] ReadSealers(string[] keys, string field)
-    {
-        Require(keys.Length is >= 1 and <= MaxSealers, field, $"{keys.Length} keys", $"1 to {MaxSealers} keys");
-        var sealers = new Hash256[keys.Length];
-        for (var i = 0; i < keys.Length; i++)
-            Require(Hash256.TryParse(keys[i], out sealers[i]), $"{field}[{i}]", keys[i], "an Ed25519 public key in 64 hexadecimal digits");
-        Require(sealers.Distinct().Count() == sealers.Length, field, "a key twice", "distinct keys");
-        return sealers;
+            BinaryPrimitives.WriteUInt64LittleEndian(entry, amount);
+            hash.AppendData(address.ToArray());
+            hash.AppendData(entry[..sizeof(ulong)]);
+        }
     }
 
-    private static void Require(bool isValid, string field, string found, string accepted)
-    {
-        if (!isValid) throw new FormatException($"{field} = {found}; accepted: {accepted}");
-    }
+    private IEnumerable<TransactionOutput> SortedAllocations() => Allocations.OrderBy(output => output.Address).ThenBy(output => output.Amount);
 }
 
-/// <summary>Replaces the sealers of a network, because a key was lost or stolen.</summary>
-/// <param name="Height">The first height at which the new sealers seal.</param>
+/// <summary>Replaces the sealers of a network, because a key was lost or stolen, or its reward.</summary>
+/// <param name="Height">The first height at which the change is valid.</param>
 /// <param name="Sealers">All sealers from there on.</param>
-public sealed record SealerChange(int Height, IReadOnlyList<Hash256> Sealers);
-
-/// <summary>The fields of the definition file.</summary>
-internal sealed class NetworkFile
+public sealed record SealerChange(int Height, IReadOnlyList<Hash256> Sealers)
 {
-    public required string Name { get; init; }
-
-    public required uint GenesisTime { get; init; }
-
-    public required uint BlockTime { get; init; }
-
-    public required string[] Sealers { get; init; }
-
-    public SealerChangeFields[]? Changes { get; init; }
-
-    public string[]? Seeds { get; init; }
+    /// <summary>What each block creates from there on, in units; null if that does not change.</summary>
+    public ulong? Reward { get; init; }
 }
-
-/// <summary>An entry of <c>changes</c> in the definition file.</summary>
-internal sealed class SealerChangeFields
-{
-    public required int Height { get; init; }
-
-    public required string[] Sealers { get; init; }
-}
-
-[JsonSerializable(typeof(NetworkFile))]
-[JsonSourceGenerationOptions(
-    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
-    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
-    UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
-    RespectNullableAnnotations = true,
-    WriteIndented = true)]
-internal sealed partial class NetworkFileContext : JsonSerializerContext;

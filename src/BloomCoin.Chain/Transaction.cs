@@ -38,7 +38,7 @@ public sealed class Transaction
     /// <summary>The txid: the double SHA-256 of the signing bytes. Changing a signature does not change it.</summary>
     public Hash256 Id { get; }
 
-    /// <summary>1.</summary>
+    /// <summary>Any number (spec/chain 4.1).</summary>
     public uint Version => ReadUInt32LittleEndian(Bytes.Span);
 
     /// <summary>At least one.</summary>
@@ -52,6 +52,15 @@ public sealed class Transaction
 
     /// <summary>True for a coinbase, which creates units instead of spending outputs. It has one input, whose prev_tx is zero.</summary>
     public bool IsCoinbase => Inputs.Count == 1 && Inputs[0].Spends.TxId.IsZero;
+
+    /// <summary>
+    /// True for the transaction of the coins that exist from the start of a network (spec/networks 1.6). Its input refers to an output that cannot exist, so no
+    /// valid block contains such a transaction.
+    /// </summary>
+    public bool IsGenesis => Inputs.Count == 1 && Inputs[0].Spends is { Index: uint.MaxValue, TxId.IsZero: false };
+
+    /// <summary>True if it creates coins. Its input then refers to no output.</summary>
+    public bool CreatesCoins => IsCoinbase || IsGenesis;
 
     /// <summary>Length of the signing bytes: the transaction without its signatures.</summary>
     public int SigningLength => Bytes.Length - Inputs.Count * TransactionInput.SignatureLength;

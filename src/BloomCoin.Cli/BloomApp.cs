@@ -1,6 +1,6 @@
 using System.CommandLine;
 using BloomCoin.Cli.Commands;
-using Microsoft.Win32.SafeHandles;
+using BloomCoin.Cli.Terminal;
 
 namespace BloomCoin.Cli;
 
@@ -14,8 +14,7 @@ public sealed class BloomApp(CommandContext context)
         if (parsed.Errors.Count > 0 && !isCompletion)   // the command line to complete may be incomplete
         {
             var message = string.Join(' ', parsed.Errors[0].Message.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));   // a list of accepted values has several lines
-            await context.Error.WriteLineAsync($"bloom: {message} (see bloom --help)");
-            return ExitCode.Unusable;
+            return context.End(ExitCode.Unusable, $"{message} (see bloom --help)");
         }
 
         var invocation = new InvocationConfiguration
@@ -24,25 +23,16 @@ public sealed class BloomApp(CommandContext context)
             Error = context.Error,
             EnableDefaultExceptionHandler = false,
         };
-        return await parsed.InvokeAsync(invocation, cancellation);
-    }
-}
-
-/// <summary>
-/// Opens standard output so that writing fails when the reader of the pipe has exited. <see cref="Console.Out"/> ignores this, and an endless
-/// command would never stop.
-/// </summary>
-public static class PipeOutput
-{
-    private const int StandardOutput = 1;
-
-    /// <summary>
-    /// Returns a writer for a pipe. For a file, returns <see cref="Console.Out"/>, because other programs may share the file position.
-    /// </summary>
-    public static TextWriter Open()
-    {
-        if (OperatingSystem.IsWindows()) return Console.Out;
-        var stream = new FileStream(new SafeFileHandle(StandardOutput, ownsHandle: false), FileAccess.Write, bufferSize: 0);
-        return stream.CanSeek ? Console.Out : new StreamWriter(stream);
+        var code = ExitCode.Done;
+        try
+        {
+            code = await parsed.InvokeAsync(invocation, cancellation);
+            await context.Output.FlushAsync(CancellationToken.None);
+            return code;
+        }
+        catch (OutputException failure)
+        {
+            return context.End(code, failure);
+        }
     }
 }

@@ -10,9 +10,25 @@ public static class BlockReading
     /// <summary>The size of one call: large enough that its overhead does not matter, and small enough to limit memory. A larger block is read alone.</summary>
     private const int MaxBatch = 500, MaxBatchBytes = 4 * 1024 * 1024;
 
+    /// <summary>The number of blocks within which a block becomes final (spec/networks 2.7).</summary>
+    private const int Confirming = 200;
+
+    /// <summary>Returns the height up to which the blocks of the best chain are final: more than half of the sealers have confirmed them. All blocks of mainnet count as final.</summary>
+    /// <param name="chain">The chain.</param>
+    /// <param name="known">A height up to which they are known to be final.</param>
+    /// <param name="tip">The height of the tip.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public static async Task<int> FindFinal(this IChainClient chain, int known, int tip, CancellationToken cancellation = default)
+    {
+        var start = Math.Max(known + 1, tip - Confirming);
+        if (start > tip) return known;
+        var blocks = await chain.ListBlocks(start, tip - start + 1, cancellation);
+        return blocks.LastOrDefault(block => block.Confirmations is not { } by || by.Sealers >= by.Majority)?.Height ?? start - 1;
+    }
+
     /// <summary>
     /// Reads the blocks from a height to the tip that the chain has now, oldest first. Throws <see cref="ChainReorganisedException"/> if a reorganisation
-    /// replaced a block that was already returned.
+    /// replaced a block that was already returned. The coins that exist from the start are not in block 0, but in <see cref="FoundBlock.GenesisTransaction"/>.
     /// </summary>
     public static async IAsyncEnumerable<Block> ReadBlocks(this IChainClient chain, int start = 0, [EnumeratorCancellation] CancellationToken cancellation = default)
     {

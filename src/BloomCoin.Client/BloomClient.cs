@@ -71,7 +71,7 @@ internal sealed class BloomClient(IGrainFactory grains, NodeCalls calls, TimePro
 
     public ISyncClient Sync { get; } = new SyncClient(grains, calls);
 
-    public ISilosClient Silos { get; } = new SilosClient(grains, calls);
+    public ISilosClient Silos { get; } = new SilosClient(grains, calls, time);
 
     public IEventsClient Events { get; } = new EventsClient(grains, calls, time);
 }

@@ -61,7 +61,7 @@ public static class BloomCoinClientExtensions
                 (connection, bloom) => connection.OpenConnectionTimeout = AttemptTimeout(bloom.Value.ConnectTimeout));
             client.Services.Configure<SocketConnectionOptions>(NoticeIdleLoss);
         });
-        return services.AddBloomClient(provider => provider.GetRequiredService<IOptions<BloomClientOptions>>().Value.ResponseTimeout);
+        return services.AddBloomClient(provider => provider.GetRequiredService<IOptions<BloomClientOptions>>().Value.ResponseTimeout, repeatsRefused: true);
     }
 
     /// <summary>
@@ -70,13 +70,13 @@ public static class BloomCoinClientExtensions
     public static IServiceCollection AddBloomCoinSiloClient(this IServiceCollection services)
     {
         services.AddSingleton<OpenConnections>();   // stays empty: a silo has no client connections
-        return services.AddBloomClient(_ => SiloTimeout);
+        return services.AddBloomClient(_ => SiloTimeout, repeatsRefused: false);
     }
 
-    private static IServiceCollection AddBloomClient(this IServiceCollection services, Func<IServiceProvider, TimeSpan> timeout)
+    private static IServiceCollection AddBloomClient(this IServiceCollection services, Func<IServiceProvider, TimeSpan> timeout, bool repeatsRefused)
     {
         services.AddResiliencePipeline(CallRetries.Name, (pipeline, context) =>
-            CallRetries.Configure(pipeline, context.ServiceProvider.GetRequiredService<TimeProvider>()));
+            CallRetries.Configure(pipeline, context.ServiceProvider.GetRequiredService<TimeProvider>(), repeatsRefused));
         services.TryAddSingleton(provider => new NodeCalls(
             provider.GetRequiredService<ResiliencePipelineProvider<string>>().GetPipeline(CallRetries.Name),
             provider.GetRequiredService<OpenConnections>(),

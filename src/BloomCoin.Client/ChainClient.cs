@@ -13,6 +13,9 @@ public interface IChainClient
     /// <summary>Returns the last block of the best chain.</summary>
     Task<ChainTip> GetTip(CancellationToken cancellation = default);
 
+    /// <summary>Returns the last block of the best chain with its timestamp. The node answers from memory, even while its database is down.</summary>
+    Task<ChainEnd> GetEnd(CancellationToken cancellation = default) => throw new NotSupportedException("this client does not return the end of the chain");
+
     /// <summary>
     /// Returns up to 2000 headers of the best chain, from a height on. An answer ends at the end of a segment of 2000 heights; continue from
     /// <see cref="HeaderRange.End"/>. The answer is empty beyond the tip.
@@ -55,6 +58,8 @@ internal sealed class ChainClient(IGrainFactory grains, NodeCalls calls) : IChai
     public Task<ChainIdentity> GetIdentity(CancellationToken cancellation = default) => calls.Retry(() => Chain.GetIdentity(), cancellation);
 
     public Task<ChainTip> GetTip(CancellationToken cancellation = default) => calls.Retry(() => Chain.GetTip(), cancellation);
+
+    public Task<ChainEnd> GetEnd(CancellationToken cancellation = default) => calls.Retry(() => Chain.GetEnd(), cancellation);
 
     public Task<HeaderRange> GetHeaders(int start, int count, CancellationToken cancellation = default) => calls.Retry(
         () => grains.GetGrain<IChainSegmentGrain>(start / IChainSegmentGrain.Heights).GetHeaders(start, count), cancellation);

@@ -7,10 +7,18 @@ namespace BloomCoin.Client;
 /// <summary>The unspent outputs of an address, divided into those that a payment can spend now and the rest.</summary>
 /// <param name="Spendable">The outputs that the next block may spend and that no pending transaction spends.</param>
 /// <param name="Immature">The sum of the coinbase outputs that are less than 7 blocks old (rule 6), in units.</param>
-/// <param name="Waiting">The sum of the outputs that pending transactions spend, in units.</param>
+/// <param name="Waiting">The sum that a payment cannot spend yet because of pending transactions, in units.</param>
 public sealed record Holdings(Purse Spendable, UInt128 Immature, UInt128 Waiting)
 {
-    /// <summary>Reads the unspent outputs of an address, one page at a time.</summary>
+    /// <summary>Reads what an address can pay with now, the change of pending payments included.</summary>
+    public static async Task<Holdings> Read(IBloomClient node, Hash256 address, CancellationToken cancellation = default)
+    {
+        var funds = await node.Ledger.GetAvailable(address, cancellation);
+        var coins = funds.Outputs.Select(output => new SpendableCoin(output.Output, output.Amount) { IsPending = output.IsPending });
+        return new(new Purse(coins, funds.Available), funds.Immature, funds.Waiting);
+    }
+
+    /// <summary>Reads the unspent outputs of an address on the chain, one page at a time. Does not find the change of pending payments.</summary>
     /// <param name="node">The node.</param>
     /// <param name="address">The owner.</param>
     /// <param name="taken">The outputs that pending transactions spend.</param>

@@ -21,6 +21,12 @@ public interface ILedgerClient
     /// <param name="cancellation">Ends the wait.</param>
     Task<Unspent[]> GetUnspent(Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default);
 
+    /// <summary>
+    /// Returns what a payment from an address can spend now, the change of pending payments included. <see cref="Holdings"/> makes a purse of it, from
+    /// which BloomCoin.Keys makes payments.
+    /// </summary>
+    Task<AvailableFunds> GetAvailable(Hash256 address, CancellationToken cancellation = default);
+
     /// <summary>Returns the amounts and owners of those outputs that are on the best chain, spent or not.</summary>
     /// <param name="outputs">At most 1000 outputs.</param>
     /// <param name="cancellation">Ends the wait.</param>
@@ -43,7 +49,7 @@ public interface ILedgerClient
     /// <param name="cancellation">Ends the wait.</param>
     Task<BlockPayment[]> ListPayments(int start, int count, int perBlock, CancellationToken cancellation = default);
 
-    /// <summary>Returns the number of all unspent outputs and their sum in units. The node reads every unspent output for this.</summary>
+    /// <summary>Returns the number of all unspent outputs and their sum in units.</summary>
     Task<Supply> GetSupply(CancellationToken cancellation = default);
 }
 
@@ -56,6 +62,9 @@ internal sealed class LedgerClient(IGrainFactory grains, NodeCalls calls) : ILed
 
     public Task<Unspent[]> GetUnspent(Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default) =>
         calls.Retry(() => Ledger.GetUnspent(address, after, count), cancellation);
+
+    public Task<AvailableFunds> GetAvailable(Hash256 address, CancellationToken cancellation = default) =>
+        calls.Retry(() => Ledger.GetAvailable(address), cancellation);
 
     public Task<KnownOutput[]> FindOutputs(OutPoint[] outputs, CancellationToken cancellation = default) =>
         calls.Retry(() => Ledger.FindOutputs(outputs), cancellation);

@@ -25,6 +25,20 @@ public interface IMempoolClient
     /// <param name="outputs">At most 1000 outputs.</param>
     /// <param name="cancellation">Ends the wait.</param>
     Task<bool[]> FindSpent(OutPoint[] outputs, CancellationToken cancellation = default);
+
+    /// <summary>
+    /// Returns for each txid whether it is a pending transaction that can still be lost, because another node has accepted one that spends the same output.
+    /// A node learns this about a second after it has accepted the transaction.
+    /// </summary>
+    /// <param name="txids">At most 1000 txids.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    Task<bool[]> FindContested(Hash256[] txids, CancellationToken cancellation = default);
+
+    /// <summary>
+    /// Returns the txids of up to 500 transactions that pay an address, those with the largest amounts. <see cref="PaymentFollowing.FollowPayments"/> also says
+    /// what becomes of them.
+    /// </summary>
+    Task<Hash256[]> FindPaying(Hash256 address, CancellationToken cancellation = default) => throw new NotSupportedException("this client does not find payments to an address");
 }
 
 /// <inheritdoc cref="IMempoolClient"/>
@@ -42,6 +56,30 @@ internal sealed class MempoolClient(IGrainFactory grains, NodeCalls calls) : IMe
     }
 
     public Task<bool[]> FindSpent(OutPoint[] outputs, CancellationToken cancellation = default) => calls.Retry(() => Mempool.FindSpent(outputs), cancellation);
+
+    public async Task<bool[]> FindContested(Hash256[] txids, CancellationToken cancellation = default)
+    {
+        try
+        {
+            return await calls.Retry(() => Mempool.FindContested(txids), cancellation);
+        }
+        catch (TypeLoadException)
+        {
+            return new bool[txids.Length];   // during an upgrade: the mempool is on a silo of an earlier build, which does not know this call
+        }
+    }
+
+    public async Task<Hash256[]> FindPaying(Hash256 address, CancellationToken cancellation = default)
+    {
+        try
+        {
+            return await calls.Retry(() => Mempool.FindPaying(address), cancellation);
+        }
+        catch (TypeLoadException)
+        {
+            return [];   // as above
+        }
+    }
 }
 
 /// <summary>Submits transactions.</summary>

@@ -13,31 +13,22 @@ public sealed class NodePoll(IBloomClient node)
     /// <summary>Idle miners are queried in every tenth poll: every 5 s at two polls a second.</summary>
     public const int IdleMinersEvery = 10;
 
+    /// <summary>The end of an unchanged chain is read in every eighth poll, because only its pace can differ.</summary>
+    public const int EndEvery = 8;
+
     private ChainIdentity? _identity;
-    private (Hash256 Hash, DateTimeOffset Time)? _tipTime;
+    private ChainEnd? _end;
     private int[] _mining = [];
     private int _polls;
 
     public async Task<NodeSnapshot> Read(CancellationToken cancellation)
     {
         _identity ??= await node.Chain.GetIdentity(cancellation);
-        var tip = await node.Chain.GetTip(cancellation);
-        var (time, sync, round, miners) = (
-            TimeOf(tip, cancellation),
-            node.Sync.GetStatus(cancellation),
-            node.Phases.GetRound(tip.Height + 1, cancellation),
-            ReadMiners(cancellation));
-        await Task.WhenAll(time, sync, round, miners);
-        return new(_identity.Network, tip, await time, await sync, await round, await miners);
-    }
-
-    private async Task<DateTimeOffset> TimeOf(ChainTip tip, CancellationToken cancellation)
-    {
-        if (_tipTime is { } known && known.Hash == tip.Hash) return known.Time;
-        var header = await TipHeader.Read(node, tip, cancellation);
-        var time = DateTimeOffset.FromUnixTimeSeconds(header.Timestamp);
-        _tipTime = (tip.Hash, time);
-        return time;
+        if (_end is null || _polls % EndEvery == 0 || (await node.Chain.GetTip(cancellation)).Hash != _end.Tip.Hash) _end = await node.Chain.GetEnd(cancellation);
+        var (tip, time) = (_end.Tip, DateTimeOffset.FromUnixTimeSeconds(_end.Timestamp));
+        var (sync, round, miners) = (node.Sync.GetStatus(cancellation), node.Phases.GetRound(tip.Height + 1, cancellation), ReadMiners(cancellation));
+        await Task.WhenAll(sync, round, miners);
+        return new(_identity.Network, tip, time, await sync, await round, await miners) { Pace = _end.Pace };
     }
 
     private async Task<IReadOnlyList<KeyValuePair<int, MinerState>>> ReadMiners(CancellationToken cancellation)
@@ -68,6 +59,9 @@ public sealed record NodeSnapshot(
     PhaseRound? Round,
     IReadOnlyList<KeyValuePair<int, MinerState>> Miners)
 {
+    /// <summary>Whether the chain goes on as it should; null if nobody expects blocks.</summary>
+    public ChainPace? Pace { get; init; }
+
     /// <summary>The height of the next block, which is being mined.</summary>
     public int WorkingHeight => Tip.Height + 1;
 

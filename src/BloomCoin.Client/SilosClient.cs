@@ -23,13 +23,16 @@ public interface ISilosClient
 public sealed record SiloView(string Name, string Address, DateTimeOffset Started, int? Activations, double? Processor, long? Memory);
 
 /// <inheritdoc cref="ISilosClient"/>
-internal sealed class SilosClient(IGrainFactory grains, NodeCalls calls) : ISilosClient
+internal sealed class SilosClient(IGrainFactory grains, NodeCalls calls, TimeProvider time) : ISilosClient
 {
+    /// <summary>How long to wait for the figures of one silo, which may have stopped a moment ago.</summary>
+    private static readonly TimeSpan FiguresTimeout = TimeSpan.FromSeconds(1);
+
     private IManagementGrain Management => grains.GetGrain<IManagementGrain>(0);
 
     public async Task<IReadOnlyList<SiloView>> List(CancellationToken cancellation = default)
     {
-        var silos = await calls.Retry(() => Management.GetDetailedHosts(onlyActive: true), cancellation);
+        var silos = await calls.Retry(ListActive, cancellation);
         var views = await Task.WhenAll(silos.Select(silo => View(silo, cancellation)));
         return [.. views.OrderBy(silo => silo.Name, StringComparer.Ordinal)];
     }
@@ -37,14 +40,23 @@ internal sealed class SilosClient(IGrainFactory grains, NodeCalls calls) : ISilo
     public async Task<IReadOnlyList<GatewayLoad>> ListGateways(CancellationToken cancellation = default) =>
         await calls.Retry(() => grains.GetGrain<IPeersGrain>(0).GetLoads(), cancellation);
 
-    private async Task<SiloView> View(MembershipEntry silo, CancellationToken cancellation)
+    /// <summary>Asks the silos. Those of version 0.2.0 and older do not answer, so Orleans reads the list from the database.</summary>
+    private async Task<ActiveSilo[]> ListActive()
     {
-        var statistics = await Statistics(silo.SiloAddress, cancellation);
+        if (OptionalGrain.OrNull(() => grains.GetGrain<ISilosGrain>(0)) is { } silos) return await silos.List();
+        return Array.ConvertAll(
+            await Management.GetDetailedHosts(onlyActive: true),
+            silo => new ActiveSilo(silo.SiloAddress, silo.SiloName, new DateTimeOffset(DateTime.SpecifyKind(silo.StartTime, DateTimeKind.Utc))));
+    }
+
+    private async Task<SiloView> View(ActiveSilo silo, CancellationToken cancellation)
+    {
+        var statistics = await Statistics(silo.Address, cancellation);
         var machine = statistics?.EnvironmentStatistics;
         return new SiloView(
-            silo.SiloName,
-            silo.SiloAddress.Endpoint.ToString(),
-            new DateTimeOffset(DateTime.SpecifyKind(silo.StartTime, DateTimeKind.Utc)),
+            silo.Name,
+            silo.Address.Endpoint.ToString(),
+            silo.Started,
             statistics?.ActivationCount,
             machine?.FilteredCpuUsagePercentage / 100,
             machine?.FilteredMemoryUsageBytes);
@@ -55,7 +67,7 @@ internal sealed class SilosClient(IGrainFactory grains, NodeCalls calls) : ISilo
     {
         try
         {
-            return (await Management.GetRuntimeStatistics([silo], cancellation).WaitAsync(cancellation)) is [var one] ? one : null;
+            return (await Management.GetRuntimeStatistics([silo], cancellation).WaitAsync(FiguresTimeout, time, cancellation)) is [var one] ? one : null;
         }
         catch (Exception failure) when (NodeCalls.IsTransient(failure))
         {

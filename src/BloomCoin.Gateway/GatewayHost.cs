@@ -22,6 +22,7 @@ internal sealed class GatewayHost(
     AddressRelay addresses,
     BanHeartbeat bans,
     DirectoryHeartbeat directory,
+    PeerConditions conditions,
     GatewayState state) : BackgroundService
 {
     private static readonly TimeSpan BeatEvery = TimeSpan.FromSeconds(1);
@@ -125,6 +126,7 @@ internal sealed class GatewayHost(
                 admission.Beat();
                 foreach (var feature in messages.Features) feature.Beat();
                 context.Budgets.Beat();
+                conditions.Beat();
             }
         }
         catch (OperationCanceledException)

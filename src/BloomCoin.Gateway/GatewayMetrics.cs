@@ -4,8 +4,8 @@ using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Phases;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Gateway.Transactions;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
-using BloomCoin.Telemetry;
 
 namespace BloomCoin.Gateway;
 

@@ -78,8 +78,8 @@ public sealed class GatewayOptions
     /// evicted nor banned for their score. If a proxy on this machine forwards connections, all peers have loopback addresses; then remove loopback
     /// from this list.
     /// </summary>
-    /// <value>Networks in CIDR form, separated by commas; loopback by default; an empty value trusts nobody.</value>
-    [Networks, Description("networks in CIDR form, separated by commas, such as 127.0.0.0/8,::1/128; empty for none")]
+    /// <value>IP addresses, or networks in CIDR form, separated by commas; loopback by default; an empty value trusts nobody.</value>
+    [Networks, Description("IP addresses and networks, separated by commas, such as 127.0.0.0/8,::1; empty for none")]
     public string Trusted { get; init; } = TrustedNetworks.LoopbackText;
 }
 

@@ -20,7 +20,7 @@ internal sealed class GatewayService(
     BlockRelay blocks,
     TransactionRelay transactions,
     PhaseGossip phases,
-    BanView bans,
+    BanHeartbeat bans,
     DirectoryHeartbeat directory,
     ConnectedPeers connected,
     ManualConnections manual)
@@ -38,7 +38,7 @@ internal sealed class GatewayService(
 
     public Task OnTransactions(TransactionNews news)
     {
-        transactions.Announcer.Add(news);
+        transactions.OnNews(news);
         return Task.CompletedTask;
     }
 

@@ -23,6 +23,7 @@ public static class GatewayServices
         silo.AddGrainService<GatewayService>();
         silo.Services.AddMetrics();
         silo.Services.TryAddSingleton<OutboundSettings>();
+        silo.Services.TryAddSingleton<SiloConditions>();
         silo.Services
             .AddSingleton(services => TrustedNetworks.Parse(services.GetRequiredService<IOptions<GatewayOptions>>().Value.Trusted))
             .AddSingleton<Random, UnpredictableRandom>()
@@ -47,6 +48,7 @@ public static class GatewayServices
             .AddSingleton<ConfiguredPeers>()
             .AddSingleton<ManualConnections>()
             .AddSingleton<OutboundPeers>()
+            .AddSingleton<PeerConditions>()
 
             .AddSingleton<ConnectedPeers>()
             .AddSingleton<GatewayMetrics>()

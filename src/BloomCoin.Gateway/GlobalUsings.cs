@@ -1,4 +1,4 @@
-global using AddressList = BloomCoin.Protocol.Messages.ItemList<
-    BloomCoin.Protocol.Messages.AddressEntry, BloomCoin.Protocol.Messages.AddressEntry>;
-global using HashList = BloomCoin.Protocol.Messages.ItemList<System.ReadOnlySpan<byte>, BloomCoin.Protocol.Messages.HashLayout>;
-global using HeaderList = BloomCoin.Protocol.Messages.ItemList<System.ReadOnlySpan<byte>, BloomCoin.Protocol.Messages.HeaderLayout>;
+global using AddressList = BloomCoin.Peering.Protocol.ItemList<
+    BloomCoin.Peering.Protocol.AddressEntry, BloomCoin.Peering.Protocol.AddressEntry>;
+global using HashList = BloomCoin.Peering.Protocol.ItemList<System.ReadOnlySpan<byte>, BloomCoin.Peering.Protocol.HashLayout>;
+global using HeaderList = BloomCoin.Peering.Protocol.ItemList<System.ReadOnlySpan<byte>, BloomCoin.Peering.Protocol.HeaderLayout>;

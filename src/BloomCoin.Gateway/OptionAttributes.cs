@@ -1,9 +1,10 @@
 using System.Collections;
 using System.ComponentModel.DataAnnotations;
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway;
 
@@ -47,11 +48,8 @@ public sealed class BandwidthAttribute : ValidationAttribute
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class SeedAttribute : ValidationAttribute
 {
-    /// <summary>The port of the protocol (spec/wire-protocol 1).</summary>
-    public const int DefaultPort = 8333;
-
     /// <summary>What is accepted, in words.</summary>
-    public const string Accepted = "a host, or a host and port, such as seed.example.org or 203.0.113.7:8333";
+    public const string Accepted = Chain.HostAndPort.SeedForm;
 
     public override bool IsValid(object? value) => value switch
     {
@@ -64,14 +62,7 @@ public sealed class SeedAttribute : ValidationAttribute
     public static DnsEndPoint Parse(string text) =>
         TryParse(text, out var endpoint) ? endpoint : throw new FormatException($"'{text}' is not a host or host:port");
 
-    /// <summary>Parses a host with an optional port. An IPv6 address with a port needs brackets.</summary>
-    public static bool TryParse(string text, out DnsEndPoint endpoint)
-    {
-        var isBare = Uri.CheckHostName(text) != UriHostNameType.Unknown;
-        if (!isBare) return HostAndPortAttribute.TryParse(text, out endpoint);
-        endpoint = new DnsEndPoint(text.Trim('[', ']'), DefaultPort);
-        return true;
-    }
+    private static bool TryParse(string text, [NotNullWhen(true)] out DnsEndPoint? endpoint) => Chain.HostAndPort.TryParse(text, Chain.HostAndPort.DefaultPort, out endpoint);
 }
 
 /// <summary>Validates an IP address with a port. Null is valid.</summary>
@@ -89,7 +80,7 @@ public sealed class EndpointAttribute : ValidationAttribute
     {
         var parsed = IPEndPoint.TryParse(text, out var found);
         endpoint = found ?? new IPEndPoint(IPAddress.None, 0);
-        return parsed && text.EndsWith(':' + endpoint.Port.ToString(), StringComparison.Ordinal);
+        return parsed && text.EndsWith(':' + endpoint.Port.ToString(), StringComparison.Ordinal) && Chain.HostAndPort.TryParseIP(text[..text.LastIndexOf(':')], out _);
     }
 }
 
@@ -108,15 +99,5 @@ public sealed class HostAndPortAttribute : ValidationAttribute
     public static DnsEndPoint Parse(string text) =>
         TryParse(text, out var endpoint) ? endpoint : throw new FormatException($"'{text}' is not a host:port");
 
-    public static bool TryParse(string text, out DnsEndPoint endpoint)
-    {
-        endpoint = new DnsEndPoint("localhost", 0);
-        var colon = text.LastIndexOf(':');
-        if (colon <= 0 || !ushort.TryParse(text.AsSpan(colon + 1), out var port) || port == 0) return false;
-
-        var host = text[..colon].Trim('[', ']');
-        if (Uri.CheckHostName(host) == UriHostNameType.Unknown) return false;
-        endpoint = new DnsEndPoint(host, port);
-        return true;
-    }
+    private static bool TryParse(string text, [NotNullWhen(true)] out DnsEndPoint? endpoint) => Chain.HostAndPort.TryParse(text, defaultPort: null, out endpoint);
 }

@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Peering;
 using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Grains;
@@ -45,6 +46,9 @@ internal static partial class GrainsLog
     [LoggerMessage(2014, LogLevel.Warning, "The history of addresses could not be extended; the attempt is repeated")]
     public static partial void HistoryWaits(this ILogger log, Exception exception);
 
+    [LoggerMessage(2015, LogLevel.Warning, "Stored {Count} blocks again, which the store had acknowledged and lost; the chain is at height {Height}")]
+    public static partial void BlocksStoredAgain(this ILogger log, int count, int height);
+
     [LoggerMessage(2010, LogLevel.Debug, "{Peer}: its gateway is no longer reachable")]
     public static partial void GatewayGone(this ILogger log, Exception exception, string peer);
 
@@ -87,6 +91,9 @@ internal static partial class GrainsLog
     [LoggerMessage(2033, LogLevel.Debug, "Evicted {Count} transactions with low fee rates from the full mempool; it takes {Bytes} bytes")]
     public static partial void TransactionsEvicted(this ILogger log, int count, long bytes);
 
+    [LoggerMessage(2034, LogLevel.Warning, "Stored {Count} transactions of the mempool again, which the store had acknowledged and lost")]
+    public static partial void TransactionsStoredAgain(this ILogger log, int count);
+
     [LoggerMessage(2040, LogLevel.Information, "{Miner} mines for {Address}")]
     public static partial void Mining(this ILogger log, string miner, Hash256 address);
 
@@ -98,6 +105,9 @@ internal static partial class GrainsLog
 
     [LoggerMessage(2043, LogLevel.Warning, "{Miner} was interrupted; it continues in a second")]
     public static partial void MiningInterrupted(this ILogger log, Exception exception, string miner);
+
+    [LoggerMessage(2044, LogLevel.Warning, "The mempool gave {Miner} no transactions; its next block is empty")]
+    public static partial void MinesWithoutMempool(this ILogger log, Exception exception, string miner);
 
     [LoggerMessage(2050, LogLevel.Information, "The address book has {Tried} addresses of nodes that answered, and {New} that were not tried yet")]
     public static partial void AddressesLoaded(this ILogger log, int tried, int @new);
@@ -117,6 +127,9 @@ internal static partial class GrainsLog
     [LoggerMessage(2063, LogLevel.Warning, "A gateway does not answer")]
     public static partial void GatewaySilent(this ILogger log, Exception exception);
 
+    [LoggerMessage(2064, LogLevel.Warning, "Stored {Count} changes of the ban list again, which the store had acknowledged and lost")]
+    public static partial void BansStoredAgain(this ILogger log, int count);
+
     [LoggerMessage(2070, LogLevel.Warning, "This activation of {Grain} ends: {Reason}")]
     public static partial void Superseded(this ILogger log, GrainId grain, string reason);
 
@@ -125,4 +138,22 @@ internal static partial class GrainsLog
 
     [LoggerMessage(2072, LogLevel.Information, "The store can take blocks again")]
     public static partial void StoreUsable(this ILogger log);
+
+    [LoggerMessage(2073, LogLevel.Warning, "The primary of the database is now {Server}; before it was {Before}")]
+    public static partial void DatabaseMoved(this ILogger log, string before, string? server);
+
+    [LoggerMessage(2080, LogLevel.Warning, "{Condition}: {Text}")]
+    public static partial void ConditionBegan(this ILogger log, ConditionKind condition, string text);
+
+    [LoggerMessage(2081, LogLevel.Information, "{Condition} has ended")]
+    public static partial void ConditionEnded(this ILogger log, ConditionKind condition);
+
+    [LoggerMessage(2082, LogLevel.Debug, "The conditions of the other silos could not be read; the last ones stay valid")]
+    public static partial void ConditionsNotExchanged(this ILogger log, Exception exception);
+
+    [LoggerMessage(2083, LogLevel.Debug, "The state of the chain could not be judged; the attempt is repeated")]
+    public static partial void ChainNotWatched(this ILogger log, Exception exception);
+
+    [LoggerMessage(2084, LogLevel.Information, "Nothing waits for a block. The next one is due with the next payment, or at {Latest}")]
+    public static partial void ChainIdle(this ILogger log, string latest);
 }

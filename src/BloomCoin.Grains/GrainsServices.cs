@@ -1,12 +1,13 @@
 using BloomCoin.Chain;
 using BloomCoin.Grains.Chain;
+using BloomCoin.Grains.Health;
 using BloomCoin.Grains.Mempool;
 using BloomCoin.Grains.Mining;
 using BloomCoin.Grains.Peers;
 using BloomCoin.Grains.Phases;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Grains.Sync;
 using BloomCoin.Peering;
-using BloomCoin.Storage;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -30,16 +31,20 @@ public static class GrainsServices
         silo.UseRoles(roles);
         silo.AddIncomingGrainCallFilter<StoreFailures>();
         var services = silo.Services;
+        SteadyClock.Use(services);
         services.TryAddSingleton<MempoolLimits>();
         services.TryAddSingleton<Random, UnpredictableRandom>();
-        services.TryAddSingleton(TrustedNetworks.Loopback);
         services.AddMetrics();
         services.TryAddSingleton(provider => new AddressBookSettings(AllowPrivate: provider.GetRequiredService<ChainParameters>() != ChainParameters.Mainnet));
         services
+            .AddSingleton<SiloConditions>()
+            .AddSingleton<NodeConditions>()
+            .AddHostedService(provider => provider.GetRequiredService<NodeConditions>())
             .AddSingleton<GatewayClient>()
             .AddSingleton<EventPublisher>()
             .AddSingleton<ChainNews>()
             .AddTransient<WriterFence>()
+            .AddTransient<ChainWatch>()
             .AddSingleton<ClusterMetrics>()
             .AddSingleton<ChainMetrics>()
             .AddSingleton<MempoolMetrics>()

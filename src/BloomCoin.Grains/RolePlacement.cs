@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using BloomCoin.Telemetry;
+using BloomCoin.Peering;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
 using Orleans.Placement;

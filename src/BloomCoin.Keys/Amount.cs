@@ -12,7 +12,7 @@ public static class Amount
     public const int Decimals = 8;
 
     /// <summary>A description of the accepted form, for error messages.</summary>
-    public const string Form = "an amount in BLOOM with up to 8 decimals, as in 1.5";
+    public const string Form = "an amount in coins with up to 8 decimals, as in 1.5";
 
     /// <summary>
     /// Parses digits, optionally followed by a point and 1 to 8 more digits. Signs, exponents and separators are not accepted, nor amounts

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using System.Text;
@@ -7,8 +8,9 @@ using Microsoft.Win32.SafeHandles;
 namespace BloomCoin.Keys;
 
 /// <summary>
-/// Reads and writes a private key as a small text file: a line "address" and a line "seed" with 64 hexadecimal digits each. Lines that
-/// begin with # are comments.
+/// Reads and writes a private key as a small text file: a line "address" and a line "seed" with 64 hexadecimal digits each. # begins
+/// a comment. A byte order mark, UTF-16, blanks and other line ends do not matter. Instead of the seed, the file can have the key in the form of
+/// <c>openssl pkey</c>, with or without a password.
 /// </summary>
 /// <remarks>
 /// Protects the file like ssh does: it is created for the owner only (mode 600), never replaces another file, and is rejected while other
@@ -21,6 +23,8 @@ public static class KeyFile
     /// <summary>The longest file that is read, in bytes. A key file has about 200, but a wrong path can lead to any file.</summary>
     private const int MaxLength = 4096;
 
+    private const char ByteOrderMark = '\ufeff';
+
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     private const UnixFileMode Others = UnixFileMode.GroupRead | UnixFileMode.GroupWrite | UnixFileMode.OtherRead | UnixFileMode.OtherWrite;
@@ -28,7 +32,13 @@ public static class KeyFile
     /// <summary>Writes a key to a new file and flushes it to the disk.</summary>
     /// <exception cref="IOException">The file exists or cannot be written. An incomplete file is deleted.</exception>
     /// <exception cref="UnauthorizedAccessException">The user may not write there.</exception>
-    public static void Create(string path, PrivateKey key)
+    public static void Create(string path, PrivateKey key) => Create(path, file => Write(file, key));
+
+    /// <summary>Encrypts a key with a password and writes it to a new file, which <c>openssl pkey</c> reads too.</summary>
+    /// <inheritdoc cref="Create(string, PrivateKey)" path="/exception"/>
+    public static void Create(string path, PrivateKey key, string password) => Create(path, file => Write(file, key, password));
+
+    private static void Create(string path, Action<FileStream> write)
     {
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, Share = FileShare.None };
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = OwnerOnly;
@@ -36,7 +46,11 @@ public static class KeyFile
         var file = new FileStream(path, options);
         try
         {
-            using (file) Write(file, key);
+            using (file)
+            {
+                write(file);
+                file.Flush(flushToDisk: true);
+            }
         }
         catch
         {
@@ -49,7 +63,24 @@ public static class KeyFile
     /// <returns>The key, or a one-line description of what is wrong with the file.</returns>
     /// <exception cref="IOException">The file does not exist or cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">The user may not read it.</exception>
-    public static (PrivateKey? Key, string? Fault) Read(string path)
+    public static (PrivateKey? Key, string? Fault) Read(string path) => Read(path, () => null);
+
+    /// <inheritdoc cref="Read(string)"/>
+    /// <param name="path">The path.</param>
+    /// <param name="password">Returns the password, or null if there is none. It is called only for an encrypted key.</param>
+    public static (PrivateKey? Key, string? Fault) Read(string path, Func<string?> password) => Read<PrivateKey>(path, content => Parse(content, password));
+
+    /// <summary>Reads the first line of a file that has the password of a key. The file must be as private as the key.</summary>
+    /// <returns>The password, or a one-line description of what is wrong with the file.</returns>
+    /// <inheritdoc cref="Read(string)" path="/exception"/>
+    public static (string? Password, string? Fault) ReadPassword(string path) => Read<string>(path, content =>
+    {
+        using var lines = new StringReader(Encoding.UTF8.GetString(content).TrimStart(ByteOrderMark));
+        return lines.ReadLine() is { Length: > 0 } password ? (password, null) : (null, "its first line is empty");
+    });
+
+    private static (T? Value, string? Fault) Read<T>(string path, Reading<T> read)
+        where T : class
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
         if (!OperatingSystem.IsWindows() && !IsPrivate(file.SafeFileHandle))
@@ -61,7 +92,7 @@ public static class KeyFile
         try
         {
             var length = file.ReadAtLeast(content, content.Length, throwOnEndOfStream: false);
-            return length > MaxLength ? (null, $"it is not a key file: it has more than {MaxLength} bytes") : Parse(content.AsSpan(0, length));
+            return length > MaxLength ? (null, $"it is not a key file: it has more than {MaxLength} bytes") : read(content.AsSpan(0, length));
         }
         finally
         {
@@ -87,17 +118,46 @@ public static class KeyFile
         file.Write(Encoding.ASCII.GetBytes($"address {key.Address}\nseed "));
         file.Write(hex);
         file.Write("\n"u8);
-        file.Flush(flushToDisk: true);
         CryptographicOperations.ZeroMemory(seed);
         CryptographicOperations.ZeroMemory(hex);
     }
 
-    private static (PrivateKey? Key, string? Fault) Parse(ReadOnlySpan<byte> content)
+    private static void Write(FileStream file, PrivateKey key, string password)
+    {
+        Span<byte> seed = stackalloc byte[PrivateKey.SeedLength];
+        key.CopySeedTo(seed);
+        var pem = PemEncoding.WriteString(Pkcs8.EncryptedLabel, Pkcs8.Encrypt(seed, password));
+        CryptographicOperations.ZeroMemory(seed);
+        file.Write("# BloomCoin key: anyone who has its password can spend what the address owns\n"u8);
+        file.Write(Encoding.ASCII.GetBytes($"address {key.Address}\n{pem}\n"));
+    }
+
+    private static (PrivateKey? Key, string? Fault) Parse(ReadOnlySpan<byte> content, Func<string?> password)
+    {
+        var encoding = content switch
+        {
+            [0xff, 0xfe, ..] => Encoding.Unicode,
+            [0xfe, 0xff, ..] => Encoding.BigEndianUnicode,
+            _ => Encoding.UTF8,
+        };
+        var text = new char[content.Length];
+        try
+        {
+            var read = text.AsSpan(0, encoding.GetChars(content, text)).TrimStart(ByteOrderMark);
+            return PemEncoding.TryFind(read, out var pem) ? ParsePem(read, pem, password) : Parse(read);
+        }
+        finally
+        {
+            CryptographicOperations.ZeroMemory(MemoryMarshal.AsBytes(text.AsSpan()));
+        }
+    }
+
+    private static (PrivateKey? Key, string? Fault) Parse(ReadOnlySpan<char> content)
     {
         Span<byte> seed = stackalloc byte[PrivateKey.SeedLength];
         Span<byte> address = stackalloc byte[Hash256.Length];
-        if (!TryReadLine(content, "seed "u8, seed)) return (null, Missing("seed"));
-        if (!TryReadLine(content, "address "u8, address)) return (null, Missing("address"));
+        if (!TryReadLine(content, "seed", seed)) return (null, Missing("seed"));
+        if (!TryReadLine(content, "address", address)) return (null, Missing("address"));
 
         var key = PrivateKey.FromSeed(seed);
         CryptographicOperations.ZeroMemory(seed);
@@ -107,20 +167,43 @@ public static class KeyFile
         return (null, "its seed does not belong to its address: one of them was changed, or they were swapped");
     }
 
+    private static (PrivateKey? Key, string? Fault) ParsePem(ReadOnlySpan<char> content, PemFields pem, Func<string?> password)
+    {
+        var bytes = new byte[pem.DecodedDataLength];
+        Convert.TryFromBase64Chars(content[pem.Base64Data], bytes, out _);
+        var label = content[pem.Label].ToString();
+        var (key, fault) = label switch
+        {
+            Pkcs8.Label => Pkcs8.Read(bytes),
+            Pkcs8.EncryptedLabel => password() is { } given ? Pkcs8.Read(bytes, given) : (null, "it is encrypted, and its password is missing"),
+            _ => (null, $"it has a {label}, and needs a {Pkcs8.Label} as openssl pkey writes it"),
+        };
+        CryptographicOperations.ZeroMemory(bytes);
+
+        Span<byte> address = stackalloc byte[Hash256.Length];
+        if (key is null || !TryReadLine(content, "address", address) || key.Address == new Hash256(address)) return (key, fault);
+        key.Dispose();
+        return (null, "its key does not belong to its address: one of them was changed");
+    }
+
     private static string Missing(string name) => $"it is not a key file: it has no line \"{name}\" with 64 hexadecimal digits";
+
+    /// <summary>Reads a value from the content of a file.</summary>
+    private delegate (T? Value, string? Fault) Reading<T>(ReadOnlySpan<byte> content)
+        where T : class;
 
     /// <summary>
     /// Reads the hexadecimal digits of the line that starts with <paramref name="name"/>. Returns false unless there is exactly one valid
     /// line.
     /// </summary>
-    private static bool TryReadLine(ReadOnlySpan<byte> content, ReadOnlySpan<byte> name, Span<byte> value)
+    private static bool TryReadLine(ReadOnlySpan<char> content, string name, Span<byte> value)
     {
         var found = 0;
-        foreach (var range in content.Split((byte)'\n'))
+        foreach (var whole in content.EnumerateLines())
         {
-            var line = content[range].TrimEnd(" \r"u8);
-            if (!line.StartsWith(name)) continue;
-            var digits = line[name.Length..].TrimStart((byte)' ');
+            var line = (whole.IndexOf('#') is >= 0 and var comment ? whole[..comment] : whole).Trim();
+            if (!line.StartsWith(name) || line.Length == name.Length || !char.IsWhiteSpace(line[name.Length])) continue;
+            var digits = line[name.Length..].TrimStart();
             if (digits.Length != 2 * value.Length
                 || Convert.FromHexString(digits, value, out _, out _) != System.Buffers.OperationStatus.Done) return false;
             found++;

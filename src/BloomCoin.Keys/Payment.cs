@@ -1,12 +1,19 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Security.Cryptography;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Keys;
 
 /// <summary>An unsigned transaction that pays an order. The sum of its inputs is exactly the amount, the fee and the change.</summary>
 /// <remarks>
-/// It spends the largest coins first, which needs the fewest inputs: each input adds 100 bytes, for which a fee is due. The same purse and
-/// order always give the same transaction.
+/// <para>
+/// It spends the largest coins first, which needs the fewest inputs: each input adds 100 bytes, for which a fee is due. It spends coins of pending
+/// transactions only if the others do not suffice, because it cannot be in a block before them.
+/// </para>
+/// <para>
+/// Every call returns another transaction, because two payments with the same purse and order are two payments. To repeat a payment whose answer was
+/// lost, submit the same transaction again.
+/// </para>
 /// </remarks>
 /// <param name="Transaction">The transaction, to be signed with the key that owns the coins.</param>
 /// <param name="Inputs">The sum of its inputs, in units.</param>
@@ -31,63 +38,83 @@ public sealed record Payment(Transaction Transaction, UInt128 Inputs, ulong Fee,
         refusal = CheckAmount(order.Amount);
         if (refusal is not null) return false;
 
-        var inputs = new List<TransactionInput>();
-        UInt128 sum = 0;
-        foreach (var coin in purse.Largest)
+        var confirmed = purse.Largest.Where(coin => !coin.IsPending);
+        if (TryChoose(confirmed, order, out var inputs, out var sum) || TryChoose(purse.Largest, order, out inputs, out sum))
         {
-            var cost = order.Fee.For(LengthOf(inputs.Count + 1, 1)) - order.Fee.For(LengthOf(inputs.Count, 1));
-            if (coin.Amount <= cost) break;   // its input costs more than it is worth, and the following coins are smaller
-            inputs.Add(new TransactionInput(coin.Output, default));
-            sum += coin.Amount;
-            if (sum >= order.Amount + order.Fee.For(LengthOf(inputs.Count, 1)))
-            {
-                payment = Complete(order, inputs, sum);
-                return true;
-            }
+            payment = Complete(order, inputs, sum);
+            return true;
         }
 
         refusal = Insufficient(purse, order, inputs.Count, sum);
         return false;
     }
 
-    private static int LengthOf(int inputs, int outputs) =>
+    /// <summary>Chooses coins, largest first, until they are worth the amounts and the fee.</summary>
+    private static bool TryChoose(IEnumerable<SpendableCoin> coins, PaymentOrder order, out List<TransactionInput> inputs, out UInt128 sum)
+    {
+        (inputs, sum) = ([], 0);
+        var total = order.Total;
+        foreach (var coin in coins)
+        {
+            var cost = order.Fee.For(LengthOf(inputs.Count + 1, order.Outputs)) - order.Fee.For(LengthOf(inputs.Count, order.Outputs));
+            if (inputs.Count == order.MostInputs) break;
+            if (coin.Amount <= cost) break;   // its input costs more than it is worth, and the following coins are smaller
+            inputs.Add(new TransactionInput(coin.Output, default));
+            sum += coin.Amount;
+            if (sum >= total + order.Fee.For(LengthOf(inputs.Count, order.Outputs))) return true;
+        }
+
+        return false;
+    }
+
+    internal static int LengthOf(int inputs, int outputs) =>
         Transaction.FixedLength + inputs * TransactionInput.Length + outputs * TransactionOutput.Length;
 
     /// <summary>Adds an output for the change. If that output would cost more than the change, the miner gets the change.</summary>
     private static Payment Complete(PaymentOrder order, List<TransactionInput> inputs, UInt128 sum)
     {
-        var left = sum - order.Amount;
-        var fee = order.Fee.For(LengthOf(inputs.Count, 2));
+        var left = sum - order.Total;
+        var fee = order.Fee.For(LengthOf(inputs.Count, order.Outputs + 1));
         var change = left > fee ? left - fee : 0;
 
         var outputs = new List<TransactionOutput> { new(order.Amount, order.Recipient) };
+        outputs.AddRange(order.More);
         if (change > 0) outputs.Add(new TransactionOutput((ulong)change, order.Change));
-        return new Payment(Transaction.Create(inputs, outputs), sum, (ulong)(left - change), (ulong)change);
+        return new Payment(Transaction.Create(inputs, outputs, version: NextVersion()), sum, (ulong)(left - change), (ulong)change);
     }
 
-    private static PaymentRefusal? CheckAmount(ulong amount) => amount switch
+    /// <summary>
+    /// Returns a random version. The txid covers it and no rule restricts it (spec/chain 4.1), so it makes each payment its own. The locktime could not:
+    /// a block accepts only values up to its height.
+    /// </summary>
+    private static uint NextVersion() => (uint)RandomNumberGenerator.GetInt32(int.MinValue, int.MaxValue);
+
+    internal static PaymentRefusal? CheckAmount(ulong amount) => amount switch
     {
         0 => new(PaymentFault.NoAmount, "the amount is zero"),
         > Constants.MaxAmount => new(PaymentFault.AmountTooLarge,
-            $"the amount is {Amount.Format(amount)} BLOOM, and the most is {Amount.Format(Constants.MaxAmount)} (rule 3)"),
+            $"the amount is {Amount.Format(amount)} coins, and the most is {Amount.Format(Constants.MaxAmount)} (rule 3)"),
         _ => null,
     };
 
     private static PaymentRefusal Insufficient(Purse purse, PaymentOrder order, int inputs, UInt128 sum)
     {
-        var needed = order.Amount + order.Fee.For(LengthOf(Math.Max(inputs, 1), 1));
-        if (inputs == MaxInputs && purse.Total >= needed)
+        var (needed, most) = (order.Total + order.Fee.For(LengthOf(Math.Max(inputs, 1), order.Outputs)), order.MostInputs);
+        if (inputs == most && purse.Total >= needed)
         {
             return new(PaymentFault.TooManyInputs,
-                $"one transaction of {MaxLength} bytes spends at most {MaxInputs} outputs, and the largest hold {Amount.Format(sum)} BLOOM "
+                $"one transaction of {MaxLength} bytes spends at most {most} outputs, and the largest hold {Amount.Format(sum)} coins "
                 + $"where {Amount.Format(needed)} are needed, the fee included: pay in parts");
         }
 
-        var (count, held) = inputs == MaxInputs ? (purse.Count, purse.Total) : (inputs, sum);
-        var dust = count < purse.Count ? $" ({purse.Count - count} more are worth less than the fee for spending them)" : "";
-        var outputs = count == 1 ? "output holds" : "outputs hold";
-        return new(PaymentFault.InsufficientFunds,
-            $"{count} spendable {outputs} {Amount.Format(held)} BLOOM{dust}, and {Amount.Format(needed)} are needed, the fee included");
+        var dust = inputs < most && inputs < purse.Count ? $" ({purse.Count - inputs} more are worth less than the fee for spending them)" : "";
+        var (outputs, held) = inputs switch
+        {
+            _ when inputs == most => ("all spendable outputs hold", purse.Total),
+            1 => ("1 spendable output holds", sum),
+            _ => ($"{inputs} spendable outputs hold", sum),
+        };
+        return new(PaymentFault.InsufficientFunds, $"{outputs} {Amount.Format(held)} coins{dust}, and {Amount.Format(needed)} are needed, the fee included");
     }
 }
 
@@ -96,7 +123,20 @@ public sealed record Payment(Transaction Transaction, UInt128 Inputs, ulong Fee,
 /// <param name="Amount">The amount in units, up to 21 000 000 BLOOM.</param>
 /// <param name="Fee">The miner's fee.</param>
 /// <param name="Change">The address that receives the change.</param>
-public sealed record PaymentOrder(Hash256 Recipient, ulong Amount, PaymentFee Fee, Hash256 Change);
+public sealed record PaymentOrder(Hash256 Recipient, ulong Amount, PaymentFee Fee, Hash256 Change)
+{
+    /// <summary>The outputs after the recipient's: its reference, and further payees with theirs.</summary>
+    public IReadOnlyList<TransactionOutput> More { get; init; } = [];
+
+    /// <summary>The sum of all payments, in units.</summary>
+    public UInt128 Total => More.Aggregate((UInt128)Amount, (sum, output) => sum + output.Amount);
+
+    /// <summary>The number of outputs without the change.</summary>
+    internal int Outputs => 1 + More.Count;
+
+    /// <summary>The most inputs for which a transaction with these outputs and change has room.</summary>
+    internal int MostInputs => (Payment.MaxLength - Payment.LengthOf(0, Outputs + 1)) / TransactionInput.Length;
+}
 
 /// <summary>The miner's fee for a payment: a fixed amount, or an amount per byte of the signed transaction.</summary>
 public readonly record struct PaymentFee

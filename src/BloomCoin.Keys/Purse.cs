@@ -19,14 +19,30 @@ public sealed class Purse
         foreach (var coin in coins) Add(coin);
     }
 
+    /// <summary>Creates a purse from the largest coins of an address and the sum of all of them, as a node reports them.</summary>
+    public Purse(IEnumerable<SpendableCoin> largest, UInt128 total)
+        : this(largest) => Total = total;
+
     /// <summary>The number of coins that were added.</summary>
     public long Count { get; private set; }
 
-    /// <summary>The sum of all coins that were added, in units.</summary>
+    /// <summary>The sum of all coins, in units.</summary>
     public UInt128 Total { get; private set; }
 
     /// <summary>The largest coins, at most <see cref="Payment.MaxInputs"/>, in descending order.</summary>
     public IReadOnlyCollection<SpendableCoin> Largest => _largest;
+
+    /// <summary>Returns what is left after a payment, its change included. Assumes that coins beyond the largest ones are as large as the smallest of these.</summary>
+    public Purse After(Payment payment)
+    {
+        var spent = payment.Transaction.Inputs.Select(input => input.Spends).ToHashSet();
+        var left = _largest.Where(coin => !spent.Contains(coin.Output)).ToList();
+        var (others, least) = (Total - _largest.Aggregate((UInt128)0, (sum, coin) => sum + coin.Amount), _largest.Max.Amount);
+        for (var i = 0u; i < spent.Count && least > 0 && others >= least; i++, others -= least)
+            left.Add(new SpendableCoin(new OutPoint(payment.Transaction.Id, uint.MaxValue - i), least));
+        if (payment.Change > 0) left.Add(new SpendableCoin(new OutPoint(payment.Transaction.Id, (uint)payment.Transaction.Outputs.Count - 1), payment.Change) { IsPending = true });
+        return new Purse(left, Total - payment.Inputs + payment.Change);
+    }
 
     /// <summary>Adds a coin. Add each coin only once: a duplicate is noticed only while the coin is among the largest.</summary>
     public void Add(SpendableCoin coin)
@@ -43,8 +59,11 @@ public sealed class Purse
 /// <param name="Amount">The amount in units.</param>
 public readonly record struct SpendableCoin(OutPoint Output, ulong Amount)
 {
-    /// <summary>Sorts by descending amount, then by txid and position, so that the same coins always give the same payment.</summary>
+    /// <summary>Sorts by descending amount, then by txid and position.</summary>
     public static readonly IComparer<SpendableCoin> LargestFirst = Comparer<SpendableCoin>.Create(Compare);
+
+    /// <summary>Whether a pending transaction creates the output. A payment that spends it can be in a block only together with this transaction.</summary>
+    public bool IsPending { get; init; }
 
     private static int Compare(SpendableCoin left, SpendableCoin right)
     {

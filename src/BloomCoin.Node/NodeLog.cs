@@ -27,4 +27,25 @@ internal static partial class NodeLog
 
     [LoggerMessage(1006, LogLevel.Information, "Silos and clients need a certificate of the cluster's CA; the certificate of this silo, {Subject}, expires at {Expires:u}")]
     public static partial void TlsEnabled(this ILogger log, string subject, DateTime expires);
+
+    [LoggerMessage(1008, LogLevel.Warning, "{Setting} is from version 0.1.0: {Change}")]
+    public static partial void FormerSetting(this ILogger log, string setting, string change);
+
+    [LoggerMessage(1010, LogLevel.Information, "The definition {File} has changed and holds from now on: {Changes}")]
+    public static partial void DefinitionChanged(this ILogger log, string file, string changes);
+
+    [LoggerMessage(1011, LogLevel.Warning, "The definition {File} has changed but is not used: {Fault}")]
+    public static partial void DefinitionRefused(this ILogger log, string file, string fault);
+
+    [LoggerMessage(1012, LogLevel.Warning, "The definition {File} came too late for block {Height}, whose sealer {Sealer} it does not allow. This node keeps the block, but nodes that sync from the start will refuse it: choose a height above {Tip}")]
+    public static partial void DefinitionTooLate(this ILogger log, string file, int height, Hash256 sealer, int tip);
+
+    [LoggerMessage(1013, LogLevel.Warning, "The stored blocks and the bans could not be compared with the changed definition")]
+    public static partial void DefinitionNotCompared(this ILogger log, Exception exception);
+
+    [LoggerMessage(1014, LogLevel.Warning, "The definition {File} lowers the reward from block {Height} on, which is stored with the old one. This node keeps the blocks, but nodes that sync from the start will refuse them: choose a height above {Tip}")]
+    public static partial void RewardTooLate(this ILogger log, string file, int height, int tip);
+
+    [LoggerMessage(1020, LogLevel.Critical, "Orleans cannot go on: {Reason}")]
+    public static partial void OrleansFailed(this ILogger log, Exception? exception, string? reason);
 }

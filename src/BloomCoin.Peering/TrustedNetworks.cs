@@ -32,14 +32,13 @@ public sealed class TrustedNetworks
         .. networks.Where(IsIPv4).Select(network => new IPNetwork(network.BaseAddress.MapToIPv6(), network.PrefixLength + 96)),
     ];
 
-    /// <summary>Reads a comma-separated list of networks in CIDR form. An empty list trusts nobody.</summary>
+    /// <summary>Reads a comma-separated list of networks in CIDR form and addresses. An empty list trusts nobody.</summary>
     public static bool TryParse(string text, out TrustedNetworks networks)
     {
         var parsed = new List<IPNetwork>();
         foreach (var part in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
         {
-            // Rejects forms such as "10/8": .NET reads it as 0.0.0.10/8, but the operator means 10.0.0.0/8.
-            if (IPNetwork.TryParse(part, out var network) && (!IsIPv4(network) || part.Count(c => c == '.') == 3)) parsed.Add(network);
+            if (TryParseNetwork(part, out var network)) parsed.Add(network);
             else
             {
                 networks = None;
@@ -49,6 +48,18 @@ public sealed class TrustedNetworks
 
         networks = new TrustedNetworks(parsed);
         return true;
+    }
+
+    /// <summary>Parses a network in CIDR form. An address is a network of one.</summary>
+    public static bool TryParseNetwork(string text, out IPNetwork network)
+    {
+        network = default;
+        var slash = text.IndexOf('/');
+        var address = slash < 0 ? text : text[..slash];
+
+        // .NET reads 010.0.0.0/8 as 8.0.0.0/8 because 010 is an octal number, and 10/8 as 0.0.0.10/8.
+        if (!IPAddress.TryParse(address, out var read) || (read.AddressFamily == AddressFamily.InterNetwork && read.ToString() != address)) return false;
+        return IPNetwork.TryParse(slash < 0 ? $"{address}/{8 * read.GetAddressBytes().Length}" : text, out network);
     }
 
     /// <summary>Reads a list that was validated at the start.</summary>
@@ -69,6 +80,11 @@ public sealed class TrustedNetworks
     /// <summary>Returns whether any address of a network is trusted.</summary>
     public bool Overlaps(IPNetwork other) =>
         Array.Exists(_networks, network => network.Contains(other.BaseAddress) || other.Contains(network.BaseAddress));
+
+    /// <summary>Returns whether an account is trusted. An IPv6 /64 has one score and one ban, so it is trusted if any of its addresses is.</summary>
+    /// <param name="account">An IPv4 address, or an IPv6 /64.</param>
+    public bool ContainsAccount(string account) =>
+        IPNetwork.TryParse(account, out var subnet) ? Overlaps(subnet) : IPAddress.TryParse(account, out var address) && Contains(address);
 
     private static bool IsIPv4(IPNetwork network) => network.BaseAddress.AddressFamily == AddressFamily.InterNetwork;
 }

@@ -9,11 +9,10 @@ using Microsoft.Net.Http.Headers;
 namespace BloomCoin.Web;
 
 /// <summary>The client that sent a request. The dashboard, the rate limit, the live view and the API all use <see cref="Of"/> to identify it.</summary>
-/// <param name="Account">The identity for limits.</param>
-/// <param name="IsOperator">
-/// Whether the client has access to restricted data: it sent the token, or the node has no token and the request is local.
-/// </param>
-internal sealed record Caller(CallerAccount Account, bool IsOperator)
+/// <param name="account">The identity for limits.</param>
+/// <param name="hasToken">Whether the request has the node's token, and no page of another site sent it.</param>
+/// <param name="isOperator">Decides about <see cref="IsOperator"/> when a route needs to know, because it may have to ask the kernel.</param>
+internal sealed class Caller(CallerAccount account, bool hasToken, Func<bool> isOperator)
 {
     /// <summary>Headers that proxies add, in addition to those that start with <see cref="ForwardedPrefix"/>.</summary>
     private static readonly string[] ForwardingHeaders = ["Forwarded", "Via", "X-Real-IP", ForwardedHeadersDefaults.XOriginalForHeaderName];
@@ -22,23 +21,37 @@ internal sealed record Caller(CallerAccount Account, bool IsOperator)
 
     private const string ForwardedPrefix = "X-Forwarded-";
 
+    private readonly Lazy<bool> _isOperator = new(isOperator);
+
+    public CallerAccount Account => account;
+
+    public bool HasToken => hasToken;
+
+    /// <summary>
+    /// Whether the client has access to restricted data: it sent the token or, if the node has none and listens on loopback, it is a program of this machine.
+    /// </summary>
+    public bool IsOperator => _isOperator.Value;
+
     /// <summary>
     /// Returns the client of a request. The headers of trusted proxies are already applied (<see cref="WebExtensions.MapBloomCoinWeb"/>).
     /// </summary>
     public static Caller Of(HttpContext context)
     {
         if (context.Features.Get<Caller>() is { } known) return known;
-        var token = context.RequestServices.GetRequiredService<AccessToken>();
         var isLocal = context.RequestServices.GetRequiredService<WebSettings>().IsLoopback && !IsForwarded(context.Request);
-        var isOperator = (token.IsSet ? token.Opens(context.Request) : isLocal) && !IsFromOtherSite(context.Request);
-        var caller = new Caller(new CallerAccount(AddressOf(context.Connection.RemoteIpAddress), isLocal), isOperator);
+        var token = context.RequestServices.GetRequiredService<AccessToken>();
+        var hasToken = token.Opens(context.Request) && !IsFromOtherSite(context.Request);
+        var caller = new Caller(
+            new CallerAccount(AddressOf(context.Connection.RemoteIpAddress), isLocal),
+            hasToken,
+            () => hasToken || (!token.IsSet && isLocal && !IsFromOtherSite(context.Request) && LocalProgram.Sent(context)));
         context.Features.Set(caller);
         return caller;
     }
 
     /// <summary>
-    /// Returns whether a proxy forwarded the request. Its connection may then come from loopback although the client is remote. nginx adds no header unless it
-    /// is configured to, but sends HTTP/1.0, which browsers and curl do not.
+    /// Returns whether a request looks like one that a proxy forwarded. Some proxies add no header; older versions of nginx at least send HTTP/1.0, which
+    /// browsers and curl do not. Access must therefore not depend on this alone.
     /// </summary>
     private static bool IsForwarded(HttpRequest request) => HttpProtocol.IsHttp10(request.Protocol) || request.Headers.Keys.Any(name =>
         name.StartsWith(ForwardedPrefix, StringComparison.OrdinalIgnoreCase) || ForwardingHeaders.Contains(name, StringComparer.OrdinalIgnoreCase));
@@ -69,8 +82,8 @@ internal sealed record Caller(CallerAccount Account, bool IsOperator)
 /// <summary>The identity by which requests and live views are limited.</summary>
 /// <param name="Address">An IPv4 address or an IPv6 /64.</param>
 /// <param name="IsLocal">
-/// Whether the request was sent by this machine and not by a proxy on it. Remote clients behind an untrusted proxy have the same address, and must
-/// not use up the operator's limit.
+/// Whether the request seems to come from this machine and not from a proxy on it. Remote clients behind an untrusted proxy have the same address, and
+/// must not use up the operator's limit.
 /// </param>
 internal readonly record struct CallerAccount(IPAddress Address, bool IsLocal);
 

@@ -10,6 +10,9 @@ internal static class Dashboard
 {
     public const string Path = "/dashboard";
 
+    /// <summary>The page for people who may not see the dashboard.</summary>
+    private const string Refusal = "dashboard.html";
+
     public static void MapDashboard(this WebApplication application)
     {
         // Create the dashboard at the first request. It compresses all its files, which takes a fifth of the start time of a node.
@@ -38,14 +41,18 @@ internal static class Dashboard
     private static Task Guard(HttpContext context, RequestDelegate next)
     {
         if (Caller.Of(context).IsOperator) return next(context);
-        if (!context.RequestServices.GetRequiredService<AccessToken>().IsSet)
+        var hasToken = context.RequestServices.GetRequiredService<AccessToken>().IsSet;
+        var status = hasToken ? StatusCodes.Status401Unauthorized : StatusCodes.Status403Forbidden;
+        if (hasToken) context.Response.Headers[HeaderNames.WWWAuthenticate] = "Basic realm=\"BloomCoin dashboard\", charset=\"UTF-8\"";
+        if (context.Request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase))
         {
-            return TypedResults.Problem(
-                "the dashboard is not available: Bloom:Http:Token is not set, and the request did not come from this machine", statusCode: 403)
-                .ExecuteAsync(context);
+            context.Response.StatusCode = status;
+            return PageFile.Send(context, Refusal);
         }
 
-        context.Response.Headers[HeaderNames.WWWAuthenticate] = "Basic realm=\"BloomCoin dashboard\", charset=\"UTF-8\"";
-        return TypedResults.Problem("the dashboard requires the token, as a bearer token or as the password of any user", statusCode: 401).ExecuteAsync(context);
+        return TypedResults.Problem(hasToken
+            ? "the dashboard requires the token, as a bearer token or as the password of any user"
+            : "the dashboard is not available: Bloom:Http:Token is not set, and the request did not come from a program of the node's own user and machine", statusCode: status)
+            .ExecuteAsync(context);
     }
 }

@@ -1,75 +1,98 @@
+using System.Collections.Frozen;
+using System.Globalization;
 using System.Security.Cryptography;
+using System.Text;
+using BloomCoin.Chain;
 using Microsoft.AspNetCore.StaticFiles;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Net.Http.Headers;
 
 namespace BloomCoin.Web;
 
-/// <summary>
-/// GET /, the URLs of the explorer and the wallet, and their files, which are embedded in the assembly. The content security policy prevents requests to
-/// other sites.
-/// </summary>
+/// <summary>GET /, the URLs of the explorer and the wallet, and their files.</summary>
 internal static class PageRoute
 {
     private const string Page = "index.html";
 
-    private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
-
     /// <summary>The URLs that return the same page. Its script shows what belongs to the URL.</summary>
     private static readonly string[] PagePaths = ["/", "/search", "/block/{block}", "/tx/{txid}", "/address/{address}", "/wallet"];
 
-    private static readonly FileExtensionContentTypeProvider Types = new();
-
     public static void MapPage(this IEndpointRouteBuilder application)
     {
-        foreach (var (name, file) in Read())
-        {
-            foreach (var path in name == Page ? PagePaths : [$"/{name}"]) application.MapGet(path, context => Send(context, file)).ExcludeFromDescription();
-        }
+        foreach (var path in PagePaths) application.MapGet(path, context => PageFile.Send(context, Page)).ExcludeFromDescription();
+        foreach (var name in PageFile.Names.Where(name => !name.EndsWith(".html", StringComparison.Ordinal)))
+            application.MapGet($"/{name}", context => PageFile.Send(context, name)).ExcludeFromDescription();
     }
+}
 
-    private static IEnumerable<KeyValuePair<string, PageFile>> Read()
-    {
-        var assembly = typeof(PageRoute).Assembly;
-        foreach (var name in assembly.GetManifestResourceNames().Where(name => Types.TryGetContentType(name, out _)))
-        {
-            using var stream = assembly.GetManifestResourceStream(name)!;
-            var bytes = new byte[stream.Length];
-            stream.ReadExactly(bytes);
-            Types.TryGetContentType(name, out var type);
-            yield return KeyValuePair.Create(name, PageFile.Of(bytes, type!));
-        }
-    }
+/// <summary>A file that is embedded in the assembly. The content security policy prevents requests to other sites.</summary>
+/// <param name="Bytes">The content in UTF-8.</param>
+/// <param name="Type">The content type.</param>
+/// <param name="Hash">The start of the content's hash in hexadecimal digits, for the entity tag.</param>
+internal sealed record PageFile(byte[] Bytes, string Type, string Hash)
+{
+    private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'self'; form-action 'self'; frame-ancestors 'none'";
 
-    private static Task Send(HttpContext context, PageFile file)
+    /// <summary>The element of a page to which all its links are relative.</summary>
+    private const string Base = "<base href=\"./\">";
+
+    /// <summary>The element that names the symbol of the network's coins.</summary>
+    private const string Symbol = "data-symbol=\"BLOOM\"";
+
+    /// <summary>The length of <see cref="Hash"/>.</summary>
+    private const int HashDigits = 16;
+
+    private static readonly FileExtensionContentTypeProvider Types = new();
+
+    private static readonly FrozenDictionary<string, PageFile> Files = Read().ToFrozenDictionary(StringComparer.Ordinal);
+
+    public static IEnumerable<string> Names => Files.Keys;
+
+    /// <summary>Answers a request with a file.</summary>
+    public static Task Send(HttpContext context, string name)
     {
+        var file = Files[name];
+        var isPage = file.Type.StartsWith("text/html", StringComparison.Ordinal);
+        var folders = isPage ? context.Request.Path.Value.AsSpan().Count('/') - 1 : 0;
+        var symbol = isPage ? context.RequestServices.GetRequiredService<ChainParameters>().Symbol : NetworkDefinition.DefaultSymbol;
+        var isChanged = folders > 0 || symbol != NetworkDefinition.DefaultSymbol;
         var headers = context.Response.Headers;
+        var tag = isChanged ? string.Create(CultureInfo.InvariantCulture, $"\"{file.Hash}-{folders}-{symbol}\"") : $"\"{file.Hash}\"";
         headers.ContentSecurityPolicy = Policy;
         headers.XContentTypeOptions = "nosniff";
         headers[HeaderNames.CacheControl] = "no-cache";
-        headers[HeaderNames.ETag] = file.Tag;
-        if (context.Request.Headers.IfNoneMatch == file.Tag)
+        headers[HeaderNames.ETag] = tag;
+        if (context.Request.Headers.IfNoneMatch == tag)
         {
             context.Response.StatusCode = StatusCodes.Status304NotModified;
             return Task.CompletedTask;
         }
 
         context.Response.ContentType = file.Type;
-        context.Response.ContentLength = file.Bytes.Length;
-        return context.Response.Body.WriteAsync(file.Bytes, context.RequestAborted).AsTask();
+        var bytes = isChanged ? file.For(folders, symbol) : file.Bytes;
+        context.Response.ContentLength = bytes.Length;
+        return context.Response.Body.WriteAsync(bytes, context.RequestAborted).AsTask();
     }
-}
 
-/// <summary>An embedded file of the page.</summary>
-/// <param name="Bytes">The content in UTF-8.</param>
-/// <param name="Type">The content type.</param>
-/// <param name="Tag">The entity tag, which is a hash of the content.</param>
-internal sealed record PageFile(byte[] Bytes, string Type, string Tag)
-{
-    /// <summary>The length of the entity tag in hexadecimal digits.</summary>
-    private const int TagDigits = 16;
+    /// <summary>
+    /// Returns the page for a network, and for a URL in a folder, such as /block/5, which has to refer to the folder above. Links that start at the root of the
+    /// site would not work behind a proxy that serves the node below a path.
+    /// </summary>
+    private byte[] For(int folders, string symbol) => Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(Bytes)
+        .Replace(Base, folders > 0 ? $"<base href=\"{string.Concat(Enumerable.Repeat("../", folders))}\">" : Base, StringComparison.Ordinal)
+        .Replace(Symbol, Symbol.Replace(NetworkDefinition.DefaultSymbol, symbol, StringComparison.Ordinal), StringComparison.Ordinal));
 
-    public static PageFile Of(byte[] bytes, string type) => new(
-        bytes,
-        type.StartsWith("text/", StringComparison.Ordinal) ? $"{type}; charset=utf-8" : type,
-        $"\"{Convert.ToHexStringLower(SHA256.HashData(bytes))[..TagDigits]}\"");
+    private static IEnumerable<KeyValuePair<string, PageFile>> Read()
+    {
+        var assembly = typeof(PageRoute).Assembly;
+        foreach (var name in assembly.GetManifestResourceNames())
+        {
+            if (!Types.TryGetContentType(name, out var type)) continue;
+            using var stream = assembly.GetManifestResourceStream(name)!;
+            var bytes = new byte[stream.Length];
+            stream.ReadExactly(bytes);
+            yield return KeyValuePair.Create(name, new PageFile(
+                bytes, type.StartsWith("text/", StringComparison.Ordinal) ? $"{type}; charset=utf-8" : type, Convert.ToHexStringLower(SHA256.HashData(bytes))[..HashDigits]));
+        }
+    }
 }

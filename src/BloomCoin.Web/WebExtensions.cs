@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using BloomCoin.Web.Api;
@@ -11,9 +12,9 @@ namespace BloomCoin.Web;
 /// <summary>Registers and maps the live view, the API with its OpenAPI document, and the Orleans dashboard.</summary>
 public static class WebExtensions
 {
-    private static readonly string[] LoopbackNames = ["localhost", "127.0.0.1", "[::1]"];
-
-    /// <summary>The time limit of a request. A healthy node answers much faster; after it, pending retries are cancelled.</summary>
+    /// <summary>
+    /// The time limit of a request. A healthy node answers much faster; after it, pending retries are cancelled. The mempool gives up waiting calls earlier.
+    /// </summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
@@ -30,9 +31,13 @@ public static class WebExtensions
         services.AddHealthChecks();
         services.AddSingleton<LiveFeed>();
         services.AddHostedService(provider => provider.GetRequiredService<LiveFeed>());
-        services.AddRequestTimeouts(timeouts => timeouts.DefaultPolicy = new RequestTimeoutPolicy { Timeout = RequestTimeout, TimeoutStatusCode = 503 });
+        services.AddRequestTimeouts(timeouts => timeouts.DefaultPolicy = new RequestTimeoutPolicy
+        {
+            Timeout = RequestTimeout,
+            WriteTimeoutResponse = _ => throw new TimeoutException($"no answer within {RequestTimeout.TotalSeconds} s"),   // lets NodeProblems log and explain it
+        });
         services.AddRateLimiter(limiter => ApiRate.Configure(limiter, settings.RequestsPerSecond));
-        services.AddProblemDetails();
+        services.AddProblemDetails(problems => problems.CustomizeProblemDetails = NodeProblems.AddDetail);
         services.AddExceptionHandler<NodeProblems>();
         services.AddValidation();
         services.AddOpenApi(ApiPath.Version, ApiDescription.Configure);
@@ -62,17 +67,19 @@ public static class WebExtensions
         var hasProxies = settings.TrustedProxies.Count > 0;
         if (hasProxies) application.UseForwardedHeaders();   // without a list of proxies it would trust all clients
 
+        application.Use(HeadRequest.Convert);
         if (settings.IsLoopback)
         {
             application.Use((context, next) => IsLoopbackName(context.Request.Host) || (hasProxies && IsForwarded(context.Request))
                 ? next(context)
-                : TypedResults.Problem("this node accepts only requests for localhost, 127.0.0.1 and [::1]", statusCode: StatusCodes.Status400BadRequest).ExecuteAsync(context));
+                : TypedResults.Problem("this node accepts only requests for localhost, 127.0.0.1 and other loopback addresses", statusCode: StatusCodes.Status400BadRequest).ExecuteAsync(context));
         }
 
         application.UseExceptionHandler();
         application.UseStatusCodePages();
         application.Use(NodeProblems.RefuseForeignCharset);
         application.UseApiPage();
+        application.UseRouting();   // after the method of HEAD was changed
         application.UseRequestTimeouts();
         application.UseRateLimiter();
         // The first document of a process can take longer than the time limit on a busy machine.
@@ -84,10 +91,11 @@ public static class WebExtensions
     }
 
     /// <summary>
-    /// Returns whether the Host header is a loopback name. This prevents DNS rebinding: a web site whose host name points to this machine must not read
+    /// Returns whether the Host header is localhost or a loopback address. This prevents DNS rebinding: a web site whose host name points to this machine must not read
     /// local data. HTTP/1.0 requests have no Host header, but browsers do not send them.
     /// </summary>
-    private static bool IsLoopbackName(HostString host) => !host.HasValue || LoopbackNames.Contains(host.Host, StringComparer.OrdinalIgnoreCase);
+    private static bool IsLoopbackName(HostString host) => !host.HasValue || host.Host.Equals("localhost", StringComparison.OrdinalIgnoreCase)
+        || (IPAddress.TryParse(host.Host, out var address) && IPAddress.IsLoopback(address));
 
     /// <summary>Returns whether a trusted proxy forwarded the request. Its Host header may then be the public name of the node.</summary>
     private static bool IsForwarded(HttpRequest request) => request.Headers.ContainsKey(ForwardedHeadersDefaults.XOriginalForHeaderName);

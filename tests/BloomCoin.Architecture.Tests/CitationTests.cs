@@ -5,7 +5,7 @@ namespace BloomCoin.Architecture.Tests;
 
 /// <summary>
 /// Every citation in the sources, the tests and the pages leads to a section that exists. "spec/wire-protocol 6.3" means section 6.3 of
-/// docs/spec/wire-protocol.md, "docs/scenarios 24" means row 24 of docs/scenarios.md, and "docs/tls.md" means the whole page.
+/// docs/spec/wire-protocol.md, "docs/scenarios 24" means row 24 of docs/scenarios.md, and "docs/security.md" means the whole page.
 /// </summary>
 public sealed partial class CitationTests
 {

@@ -68,17 +68,29 @@ public sealed class DependencyTests
         var files = Repository.Projects[project].Sources()
             .Select(file => CSharpSyntaxTree.ParseText(File.ReadAllText(file.FullName), path: Path.GetRelativePath(root, file.FullName))).ToList();
         var compilation = CSharpCompilation.Create(project, files, Libraries);
-        return files.ToDictionary(file => file.FilePath, file => TypesIn(compilation.GetSemanticModel(file))
+
+        // Only these names can lead to another file. To resolve all names would take twice the time.
+        var declared = files.SelectMany(file => file.GetRoot().DescendantNodes()).Select(DeclaredBy).OfType<string>().ToHashSet(StringComparer.Ordinal);
+        return files.ToDictionary(file => file.FilePath, file => TypesIn(compilation.GetSemanticModel(file), declared)
             .SelectMany(type => type.DeclaringSyntaxReferences)
             .Select(declaration => declaration.SyntaxTree.FilePath)
             .Where(path => path != file.FilePath)
             .ToHashSet());
     }
 
-    private static IEnumerable<INamedTypeSymbol> TypesIn(SemanticModel file) =>
+    /// <summary>Returns the name of a type, or of a member of a static class, which may be an extension; null for other nodes.</summary>
+    private static string? DeclaredBy(SyntaxNode node) => node switch
+    {
+        BaseTypeDeclarationSyntax type => type.Identifier.Text,
+        DelegateDeclarationSyntax type => type.Identifier.Text,
+        MethodDeclarationSyntax method when method.Ancestors().OfType<ClassDeclarationSyntax>().Any(type => type.Modifiers.Any(SyntaxKind.StaticKeyword)) => method.Identifier.Text,
+        _ => null,
+    };
+
+    private static IEnumerable<INamedTypeSymbol> TypesIn(SemanticModel file, HashSet<string> declared) =>
         from name in file.SyntaxTree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
         where !name.IsVar
-        where name.Parent is AttributeSyntax || file.Compilation.ContainsSymbolsWithName(name.Identifier.Text)   // skips the names of libraries, which takes half the time
+        where declared.Contains(name.Identifier.Text) || (name.Parent is AttributeSyntax && declared.Contains(name.Identifier.Text + "Attribute"))
         let named = file.GetSymbolInfo(name).Symbol
         let type = named is IMethodSymbol { MethodKind: MethodKind.Constructor or MethodKind.ReducedExtension } ? named.ContainingType : named as INamedTypeSymbol
         where type is not null

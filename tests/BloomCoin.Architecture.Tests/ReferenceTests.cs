@@ -3,30 +3,10 @@ namespace BloomCoin.Architecture.Tests;
 /// <summary>Projects may reference only the projects and packages that the table in docs/architecture.md allows.</summary>
 public sealed class ReferenceTests
 {
-    private static readonly Dictionary<string, string[]> MayUse = new()
-    {
-        ["BloomCoin.Protocol"] = [],
-        ["BloomCoin.Chain"] = ["BloomCoin.Phases"],
-        ["BloomCoin.Phases"] = [],
-        ["BloomCoin.Telemetry"] = [],
-        ["BloomCoin.Keys"] = ["BloomCoin.Chain"],
-        ["BloomCoin.Peering"] = ["BloomCoin.Protocol"],
-        ["BloomCoin.Abstractions"] = ["BloomCoin.Chain", "BloomCoin.Phases"],
-        ["BloomCoin.Storage"] = ["BloomCoin.Chain", "BloomCoin.Telemetry"],
-        ["BloomCoin.Grains"] = ["BloomCoin.Abstractions", "BloomCoin.Storage", "BloomCoin.Peering", "BloomCoin.Keys", "BloomCoin.Chain", "BloomCoin.Phases", "BloomCoin.Telemetry"],
-        ["BloomCoin.Gateway"] = ["BloomCoin.Protocol", "BloomCoin.Peering", "BloomCoin.Abstractions", "BloomCoin.Telemetry"],
-        ["BloomCoin.Api"] = [],
-        ["BloomCoin.Client"] = ["BloomCoin.Abstractions", "BloomCoin.Api", "BloomCoin.Keys"],
-        ["BloomCoin.Client.Sample"] = ["BloomCoin.Client"],
-        ["BloomCoin.Cli"] = ["BloomCoin.Api", "BloomCoin.Keys"],
-        ["BloomCoin.Web"] = ["BloomCoin.Client"],
-        ["BloomCoin.Simulation"] = ["BloomCoin.Protocol", "BloomCoin.Peering", "BloomCoin.Phases", "BloomCoin.Chain", "BloomCoin.Keys", "BloomCoin.Grains"],
-        ["BloomCoin.Node"] =
-        [
-            "BloomCoin.Protocol", "BloomCoin.Chain", "BloomCoin.Keys", "BloomCoin.Phases", "BloomCoin.Peering", "BloomCoin.Abstractions",
-            "BloomCoin.Storage", "BloomCoin.Grains", "BloomCoin.Gateway", "BloomCoin.Client", "BloomCoin.Web", "BloomCoin.Telemetry",
-        ],
-    };
+    /// <summary>The references that each project may have: the first table of the page.</summary>
+    private static readonly Dictionary<string, string[]> MayUse = new MarkdownPage("docs/architecture.md").Rows("")
+        .TakeWhile(row => row.Length == 3)   // the next table has more columns
+        .ToDictionary(row => $"BloomCoin.{row[0]}", row => row[2].Split(", ").Except(["-"]).Select(name => $"BloomCoin.{name}").ToArray());
 
     private static readonly string[] KnowOrleans =
         ["BloomCoin.Abstractions", "BloomCoin.Grains", "BloomCoin.Gateway", "BloomCoin.Client", "BloomCoin.Web", "BloomCoin.Node"];
@@ -36,11 +16,14 @@ public sealed class ReferenceTests
     [Theory, MemberData(nameof(Projects))]
     public void A_project_references_only_what_the_table_allows(string project)
     {
-        Assert.True(MayUse.ContainsKey(project), $"{project} is not in the table: give it a line here and in docs/architecture.md");
+        Assert.True(MayUse.ContainsKey(project), $"{project} is not in the table of docs/architecture.md");
         Assert.Empty(Repository.Projects[project].ProjectReferences.Except(MayUse[project]));
     }
 
-    [Theory, InlineData("BloomCoin.Protocol"), InlineData("BloomCoin.Chain"), InlineData("BloomCoin.Phases"), InlineData("BloomCoin.Telemetry"), InlineData("BloomCoin.Api")]
+    [Fact]
+    public void The_table_names_no_other_project() => Assert.Empty(MayUse.Keys.Except(Repository.Projects.Keys));
+
+    [Theory, InlineData("BloomCoin.Chain"), InlineData("BloomCoin.Phases"), InlineData("BloomCoin.Api")]
     public void A_leaf_references_no_package(string project) => Assert.Empty(Repository.Projects[project].PackageReferences);
 
     [Theory, MemberData(nameof(Projects))]
@@ -55,10 +38,6 @@ public sealed class ReferenceTests
         Assert.All(Repository.Projects[project].Sources(), file =>
             Assert.DoesNotContain("using Orleans", File.ReadAllText(file.FullName), StringComparison.Ordinal));
     }
-
-    [Fact]
-    public void Storage_brings_its_two_databases_and_no_other_package() =>
-        Assert.Empty(Repository.Projects["BloomCoin.Storage"].PackageReferences.Except(["Npgsql", "Microsoft.Data.Sqlite"]));
 
     [Theory, MemberData(nameof(Projects))]
     public void A_project_is_in_the_solution(string project) =>

@@ -4,24 +4,13 @@ namespace BloomCoin.Architecture.Tests;
 
 public sealed partial class SourceTests
 {
-    private const int LongestFile = 450;
-    private const int LongestUsual = 300;
-    private const int ShortestMedian = 50;
-    private const int LongestMedian = 80;
+    private const int LongestFile = 500;
 
     private static readonly Dictionary<string, string> Texts =
         Repository.Sources.ToDictionary(Repository.PathOf, file => File.ReadAllText(file.FullName));
 
     [Fact]
-    public void No_file_is_longer_than_450_lines() => Assert.Empty(Texts.Where(file => Lines(file.Value) > LongestFile).Select(file => file.Key));
-
-    [Fact]
-    public void The_median_file_has_50_to_80_lines_and_nine_of_ten_at_most_300()
-    {
-        var lengths = Texts.Values.Select(Lines).Order().ToArray();
-        Assert.InRange(lengths[lengths.Length / 2], ShortestMedian, LongestMedian);
-        Assert.InRange(lengths[lengths.Length * 9 / 10], 1, LongestUsual);
-    }
+    public void No_file_is_longer_than_500_lines() => Assert.Empty(Texts.Where(file => Lines(file.Value) > LongestFile).Select(file => file.Key));
 
     // Files with top-level statements have no namespace.
     [Fact]

@@ -5,9 +5,8 @@ using System.Text.RegularExpressions;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Peering.Limits;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Phases;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
 
 namespace BloomCoin.Architecture.Tests;
 
@@ -27,8 +26,6 @@ public sealed partial class SpecificationTests
     private static readonly Dictionary<(string Page, string Section), byte[][]> Expected = new()
     {
         [(Wire, "1.1")] = [Framed(new PingMessage(0x1122334455667788))],
-        [(Wire, "2.2")] = [Framed(new GetHeadersMessage(2501, 2000))],
-        [(Wire, "2.3")] = [Address("203.0.113.7:8333")],
         [(Wire, "3")] = [Version()],
         [(Wire, "4.1")] = [Phase()],
         [(Chain, "2.1")] = [Genesis.Bytes[..BlockHeader.Length].ToArray()],

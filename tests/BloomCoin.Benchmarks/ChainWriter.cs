@@ -1,5 +1,5 @@
 using BloomCoin.Chain;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Storage;
 
 namespace BloomCoin.Benchmarks;
 

@@ -6,6 +6,7 @@ using BloomCoin.Testing;
 namespace BloomCoin.Cli.Tests;
 
 /// <summary>Installs bloom in both ways, as a .NET tool and as a native file, and runs it.</summary>
+[Trait("Builds", "Programs")]
 public sealed class ToolPackageTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-tool-");

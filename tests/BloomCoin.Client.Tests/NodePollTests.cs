@@ -22,11 +22,11 @@ public sealed class NodePollTests
     }
 
     [Fact]
-    public async Task The_header_of_an_unchanged_tip_is_read_once()
+    public async Task The_end_of_an_unchanged_chain_is_read_in_every_eighth_poll()
     {
-        var (headers, polls) = (0, new NodePoll(_node));
-        _node.BeforeHeaders = () => headers++;
-        for (var poll = 0; poll < 3; poll++) Assert.Equal(new DateTimeOffset(2025, 1, 1, 0, 3, 0, TimeSpan.Zero), (await polls.Read(CancellationToken.None)).TipTime);
-        Assert.Equal(1, headers);
+        var (reads, polls) = (0, new NodePoll(_node));
+        _node.BeforeEnd = () => reads++;
+        for (var poll = 0; poll <= NodePoll.EndEvery; poll++) Assert.Equal(new DateTimeOffset(2025, 1, 1, 0, 3, 0, TimeSpan.Zero), (await polls.Read(CancellationToken.None)).TipTime);
+        Assert.Equal(2, reads);
     }
 }

@@ -11,7 +11,7 @@ internal sealed partial class GuidePage(params string[] path)
 
     public static GuidePage Azure { get; } = new("deploy", "azure", "README.md");
 
-    public static GuidePage Tls { get; } = new("docs", "tls.md");
+    public static GuidePage Security { get; } = new("docs", "security.md");
 
     public string Text { get; } = File.ReadAllText(RepositoryFile.Path(path));
 

@@ -1,2 +1,2 @@
-global using HashList = BloomCoin.Protocol.Messages.ItemList<System.ReadOnlySpan<byte>, BloomCoin.Protocol.Messages.HashLayout>;
-global using HeaderList = BloomCoin.Protocol.Messages.ItemList<System.ReadOnlySpan<byte>, BloomCoin.Protocol.Messages.HeaderLayout>;
+global using HashList = BloomCoin.Peering.Protocol.ItemList<System.ReadOnlySpan<byte>, BloomCoin.Peering.Protocol.HashLayout>;
+global using HeaderList = BloomCoin.Peering.Protocol.ItemList<System.ReadOnlySpan<byte>, BloomCoin.Peering.Protocol.HeaderLayout>;

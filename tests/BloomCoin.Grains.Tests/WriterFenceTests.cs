@@ -1,8 +1,10 @@
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Grains.Tests.Support;
-using BloomCoin.Storage;
+using BloomCoin.Peering.Addresses;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Grains.Tests;
 
@@ -68,8 +70,9 @@ public sealed class WriterFenceTests : IAsyncLifetime
 
         await KeepElsewhere(_alice.Pay(branch.Coinbase(1), fee: 5));
         await BanElsewhere("203.0.113.1");
-        var (address, writer) = (IPAddress.Parse("8.1.1.1").MapToIPv6().GetAddressBytes(), await _cluster.Storage.Writers.TakeOver("addresses"));
-        await _cluster.Storage.Addresses.Change(writer, new AddressChange([new StoredAddress(address, 8333, address, 1) { IsTried = true, LastSeen = Since.ToUnixTimeSeconds() }], []));
+        var address = NetworkAddress.From(IPEndPoint.Parse("8.1.1.1:8333"));
+        var known = new KnownAddress(address, address.Address, isTried: true) { Services = NodeServices.Blocks, LastSeen = Since.ToUnixTimeSeconds() };
+        await _cluster.Storage.Addresses.Change(await _cluster.Storage.Writers.TakeOver("addresses"), [(address, known)]);
 
         await ChainCluster.Await(async () => (await Mempool.List(10)).Count == 1, () => Task.FromResult("the mempool is still the old one"));
         await ChainCluster.Await(async () => (await Bans.List(0, 10)).Length == 1, () => Task.FromResult("the ban list is still the old one"));
@@ -83,5 +86,5 @@ public sealed class WriterFenceTests : IAsyncLifetime
         await _cluster.Storage.Writers.TakeOver("mempool"), new MempoolChange([new KeptTransaction(0, transaction.Id, _cluster.Time.GetUtcNow(), IsLocal: false, transaction.Bytes)], [], []));
 
     private async Task BanElsewhere(string address) => await _cluster.Storage.Reputation.ChangeBans(
-        await _cluster.Storage.Writers.TakeOver("bans"), new StoredBan(address, Since, Until, "elsewhere", IsManual: true), []);
+        await _cluster.Storage.Writers.TakeOver("bans"), new AddressBan(address, Since, Until, "elsewhere", IsManual: true), []);
 }

@@ -1,7 +1,5 @@
 using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Crash;
-using BloomCoin.Node.Tests.HostilePeers;
-using BloomCoin.Node.Tests.Mining;
 using Xunit.Sdk;
 using Xunit.v3;
 
@@ -17,10 +15,7 @@ namespace BloomCoin.Node.Tests;
 /// </summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
-    private static readonly string[] Longest =
-    [
-        SiloCluster.OneAtATime, SiloCluster.OnSeparateHosts, nameof(PostgreSqlKillTests), nameof(SqliteKillTests), nameof(HostilePeerTests), nameof(SharingPaysTests),
-    ];
+    private static readonly string[] Longest = [SiloCluster.OneAtATime, SiloCluster.OnSeparateHosts, nameof(KillTests)];
 
     public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
         where T : ITestCollection =>

@@ -14,13 +14,16 @@ public sealed class TrustedNetworksTests
     [InlineData(" 10.1.0.0/16 , 192.0.2.7/32 ", "192.0.2.7", true)]
     [InlineData("10.1.0.0/16,192.0.2.7/32", "::ffff:10.2.0.1", false)]
     [InlineData("::/0", "10.1.0.1", false)]
+    [InlineData("192.0.2.7,::1", "192.0.2.7", true)]
+    [InlineData("192.0.2.7,::1", "::2", false)]
     [InlineData("", "127.0.0.1", false)]
     public void An_address_is_trusted_if_a_network_of_the_list_contains_it(string networks, string address, bool isTrusted) =>
         Assert.Equal(isTrusted, TrustedNetworks.Parse(networks).Contains(IPAddress.Parse(address)));
 
     [Theory]
-    [InlineData("127.0.0.1")]
     [InlineData("10/8")]
+    [InlineData("010.0.0.0/8")]   // .NET reads an octal number
+    [InlineData("192.168.010.020")]
     [InlineData("10.0.0.0/33")]
     [InlineData("10.0.0.0/8;::1/128")]
     [InlineData("localhost/8")]

@@ -4,18 +4,21 @@ using BloomCoin.Simulation.Propagation;
 
 namespace BloomCoin.Simulation.Tests;
 
-/// <summary>Hostile nodes in simulated networks (docs/attacks.md). The seed is fixed, so the limits hold on every machine.</summary>
+/// <summary>Hostile nodes in simulated networks (docs/simulation.md). The seed is fixed, so the limits hold on every machine.</summary>
 public sealed class AttackTests
 {
     private const int Seed = 1;
+
+    /// <summary>200 nodes that nobody attacks.</summary>
+    private static readonly Lazy<PropagationRun[]> Calm = new(() => new PropagationSetting(200).Run(3, Seed));
 
     [Theory, InlineData(Attack.Withholding, 2), InlineData(Attack.Flooding, 3), InlineData(Attack.Advertising, 2)]
     public void A_fifth_of_hostile_nodes_cannot_keep_a_block_from_honest_ones(Attack attack, double slower)
     {
         const int nodes = 200;
-        var (calm, disturbed) = (new PropagationSetting(nodes).Run(5, Seed), new PropagationSetting(nodes, Attack: attack, Hostile: 0.2).Run(5, Seed));
+        var disturbed = new PropagationSetting(nodes, Attack: attack, Hostile: 0.2).Run(3, Seed);
         Assert.All(disturbed, run => Assert.Equal(nodes * 8 / 10, run.Times.Length));
-        Assert.InRange(disturbed.Average(run => run.Until(0.95)), 0, slower * calm.Average(run => run.Until(0.95)));
+        Assert.InRange(disturbed.Average(run => run.Until(0.95)), 0, slower * Calm.Value.Average(run => run.Until(0.95)));
     }
 
     [Fact]

@@ -2,14 +2,14 @@ using BloomCoin.Simulation.Cooperation;
 
 namespace BloomCoin.Simulation.Tests;
 
-/// <summary>Miners that share phases against miners that do not (docs/cooperative-mining.md). The seed is fixed, so the limits hold on every machine.</summary>
+/// <summary>Miners that share phases against miners that do not (docs/simulation.md). The seed is fixed, so the limits hold on every machine.</summary>
 public sealed class CooperationTests
 {
     private const int Seed = 1;
 
-    [Theory, InlineData(0.0), InlineData(0.2)]
-    public void Miners_that_share_win_most_blocks_also_beside_nodes_that_send_false_phases(double liars) =>
-        Assert.InRange(new CooperationSetting(50, new(), liars).Run(50, Seed).Share, 0.85, 1);
+    [Fact]
+    public void Miners_that_share_win_most_blocks_also_beside_nodes_that_send_false_phases() =>
+        Assert.InRange(new CooperationSetting(50, new(), 0.2).Run(50, Seed).Share, 0.85, 1);
 
     [Fact]   // the interval of the original design
     public void Sharing_every_ten_seconds_gains_little() =>

@@ -27,6 +27,17 @@ public sealed class SealingTests
         Assert.InRange(times.Mean, 0.85 * mean, 1.15 * mean);
     }
 
+    [Theory]   // spec/networks 2.9
+    [InlineData(3, null, 0.45, 3)]
+    [InlineData(7, null, 0.6, 7)]
+    [InlineData(3, 5, 8, 14)]
+    public void Nineteen_of_twenty_payments_are_in_a_block_and_final_in_time(int sealers, int? perSecond, double inBlock, double final)
+    {
+        var times = new PaymentSetting(sealers, perSecond).Run(Seed);
+        Assert.InRange(new Distribution(times.Select(payment => payment.Block)).Quantile(0.95), 0, inBlock);
+        Assert.InRange(new Distribution(times.Select(payment => payment.Final)).Quantile(0.95), 0, final);
+    }
+
     [Fact]
     public void A_network_that_loses_a_third_of_its_sealers_goes_on_at_the_same_pace()
     {

@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Testing;
@@ -29,15 +30,19 @@ internal sealed class NodeServer : IDisposable
     /// <param name="trustedProxies">The networks of trusted proxies, as in 127.0.0.2/32.</param>
     /// <param name="requestsPerSecond">The rate limit.</param>
     /// <param name="port">The port, for example that of a stopped server; a free one by default.</param>
-    public static async Task<NodeServer> Start(IBloomClient node, string? token = null, string[]? trustedProxies = null, int requestsPerSecond = 100_000, int port = 0)
+    /// <param name="hasDashboard">Whether to serve the Orleans dashboard.</param>
+    /// <param name="reasons">Returns why the node is degraded; empty while it is healthy.</param>
+    /// <param name="network">The network; the devnet by default.</param>
+    public static async Task<NodeServer> Start(IBloomClient node, string? token = null, string[]? trustedProxies = null, int requestsPerSecond = 100_000, int port = 0, bool hasDashboard = true, Func<string>? reasons = null, ChainParameters? network = null)
     {
         var log = new Lines();
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders().AddProvider(log).SetMinimumLevel(LogLevel.Warning);
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port));
-        builder.Services.AddSingleton<TimeProvider>(new TimeWithoutTimers()).AddSingleton(ChainParameters.Devnet).AddSingleton(node);
+        builder.Services.AddSingleton<TimeProvider>(new TimeWithoutTimers()).AddSingleton(network ?? ChainParameters.Devnet).AddSingleton(node);
         builder.Services.AddBloomCoinWeb(new WebSettings(
-            IsLoopback: true, token, [.. (trustedProxies ?? []).Select(proxy => IPNetwork.Parse(proxy))], HasDashboard: true, requestsPerSecond));
+            IsLoopback: true, token, [.. (trustedProxies ?? []).Select(proxy => IPNetwork.Parse(proxy))], hasDashboard, requestsPerSecond));
+        builder.Services.AddHealthChecks().AddCheck("test", () => reasons?.Invoke() is { Length: > 0 } why ? HealthCheckResult.Degraded(why) : HealthCheckResult.Healthy());
         var application = builder.Build();
         application.MapBloomCoinWeb();
         await application.StartAsync();

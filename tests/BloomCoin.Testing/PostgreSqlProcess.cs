@@ -35,7 +35,9 @@ internal sealed class PostgreSqlProcess : IAsyncDisposable
     /// <param name="address">The address that the server listens on.</param>
     /// <param name="under">A command that runs the server on another host, such as ip netns exec.</param>
     /// <param name="given">The port; null for a random one.</param>
-    public static async Task<PostgreSqlProcess> Start(bool durable, string address = "127.0.0.1", IReadOnlyList<string>? under = null, int? given = null)
+    /// <param name="primary">The connection string of the server that this one is a standby of; null for an independent server.</param>
+    public static async Task<PostgreSqlProcess> Start(
+        bool durable, string address = "127.0.0.1", IReadOnlyList<string>? under = null, int? given = null, string? primary = null)
     {
         var binaries = FindBinaries();
         string? output = null;
@@ -44,8 +46,16 @@ internal sealed class PostgreSqlProcess : IAsyncDisposable
             var folder = Directory.CreateTempSubdirectory("bloom-postgres-").FullName;
             if (Environment.IsPrivilegedProcess)
                 await Process.Start("chown", ["postgres", folder]).WaitForExitAsync();
-            await InitDb(binaries, Path.Combine(folder, "data"));
-            await File.AppendAllTextAsync(Path.Combine(folder, "data", "pg_hba.conf"), $"host all all {address}/24 trust\n");
+            if (primary is null)
+            {
+                await Prepare(binaries, "initdb", "-D", Path.Combine(folder, "data"), "-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync");
+                await File.AppendAllTextAsync(Path.Combine(folder, "data", "pg_hba.conf"), $"host all all {address}/24 trust\n");
+            }
+            else
+            {
+                var from = new NpgsqlConnectionStringBuilder(primary);
+                await Prepare(binaries, "pg_basebackup", "-D", Path.Combine(folder, "data"), "-d", $"host={from.Host} port={from.Port} user=postgres", "-R", "-c", "fast", "--no-sync");
+            }
 
             var port = given ?? RandomNumberGenerator.GetInt32(20_000, 32_000);   // below the range that the system assigns to outgoing connections
             var shell = Launch(binaries, folder, address, port, durable, under ?? []);
@@ -58,12 +68,23 @@ internal sealed class PostgreSqlProcess : IAsyncDisposable
         throw new InvalidOperationException($"PostgreSQL did not start: {output}");
     }
 
+    /// <summary>Sends a signal, such as STOP, to all processes of the server.</summary>
+    public async Task Signal(string signal)
+    {
+        var server = ChildrenOf(_shell.Id)[0];
+        using var kill = Process.Start("kill", ["-s", signal, server, .. ChildrenOf(int.Parse(server, CultureInfo.InvariantCulture))]);
+        await kill.WaitForExitAsync();
+    }
+
     public async ValueTask DisposeAsync()
     {
         _shell.StandardInput.Close();
         await _shell.WaitForExitAsync();
         _shell.Dispose();
     }
+
+    private static string[] ChildrenOf(int process) =>
+        File.ReadAllText(string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/task/{process}/children")).Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
     private static string FindBinaries()
     {
@@ -78,15 +99,14 @@ internal sealed class PostgreSqlProcess : IAsyncDisposable
             : Path.Combine(found, "bin");
     }
 
-    private static async Task InitDb(string binaries, string data)
+    private static async Task Prepare(string binaries, string program, params string[] arguments)
     {
-        using var process = Process.Start(AsPostgres(Path.Combine(binaries, "initdb"),
-            "-D", data, "-U", "postgres", "-A", "trust", "-E", "UTF8", "--locale=C", "--no-sync"))!;
+        using var process = Process.Start(AsPostgres(Path.Combine(binaries, program), arguments))!;
         var errors = process.StandardError.ReadToEndAsync();
         await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
         if (process.ExitCode != 0)
-            throw new InvalidOperationException($"initdb failed: {await errors}");
+            throw new InvalidOperationException($"{program} failed: {await errors}");
     }
 
     /// <summary>Starts the server, without fsync unless it must be durable: a killed client loses no data, and tests do not cover a failure of the machine.</summary>
@@ -113,7 +133,7 @@ internal sealed class PostgreSqlProcess : IAsyncDisposable
         while (await log.ReadLineAsync() is { } line)
         {
             lines.Add(line);
-            if (!line.Contains("database system is ready to accept connections", StringComparison.Ordinal))
+            if (!line.Contains("database system is ready to accept", StringComparison.Ordinal))
                 continue;
             _ = log.BaseStream.CopyToAsync(Stream.Null);   // a full pipe would stop the server
             return (true, "");

@@ -15,6 +15,7 @@ public sealed class PostgreSqlServer : IAsyncDisposable
     private readonly Lazy<Task<PostgreSqlProcess?>> _process;
     private readonly string? _given = Environment.GetEnvironmentVariable(Variable);
     private int _databases;
+    private bool _isPaused;
 
     public PostgreSqlServer()
         : this(durable: false)
@@ -24,8 +25,7 @@ public sealed class PostgreSqlServer : IAsyncDisposable
     private PostgreSqlServer(bool durable) =>
         _process = new(async () => _given is null ? await PostgreSqlProcess.Start(durable) : null);
 
-    private PostgreSqlServer(string address, IReadOnlyList<string> under, int? port) =>
-        (_given, _process) = (null, new(async () => await PostgreSqlProcess.Start(durable: false, address, under, port)));
+    private PostgreSqlServer(Func<Task<PostgreSqlProcess>> start) => (_given, _process) = (null, new(async () => await start()));
 
     /// <summary>Creates a server for measurements. As in production, it writes commits to the disk before it acknowledges them.</summary>
     public static PostgreSqlServer Durable() => new(durable: true);
@@ -34,7 +34,19 @@ public sealed class PostgreSqlServer : IAsyncDisposable
     /// <param name="address">The host's address in a /24 network.</param>
     /// <param name="under">The command that runs programs on that host.</param>
     /// <param name="port">The port; null for a random one.</param>
-    public static PostgreSqlServer On(string address, IReadOnlyList<string> under, int? port = null) => new(address, under, port);
+    public static PostgreSqlServer On(string address, IReadOnlyList<string> under, int? port = null) =>
+        new(() => PostgreSqlProcess.Start(durable: false, address, under, port));
+
+    /// <summary>Creates a server for one test, which may change its settings, stop it or promote a standby. Its commits are durable, so they can wait for a standby.</summary>
+    public static PostgreSqlServer Own() => new(() => PostgreSqlProcess.Start(durable: true));
+
+    /// <summary>Starts a standby of the server with this connection string, and returns the connection string of the same database there.</summary>
+    public static async Task<(PostgreSqlServer Standby, string ConnectionString)> StandbyOf(string connectionString)
+    {
+        var standby = new PostgreSqlServer(() => PostgreSqlProcess.Start(durable: true, primary: connectionString));
+        var there = new NpgsqlConnectionStringBuilder((await standby._process.Value)!.ConnectionString);
+        return (standby, new NpgsqlConnectionStringBuilder(connectionString) { Host = there.Host, Port = there.Port }.ToString());
+    }
 
     /// <summary>Creates the role and the database that a connection string names.</summary>
     public async Task Make(string connectionString)
@@ -58,10 +70,22 @@ public sealed class PostgreSqlServer : IAsyncDisposable
     /// <returns>The connection string of the copy.</returns>
     public Task<string> CopyDatabase(string connectionString) => Create($"TEMPLATE {new NpgsqlConnectionStringBuilder(connectionString).Database}");
 
+    /// <summary>Pauses all processes of a server that this object has started. It answers nothing until <see cref="Continue"/>, and its connections stay open.</summary>
+    public Task Pause() => Signal("STOP", isPaused: true);
+
+    public Task Continue() => Signal("CONT", isPaused: false);
+
     public async ValueTask DisposeAsync()
     {
+        if (_isPaused) await Continue();   // else it could not end
         if (_process.IsValueCreated && await _process.Value is { } process)
             await process.DisposeAsync();
+    }
+
+    private async Task Signal(string signal, bool isPaused)
+    {
+        await (await _process.Value)!.Signal(signal);
+        _isPaused = isPaused;
     }
 
     private async Task<string> Create(string options)

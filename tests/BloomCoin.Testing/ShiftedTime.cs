@@ -12,11 +12,14 @@ public sealed class ShiftedTime : TimeProvider
     /// </summary>
     public int TimerFactor { get; set; } = 1;
 
+    /// <summary>How far the machine's clock is wrong. Durations are right all the same.</summary>
+    public TimeSpan ClockError { get; set; }
+
     private TimeSpan Ahead => TimeSpan.FromTicks(Interlocked.Read(ref _ahead));
 
     public void Advance(TimeSpan by) => Interlocked.Add(ref _ahead, by.Ticks);
 
-    public override DateTimeOffset GetUtcNow() => System.GetUtcNow() + Ahead;
+    public override DateTimeOffset GetUtcNow() => System.GetUtcNow() + Ahead + ClockError;
 
     public override long GetTimestamp() => (System.GetElapsedTime(0) + Ahead).Ticks;
 

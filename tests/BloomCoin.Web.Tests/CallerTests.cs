@@ -1,4 +1,5 @@
 using System.Net;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Web.Tests;
 
@@ -26,6 +27,14 @@ public sealed class CallerTests
         Assert.Contains(Shown, await Body(await web.Get("/api/v1/peers")), StringComparison.Ordinal);
         Assert.Contains(Hidden, await Body(await web.Get("/api/v1/peers", headers: (header, value))), StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.Forbidden, (await web.Get("/dashboard/", headers: (header, value))).StatusCode);
+    }
+
+    [Fact]
+    public async Task The_dashboard_can_be_disabled()
+    {
+        using var server = await NodeServer.Start(SilentNode.Make().Client, hasDashboard: false);
+        using var http = new HttpClient();
+        Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync(new Uri($"{server.Address}/dashboard/"), TestContext.Current.CancellationToken)).StatusCode);
     }
 
     [Fact]
@@ -72,6 +81,18 @@ public sealed class CallerTests
     }
 
     [Fact]
+    public async Task Only_callers_with_the_token_have_no_limit()
+    {
+        const string token = "a token for this test";
+        using var web = await WebServer.Start(token, requestsPerSecond: 1);
+        for (var i = 0; i < 20; i++) Assert.Equal(HttpStatusCode.OK, (await web.Get("/api/v1/peers", headers: ("Authorization", $"Bearer {token}"))).StatusCode);
+        HttpStatusCode guessed;
+        do guessed = (await web.Get("/api/v1/peers", headers: ("Authorization", "Bearer a guess"))).StatusCode;
+        while (guessed == HttpStatusCode.OK);
+        Assert.Equal(HttpStatusCode.TooManyRequests, guessed);
+    }
+
+    [Fact]
     public async Task Clients_behind_an_unknown_proxy_do_not_use_up_the_limit_of_the_machine_itself()
     {
         using var web = await WebServer.Start(requestsPerSecond: 1);
@@ -113,6 +134,17 @@ public sealed class CallerTests
         Assert.Equal(HttpStatusCode.OK, (await web.Get("/", "127.0.0.2", host, forwarded)).StatusCode);
         Assert.Equal(HttpStatusCode.BadRequest, (await web.Get("/", "127.0.0.2", host)).StatusCode);
         Assert.Equal(HttpStatusCode.BadRequest, (await web.Get("/", "127.0.0.1", host, forwarded)).StatusCode);
+    }
+
+    [Theory]   // a node can listen on any loopback address, and serves it under this address
+    [InlineData("localhost:8080", HttpStatusCode.OK)]
+    [InlineData("127.0.0.2:8080", HttpStatusCode.OK)]
+    [InlineData("[::1]:8080", HttpStatusCode.OK)]
+    [InlineData("192.0.2.1:8080", HttpStatusCode.BadRequest)]
+    public async Task On_loopback_each_loopback_address_is_a_host_name(string host, HttpStatusCode expected)
+    {
+        using var web = await WebServer.Start();
+        Assert.Equal(expected, (await web.Get("/", headers: ("Host", host))).StatusCode);
     }
 
     /// <summary>Sends up to 20 requests until one fails, and returns the last status.</summary>

@@ -2,6 +2,7 @@ using System.Net;
 using BloomCoin.Web.Api;
 using BloomCoin.Web.Live;
 using Microsoft.AspNetCore.Http.Json;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
 
@@ -14,12 +15,13 @@ public sealed class LiveFeedTests : IAsyncDisposable
     private readonly FakeTimeProvider _time = new();
     private readonly SilentNode _node = SilentNode.Make();
     private readonly PendingTransactions _mempool;
+    private readonly Checks _health = new();
     private readonly LiveFeed _feed;
 
     public LiveFeedTests()
     {
         _mempool = new PendingTransactions(_node.Client, _time);
-        _feed = new LiveFeed(_node.Client, _mempool, new LatestPayments(_node.Client, _mempool), _time, Options.Create(new JsonOptions()));
+        _feed = new LiveFeed(_node.Client, _mempool, new LatestPayments(_node.Client, _mempool), _health, _time, Options.Create(new JsonOptions()));
     }
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -61,6 +63,24 @@ public sealed class LiveFeedTests : IAsyncDisposable
         Assert.True(_node.Calls > asked);
     }
 
+    [Fact]   // a node that does not answer is the one whose viewers must learn why
+    public async Task Viewers_learn_what_needs_attention_also_while_the_node_fails()
+    {
+        _health.Reason = "the database does not answer";
+        await _feed.StartAsync(Cancellation);
+        Assert.True(_feed.TryEnter(Address(1)));
+        await using var frames = _feed.Watch(Cancellation).GetAsyncEnumerator(Cancellation);
+        LiveFrame frame;
+        do
+        {
+            var next = NextFailure(frames);
+            for (; !next.IsCompleted; await Task.Yield()) _time.Advance(Beat);
+            frame = await next;
+        }
+        while (frame.Health is null);
+        Assert.Contains("the database does not answer", frame.Health, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_viewer_after_a_pause_does_not_get_an_old_frame()
     {
@@ -72,7 +92,7 @@ public sealed class LiveFeedTests : IAsyncDisposable
         Assert.True(_feed.TryEnter(Address(1)));
         await using var later = _feed.Watch(Cancellation).GetAsyncEnumerator(Cancellation);
         Assert.True(await later.MoveNextAsync());
-        Assert.Equal(new LiveFrame(null, null, null, null, null), later.Current);
+        Assert.Equal(new LiveFrame(null, null, null, null, null, null), later.Current);
     }
 
     [Fact]
@@ -108,5 +128,16 @@ public sealed class LiveFeedTests : IAsyncDisposable
         }
 
         throw new InvalidOperationException("there are no more frames");
+    }
+
+    private sealed class Checks : HealthCheckService
+    {
+        public string? Reason { get; set; }
+
+        public override Task<HealthReport> CheckHealthAsync(Func<HealthCheckRegistration, bool>? predicate, CancellationToken cancellationToken = default)
+        {
+            var entry = new HealthReportEntry(Reason is null ? HealthStatus.Healthy : HealthStatus.Degraded, Reason, TimeSpan.Zero, null, null);
+            return Task.FromResult(new HealthReport(new Dictionary<string, HealthReportEntry>(StringComparer.Ordinal) { ["test"] = entry }, TimeSpan.Zero));
+        }
     }
 }

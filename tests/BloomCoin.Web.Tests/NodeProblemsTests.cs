@@ -19,6 +19,7 @@ public sealed class NodeProblemsTests
     [Theory]
     [InlineData("application/json;charset=nope", "{}", 415, "the body must be JSON in UTF-8: Content-Type: application/json")]
     [InlineData("application/json; charset=\"utf-16\"", "{}", 415, "the body must be JSON in UTF-8: Content-Type: application/json")]
+    [InlineData("text/plain", "{}", 415, "the body must be JSON in UTF-8: Content-Type: application/json")]
     [InlineData(null, "{}", 415, "the body must be JSON in UTF-8: Content-Type: application/json")]
     [InlineData("application/json; charset=\"UTF-8\"", "", 400, "the body does not match the schema in /openapi/v1.json")]
     [InlineData("application/json", "[", 400, "the body does not match the schema in /openapi/v1.json")]
@@ -32,10 +33,30 @@ public sealed class NodeProblemsTests
     [Theory]
     [InlineData("/api/v1/peers?limit=many", "limit is missing or does not match the schema in /openapi/v1.json")]
     [InlineData("/api/v1/peers?sort=colour", "sort is missing or does not match the schema in /openapi/v1.json")]
+    [InlineData("/api/v1/peers?limit=0", "The field limit must be between 1 and 1000")]
     public async Task An_invalid_parameter_is_reported_without_its_type(string path, string detail)
     {
         using var web = await WebServer.Start();
         await IsProblem(await web.Get(path), 400, detail);
+    }
+
+    [Fact]
+    public async Task A_busy_mempool_is_no_fault_and_the_answer_says_when_to_repeat_the_payment()
+    {
+        using var web = await WebServer.Start();
+        var answer = await web.Post("/api/v1/transactions", "application/json", """{ "hex": "00" }""");
+        await IsProblem(answer, 503, "the node is busy and has not carried out the request; repeat it");
+        Assert.NotNull(answer.Headers.RetryAfter?.Delta);
+        Assert.Equal(["Warning: POST /api/v1/transactions failed because a part of the node is unavailable: LimitExceededException: 5000 transactions wait"], web.Log);
+    }
+
+    [Fact]
+    public async Task A_body_that_is_too_long_a_wrong_path_and_a_wrong_method_are_explained()
+    {
+        using var web = await WebServer.Start();
+        await IsProblem(await web.Post("/api/v1/transactions", "application/json", $$"""{ "hex": "{{new string('0', 31_000_000)}}" }"""), 413, "the body is too long");
+        await IsProblem(await web.Get("/api/v1/nothing"), 404, "there is no such path; /openapi/v1.json lists all of the API");
+        await IsProblem(await web.Post("/api/v1/tip", "application/json", "{}"), 405, "the path does not accept POST");
     }
 
     private static async Task IsProblem(HttpResponseMessage answer, int status, string detail)

@@ -28,7 +28,7 @@ public sealed class OpenStreamsTests
     {
         var (context, response) = (new DefaultHttpContext(), new Response());
         context.Features.Set<IHttpResponseFeature>(response);
-        context.Features.Set(new Caller(new CallerAccount(new IPAddress([203, 0, 113, address]), IsLocal: false), IsOperator: false));
+        context.Features.Set(new Caller(new CallerAccount(new IPAddress([203, 0, 113, address]), IsLocal: false), hasToken: false, () => false));
         return streams.Enter(context) is { } refusal
             ? refusal.StatusCode == StatusCodes.Status503ServiceUnavailable ? null : throw new InvalidOperationException($"{refusal.StatusCode}")
             : response;

@@ -66,6 +66,19 @@ public sealed class PendingTransactionsTests : IDisposable
         Assert.Equal(100ul, pending.Facts.Fee);
     }
 
+    [Fact]   // who is paid must not take it for a payment that only waits for its block
+    public async Task A_payment_that_can_still_be_lost_is_contested_for_payer_and_payee()
+    {
+        var payment = Pay(1);
+        _waiting.Add(payment);
+        Assert.Null(Assert.Single(await _pending.Read(Cancellation)).For(Payee.ToString())!.Contested);
+
+        _waiting.Contested.Add(payment.Id);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        var pending = Assert.Single(await _pending.Read(Cancellation));
+        Assert.Equal((true, true, true), (pending.For(Payee.ToString())!.Contested, pending.For(Payer.ToString())!.Contested, pending.Payments.Single().Contested));
+    }
+
     [Fact]   // the mempool is read before the chain, and at most once a second
     public async Task A_payment_that_has_just_entered_a_block_is_listed_once()
     {
@@ -83,6 +96,8 @@ public sealed class PendingTransactionsTests : IDisposable
     /// <summary>A mempool that counts its queries, and a chain. Each transaction spends an output of 1000 units of the payer.</summary>
     private sealed class WaitingNode : IMempoolClient, ILedgerClient, IChainClient
     {
+        public HashSet<Hash256> Contested { get; } = [];
+
         private readonly List<Transaction> _transactions = [];
         private readonly List<BlockPayment> _payments = [];
 
@@ -116,10 +131,14 @@ public sealed class PendingTransactionsTests : IDisposable
             return Task.FromResult(new TransactionAnswer(TransactionBatch.Of(found), txids.Count, []));
         }
 
+        public Task<AvailableFunds> GetAvailable(Hash256 address, CancellationToken cancellation = default) => throw new NotSupportedException();
+
         public Task<KnownOutput[]> FindOutputs(OutPoint[] outputs, CancellationToken cancellation = default) =>
             Task.FromResult(Array.ConvertAll(outputs, output => new KnownOutput(output, 1000, Payer)));
 
         public Task<bool[]> FindSpent(OutPoint[] outputs, CancellationToken cancellation = default) => throw new NotSupportedException();
+
+        public Task<bool[]> FindContested(Hash256[] txids, CancellationToken cancellation = default) => Task.FromResult(Array.ConvertAll(txids, Contested.Contains));
 
         public Task<Balance> GetBalance(Hash256 address, CancellationToken cancellation = default) => throw new NotSupportedException();
 

@@ -19,6 +19,8 @@ public class SilentNode : DispatchProxy
 
     public ILedgerClient? Ledger { get; set; }
 
+    public ITransactionsClient? Transactions { get; set; }
+
     public IBloomClient Client => (IBloomClient)(object)this;
 
     public static SilentNode Make() => (SilentNode)(object)Create<IBloomClient, SilentNode>();
@@ -32,6 +34,7 @@ public class SilentNode : DispatchProxy
             $"get_{nameof(IBloomClient.Chain)}" => Chain,
             $"get_{nameof(IBloomClient.Mempool)}" => Mempool,
             $"get_{nameof(IBloomClient.Ledger)}" => Ledger,
+            $"get_{nameof(IBloomClient.Transactions)}" => Transactions,
             _ => null,
         };
         return part ?? throw new InvalidOperationException("the node is silent");

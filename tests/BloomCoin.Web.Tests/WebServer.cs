@@ -1,27 +1,30 @@
 using System.Net;
 using System.Net.Sockets;
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Testing;
 
 namespace BloomCoin.Web.Tests;
 
-/// <summary>The HTTP server of a node that fails all calls except those for its peers, and requests to it.</summary>
+/// <summary>The HTTP server of a node that fails all calls except those for its peers and is too busy for transactions, and requests to it.</summary>
 internal sealed class WebServer : IDisposable
 {
     private readonly NodeServer _server;
-    private readonly Uri _address;
 
-    private WebServer(NodeServer server) => (_server, _address) = (server, new Uri(server.Address));
+    private WebServer(NodeServer server) => (_server, Address) = (server, new Uri(server.Address));
+
+    public Uri Address { get; }
 
     /// <summary>The log messages of level Warning and above.</summary>
     public IEnumerable<string> Log => _server.Log;
 
-    public static async Task<WebServer> Start(string? token = null, string[]? trustedProxies = null, int requestsPerSecond = 1000)
+    public static async Task<WebServer> Start(string? token = null, string[]? trustedProxies = null, int requestsPerSecond = 1000, ChainParameters? network = null)
     {
         var node = SilentNode.Make();
         node.Peers = new OnePeer();
-        return new WebServer(await NodeServer.Start(node.Client, token, trustedProxies, requestsPerSecond));
+        node.Transactions = new FullMempool();
+        return new WebServer(await NodeServer.Start(node.Client, token, trustedProxies, requestsPerSecond, network: network));
     }
 
     /// <summary>Sends a request over a new connection.</summary>
@@ -30,20 +33,21 @@ internal sealed class WebServer : IDisposable
     /// <param name="headers">The headers.</param>
     public async Task<HttpResponseMessage> Get(string path, string from = "127.0.0.1", params (string Name, string Value)[] headers)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(_address, path));
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(Address, path));
         foreach (var (name, value) in headers) request.Headers.Add(name, value);
         return await Send(request, from);
     }
 
-    public async Task<HttpResponseMessage> Get(string path, Version version)
+    public async Task<HttpResponseMessage> Get(string path, Version version, HttpMethod? method = null)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(_address, path)) { Version = version };
+        using var request = new HttpRequestMessage(method ?? HttpMethod.Get, new Uri(Address, path)) { Version = version };
         return await Send(request, "127.0.0.1");
     }
 
     public async Task<HttpResponseMessage> Post(string path, string? contentType, string body)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(_address, path)) { Content = new ByteArrayContent(System.Text.Encoding.UTF8.GetBytes(body)) };
+        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(Address, path)) { Content = new ByteArrayContent(System.Text.Encoding.UTF8.GetBytes(body)) };
+        request.Headers.ExpectContinue = true;   // otherwise a server that refuses a long body would close the connection while it arrives
         if (contentType is not null) request.Content.Headers.TryAddWithoutValidation("Content-Type", contentType);
         return await Send(request, "127.0.0.1");
     }
@@ -54,6 +58,7 @@ internal sealed class WebServer : IDisposable
     {
         using var http = new HttpClient(new SocketsHttpHandler
         {
+            Expect100ContinueTimeout = TimeSpan.FromMinutes(1),   // a body that is sent without the server's consent can meet a closed connection
             ConnectCallback = async (context, cancellation) =>
             {
                 var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -63,6 +68,11 @@ internal sealed class WebServer : IDisposable
             },
         });
         return await http.SendAsync(request, TestContext.Current.CancellationToken);
+    }
+
+    private sealed class FullMempool : ITransactionsClient
+    {
+        public Task<SubmitReport> Submit(TransactionBatch transactions, CancellationToken cancellation = default) => throw new LimitExceededException("5000 transactions wait");
     }
 
     private sealed class OnePeer : IPeersClient

@@ -1,4 +1,4 @@
-# The part that compute silos and gateways share. docs/operations.md explains the probes and the shutdown.
+# The part that compute silos and gateways share. deploy/kubernetes/README.md explains the probes and the shutdown.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -21,13 +21,6 @@ spec:
         seccompProfile:
           type: RuntimeDefault
       topologySpreadConstraints:
-        - topologyKey: topology.kubernetes.io/zone
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              app.kubernetes.io/part-of: bloomcoin
-          matchLabelKeys: [app.kubernetes.io/component, pod-template-hash]
         - topologyKey: kubernetes.io/hostname
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
@@ -103,7 +96,7 @@ spec:
               path: /health/live
               port: http
             periodSeconds: 2
-            failureThreshold: 60
+            failureThreshold: 150   # the kubelet goes on counting when a container restarts
           livenessProbe:
             httpGet:
               path: /health/live
@@ -126,6 +119,7 @@ spec:
             name: bloomcoin-appsettings
         - name: network
           configMap:
+            optional: true # not needed if an overlay sets Bloom__Network to mainnet or devnet
             name: bloomcoin-network
         # For temporary files. Everything that must survive the pod is in the database.
         - name: data

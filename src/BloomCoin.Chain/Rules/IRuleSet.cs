@@ -23,6 +23,11 @@ public interface IRuleSet
     /// <summary>Returns whether the chain that ends in <paramref name="tip"/> is better than the one that ends in <paramref name="best"/>.</summary>
     bool IsBetter(ChainTip tip, ChainTip best);
 
+    /// <summary>Returns the most units that a coinbase may claim (rule 6).</summary>
+    /// <param name="height">The height of its block.</param>
+    /// <param name="fees">The fees of the block, in units.</param>
+    UInt128 MostClaimed(int height, UInt128 fees) => Rewards.At(height) + fees;
+
     /// <summary>Checks the part of rule 7 that concerns the block alone: its certificate, its coinbase and its seal. Returns null if it holds.</summary>
     /// <param name="block">A block that obeys rules 1 to 3.</param>
     /// <param name="isValid">Verifies an Ed25519 signature.</param>

@@ -6,6 +6,7 @@ namespace BloomCoin.Chain.Rules;
 /// The rules of all networks but mainnet: known keys seal the blocks, difficulty follows every block, and the best chain is the longest (spec/networks 2
 /// and 3).
 /// </summary>
+/// <remarks>The definition can be replaced while the rules are in use. So each check reads <see cref="Network"/> anew, and nothing copies from it.</remarks>
 /// <param name="network">The definition of the network.</param>
 /// <param name="genesisHash">The hash of its genesis block.</param>
 public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) : IRuleSet
@@ -13,7 +14,14 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     /// <summary>The longest time that a miner leaves to each sealer whose turn it is rather.</summary>
     private static readonly TimeSpan LongestCourtesy = TimeSpan.FromSeconds(1);
 
-    public NetworkDefinition Network => network;
+    private volatile NetworkDefinition _network = network;
+
+    /// <summary>The current definition of the network.</summary>
+    public NetworkDefinition Network
+    {
+        get => _network;
+        internal set => _network = value;
+    }
 
     public Hash256 GenesisHash => genesisHash;
 
@@ -31,7 +39,7 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
 
     /// <summary>Returns the difficulty of a block whose timestamp is <paramref name="elapsed"/> seconds after its parent's.</summary>
     public uint NextDifficulty(uint parentDifficulty, long elapsed) =>
-        Retarget.Next(parentDifficulty, Retarget.Millionths(network.BlockTime, elapsed), unit: 1_000_000);
+        Retarget.Next(parentDifficulty, Retarget.Millionths(Network.BlockTime, elapsed), unit: 1_000_000);
 
     /// <summary>Returns 1. Work by difficulty would reward blocks that are dated back.</summary>
     public ChainWork WorkOf(uint difficulty) => new(1);
@@ -41,6 +49,12 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     /// saw first, a network with as few sealers as it needs could stop for good.
     /// </summary>
     public bool IsBetter(ChainTip tip, ChainTip best) => tip.Work > best.Work || (tip.Work == best.Work && tip.Hash < best.Hash);
+
+    /// <summary>
+    /// Returns the reward and the fees. A reward that the definition sets comes with a bound: as much as one output can have (spec/networks 1.6).
+    /// </summary>
+    public UInt128 MostClaimed(int height, UInt128 fees) =>
+        Network.RewardAt(height) is { } reward ? UInt128.Min(reward + fees, Constants.MaxAmount) : Rewards.At(height) + fees;
 
     public RuleViolation? CheckSeal(Block block, Func<BlockSeal, bool> isValid)
     {
@@ -55,14 +69,14 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
         }
 
         var height = coinbase.Inputs[0].Spends.Index;   // rule 3 compares it with the block's height when the parent is known
-        if (height > int.MaxValue || !network.SealersAt((int)height).Contains(block.Sealer))
+        if (height > int.MaxValue || !Network.SealersAt((int)height).Contains(block.Sealer))
             return RuleViolation.Of(Fault.NoSealer, $"{block.Sealer} is not a sealer at height {height}");
         return isValid(BlockSeal.Of(block, genesisHash)) ? null : RuleViolation.Of(Fault.BadSeal, $"the seal does not verify by {block.Sealer}");
     }
 
     public RuleViolation? CheckTurn(Block block, int height, SealerHistory before)
     {
-        var others = OthersBetween(network.SealersAt(height).Count);
+        var others = OthersBetween(Network.SealersAt(height).Count);
         return before.BlocksSince(block.Sealer) is var since && since >= others ? null : RuleViolation.Of(Fault.SealedTooSoon,
             $"{block.Sealer} sealed the block {since + 1} before this one; {others} blocks of other sealers must lie between");
     }
@@ -78,9 +92,9 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     /// <returns>The time; null if the key may not seal this block.</returns>
     public TimeSpan? WaitAfterBloom(Hash256 sealer, int height, SealerHistory before)
     {
-        var (sealers, since) = (network.SealersAt(height), before.BlocksSince(sealer));
+        var (sealers, since) = (Network.SealersAt(height), before.BlocksSince(sealer));
         if (!sealers.Contains(sealer) || since < OthersBetween(sealers.Count)) return null;
-        var courtesy = TimeSpan.FromSeconds(network.BlockTime) / 5;
+        var courtesy = TimeSpan.FromSeconds(Network.BlockTime) / 5;
         var older = sealers.Count(other => before.BlocksSince(other) is var blocks && blocks > since && blocks < 2 * sealers.Count);
         return older * (courtesy < LongestCourtesy ? courtesy : LongestCourtesy);
     }
@@ -97,7 +111,7 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
             $"a certificate has {Constants.RequiredRounds} rounds and {Constants.Oscillators} oscillators, this one {certificate.Rounds} and {certificate.OscillatorCount}");
 }
 
-/// <summary>The sealers of the last blocks of a branch.</summary>
+/// <summary>What sealers must know about the last blocks of a branch: who has sealed them, and whether there was a payment.</summary>
 public sealed class SealerHistory
 {
     /// <summary>The number of blocks that are kept: twice as many as a network can have sealers. Rule 7 needs up to 50, and miners use the rest to take turns.</summary>
@@ -107,6 +121,9 @@ public sealed class SealerHistory
     private readonly Hash256[] _sealers;
 
     private int _count;
+
+    /// <summary>The number of blocks up to the last one with a payment; null if there was none.</summary>
+    private int? _paid;
 
     private SealerHistory(Hash256[] sealers, int count) => (_sealers, _count) = (sealers, count);
 
@@ -120,10 +137,22 @@ public sealed class SealerHistory
     /// <summary>The sealers, oldest first.</summary>
     public IReadOnlyList<Hash256> Sealers => [.. Enumerable.Range(1, Kept).Select(position => At(Kept - position))];
 
+    /// <summary>How many blocks follow the last one with a payment; null if none is known.</summary>
+    public int? BlocksSincePayment => _count - _paid;
+
     private int Kept => Math.Min(_count, Length);
 
     /// <summary>Adds the sealer of the next block.</summary>
     public void Add(Hash256 sealer) => _sealers[_count++ % Length] = sealer;
+
+    /// <summary>Adds the next block.</summary>
+    /// <param name="sealer">Its sealer.</param>
+    /// <param name="transactions">The number of its transactions. The first one is the reward, and the others are payments.</param>
+    public void Add(Hash256 sealer, int transactions)
+    {
+        Add(sealer);
+        if (transactions > 1) _paid = _count;
+    }
 
     /// <summary>Returns how many blocks follow the last block of a sealer; <see cref="int.MaxValue"/> if none of the kept blocks is by this sealer.</summary>
     public int BlocksSince(Hash256 sealer)
@@ -137,7 +166,7 @@ public sealed class SealerHistory
     }
 
     /// <summary>Creates an independent copy.</summary>
-    public SealerHistory Clone() => new((Hash256[])_sealers.Clone(), _count);
+    public SealerHistory Clone() => new((Hash256[])_sealers.Clone(), _count) { _paid = _paid };
 
     private Hash256 At(int back) => _sealers[(_count - 1 - back) % Length];
 }

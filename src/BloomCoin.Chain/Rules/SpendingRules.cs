@@ -3,6 +3,11 @@ namespace BloomCoin.Chain.Rules;
 /// <summary>Rule 6 without the signatures, which are collected so that the caller can verify them in parallel.</summary>
 public static class SpendingRules
 {
+    /// <summary>Checks a block of a network with the rewards of mainnet.</summary>
+    /// <inheritdoc cref="Check(Block, int, CoinView, ICollection{SignatureClaim}, IRuleSet)"/>
+    public static RuleViolation? Check(Block block, int height, CoinView coins, ICollection<SignatureClaim> claims) =>
+        Check(block, height, coins, claims, ChainParameters.Mainnet.Rules);
+
     /// <summary>
     /// Checks a block that obeys rules 1 to 5 and applies its transactions to <paramref name="coins"/>. Returns null if rule 6 holds.
     /// </summary>
@@ -12,7 +17,8 @@ public static class SpendingRules
     /// The outputs before the block. Pass a new layer and discard it on a violation: the valid transactions before it are applied then.
     /// </param>
     /// <param name="claims">Receives the signatures to verify.</param>
-    public static RuleViolation? Check(Block block, int height, CoinView coins, ICollection<SignatureClaim> claims)
+    /// <param name="rules">The rules of the network, which limit the coinbase.</param>
+    public static RuleViolation? Check(Block block, int height, CoinView coins, ICollection<SignatureClaim> claims, IRuleSet rules)
     {
         UInt128 fees = 0;
         for (var i = 1; i < block.Transactions.Count; i++)
@@ -25,7 +31,7 @@ public static class SpendingRules
 
         if (block.Transactions.Count == 0) return null;
         var coinbase = block.Transactions[0];
-        if ((CheckLockTime(coinbase, height) ?? CheckReward(coinbase, height, fees)) is { } refused) return refused;
+        if ((CheckLockTime(coinbase, height) ?? CheckReward(coinbase, rules.MostClaimed(height, fees))) is { } refused) return refused;
         coins.Apply(coinbase, height);
         return null;
     }
@@ -96,11 +102,10 @@ public static class SpendingRules
             $"input {input} of {transaction.Id} spends output {output.Index} of {output.TxId}, which is spent already");
     }
 
-    private static RuleViolation? CheckReward(Transaction coinbase, int height, UInt128 fees)
+    private static RuleViolation? CheckReward(Transaction coinbase, UInt128 allowed)
     {
         UInt128 taken = 0;
         foreach (var output in coinbase.Outputs) taken += output.Amount;
-        var allowed = Rewards.At(height) + fees;
         return taken <= allowed ? null : RuleViolation.Of(Fault.ExcessiveReward,
             $"the coinbase takes {taken} units, the reward and the fees are {allowed}");
     }

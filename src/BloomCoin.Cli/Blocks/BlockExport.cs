@@ -11,20 +11,16 @@ public sealed class BlockExport(NodeApi node, IProgress<TransferStep> progress)
     private int _moved;
 
     /// <summary>Exports up to the tip or until cancelled. Either way the file contains only complete blocks.</summary>
-    /// <param name="file">A readable, writable and seekable file that is empty or contains the beginning of the chain.</param>
+    /// <param name="file">A file that is empty or contains the beginning of the chain, or a pipe, which gets the whole chain.</param>
     /// <param name="tip">The height of the last block to export.</param>
     /// <param name="cancellation">Stops the export.</param>
     public async Task<ExportResult> Run(Stream file, int tip, CancellationToken cancellation)
     {
         try
         {
-            var reader = new BlockFileReader(file);
-            _written = await FileChain.Read(reader, int.MaxValue, cancellation);
-            if (_written.Next <= reader.Height || !await _written.IsOnBestChain(node, cancellation) || !await IsTornBlock(file, tip, cancellation))
+            if (file.CanSeek && !await SkipWritten(file, tip, cancellation))
                 return new ExportResult.Refused("the file does not contain the beginning of the node's best chain; use --overwrite to replace it");
 
-            file.SetLength(_written.End);
-            file.Position = _written.End;
             while (_written.Next <= tip)
             {
                 var before = _written.Next;
@@ -43,6 +39,17 @@ public sealed class BlockExport(NodeApi node, IProgress<TransferStep> progress)
         {
             return new ExportResult.Stopped(_written.Next);
         }
+    }
+
+    /// <summary>Continues after the last complete block of the file. Returns false if the file has anything else than the beginning of the node's best chain.</summary>
+    private async Task<bool> SkipWritten(Stream file, int tip, CancellationToken cancellation)
+    {
+        var reader = new BlockFileReader(file);
+        _written = await FileChain.Read(reader, int.MaxValue, cancellation);
+        if (_written.Next <= reader.Height || !await _written.IsOnBestChain(node, cancellation) || !await IsTornBlock(file, tip, cancellation)) return false;
+        file.SetLength(_written.End);
+        file.Position = _written.End;
+        return true;
     }
 
     /// <summary>Writes blocks until the connection ends.</summary>

@@ -2,15 +2,17 @@ using System.CommandLine;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
-using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands;
 
 /// <summary>bloom balance ADDRESS</summary>
 public static class BalanceCommand
 {
-    private const string Description =
-        "Shows the balance of an address: the total, the spendable part, and the part that is not mature yet.";
+    private const string Description = """
+        Shows the balance of an address. All but two sums refer to the last block: the total, the part that the next block may spend, and the part that is not
+        mature yet. What a payment can spend now is "available": it includes pending payments and their change. "waiting" can be spent after the next block,
+        because it depends on too many pending payments.
+        """;
 
     private const string Example = "bloom balance 712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b --unspent";
 
@@ -31,7 +33,12 @@ public static class BalanceCommand
     private static async Task<BalanceFacts> Read(NodeApi node, Hash256 address, bool withUnspent, CancellationToken cancellation)
     {
         var balance = await node.Get($"addresses/{address}", ApiJson.Default.BalanceFacts, cancellation);
-        return withUnspent ? balance with { Unspent = await Holdings.ReadUnspent(node, address, cancellation).ToListAsync(cancellation) } : balance;
+        var funds = await node.Get($"addresses/{address}/available", ApiJson.Default.AvailableFacts, cancellation);
+        var unspent = withUnspent
+            ? await node.GetPages($"addresses/{address}/unspent?limit=1000", ApiJson.Default.UnspentPage, page => page.Next, cancellation)
+                .SelectMany(page => page.Unspent).ToListAsync(cancellation)
+            : null;
+        return balance with { Available = funds.Available, Waiting = funds.Waiting, Unspent = unspent };
     }
 }
 
@@ -40,26 +47,33 @@ public static class BalanceText
 {
     public static void WriteTo(this BalanceFacts facts, FactSheet sheet)
     {
-        sheet.Add("address", facts.Address);
+        sheet.Add("address", sheet.Address(facts.Address));
         sheet.Add("height", $"{facts.Height}");
-        sheet.Add("total", $"{Amount.Format(facts.Total)} BLOOM");
-        sheet.Add("spendable", $"{Amount.Format(facts.Spendable)} BLOOM");
-        sheet.Add("immature", $"{Amount.Format(facts.Immature)} BLOOM");
+        sheet.Add("total", sheet.Coins(facts.Total));
+        sheet.Add("spendable", sheet.Coins(facts.Spendable));
+        sheet.Add("immature", sheet.Coins(facts.Immature));
+        if (facts.Available is { } available) sheet.Add("available", sheet.Coins(available));
+        if (facts.Waiting is { } waiting) sheet.Add("waiting", sheet.Coins(waiting));
         sheet.Add("outputs", $"{facts.Outputs}");
         foreach (var unspent in facts.Unspent ?? []) unspent.WriteTo(sheet);
     }
 
     public static void WriteTo(this UnspentFacts facts, FactSheet sheet) => sheet.Add(
-        "unspent", $"{facts.Output} {Amount.Format(facts.Amount)} BLOOM height {facts.Height}{(facts.Immature ? " immature" : facts.Coinbase ? " coinbase" : "")}{(facts.Pending ? " pending" : "")}");
+        "unspent", $"{facts.Output} {sheet.Coins(facts.Amount)} height {facts.Height}{(facts.Immature ? " immature" : facts.Coinbase ? " coinbase" : "")}{(facts.Pending ? " pending" : "")}");
 }
 
-/// <summary>The argument ADDRESS: an Ed25519 public key.</summary>
+/// <summary>The argument ADDRESS: whose balance or history to show.</summary>
 public sealed class AddressArgument : Argument<Hash256>
 {
     public AddressArgument()
         : base("ADDRESS")
     {
-        Description = "The 64 hexadecimal digits of the address. There is no checksum, so check them before you pay.";
-        CustomParser = result => HashParser.Parse(result, "an address");
+        Description = "The 64 hexadecimal digits of the address.";
+        CustomParser = result =>
+        {
+            var text = result.Tokens[0].Value.Trim();
+            if (!AddressText.TryParse(text, out var address, out var fault)) result.AddError($"{text} {fault}");
+            return address;
+        };
     }
 }

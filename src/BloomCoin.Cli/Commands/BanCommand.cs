@@ -29,9 +29,9 @@ public static class BanCommand
         var command = new Verb("ban", Description, Example) { address, length, reason };
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
-            var wanted = new AddressToBan(parsed.GetRequiredValue(address), (int?)parsed.GetValue(length)?.TotalSeconds, parsed.GetValue(reason));
-            (await api.Post("bans", wanted, ApiJson.Default.AddressToBan, ApiJson.Default.BanFacts, cancellation)).WriteTo(new FactSheet(context.Output));
-            return ExitCode.Done;
+            var wanted = new AddressToBan(parsed.GetRequiredValue(address).Trim(), (int?)parsed.GetValue(length)?.TotalSeconds, parsed.GetValue(reason));
+            var ban = await api.Post("bans", wanted, ApiJson.Default.AddressToBan, ApiJson.Default.BanFacts, cancellation);
+            return context.Report($"banned {ban.Address} until {ban.Until}", ban.WriteTo);
         }, cancellation));
         return command;
     }

@@ -116,6 +116,6 @@ internal static class RawBytes
             while (bytes.Length < length && await body.ReadAsync(part, cancellation) is > 0 and var count) bytes.Write(part, 0, count);
         }
 
-        return context.End(ExitCode.Done, Convert.ToHexStringLower(bytes.GetBuffer(), 0, (int)Math.Min(length, bytes.Length)));
+        return context.Show(Convert.ToHexStringLower(bytes.GetBuffer(), 0, (int)Math.Min(length, bytes.Length)));
     }
 }

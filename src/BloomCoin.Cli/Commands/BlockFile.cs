@@ -1,23 +1,47 @@
+using System.IO.Compression;
+using System.IO.Pipelines;
+
 namespace BloomCoin.Cli.Commands;
 
-/// <summary>Opens the file of a command, or returns the error message.</summary>
+/// <summary>Opens the file of a command, or returns the error message. A file may be a pipe, and - stands for standard input or output.</summary>
 public static class BlockFile
 {
     private const int Buffer = 1 << 20;
 
-    /// <summary>Opens a file for sequential reading. It may be a pipe.</summary>
-    public static (FileStream? File, string? Fault) OpenRead(string path) =>
-        Open(path, "read", new() { Access = FileAccess.Read, Share = FileShare.ReadWrite, BufferSize = Buffer, Options = FileOptions.SequentialScan });
+    /// <summary>The names of standard output. Other output would mix with the blocks.</summary>
+    private static readonly string[] Outputs = ["-", "/dev/stdout", "/dev/fd/1", "/proc/self/fd/1"];
 
-    /// <summary>Opens a file for writing. Keeps its content unless <paramref name="overwrite"/> is true.</summary>
-    public static (FileStream? File, string? Fault) OpenWrite(string path, bool overwrite) =>
-        Open(path, "write", new()
+    public static bool IsOutput(string path) => Outputs.Contains(path);
+
+    /// <summary>Opens a file for sequential reading.</summary>
+    public static (Stream? File, string? Fault) OpenRead(string path) => path == "-"
+        ? (Console.OpenStandardInput(), null)
+        : Open("read", path, () => new FileStream(path, new FileStreamOptions { Share = FileShare.ReadWrite, BufferSize = Buffer, Options = FileOptions.SequentialScan }));
+
+    /// <summary>Opens a file for writing. Keeps its content unless <paramref name="overwrite"/> is true. The stream of a pipe cannot seek.</summary>
+    public static (Stream? File, string? Fault) OpenWrite(string path, bool overwrite) => IsOutput(path)
+        ? (new BufferedStream(Console.OpenStandardOutput(), Buffer), null)
+        : Open("write", path, () =>
         {
-            Mode = overwrite ? FileMode.Create : FileMode.OpenOrCreate,
-            Access = FileAccess.ReadWrite,
-            Share = FileShare.Read,
-            BufferSize = Buffer,
+            var mode = overwrite ? FileMode.Create : FileMode.OpenOrCreate;
+            var pipe = new FileStream(path, mode, FileAccess.Write, FileShare.Read, Buffer);   // a pipe that is also open for reading never ends
+            if (!pipe.CanSeek) return pipe;
+            pipe.Dispose();
+            return new FileStream(path, mode, FileAccess.ReadWrite, FileShare.Read, Buffer);
         });
+
+    /// <summary>Returns the content of a file, which may be compressed with gzip.</summary>
+    public static async Task<Stream> Decompress(Stream file, CancellationToken cancellation)
+    {
+        var reader = PipeReader.Create(file, new StreamPipeReaderOptions(bufferSize: Buffer, leaveOpen: true));
+        var start = await reader.ReadAtLeastAsync(2, cancellation);
+        var isCompressed = start.Buffer.Length >= 2 && start.Buffer.FirstSpan is [0x1f, 0x8b, ..];
+        reader.AdvanceTo(start.Buffer.Start);
+        if (isCompressed) return new GZipStream(reader.AsStream(), CompressionMode.Decompress);
+        if (!file.CanSeek) return reader.AsStream();
+        file.Position = 0;
+        return file;
+    }
 
     /// <summary>Formats an error message, such as "cannot write chain.blocks: No space left on device".</summary>
     public static string Describe(string verb, string path, Exception failure)
@@ -31,11 +55,11 @@ public static class BlockFile
         return $"cannot {verb} {path}: {reason}";
     }
 
-    private static (FileStream? File, string? Fault) Open(string path, string verb, FileStreamOptions options)
+    private static (Stream? File, string? Fault) Open(string verb, string path, Func<Stream> open)
     {
         try
         {
-            return (new FileStream(path, options), null);
+            return (open(), null);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {

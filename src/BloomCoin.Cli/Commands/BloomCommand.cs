@@ -10,7 +10,7 @@ public static class BloomCommand
         Queries and controls a BloomCoin node.
 
         Query:    status, tip, blocks, block, header, tx, mempool, phases, addresses
-        Wallet:   keygen, balance, history, pay, send
+        Wallet:   keygen, balance, history, pay, request, send
         Monitor:  watch, top, events
         Peers:    peers, peer, connect, disconnect, bans, ban, unban
         Blocks:   import, export
@@ -21,7 +21,8 @@ public static class BloomCommand
           0    success
           1    rejected or not found: an invalid block or transaction, insufficient funds, a file that does not match
                the node's chain, an unreachable peer, an unknown block, no phases, no such peer or ban
-          2    an invalid command line or token, a node that does not answer, a file that cannot be read or written
+          2    an invalid command line or token, a node that does not answer, a file or output that cannot be read or written
+          3    done, but the output could not be written: do not repeat a payment; standard error names it
           130  stopped with Ctrl+C
         """;
 
@@ -54,10 +55,11 @@ public static class BloomCommand
             BalanceCommand.Create(context, node),
             HistoryCommand.Create(context, node),
             PayCommand.Create(context, node),
+            RequestCommand.Create(context, node),
             SendCommand.Create(context, node),
             ImportCommand.Create(context, node),
             ExportCommand.Create(context, node),
-            NetworkCommand.Create(context),
+            NetworkCommand.Create(context, node),
             CompletionCommand.Create(context),
         };
         HelpWithExample.AddTo(root);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using BloomCoin.Chain;
 using BloomCoin.Cli.Terminal;
 using Spectre.Console;
 
@@ -20,21 +21,77 @@ public sealed record CommandContext(ITransferView View, TextWriter Output, TextW
     /// <summary>The terminal; null if the output is redirected.</summary>
     public IAnsiConsole? Screen { get; init; }
 
-    /// <summary>Receives the lines of commands that run until they are stopped. Writing fails when the reader of the pipe has exited.</summary>
+    /// <summary>The answers to questions of a command.</summary>
+    public TextReader Input { get; init; } = TextReader.Null;
+
+    /// <summary>The symbol of the coins on the node's network. Each answer of the node sets it.</summary>
+    public string Symbol { get; set; } = NetworkDefinition.DefaultSymbol;
+
+    /// <summary>Reads a line from the keyboard without showing it; null if the input is redirected.</summary>
+    public Func<string>? ReadHidden { get; init; }
+
+    /// <summary>Receives the lines of commands that run until they are stopped.</summary>
     public TextWriter Lines { get; init; } = Output;
 
-    /// <summary>Prints the result or the error in one line, and returns the exit code.</summary>
+    /// <summary>Cancelled when the reader of the output has exited. Commands that only wait or print then end.</summary>
+    public CancellationToken ReaderExited { get; init; }
+
+    /// <summary>Asks for a password. From redirected input, takes the first line without a question.</summary>
+    /// <returns>The password; null if there is none.</returns>
+    public string? AskPassword(string question)
+    {
+        if (ReadHidden is null) return Input.ReadLine() is { Length: > 0 } line ? line : null;
+        Error.Write(question);
+        var password = ReadHidden();
+        Error.WriteLine();
+        return password.Length > 0 ? password : null;
+    }
+
+    /// <summary>Prints in one line what the command has changed, or why it failed, and returns the exit code.</summary>
     public int End(int code, string line)
     {
-        (code == ExitCode.Done ? Output : Error).WriteLine(code == ExitCode.Done ? line : $"bloom: {line}");
+        if (code == ExitCode.Done) return Report(line, _ => Output.WriteLine(line));
+        Error.WriteLine($"bloom: {line}");
         return code;
+    }
+
+    /// <summary>Prints facts about something that the command has changed, and returns the exit code.</summary>
+    /// <param name="change">The change in one line, such as "paid: txid ...". If the output fails, standard error names it, so that nobody repeats it.</param>
+    /// <param name="asText">Writes the facts.</param>
+    public int Report(string? change, Action<FactSheet> asText)
+    {
+        try
+        {
+            asText(new FactSheet(Output, Screen) { Symbol = Symbol });
+            Output.Flush();
+            return ExitCode.Done;
+        }
+        catch (OutputException failure)
+        {
+            throw new OutputException(failure.Message, failure) { IsUnread = failure.IsUnread, Change = change };
+        }
+    }
+
+    /// <summary>Returns the exit code of a command whose output failed. A reader that has exited has what it wanted.</summary>
+    public int End(int code, OutputException failure) => failure switch
+    {
+        { Change: { } change } => End(ExitCode.Unreported, $"{change}, but the output could not be written: {failure.Message}"),
+        { IsUnread: true } => code,
+        _ => End(ExitCode.Unusable, $"cannot write the output: {failure.Message}"),
+    };
+
+    /// <summary>Prints the result of a query, and returns the exit code.</summary>
+    public int Show(string text)
+    {
+        Output.WriteLine(text);
+        return ExitCode.Done;
     }
 
     /// <summary>Prints the result of a query as text or JSON, and returns the exit code.</summary>
     public int Show<T>(T facts, JsonTypeInfo<T> json, bool asJson, Action<T, FactSheet> asText)
     {
         if (asJson) Output.WriteLine(JsonSerializer.Serialize(facts, json));
-        else asText(facts, new FactSheet(Output, Screen));
+        else asText(facts, new FactSheet(Output, Screen) { Symbol = Symbol });
         return ExitCode.Done;
     }
 }
@@ -49,6 +106,9 @@ public static class ExitCode
 
     /// <summary>The command could not run: an invalid command line or token, a node that does not answer, or a file that cannot be read or written.</summary>
     public const int Unusable = 2;
+
+    /// <summary>The command has changed something, such as sent a payment, but its output could not be written.</summary>
+    public const int Unreported = 3;
 
     /// <summary>128 + SIGINT, the convention for a program that was stopped with Ctrl+C.</summary>
     public const int Stopped = 130;

@@ -18,7 +18,7 @@ public static class CompletionCommand
         var shell = new Argument<string>("SHELL") { Description = "bash, zsh or fish." };
         shell.AcceptOnlyFromAmong([.. ShellScripts.Shells]);
         var command = new Verb("completion", Description, Example) { shell };
-        command.SetAction(parsed => context.End(ExitCode.Done, ShellScripts.For(parsed.GetRequiredValue(shell))));
+        command.SetAction(parsed => context.Show(ShellScripts.For(parsed.GetRequiredValue(shell))));
         return command;
     }
 }

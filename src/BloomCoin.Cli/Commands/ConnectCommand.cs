@@ -21,7 +21,7 @@ public static class ConnectCommand
         var command = new Verb("connect", Description, Example) { peer };
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
-            var wanted = new PeerToConnect(parsed.GetRequiredValue(peer));
+            var wanted = new PeerToConnect(parsed.GetRequiredValue(peer).Trim());
             var connected = await api.Post("peers", wanted, ApiJson.Default.PeerToConnect, ApiJson.Default.ConnectedFacts, cancellation);
             return context.End(ExitCode.Done, $"connected to {connected.Address}");
         }, cancellation));
@@ -52,9 +52,9 @@ public static class DisconnectCommand
     }
 }
 
-/// <summary>Escapes user input for a path.</summary>
+/// <summary>Escapes an address that a user has typed for a path.</summary>
 internal static class PathSegment
 {
     /// <summary>Does not escape the slash of an IPv6 /64, because some proxies reject an escaped one.</summary>
-    public static string Of(string text) => Uri.EscapeDataString(text).Replace("%2F", "/", StringComparison.Ordinal);
+    public static string Of(string text) => Uri.EscapeDataString(text.Trim()).Replace("%2F", "/", StringComparison.Ordinal);
 }

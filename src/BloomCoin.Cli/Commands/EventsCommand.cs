@@ -20,18 +20,18 @@ public static class EventsCommand
         var count = new Option<int?>("--count") { Description = "Exit after this number of events.", HelpName = "N", CustomParser = result => NumberParser.Parse(result, 1, int.MaxValue) };
         var json = new JsonOption("Print one JSON object per line.");
         var command = new Verb("events", Description, Example) { after, count, json };
-        command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, api => NodeCommand.UntilStopped(async () =>
+        command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, api => NodeCommand.UntilStopped(context, async stop =>
         {
             var left = parsed.GetValue(count) ?? int.MaxValue;
-            await foreach (var what in api.ReadEvents(parsed.GetValue(after), context.Time, cancellation))
+            await foreach (var what in api.ReadEvents(parsed.GetValue(after), context.Time, stop))
             {
                 await context.Lines.WriteLineAsync(parsed.GetValue(json) ? JsonSerializer.Serialize(what, ApiJson.Default.EventFacts) : what.ToString());
-                await context.Lines.FlushAsync(cancellation);
+                await context.Lines.FlushAsync(stop);
                 if (--left == 0) break;
             }
 
             return ExitCode.Done;
-        }), cancellation));
+        }, cancellation), cancellation));
         return command;
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using BloomCoin.Cli.Blocks;
 using BloomCoin.Cli.Http;
+using BloomCoin.Cli.Terminal;
 
 namespace BloomCoin.Cli.Commands;
 
@@ -16,7 +17,7 @@ public static class ExportCommand
 
     public static Command Create(CommandContext context, NodeOption node)
     {
-        var file = new Argument<string>("FILE") { Description = "The file to write: all blocks from the genesis block on, each after its length (u32, little-endian)." };
+        var file = new Argument<string>("FILE") { Description = "The file to write: all blocks from the genesis block on, each after its length (u32, little-endian). - writes to standard output." };
         var overwrite = new Option<bool>("--overwrite") { Description = "Replace the content of the file." };
         var command = new Verb("export", Description, Example) { file, overwrite };
         command.SetAction((parsed, cancellation) =>
@@ -36,18 +37,39 @@ public static class ExportCommand
                 return context.End(ExitCode.Unusable, fault!);
             }
 
-            await using var open = file;
+            var isOutput = BlockFile.IsOutput(path);
+            var view = isOutput ? new LineView(context.Error, context.Time) : context.View;
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, isOutput ? context.ReaderExited : default);
             try
             {
-                var result = await context.View.Run("exporting", progress => new BlockExport(api, progress).Run(file, tip.Height, cancellation));
-                file.Flush(flushToDisk: true);
-                return End(context, path, result);
+                await using (file)
+                {
+                    var result = await view.Run("exporting", progress => new BlockExport(api, progress).Run(file, tip.Height, stop.Token));
+                    await file.FlushAsync(CancellationToken.None);
+                    (file as FileStream)?.Flush(flushToDisk: true);
+                    return isOutput ? EndOutput(context, result) : End(context, path, result);
+                }
             }
             catch (IOException e)
             {
                 return context.End(ExitCode.Unusable, BlockFile.Describe("write", path, e));
             }
         }, cancellation);
+
+    /// <summary>Says the result on standard error, because standard output has the blocks.</summary>
+    private static int EndOutput(CommandContext context, ExportResult result)
+    {
+        switch (result)
+        {
+            case ExportResult.Done done:
+                context.Error.WriteLine($"exported {done.Exported} blocks");
+                return ExitCode.Done;
+            case ExportResult.Stopped stopped:
+                return context.ReaderExited.IsCancellationRequested ? ExitCode.Done : context.End(ExitCode.Stopped, $"stopped after {stopped.Next} blocks");
+            default:
+                return End(context, "standard output", result);
+        }
+    }
 
     private static int End(CommandContext context, string path, ExportResult result) => result switch
     {

@@ -4,31 +4,20 @@ using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands;
 
-/// <summary>The unspent outputs of an address, divided into those that a payment can spend now and the rest.</summary>
-/// <param name="Spendable">The outputs that the next block may spend and that no pending transaction spends.</param>
+/// <summary>What an address can pay with now, and the rest.</summary>
+/// <param name="Available">The outputs that a payment can spend now, those of pending transactions included.</param>
 /// <param name="Immature">The sum of the coinbase outputs that are less than 7 blocks old (rule 6), in units.</param>
-/// <param name="Pending">The sum of the outputs that pending transactions spend, in units.</param>
-internal sealed record Holdings(Purse Spendable, UInt128 Immature, UInt128 Pending)
+/// <param name="Waiting">The sum that can be spent after the next block, in units.</param>
+/// <param name="Height">The height of the tip.</param>
+internal sealed record Holdings(Purse Available, ulong Immature, ulong Waiting, int Height)
 {
-    /// <param name="node">The node.</param>
-    /// <param name="address">The owner.</param>
-    /// <param name="taken">Outputs that pending transactions spend although the node did not say so when the command started.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    public static async Task<Holdings> Read(NodeApi node, Hash256 address, IReadOnlySet<OutPoint> taken, CancellationToken cancellation)
+    public static async Task<Holdings> Read(NodeApi node, Hash256 address, CancellationToken cancellation)
     {
-        var purse = new Purse();
-        UInt128 immature = 0, pending = 0;
-        await foreach (var unspent in ReadUnspent(node, address, cancellation))
-        {
-            if (!OutPoint.TryParse(unspent.Output, out var output)) throw new NodeException($"the node returned an invalid output: {unspent.Output}");
-            if (unspent.Immature) immature += unspent.Amount;
-            else if (unspent.Pending || taken.Contains(output)) pending += unspent.Amount;
-            else purse.Add(new SpendableCoin(output, unspent.Amount));
-        }
-
-        return new(purse, immature, pending);
+        var funds = await node.Get($"addresses/{address}/available", ApiJson.Default.AvailableFacts, cancellation);
+        return new(new Purse(funds.Outputs.Select(Convert), funds.Available), funds.Immature, funds.Waiting, funds.Height);
     }
 
-    public static IAsyncEnumerable<UnspentFacts> ReadUnspent(NodeApi node, Hash256 address, CancellationToken cancellation) =>
-        node.GetPages($"addresses/{address}/unspent?limit=1000", ApiJson.Default.UnspentPage, page => page.Next, cancellation).SelectMany(page => page.Unspent);
+    private static SpendableCoin Convert(AvailableOutputFacts facts) => OutPoint.TryParse(facts.Output, out var output)
+        ? new SpendableCoin(output, facts.Amount) { IsPending = facts.Pending }
+        : throw new NodeException($"the node returned an invalid output: {facts.Output}");
 }

@@ -10,13 +10,14 @@ public static class ImportCommand
     private const string Description = """
         Imports the blocks of a file into the node. Blocks that are already on the node's best chain are skipped, so you can continue an interrupted import.
         Stops at the first invalid block and prints its height and the rule that it breaks. The node keeps the blocks before it.
+        The file may be compressed with gzip.
         """;
 
     private const string Example = "bloom import chain.blocks";
 
     public static Command Create(CommandContext context, NodeOption node)
     {
-        var file = new Argument<string>("FILE") { Description = "The file to read: all blocks from the genesis block on, each after its length (u32, little-endian)." };
+        var file = new Argument<string>("FILE") { Description = "The file to read: all blocks from the genesis block on, each after its length (u32, little-endian). - reads standard input." };
         var command = new Verb("import", Description, Example) { file };
         command.SetAction((parsed, cancellation) => Run(context, node, parsed, parsed.GetRequiredValue(file), cancellation));
         return command;
@@ -35,9 +36,10 @@ public static class ImportCommand
         {
             try
             {
-                return End(context, await context.View.Run("importing", progress => new BlockImport(api, progress).Run(file, cancellation)));
+                await using var blocks = await BlockFile.Decompress(file, cancellation);
+                return End(context, await context.View.Run("importing", progress => new BlockImport(api, progress).Run(blocks, cancellation)));
             }
-            catch (IOException e)
+            catch (Exception e) when (e is IOException or InvalidDataException)
             {
                 return context.End(ExitCode.Unusable, BlockFile.Describe("read", path, e));
             }

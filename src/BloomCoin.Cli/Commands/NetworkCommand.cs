@@ -2,25 +2,28 @@ using System.CommandLine;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
-using BloomCoin.Shared;
+using BloomCoin.Client.Facts;
+using BloomCoin.Keys;
 using static System.FormattableString;
 
 namespace BloomCoin.Cli.Commands;
 
-/// <summary>bloom network: creates and explains network definitions. Needs no node.</summary>
+/// <summary>bloom network: creates, explains and changes network definitions. Only a change needs a node.</summary>
 public static class NetworkCommand
 {
-    private const string Description = "Creates a network of your own, or explains a network definition. Needs no node.";
+    private const string Description = "Creates a network of your own, or explains or changes a network definition.";
 
     private const string Example = "bloom network new shop --sealers 3";
 
-    public static Command Create(CommandContext context) => new Verb("network", Description, Example) { CreateNew(context), CreateShow(context) };
+    public static Command Create(CommandContext context, NodeOption node) =>
+        new Verb("network", Description, Example) { CreateNew(context), CreateShow(context), ChangeNetwork.Create(context, node) };
 
     private static Verb CreateNew(CommandContext context)
     {
         const string NewDescription = """
             Creates a folder with a network definition and a key for each sealer, and prints how to start the nodes.
             Only the sealers can add blocks. Everybody who has the definition can read, verify and pay.
+            With --coins or --allocate, these coins exist from the start, and blocks create no others. Without them, blocks create coins for their sealers.
             """;
 
         var name = new Argument<string>("NAME") { Description = "The name of the network, and the folder to create. A path before the name is allowed." };
@@ -47,10 +50,56 @@ public static class NetworkCommand
             foreach (var token in result.Tokens.Where(token => !NodeAddress.IsHostAndPort(token.Value)))
                 result.AddError($"--seed {token.Value} is not HOST:PORT with a port from 1 to 65535, as in 203.0.113.7:8333");
         });
-        var command = new Verb("new", NewDescription, "bloom network new shop --sealers 3 --block-time 10s --seed 203.0.113.7:8333") { name, sealers, blockTime, seeds };
-        command.SetAction(parsed => NewNetwork.Create(
-            context, parsed.GetRequiredValue(name), parsed.GetValue(sealers), parsed.GetValue(blockTime) ?? NewNetwork.DefaultBlockTime, parsed.GetValue(seeds) ?? []));
+        var coins = AmountOption("--coins", "The number of coins that a new key, treasury.key, owns from the start.");
+        var allocate = new Option<string[]>("--allocate")
+        {
+            Description = "Coins that an address owns from the start, or a table with the columns address and amount, saved as CSV. Repeat the option to name several.",
+            HelpName = "ADDRESS=AMOUNT|FILE",
+        };
+        var reward = AmountOption("--reward", "The coins that each block creates for its sealer.");
+        var idleTime = new Option<TimeSpan?>("--idle-time")
+        {
+            Description = "The time between two blocks while there is nothing to confirm, up to 10m. [default: 5m with --coins or --allocate; otherwise blocks never pause]",
+            HelpName = "TIME",
+            CustomParser = result => DurationParser.Parse(result, TimeSpan.FromSeconds(NetworkDefinition.MinBlockTime), TimeSpan.FromSeconds(NetworkDefinition.MaxIdleTime)),
+        };
+        var symbol = new Option<string?>("--symbol") { Description = "What people read after amounts, such as SHOP. [default: BLOOM]", HelpName = "SYMBOL" };
+        var command = new Verb("new", NewDescription, "bloom network new shop --sealers 3 --coins 1000000 --seed 203.0.113.7:8333")
+        {
+            name, sealers, blockTime, seeds, coins, allocate, reward, idleTime, symbol,
+        };
+        command.SetAction(parsed => ReadAllocations(context, parsed.GetValue(allocate) ?? []) is not { } allocations ? ExitCode.Unusable : NewNetwork.Create(
+            context, parsed.GetRequiredValue(name), parsed.GetValue(sealers), parsed.GetValue(blockTime) ?? NewNetwork.DefaultBlockTime, parsed.GetValue(seeds) ?? [],
+            new NewCoins(parsed.GetValue(coins) ?? 0, allocations, parsed.GetValue(reward), parsed.GetValue(idleTime), parsed.GetValue(symbol) ?? NetworkDefinition.DefaultSymbol)));
         return command;
+    }
+
+    internal static Option<ulong?> AmountOption(string name, string description) => new(name) { Description = description, HelpName = "AMOUNT", CustomParser = PayCommand.ParseAmount };
+
+    /// <summary>Reads the values of --allocate. Returns null after it has printed what is wrong with one.</summary>
+    private static List<TransactionOutput>? ReadAllocations(CommandContext context, string[] values)
+    {
+        var allocations = new List<TransactionOutput>();
+        foreach (var value in values)
+        {
+            if (value.Split('=') is not [var owner, var amount] || File.Exists(value))
+            {
+                if (PayeesRun.Read(context, value) is not { } file) return null;
+                allocations.AddRange(file.Payees.Select(payee => new TransactionOutput(payee.Amount, payee.Address)));
+                continue;
+            }
+
+            var units = 0ul;
+            if (!AddressText.TryParsePayee(owner, out var address, out var fault) || !Amount.TryParse(amount, out units))
+            {
+                context.End(ExitCode.Unusable, $"--allocate {value}: {(fault is null ? $"{amount} is not {Amount.Form}" : $"{owner} {fault}")}");
+                return null;
+            }
+
+            allocations.Add(new TransactionOutput(units, address));
+        }
+
+        return allocations;
     }
 
     private static Verb CreateShow(CommandContext context)
@@ -85,19 +134,26 @@ public static class NetworkText
         sheet.Add("block_time", $"{facts.BlockTime} s on average");
         if (facts.Sealers is null) sheet.Add("sealers", "none: anybody can forge blocks, so nodes can follow this network but not mine on it");
         else facts.Sealers.WriteTo(sheet);
+        if (facts.Reward is { } reward) sheet.Add("reward", $"{Amount.Format(reward)} {facts.Symbol} a block");
+        if (facts.IdleTime is { } idle) sheet.Add("idle_time", $"{idle} s between blocks while there is nothing to confirm");
+        foreach (var allocation in facts.Allocations ?? []) sheet.Add("allocation", $"{sheet.Address(allocation.Address)} {Amount.Format(allocation.Amount)} {facts.Symbol}");
+        var keys = facts.Sealers?.Keys ?? [];
         foreach (var change in facts.Changes)
         {
             sheet.Add("change", $"at height {change.Height}");
-            change.WriteTo(sheet);
+            if (!change.Keys.SequenceEqual(keys)) change.WriteTo(sheet);
+            if (change.Reward is { } changed) sheet.Add("reward", $"{Amount.Format(changed)} {facts.Symbol} a block");
+            keys = change.Keys;
         }
 
         foreach (var seed in facts.Seeds) sheet.Add("seed", seed);
         if (facts.Name == ChainParameters.Devnet.Name) sheet.Add("note", "everybody has this sealer's key: bloom keygen FILE --devnet writes it");
     }
 
-    private static void WriteTo(this SealersFacts facts, FactSheet sheet)
+    /// <summary>Writes the sealers from a height on.</summary>
+    public static void WriteTo(this SealersFacts facts, FactSheet sheet)
     {
         sheet.Add("sealers", Invariant($"{facts.Keys.Count}, of which {facts.Needed} must run; {facts.Keys.Count - facts.Needed} may fail"));
-        foreach (var key in facts.Keys) sheet.Add("  sealer", key);
+        foreach (var key in facts.Keys) sheet.Add("  sealer", sheet.Address(key));
     }
 }

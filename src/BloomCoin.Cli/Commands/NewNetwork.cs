@@ -1,40 +1,79 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Terminal;
+using BloomCoin.Client.Facts;
 using BloomCoin.Keys;
-using BloomCoin.Shared;
 
 namespace BloomCoin.Cli.Commands;
 
-/// <summary>Creates the folder of a new network: <c>network.json</c>, and <c>sealer-1.key</c> to <c>sealer-N.key</c>.</summary>
+/// <summary>What a new network says about its coins.</summary>
+/// <param name="Treasury">The units that <c>treasury.key</c> owns from the start; 0 for no such key.</param>
+/// <param name="Allocations">Further coins that exist from the start.</param>
+/// <param name="Reward">What each block creates, in units; null for none beside allocations, and otherwise for the reward of mainnet.</param>
+/// <param name="IdleTime">The time between two blocks while there is nothing to confirm; null for the usual one beside allocations, and otherwise for no pause.</param>
+/// <param name="Symbol">What people read after amounts.</param>
+internal sealed record NewCoins(ulong Treasury, IReadOnlyList<TransactionOutput> Allocations, ulong? Reward, TimeSpan? IdleTime, string Symbol)
+{
+    /// <summary>Blocks of a network that creates no coins have no purpose while nobody pays.</summary>
+    private const uint UsualIdleTime = 300;
+
+    /// <summary>Returns a definition with these coins.</summary>
+    /// <param name="definition">The definition without them.</param>
+    /// <param name="treasury">The owner of <see cref="Treasury"/>.</param>
+    public NetworkDefinition AddTo(NetworkDefinition definition, Hash256 treasury)
+    {
+        var all = Allocations.ToList();
+        for (var left = Treasury; left > 0; left -= all[^1].Amount) all.Add(new TransactionOutput(Math.Min(left, Constants.MaxAmount), treasury));
+        uint? usual = all.Count == 0 || definition.BlockTime > NetworkDefinition.MaxIdleTime ? null : Math.Max(UsualIdleTime, definition.BlockTime);
+        return definition with
+        {
+            Reward = Reward ?? (all.Count == 0 ? null : 0),
+            Allocations = all,
+            IdleTime = (uint?)IdleTime?.TotalSeconds ?? usual,
+            Symbol = Symbol,
+        };
+    }
+}
+
+/// <summary>Creates the folder of a new network: <c>network.json</c>, <c>sealer-1.key</c> to <c>sealer-N.key</c>, and <c>treasury.key</c> if it owns coins.</summary>
 internal static class NewNetwork
 {
     public static readonly TimeSpan DefaultBlockTime = TimeSpan.FromSeconds(5);
 
-    private const string FileName = "network.json";
+    private const string FileName = "network.json", TreasuryName = "treasury.key";
+
+    private static readonly IPNetwork[] ExampleNetworks = [IPNetwork.Parse("192.0.2.0/24"), IPNetwork.Parse("198.51.100.0/24"), IPNetwork.Parse("203.0.113.0/24"), IPNetwork.Parse("2001:db8::/32")];
+
+    private static readonly string[] ExampleNames = [".example", ".example.com", ".example.net", ".example.org"];
 
     /// <summary>Creates the folder, which must not exist, and prints what to do next.</summary>
     /// <returns>The exit code.</returns>
-    public static int Create(CommandContext context, string folder, int sealers, TimeSpan blockTime, IReadOnlyList<string> seeds)
+    public static int Create(CommandContext context, string folder, int sealers, TimeSpan blockTime, IReadOnlyList<string> seeds, NewCoins coins)
     {
         if (Path.Exists(folder)) return context.End(ExitCode.Unusable, $"cannot write {folder}: it exists, and networks are never overwritten");
 
         var keys = Enumerable.Range(0, sealers).Select(_ => PrivateKey.Generate()).ToList();
+        using var treasury = PrivateKey.Generate();
         try
         {
             var name = Path.GetFileName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)));
             var definition = new NetworkDefinition(
                 name, (uint)context.Time.GetUtcNow().ToUnixTimeSeconds(), (uint)blockTime.TotalSeconds, [.. keys.Select(key => key.Address)], Changes: [], seeds);
-            var json = Encoding.UTF8.GetBytes(definition.ToJson());
-            var network = ChainParameters.Sealed(NetworkDefinition.Parse(json));   // fails if the name is not valid
+            var json = Encoding.UTF8.GetBytes(coins.AddTo(definition, treasury.Address).ToJson());
+            var network = ChainParameters.Sealed(NetworkDefinition.Parse(json));   // fails if a value is not valid
 
             Directory.CreateDirectory(folder);
             for (var i = 0; i < sealers; i++) KeyFile.Create(KeyPath(folder, i + 1), keys[i]);
+            if (coins.Treasury > 0) KeyFile.Create(Path.Combine(folder, TreasuryName), treasury);
             using (var file = new FileStream(Path.Combine(folder, FileName), FileMode.CreateNew)) file.Write(json);
 
-            NetworkFacts.Of(network).WriteTo(new FactSheet(context.Output));
-            context.Output.WriteLine(Explain(folder, sealers));
-            return ExitCode.Done;
+            return context.Report($"created {folder} with the network definition and the keys of its sealers", sheet =>
+            {
+                NetworkFacts.Of(network).WriteTo(sheet);
+                context.Output.WriteLine(Explain(folder, sealers, seeds, hasTreasury: coins.Treasury > 0));
+            });
         }
         catch (FormatException e)
         {
@@ -52,11 +91,13 @@ internal static class NewNetwork
 
     private static string KeyPath(string folder, int number) => Path.Combine(folder, FormattableString.Invariant($"sealer-{number}.key"));
 
-    private static string Explain(string folder, int sealers)
+    private static string Explain(string folder, int sealers, IReadOnlyList<string> seeds, bool hasTreasury)
     {
         var definition = Path.Combine(folder, FileName);
         var text = new StringBuilder().AppendLine();
         if (sealers == 2) text.AppendLine("Warning: both sealers must run. When one fails, no block is added. Use one sealer, or three or more.").AppendLine();
+        foreach (var seed in seeds.Where(IsExample))
+            text.AppendLine($"Warning: {seed} is an address for examples, which no machine has. Replace it in {definition} and in the commands below.").AppendLine();
         text.AppendLine($"""
             Start all nodes on this machine, to try the network:
 
@@ -66,7 +107,17 @@ internal static class NewNetwork
 
             """);
         for (var number = 1; number <= sealers; number++)
-            text.AppendLine($"  ./dev run --Bloom:Network={definition} --Bloom:Mining:KeyFile={KeyPath(folder, number)}");
+            text.AppendLine($"  ./dev run --Bloom:Network={definition} --Bloom:Mining:KeyFile={KeyPath(folder, number)}{(number <= seeds.Count ? $" {ListenAt(seeds[number - 1])}" : "")}");
+        if (hasTreasury)
+        {
+            text.AppendLine($"""
+
+                The coins belong to {Path.Combine(folder, TreasuryName)}. Pay with it as soon as the nodes run:
+
+                  ./dev bloom pay {Path.Combine(folder, TreasuryName)} ADDRESS 1.5
+                """);
+        }
+
         return text.Append($"""
 
             Give {definition} to everybody who runs a node. It contains no secret.
@@ -74,6 +125,20 @@ internal static class NewNetwork
             docs/own-network.md says how the nodes find each other and what to do when a key is lost or stolen.
             """).ToString();
     }
+
+    /// <summary>Returns the settings of a node that other nodes find at a seed. One on another machine listens on all of its addresses.</summary>
+    private static string ListenAt(string seed)
+    {
+        if (!IPEndPoint.TryParse(seed, out var address)) return $"--Bloom:Gateway:Listen=0.0.0.0:{seed[(seed.LastIndexOf(':') + 1)..]}";
+        if (IPAddress.IsLoopback(address.Address)) return $"--Bloom:Gateway:Listen={address}";
+        var all = new IPEndPoint(address.AddressFamily == AddressFamily.InterNetworkV6 ? IPAddress.IPv6Any : IPAddress.Any, address.Port);
+        return $"--Bloom:Gateway:Listen={all} --Bloom:Gateway:ExternalAddress={address}";
+    }
+
+    /// <summary>Returns whether a seed has an address or a name that is reserved for documentation (RFC 5737, RFC 3849, RFC 2606).</summary>
+    private static bool IsExample(string seed) => IPEndPoint.TryParse(seed, out var address)
+        ? Array.Exists(ExampleNetworks, network => network.Contains(address.Address))
+        : Array.Exists(ExampleNames, name => $".{seed[..seed.LastIndexOf(':')]}".EndsWith(name, StringComparison.OrdinalIgnoreCase));
 
     private static string Needed(int sealers) => sealers switch
     {

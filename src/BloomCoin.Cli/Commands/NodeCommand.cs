@@ -8,15 +8,22 @@ public static class NodeCommand
 {
     private const string OwnToken = "Bloom__Http__Token";
 
+    /// <summary>The variables with which version 0.1.0 found the node. Client applications still use them.</summary>
+    private static readonly string[] FormerVariables = ["Bloom__Client__Gateways__0", "Bloom__Client__ConnectionString"];
+
     public static async Task<int> Run(CommandContext context, NodeOption option, ParseResult parsed, Func<NodeApi, Task<int>> work, CancellationToken cancellation)
     {
-        var node = parsed.GetValue(option) ?? NodeAddress.Default;
-        if (parsed.GetResult(option) is null && context.Variable(NodeAddress.Variable) is { Length: > 0 } variable && !NodeAddress.TryParse(variable, out node))
-            return context.End(ExitCode.Unusable, $"{NodeAddress.Variable} = {variable} is not {NodeAddress.Form}");
+        var nodes = parsed.GetValue(option) ?? [];
+        if (nodes.Length == 0)
+        {
+            var (node, fault) = ReadEnvironment(context);
+            if (node is null) return context.End(ExitCode.Unusable, fault!);
+            nodes = [node];
+        }
 
-        using var api = new NodeApi(node, TokenFor(context, node), context.Time);
         try
         {
+            using var api = await Connect(context, nodes, cancellation);
             return await work(api);
         }
         catch (NodeException failure)
@@ -29,20 +36,45 @@ public static class NodeCommand
         }
     }
 
+    /// <summary>Returns the address in the environment, or else the default.</summary>
+    private static (Uri? Node, string? Fault) ReadEnvironment(CommandContext context)
+    {
+        if (context.Variable(NodeAddress.Variable) is { Length: > 0 } text) return NodeAddress.TryParse(text, out var node) ? (node, null) : (null, NodeAddress.Reject(NodeAddress.Variable, text));
+        return Array.Find(FormerVariables, name => context.Variable(name) is { Length: > 0 }) is { } former
+            ? (null, $"{former} is for client applications: set {NodeAddress.Variable} to the HTTP address of the node, {NodeAddress.Form}")
+            : (NodeAddress.Default, null);
+    }
+
+    /// <summary>Returns the first node that answers, or else the last one, whose failure the command then reports.</summary>
+    private static async Task<NodeApi> Connect(CommandContext context, Uri[] nodes, CancellationToken cancellation)
+    {
+        foreach (var node in nodes[..^1])
+        {
+            var api = Open(context, node);
+            if (await api.Answers(cancellation)) return api;
+            api.Dispose();
+        }
+
+        return Open(context, nodes[^1]);
+    }
+
+    private static NodeApi Open(CommandContext context, Uri node) => new(node, TokenFor(context, node), context.Time) { OnSymbol = symbol => context.Symbol = symbol };
+
     /// <summary>Returns the token from the environment. In the container of a node, this is the node's own setting, which is meant for no other machine.</summary>
     private static string? TokenFor(CommandContext context, Uri node) =>
-        context.Variable(NodeApi.TokenVariable) is { Length: > 0 } given ? given
-        : node.IsLoopback && context.Variable(OwnToken) is { Length: > 0 } own ? own
+        context.Variable(NodeApi.TokenVariable)?.Trim() is { Length: > 0 } given ? given
+        : node.IsLoopback && context.Variable(OwnToken)?.Trim() is { Length: > 0 } own ? own
         : null;
 
     /// <summary>Runs a command that has no end of its own. Ctrl+C stops it, and so does a reader of the output that exits, such as head.</summary>
-    public static async Task<int> UntilStopped(Func<Task<int>> work)
+    public static async Task<int> UntilStopped(CommandContext context, Func<CancellationToken, Task<int>> work, CancellationToken cancellation)
     {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, context.ReaderExited);
         try
         {
-            return await work();
+            return await work(stop.Token);
         }
-        catch (IOException)
+        catch (OperationCanceledException) when (context.ReaderExited.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
             return ExitCode.Done;
         }

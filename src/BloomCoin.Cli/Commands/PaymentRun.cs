@@ -1,43 +1,68 @@
+using System.Security.Cryptography;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Http;
 using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands;
 
-/// <summary>Executes a payment: reads the unspent outputs of the key, builds and signs the transaction, and submits it.</summary>
+/// <summary>Makes a payment: reads what the key can spend now, builds and signs the transaction, and submits it.</summary>
 /// <remarks>
-/// Outputs that pending transactions spend are not used. Such a transaction may arrive in the meantime. The node then reports a conflict, and the
-/// payment is built again with other outputs, a limited number of times.
+/// Another payment of the same key may spend the same outputs first. The node then refuses this one, and it is built again from what is left, the change of
+/// the other one included. So a payment fails only if the money is not there.
 /// </remarks>
-public sealed class PaymentRun(NodeApi node, PrivateKey key)
+/// <param name="node">The node.</param>
+/// <param name="key">The key that pays.</param>
+/// <param name="time">The clock.</param>
+/// <param name="notes">Receives a line when the payment has to wait.</param>
+public sealed class PaymentRun(NodeApi node, PrivateKey key, TimeProvider time, TextWriter notes)
 {
-    /// <summary>The number of attempts before a conflict is reported.</summary>
-    public const int Attempts = 4;
+    /// <summary>How often to submit a transaction that gets no answer.</summary>
+    public const int Attempts = 3;
+
+    /// <summary>The longest pause after the first conflict, in milliseconds. It doubles with each of the next five, so that many payments at once do not meet again.</summary>
+    private const int FirstPause = 50, MostDoublings = 5;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>Stores a signed transaction before it is submitted.</summary>
+    public Action<Transaction>? Store { get; init; }
 
     /// <param name="order">The recipient, amount and fee.</param>
     /// <param name="send">False to build and sign the transaction without submitting it.</param>
     /// <param name="cancellation">Stops the payment.</param>
-    public async Task<PaymentResult> Run(PaymentOrder order, bool send, CancellationToken cancellation)
+    public Task<PaymentResult> Run(PaymentOrder order, bool send, CancellationToken cancellation) =>
+        Run(purse => Payment.TryBuild(purse, order, out var payment, out var refusal) ? (payment, null) : (null, refusal), order.Total, send, cancellation);
+
+    /// <param name="build">Builds the payment from the coins that can be spent now, or says why that is impossible.</param>
+    /// <param name="total">What is to be paid, in units. If it is there but cannot be spent yet, the payment waits.</param>
+    /// <param name="send">False to build and sign the transaction without submitting it.</param>
+    /// <param name="cancellation">Stops the payment.</param>
+    public async Task<PaymentResult> Run(
+        Func<Purse, (Payment? Payment, PaymentRefusal? Refusal)> build, UInt128 total, bool send, CancellationToken cancellation)
     {
-        var taken = new HashSet<OutPoint>();
-        for (var attempt = 1; ; attempt++)
+        for (var conflicts = 0; ;)
         {
-            var holdings = await Holdings.Read(node, key.Address, taken, cancellation);
-            if (!Payment.TryBuild(holdings.Spendable, order, out var payment, out var refusal))
-                return new PaymentResult.Refused(refusal.Reason + DescribeUnspendable(holdings, refusal.Fault));
+            var holdings = await Holdings.Read(node, key.Address, cancellation);
+            var (payment, refusal) = build(holdings.Available);
+            if (payment is null)
+            {
+                if (!send || refusal!.Fault != PaymentFault.InsufficientFunds || holdings.Available.Total + holdings.Waiting < total || holdings.Waiting == 0)
+                    return new PaymentResult.Refused(refusal!.Reason + DescribeRest(holdings, refusal.Fault));
+                await WaitForNextBlock(holdings.Height, cancellation);
+                continue;
+            }
 
             var signed = key.Sign(payment.Transaction);
             if (!send) return new PaymentResult.Made(payment, signed);
 
+            Store?.Invoke(signed);
             try
             {
-                return new PaymentResult.Made(payment, signed, (await Submission.Send(node, signed, cancellation)).Height);
+                return new PaymentResult.Made(payment, signed, (await Submit(signed, isNew: true, cancellation)).Height);
             }
-            catch (NodeException conflict) when (conflict.Outcome == Submission.Conflict && attempt < Attempts)
+            catch (NodeException taken) when (taken.Outcome is Submission.Conflict or Submission.NotRelayed || taken.Rival is not null)
             {
-                taken.UnionWith(signed.Inputs.Select(input => input.Spends));
+                await Pause(FirstPause << Math.Min(conflicts++, MostDoublings), time, cancellation);
             }
             catch (NodeException lost) when (!lost.IsRefusal)
             {
@@ -50,32 +75,52 @@ public sealed class PaymentRun(NodeApi node, PrivateKey key)
         }
     }
 
-    /// <summary>
-    /// Waits until more than half of the sealers have confirmed a transaction, so that the others cannot undo it (spec/networks 2.7). On mainnet, which has
-    /// no sealers, waits until a block contains it.
-    /// </summary>
-    /// <returns>The block that contains the transaction.</returns>
-    public static async Task<BlockPlaceFacts> WaitUntilFinal(NodeApi node, Hash256 txid, TimeProvider time, CancellationToken cancellation)
+    /// <summary>Waits for a random time, so that payments that have met once do not meet again.</summary>
+    /// <param name="longest">The longest pause in milliseconds.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="cancellation">Ends the pause.</param>
+    internal static Task Pause(int longest, TimeProvider time, CancellationToken cancellation) =>
+        Task.Delay(TimeSpan.FromMilliseconds(RandomNumberGenerator.GetInt32(longest)), time, cancellation);
+
+    /// <summary>Submits a transaction, again if the answer is lost: the same bytes are the same payment.</summary>
+    /// <param name="signed">The transaction.</param>
+    /// <param name="isNew">False if the node may have had it before.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    internal async Task<SubmittedFacts> Submit(Transaction signed, bool isNew, CancellationToken cancellation)
     {
-        while (true)
+        for (var attempt = 1; ; attempt++, isNew = false)
         {
-            var found = await node.Find($"transactions/{txid}", ApiJson.Default.FoundTransactionFacts, cancellation);
-            if (found?.Block is { } block && (block.Confirmations is not { } by || by.Sealers >= by.Majority)) return block;
-            await Task.Delay(PollInterval, time, cancellation);
+            try
+            {
+                return await Submission.Send(node, signed, cancellation);
+            }
+            catch (NodeException lost) when (!lost.IsRefusal && attempt < Attempts)
+            {
+                await Task.Delay(PollInterval, time, cancellation);
+            }
+            catch (NodeException refused) when (refused.IsRefusal && !isNew)
+            {
+                // The node may have accepted it before, and others may have it. So this refusal does not allow another payment: PaymentWatch finds out.
+                return new SubmittedFacts(signed.Id.ToString(), WasHeld: false, Height: null);
+            }
         }
     }
 
+    private async Task WaitForNextBlock(int height, CancellationToken cancellation)
+    {
+        await notes.WriteLineAsync("bloom: the money is in pending payments, of which too many depend on each other: waiting for the next block");
+        while ((await node.Get("tip", ApiJson.Default.TipFacts, cancellation)).Height <= height) await Task.Delay(PollInterval, time, cancellation);
+    }
+
     /// <summary>Explains which funds of the address cannot be spent now.</summary>
-    private static string DescribeUnspendable(Holdings holdings, PaymentFault fault)
+    internal static string DescribeRest(Holdings holdings, PaymentFault fault)
     {
         if (fault != PaymentFault.InsufficientFunds) return "";
         var immature = holdings.Immature > 0
-            ? $"; {Amount.Format(holdings.Immature)} BLOOM are in coinbase outputs that are less than {Constants.CoinbaseMaturity} blocks old (rule 6)"
+            ? $"; {Amount.Format(holdings.Immature)} coins are in coinbase outputs that are less than {Constants.CoinbaseMaturity} blocks old (rule 6)"
             : "";
-        var pending = holdings.Pending > 0
-            ? $"; {Amount.Format(holdings.Pending)} BLOOM are already spent by pending transactions"
-            : "";
-        return immature + pending;
+        var waiting = holdings.Waiting > 0 ? $"; {Amount.Format(holdings.Waiting)} coins can be spent after the next block" : "";
+        return immature + waiting;
     }
 }
 

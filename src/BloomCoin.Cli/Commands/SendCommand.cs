@@ -33,11 +33,13 @@ public static class SendCommand
     private static async Task<int> Send(CommandContext context, NodeApi node, Transaction transaction, CancellationToken cancellation)
     {
         var submitted = await Submission.Send(node, transaction, cancellation);
-        var sheet = new FactSheet(context.Output);
-        sheet.Add("txid", submitted.Txid);
-        sheet.Add("state", submitted.Height is { } height ? $"in block {height}" : (FormattableString)$"{(submitted.WasHeld ? "already pending" : "accepted")}");
+        context.Report($"sent: txid {submitted.Txid}", sheet =>
+        {
+            sheet.Add("txid", submitted.Txid);
+            sheet.Add("state", submitted.Height is { } height ? $"in block {height}" : (FormattableString)$"{(submitted.WasHeld ? "already pending" : "accepted")}");
+        });
         if (submitted.Height is not null && await node.Find($"transactions/{submitted.Txid}", ApiJson.Default.FoundTransactionFacts, cancellation) is { } found)
-            found.Block?.Confirmations.WriteTo(sheet);
+            found.Block?.Confirmations.WriteTo(new FactSheet(context.Output));
         return ExitCode.Done;
     }
 }
@@ -47,6 +49,9 @@ internal static class Submission
 {
     /// <summary>The outcome when a pending transaction spends the same output.</summary>
     public const string Conflict = "Conflict";
+
+    /// <summary>The outcome when the transaction depends on too many pending ones.</summary>
+    public const string NotRelayed = "NotRelayed";
 
     /// <exception cref="NodeException">The node has rejected the transaction, or there was no answer.</exception>
     public static Task<SubmittedFacts> Send(NodeApi node, Transaction transaction, CancellationToken cancellation) => node.Post(

@@ -9,7 +9,7 @@ namespace BloomCoin.Cli.Commands;
 /// <summary>The option --json.</summary>
 public sealed class JsonOption : Option<bool>
 {
-    public JsonOption(string description = "Print JSON, with amounts in units (1 BLOOM = 100000000 units).")
+    public JsonOption(string description = "Print JSON, with amounts in units (1 coin = 100000000 units).")
         : base("--json") => Description = description;
 }
 
@@ -29,6 +29,17 @@ public sealed class CountOption : Option<int>
     }
 }
 
+/// <summary>The option --reference.</summary>
+public sealed class ReferenceOption : Option<string?>
+{
+    public ReferenceOption()
+        : base("--reference")
+    {
+        Description = $"What the payment is for, up to {PaymentReference.MaxLength} bytes. Everybody who can read the chain can read it.";
+        HelpName = "TEXT";
+    }
+}
+
 /// <summary>Parses whole numbers. The error message contains the accepted range.</summary>
 public static class NumberParser
 {
@@ -36,21 +47,21 @@ public static class NumberParser
 
     public static ulong Parse(ArgumentResult result, ulong least, ulong most)
     {
-        var text = result.Tokens[0].Value;
+        var text = result.Tokens[0].Value.Trim();
         if (!ulong.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) || number < least || number > most)
             result.AddError(FormattableString.Invariant($"{text} is not a whole number from {least} to {most}"));
         return Math.Clamp(number, least, most);
     }
 }
 
-/// <summary>Parses hashes, transaction ids and addresses: 64 hexadecimal digits.</summary>
+/// <summary>Parses hashes and transaction ids: 64 hexadecimal digits.</summary>
 public static class HashParser
 {
     /// <param name="result">The argument.</param>
-    /// <param name="expected">What the argument must be, such as "an address", for the error message.</param>
+    /// <param name="expected">What the argument must be, such as "a transaction id", for the error message.</param>
     public static Hash256 Parse(ArgumentResult result, string expected)
     {
-        var text = result.Tokens[0].Value;
+        var text = result.Tokens[0].Value.Trim();
         if (!Hash256.TryParse(text, out var hash)) result.AddError($"{text} is not {expected} of 64 hexadecimal digits");
         return hash;
     }
@@ -65,7 +76,7 @@ public static class DurationParser
 
     public static TimeSpan? Parse(ArgumentResult result, TimeSpan least, TimeSpan most)
     {
-        var text = result.Tokens[0].Value;
+        var text = result.Tokens[0].Value.Trim();
         if (TryParse(text, out var duration) && duration >= least && duration <= most) return duration;
         result.AddError($"{text} is not a duration from {Format(least)} to {Format(most)}, such as 30s, 5m, 2h or 7d");
         return null;

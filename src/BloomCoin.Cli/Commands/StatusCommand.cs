@@ -1,6 +1,7 @@
 using System.CommandLine;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
+using BloomCoin.Cli.Watch;
 using static System.FormattableString;
 
 namespace BloomCoin.Cli.Commands;
@@ -35,7 +36,8 @@ public static class StatusText
         sheet.Add("height", $"{facts.Height}");
         sheet.Add("hash", facts.Hash);
         sheet.Add("time", facts.Time);
-        if (facts.Health is { } health) sheet.Add("health", string.Join("; ", health.Reasons.Prepend(health.Status)));
+        if (facts.Health is { } health) sheet.Add("health", health.ToLine());
+        if (facts.Pace is { } pace) sheet.Add("pace", pace.NextBlockBy is { } latest ? $"{pace.State}: the next block is due with the next payment, or at {latest}" : pace.State);
         sheet.Add("sync", Describe(facts.Sync));
         sheet.Add("working_height", $"{facts.WorkingHeight}");
         sheet.Add("coherence", facts.Coherence is { } r ? (FormattableString)$"{r:0.0000} from {facts.Contributors} contributors" : $"-");

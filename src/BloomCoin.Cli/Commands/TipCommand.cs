@@ -1,7 +1,6 @@
 using System.CommandLine;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
-using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands;
 
@@ -14,7 +13,7 @@ public static class TipCommand
 
     public static Command Create(CommandContext context, NodeOption node)
     {
-        var supply = new Option<bool>("--supply") { Description = "Show the sum of all unspent outputs too. The node reads all of them for this." };
+        var supply = new Option<bool>("--supply") { Description = "Show the sum of all unspent outputs too." };
         var json = new JsonOption();
         var command = new Verb("tip", Description, Example) { supply, json };
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
@@ -40,6 +39,6 @@ public static class TipText
         if (facts.Supply is null) return;
         sheet.Add("supply_height", $"{facts.Supply.Height}");
         sheet.Add("unspent", $"{facts.Supply.Outputs}");
-        sheet.Add("supply", $"{Amount.Format(facts.Supply.Total)} BLOOM");
+        sheet.Add("supply", sheet.Coins(facts.Supply.Total));
     }
 }

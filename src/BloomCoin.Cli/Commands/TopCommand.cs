@@ -23,14 +23,14 @@ public static class TopCommand
         var json = new JsonOption("Print one JSON object per line.");
         var command = new Verb("top", Description, Example) { count, json };
         command.SetAction((parsed, cancellation) => NodeCommand.Run(
-            context, node, parsed, api => NodeCommand.UntilStopped(() => Watch(context, api, parsed.GetValue(count) ?? int.MaxValue, parsed.GetValue(json), cancellation)), cancellation));
+            context, node, parsed, api => NodeCommand.UntilStopped(context, stop => Watch(context, api, parsed.GetValue(count) ?? int.MaxValue, parsed.GetValue(json), stop), cancellation), cancellation));
         return command;
     }
 
     private static async Task<int> Watch(CommandContext context, NodeApi node, int count, bool asJson, CancellationToken cancellation)
     {
         if (context.Screen is { } screen && !asJson)
-            await screen.Live(new Text("")).StartAsync(live => Poll(context, node, count, facts => live.UpdateTarget(TopPicture.Draw(facts)), cancellation));
+            await screen.Live(new Text("")).StartAsync(live => Poll(context, node, count, facts => live.UpdateTarget(TopPicture.Draw(facts, screen.Profile.Width)), cancellation));
         else await Poll(context, node, count, facts => Write(context.Lines, facts, asJson), cancellation);
         return ExitCode.Done;
     }

@@ -49,9 +49,9 @@ public sealed record GatewayRates(string Name, double MessagesReceived, double M
 public sealed partial class TopJson : JsonSerializerContext;
 
 /// <summary>Formats the load of a node for the terminal: one line for the chain, and a table each for gateways and silos.</summary>
-internal static class TopPicture
+public static class TopPicture
 {
-    public static IRenderable Draw(TopFacts facts)
+    public static IRenderable Draw(TopFacts facts, int width)
     {
         var status = facts.Status;
         var head = new Text(Invariant(
@@ -69,10 +69,9 @@ internal static class TopPicture
         }
 
         return new Rows(head, Drawn(gateways), Drawn(StatusText.TableOf(status.Silos)));
-    }
 
-    /// <summary>Returns the table for any width of the terminal, which cuts off what does not fit.</summary>
-    private static Table Drawn(FactTable table) => table.ForScreen(int.MaxValue)!;
+        IRenderable Drawn(FactTable table) => table.ForScreen(width) is { } drawn ? drawn : table.Stacked();
+    }
 
     /// <summary>Formats the load as one line.</summary>
     public static string Line(TopFacts facts)

@@ -2,7 +2,6 @@ using System.CommandLine;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
-using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands;
 
@@ -40,18 +39,28 @@ public static class TransactionText
 {
     public static void WriteTo(this FoundTransactionFacts facts, FactSheet sheet)
     {
-        sheet.Add("state", facts.Block is { } block ? $"in block {block.Height}" : (FormattableString)$"pending");
+        sheet.Add("state", facts.Block is { } block ? $"in block {block.Height}"
+            : facts.Contested == true ? $"contested: another pending transaction spends the same coins, and only one of them can be in a block"
+            : (FormattableString)$"pending");
         if ((facts.Block?.Time ?? facts.Received) is { } time) sheet.Add("time", time);
         facts.Block?.Confirmations.WriteTo(sheet);
-        if (facts.Transaction.Fee is { } fee) sheet.Add("fee", $"{Amount.Format(fee)} BLOOM");
+        if (facts.Transaction.Fee is { } fee) sheet.Add("fee", sheet.Coins(fee));
         sheet.Add("bytes", $"{facts.Transaction.Bytes}");
         facts.Transaction.WriteTo(sheet);
     }
 
     public static void WriteTo(this TransactionFacts facts, FactSheet sheet)
     {
-        sheet.Add("transaction", facts.Coinbase ? $"{facts.Txid} coinbase" : facts.Txid);
-        foreach (var input in facts.Inputs) sheet.Add("  input", input.Amount is { } amount ? $"{input.Output} {input.Address} {Amount.Format(amount)} BLOOM" : input.Output);
-        foreach (var output in facts.Outputs) sheet.Add("  output", $"{output.Address} {Amount.Format(output.Amount)} BLOOM{(output.Change ? " change" : "")}");
+        sheet.Add("transaction", facts.Coinbase ? $"{facts.Txid} coinbase" : facts.Inputs.Count == 0 ? $"{facts.Txid} allocations" : facts.Txid);
+        foreach (var input in facts.Inputs) sheet.Add("  input", input.Amount is { } amount ? $"{input.Output} {sheet.Address(input.Address)} {sheet.Coins(amount)}" : input.Output);
+        var isText = false;
+        foreach (var output in facts.Outputs)
+        {
+            isText = output.Amount == 0 && isText;   // the reference of the output before it
+            if (isText) continue;
+            sheet.Add("  output", $"{sheet.Address(output.Address)} {sheet.Coins(output.Amount)}{(output.Change ? " change" : "")}");
+            isText = output.Reference is not null;
+            if (isText) sheet.Add("  reference", output.Reference!);
+        }
     }
 }

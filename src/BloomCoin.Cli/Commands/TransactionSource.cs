@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Text;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 
@@ -8,9 +9,9 @@ namespace BloomCoin.Cli.Commands;
 public static class TransactionSource
 {
     /// <summary>
-    /// The maximum size of the file: enough for the longest relayed transaction as hexadecimal digits with line breaks.
+    /// The maximum size of the file: enough for the longest relayed transaction as hexadecimal digits in UTF-16 with line breaks.
     /// </summary>
-    private const int MaxFileLength = 3 * Payment.MaxLength;
+    private const int MaxFileLength = 5 * Payment.MaxLength;
 
     /// <returns>The transaction, or the exit code and the error message.</returns>
     public static (Transaction? Transaction, int Code, string Fault) Read(string source)
@@ -30,9 +31,10 @@ public static class TransactionSource
             {
                 var bytes = new byte[MaxFileLength + 1];
                 var length = file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-                return length > MaxFileLength
-                    ? (null, ExitCode.Refused, $"{source} has more than {MaxFileLength} bytes, which is too long for a transaction")
-                    : Parse(FromFile(bytes.AsMemory(0, length)));
+                if (length > MaxFileLength) return (null, ExitCode.Refused, $"{source} has more than {MaxFileLength} bytes, which is too long for a transaction");
+                return FromFile(bytes.AsMemory(0, length)) is { } content
+                    ? Parse(content)
+                    : (null, ExitCode.Refused, $"{source} has neither the bytes of a transaction nor their hexadecimal digits");
             }
             catch (IOException e)
             {
@@ -47,14 +49,23 @@ public static class TransactionSource
             : (null, ExitCode.Refused, $"invalid transaction: {violation}");
 
     /// <summary>
-    /// Decodes a file of hexadecimal digits. A transaction begins with its version, whose bytes are not digits, so both formats can be told apart.
+    /// Decodes a file of hexadecimal digits. The number of inputs of a transaction has zero bytes, which text has not, so both formats can be told apart.
     /// </summary>
-    private static ReadOnlyMemory<byte> FromFile(ReadOnlyMemory<byte> content) =>
-        TryFromHex(System.Text.Encoding.Latin1.GetString(content.Span), out var bytes) ? bytes : content;
+    /// <returns>The bytes of the transaction; null if the file contains another text.</returns>
+    private static ReadOnlyMemory<byte>? FromFile(ReadOnlyMemory<byte> content)
+    {
+        using var text = new StreamReader(new MemoryStream(content.ToArray()), Encoding.Latin1);   // heeds a byte order mark
+        if (TryFromHex(text.ReadToEnd(), out var bytes)) return bytes;
+        if (content.Span.Contains((byte)0)) return content;
+        return null;
+    }
 
+    /// <summary>Decodes hexadecimal digits as people copy them: with comments, in quotes, with 0x, or with a comma at the end.</summary>
     private static bool TryFromHex(string text, out byte[] bytes)
     {
-        var digits = string.Concat(text.Where(letter => !char.IsWhiteSpace(letter)));
+        var lines = text.Split('\r', '\n').Select(line => line.Split('#', 2)[0].Trim(' ', '\t', '"', '\'', ','));
+        var joined = string.Concat(lines).Trim();
+        var digits = string.Concat((joined.StartsWith("0x", StringComparison.OrdinalIgnoreCase) ? joined[2..] : joined).Where(letter => !char.IsWhiteSpace(letter)));
         bytes = new byte[digits.Length / 2];
         return digits.Length > 0 && Convert.FromHexString(digits, bytes, out _, out _) == OperationStatus.Done;
     }

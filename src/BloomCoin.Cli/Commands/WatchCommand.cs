@@ -25,7 +25,7 @@ public static class WatchCommand
         var json = new JsonOption("Print one JSON object per line and second.");
         var command = new Verb("watch", Description, Example) { limit, json };
         command.SetAction((parsed, cancellation) => NodeCommand.Run(
-            context, node, parsed, api => NodeCommand.UntilStopped(() => Watch(context, api, parsed.GetValue(limit), parsed.GetValue(json), cancellation)), cancellation));
+            context, node, parsed, api => NodeCommand.UntilStopped(context, stop => Watch(context, api, parsed.GetValue(limit), parsed.GetValue(json), stop), cancellation), cancellation));
         return command;
     }
 

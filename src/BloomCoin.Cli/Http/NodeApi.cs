@@ -14,12 +14,15 @@ public sealed class NodeApi : IDisposable
     /// <summary>The environment variable with the node's token. It is no option, because other users of a machine can read command lines.</summary>
     public const string TokenVariable = "BLOOM_TOKEN";
 
-    private const string Prefix = "api/v1/", Binary = "application/octet-stream";
+    private const string Prefix = "api/v1/", Binary = "application/octet-stream", SymbolHeader = "Bloom-Symbol";
 
     private const int MaxAttempts = 30;
 
     /// <summary>How long to wait for an answer to begin. The node itself limits most requests to 10 s.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
+
+    /// <summary>How long to wait for an answer of a node that is one of several.</summary>
+    private static readonly TimeSpan ProbePatience = TimeSpan.FromSeconds(3);
 
     private readonly Uri _node;
     private readonly bool _hasToken;
@@ -36,6 +39,26 @@ public sealed class NodeApi : IDisposable
         // A proxy in the environment is for other machines. Finding it would also cost time.
         _http = new HttpClient(new SocketsHttpHandler { UseProxy = !node.IsLoopback, ConnectTimeout = Patience }) { BaseAddress = new Uri(node, Prefix), Timeout = Timeout.InfiniteTimeSpan };
         if (token is not null) _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
+    }
+
+    /// <summary>Receives the symbol of the network's coins with each answer of a network that has one of its own.</summary>
+    public Action<string>? OnSymbol { get; init; }
+
+    /// <summary>The address of the node.</summary>
+    public Uri Address => _node;
+
+    /// <summary>Returns whether the node answers soon.</summary>
+    public async Task<bool> Answers(CancellationToken cancellation)
+    {
+        try
+        {
+            using var answer = await Send(HttpMethod.Get, "tip", null, ProbePatience, cancellation);
+            return true;
+        }
+        catch (NodeException)
+        {
+            return false;
+        }
     }
 
     /// <summary>Returns the answer of a route, such as "tip", or of the <c>next</c> path of a page.</summary>
@@ -116,6 +139,7 @@ public sealed class NodeApi : IDisposable
         {
             using var request = new HttpRequestMessage(method, RelativeToPrefix(path)) { Content = body?.Invoke() };
             var answer = await Send(request, patience, cancellation);
+            if (answer.Headers.TryGetValues(SymbolHeader, out var symbols) && symbols.First() is var symbol && symbol.All(char.IsAsciiLetterOrDigit)) OnSymbol?.Invoke(symbol);
             if (answer.IsSuccessStatusCode) return answer;
             using (answer)
             {

@@ -27,6 +27,9 @@ public sealed class NodeException : Exception
     /// <summary>Why the node rejected a transaction: Invalid, Conflict, FeeTooLow or NotRelayed; null for other errors.</summary>
     public string? Outcome { get; private init; }
 
+    /// <summary>The block that spends an output of the rejected transaction otherwise; null if there is none.</summary>
+    public BlockPlaceFacts? Rival { get; private init; }
+
     /// <summary>Whether the node has answered and certainly not carried out the request.</summary>
     public bool IsRefusal => Status is >= HttpStatusCode.BadRequest and < HttpStatusCode.InternalServerError;
 
@@ -45,14 +48,15 @@ public sealed class NodeException : Exception
         {
             HttpStatusCode.Forbidden when problem is not null => hasToken
                 ? $"the node does not accept the token in {NodeApi.TokenVariable}"
-                : $"this needs the node's token in the environment variable {NodeApi.TokenVariable}; without a token, a node allows it only to its own machine",
+                : $"this needs the node's token in the environment variable {NodeApi.TokenVariable}; without a token, a node allows it only to programs of its own user and machine",
             _ when problem is { Outcome: not null } => $"the transaction was rejected: {problem.Detail}",
             _ when problem?.Detail is { } detail => detail.ReplaceLineEndings(" ").TrimEnd('.'),
             HttpStatusCode.InternalServerError when problem is not null => "the node failed; its log has the details",
+            HttpStatusCode.ServiceUnavailable when problem is not null => "the node did not answer in time",   // version 0.2.0 gives no reason
             HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout => $"a proxy at {node} does not reach the node: {status} {answer.ReasonPhrase}",
             _ => $"there is no BloomCoin node at {node}: {answer.RequestMessage?.RequestUri?.AbsolutePath} is answered with {status} {answer.ReasonPhrase}",
         };
-        return new NodeException(message) { Status = problem is null ? HttpStatusCode.BadGateway : answer.StatusCode, Outcome = problem?.Outcome };
+        return new NodeException(message) { Status = problem is null ? HttpStatusCode.BadGateway : answer.StatusCode, Outcome = problem?.Outcome, Rival = problem?.Rival };
     }
 
     /// <summary>Describes why there was no answer.</summary>

@@ -1,4 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using BloomCoin.Chain;
+using BloomCoin.Keys;
 using Spectre.Console;
 
 namespace BloomCoin.Cli.Terminal;
@@ -52,6 +55,19 @@ public sealed class FactTable(params string[] columns)
         return table;
     }
 
+    /// <summary>Returns the facts of each row below each other, for a terminal that is too narrow for the table.</summary>
+    internal Grid Stacked()
+    {
+        var grid = new Grid().AddColumn().AddColumn();
+        foreach (var row in _rows)
+        {
+            grid.AddEmptyRow();
+            for (var column = 0; column < columns.Length; column++) grid.AddRow(new Text(columns[column]), new Text(row[column]));
+        }
+
+        return grid;
+    }
+
     private int[] Widths() => [.. columns.Select((_, column) => Lines.Max(line => line[column].Length))];
 
     private static string Clean(string? cell, bool isLast)
@@ -73,10 +89,23 @@ public sealed class FactSheet(TextWriter output, IAnsiConsole? screen = null)
     /// <summary>The column at which values begin. The longest name, order_parameter, has 15 characters.</summary>
     private const int Column = 17;
 
+    /// <summary>The symbol of the network's coins.</summary>
+    public string Symbol { get; init; } = NetworkDefinition.DefaultSymbol;
+
+    /// <summary>Formats an amount with the symbol.</summary>
+    public string Coins(UInt128 units) => $"{Amount.Format(units)} {Symbol}";
+
     public void Add(string name, string value) => output.WriteLine(name.PadRight(Column) + value);
 
     /// <summary>Writes a value, formatted with the invariant culture.</summary>
     public void Add(string name, FormattableString value) => Add(name, value.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>Formats an address: with letters that carry a check for people, and in lower case if the output is redirected.</summary>
+    public string Address(Hash256 address) => screen is null ? address.ToString() : AddressText.Format(address);
+
+    /// <summary>Formats an address from an answer of the node.</summary>
+    [return: NotNullIfNotNull(nameof(address))]
+    public string? Address(string? address) => Hash256.TryParse(address, out var known) ? Address(known) : address;
 
     /// <summary>Writes a table, or nothing if it has no rows.</summary>
     public void Add(FactTable table)

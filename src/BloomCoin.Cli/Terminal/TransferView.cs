@@ -35,7 +35,7 @@ public sealed class BarView(IAnsiConsole console, TimeProvider time) : ITransfer
     }
 }
 
-/// <summary>Writes a line every five seconds, for logs and pipes.</summary>
+/// <summary>Writes a line every five seconds, for logs and pipes. If that fails, the transfer continues, and the output of its result fails too.</summary>
 public sealed class LineView(TextWriter output, TimeProvider time) : ITransferView
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
@@ -46,17 +46,25 @@ public sealed class LineView(TextWriter output, TimeProvider time) : ITransferVi
     {
         private readonly long _start = time.GetTimestamp();
         private long _last = time.GetTimestamp();
+        private bool _hasFailed;
 
         public void Report(TransferStep value)
         {
-            if (time.GetElapsedTime(_last) < Interval)
+            if (_hasFailed || time.GetElapsedTime(_last) < Interval)
             {
                 return;
             }
 
             _last = time.GetTimestamp();
             output.WriteLine($"{verb} {TransferText.Describe(value, time.GetElapsedTime(_start))}");
-            output.Flush();
+            try
+            {
+                output.Flush();
+            }
+            catch (OutputException)
+            {
+                _hasFailed = true;
+            }
         }
     }
 }

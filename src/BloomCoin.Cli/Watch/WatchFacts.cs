@@ -36,6 +36,9 @@ public sealed record WatchFacts(
     int Contributors,
     IReadOnlyList<MinerFacts> Miners)
 {
+    /// <summary>The health of the silo that answers, with reasons.</summary>
+    public HealthFacts? Health { get; init; }
+
     public static WatchFacts Of(WatchState state, NodeSnapshot node) => new(
         UtcTime.Format(state.Now),
         node.Status.Network,
@@ -51,7 +54,10 @@ public sealed record WatchFacts(
         node.Status.Coherence,
         node.Phases?.MeanPhase,
         node.Status.Contributors,
-        node.Status.Miners);
+        node.Status.Miners)
+    {
+        Health = node.Status.Health,
+    };
 
     /// <summary>Formats the most important values as one line.</summary>
     public string ToLine()
@@ -59,7 +65,7 @@ public sealed record WatchFacts(
         var coherence = Coherence?.ToString("0.0000", CultureInfo.InvariantCulture) ?? "-";
         return string.Create(
             CultureInfo.InvariantCulture,
-            $"{Time} tip {Height} {ShortHash.Of(Hash)} coherence {coherence} contributors {Contributors} peers {Peers}");
+            $"{Time} tip {Height} {ShortHash.Of(Hash)} coherence {coherence} contributors {Contributors} peers {Peers}{(Health is { Reasons: [_, ..] } health ? $" health {health.ToLine()}" : "")}");
     }
 }
 
@@ -69,6 +75,12 @@ public sealed record WatchFacts(
 public sealed record LostFacts(string Time, string Lost)
 {
     public string ToLine() => $"{Time} lost: {Lost}";
+}
+
+/// <summary>Formats the health of a silo.</summary>
+public static class HealthText
+{
+    public static string ToLine(this HealthFacts health) => string.Join("; ", health.Reasons.Prepend(health.Status));
 }
 
 /// <summary>Shortens hashes for display.</summary>

@@ -9,7 +9,7 @@ namespace BloomCoin.Cli.Watch;
 public static class WatchFrame
 {
     private const int CircleColumns = 26, CircleRows = 13, LeastColumns = 76, LeastRows = 18;
-    private const int Label = 8, SparklineLabel = 12;
+    private const int Label = 8, SparklineLabel = 12, MaxAlarmLines = 6;
 
     /// <param name="state">The state to draw.</param>
     /// <param name="width">The width of the terminal in columns.</param>
@@ -17,7 +17,8 @@ public static class WatchFrame
     /// <param name="glyphs">The characters to use.</param>
     public static IReadOnlyList<FrameLine> Draw(WatchState state, int width, int height, Glyphs glyphs)
     {
-        var lines = new List<FrameLine> { Title(state), FrameLine.Of(state.Loss ?? "", Tone.Alarm) };
+        var lines = new List<FrameLine> { Title(state) };
+        lines.AddRange(Wrap(state.Loss ?? string.Join("; ", state.Node?.Status.Health?.Reasons ?? []), width).Take(MaxAlarmLines).Select(line => FrameLine.Of(line, Tone.Alarm)));
         if (state.Node is { } node)
         {
             var hasCircle = width >= LeastColumns && height >= LeastRows;
@@ -33,6 +34,24 @@ public static class WatchFrame
         }
 
         return [.. lines.Take(Math.Max(1, height - 1)).Select(line => line.Fit(width))];
+    }
+
+    /// <summary>Breaks a text between its words. A longer word has a line of its own. Returns at least one line.</summary>
+    private static IEnumerable<string> Wrap(string text, int width)
+    {
+        var line = "";
+        foreach (var word in text.Split(' '))
+        {
+            if (line.Length > 0 && line.Length + 1 + word.Length > width)
+            {
+                yield return line;
+                line = "";
+            }
+
+            line += line.Length == 0 ? word : $" {word}";
+        }
+
+        yield return line;
     }
 
     private static FrameLine Title(WatchState state) => new FrameLine()

@@ -1,4 +1,5 @@
 using System.Globalization;
+using BloomCoin.Chain;
 
 namespace BloomCoin.Client.Connection;
 
@@ -23,8 +24,7 @@ public readonly record struct GatewayAddress(string Host, int Port)
         var host = text[..colon];
         var bracketed = host is ['[', .., ']'];
         host = bracketed ? host[1..^1] : host;
-        var kind = Uri.CheckHostName(host.ToString());
-        if (bracketed ? kind != UriHostNameType.IPv6 : kind is not (UriHostNameType.Dns or UriHostNameType.IPv4))
+        if (!HostAndPort.IsHost(host.ToString()) || bracketed != host.Contains(':'))
         {
             return false;
         }

@@ -1,5 +1,12 @@
+using System.Collections.Concurrent;
+using System.IO.Pipelines;
+using System.Security.Cryptography;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.Runtime.Messaging;
 using Polly;
+using Polly.Retry;
 
 namespace BloomCoin.Client.Connection;
 
@@ -40,8 +47,12 @@ internal sealed class NodeCalls(ResiliencePipeline retries, OpenConnections gate
     }
 
     /// <summary>Returns whether the call or its answer was lost, in contrast to a failure that the node reported.</summary>
+    /// <remarks>
+    /// Orleans throws an OrleansException itself, and none of its subclasses, when it cannot bring a call to a grain, for example while no compute silo is alive.
+    /// </remarks>
     public static bool IsTransient(Exception failure) =>
-        failure is SiloUnavailableException or TimeoutException or OrleansMessageRejectionException or ConnectionFailedException;
+        failure is SiloUnavailableException or TimeoutException or OrleansMessageRejectionException or ConnectionFailedException
+        || failure.GetType() == typeof(OrleansException);
 
     private async Task<T> Retry<T>(Func<Task<T>> call, TimeSpan limit, CancellationToken cancellation)
     {
@@ -89,5 +100,146 @@ public sealed class NodeUnreachableException : Exception
     public NodeUnreachableException(string message, Exception inner)
         : base(message, inner)
     {
+    }
+}
+
+/// <summary>The retry policy: how often a lost call is repeated, and after which delays.</summary>
+/// <remarks>
+/// A failed silo is replaced within 3 to 12 s; the delays add up to at least 18 s. Each delay is extended by a random 0 to 25 %, so that the
+/// clients of a failed silo do not all retry at the same moment.
+/// </remarks>
+internal static class CallRetries
+{
+    /// <summary>The name of the pipeline in the logs and metrics of the application.</summary>
+    public const string Name = "BloomCoin.Client";
+
+    /// <summary>The number of attempts: the first call and seven retries.</summary>
+    public const int Attempts = 8;
+
+    private const int LongerByPercent = 25;
+
+    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+
+    /// <summary>Adds the retries to a pipeline.</summary>
+    /// <param name="pipeline">The pipeline to configure.</param>
+    /// <param name="time">The clock for the delays.</param>
+    /// <param name="repeatsRefused">
+    /// Whether to repeat a call that the node refused because too many others wait. The HTTP API does not, so that its callers learn it at once.
+    /// </param>
+    public static void Configure(ResiliencePipelineBuilder pipeline, TimeProvider time, bool repeatsRefused = true)
+    {
+        pipeline.TimeProvider = time;
+        pipeline.AddRetry(new RetryStrategyOptions
+        {
+            MaxRetryAttempts = Attempts - 1,
+            ShouldHandle = arguments => ValueTask.FromResult(arguments.Outcome.Exception is { } failure
+                && (failure is LimitExceededException ? repeatsRefused : NodeCalls.IsTransient(failure))),
+            DelayGenerator = arguments => ValueTask.FromResult<TimeSpan?>(Pause(arguments.AttemptNumber)),
+        });
+    }
+
+    private static TimeSpan Pause(int repeat)
+    {
+        var pause = FirstPause * Math.Pow(2, repeat);
+        var longer = RandomNumberGenerator.GetInt32(LongerByPercent + 1) / 100.0;
+        return (pause < LongestPause ? pause : LongestPause) * (1 + longer);
+    }
+}
+
+/// <summary>Tracks the open connections to gateways: when each last received data, and when one closes.</summary>
+/// <remarks>
+/// Orleans does not tell which connection carries a call. When a connection closes, its pending calls wait until they time out; callers
+/// therefore also wait for <see cref="NextEnd"/>, and retry when any connection closes. When a gateway's machine or network fails, the
+/// connection does not even close, and an Orleans client does not probe its gateways: every call over this connection would time out. A caller
+/// whose call timed out therefore calls <see cref="AbortSilent"/>, so that its next attempt uses another connection.
+/// </remarks>
+internal sealed class OpenConnections(TimeProvider time)
+{
+    private readonly ConcurrentDictionary<ConnectionContext, TimestampedTransport> _open = new();
+
+    private TaskCompletionSource _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes when the next connection closes, whichever it is.</summary>
+    public Task NextEnd => Volatile.Read(ref _end).Task;
+
+    /// <summary>The number of open connections.</summary>
+    public int Count => _open.Count;
+
+    /// <summary>Returns middleware that tracks a connection until it closes.</summary>
+    public ConnectionDelegate Watch(ConnectionDelegate next) => async context =>
+    {
+        var transport = new TimestampedTransport(context.Transport, time);
+        context.Transport = transport;
+        _open[context] = transport;
+        try
+        {
+            await next(context);
+        }
+        finally
+        {
+            _open.TryRemove(context, out _);
+            Interlocked.Exchange(ref _end, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        }
+    };
+
+    /// <summary>Aborts the connections that received nothing for this time. Orleans reopens one that was only idle when it is needed.</summary>
+    public void AbortSilent(TimeSpan silence)
+    {
+        foreach (var (connection, transport) in _open)
+        {
+            if (time.GetElapsedTime(transport.LastReceived) >= silence) connection.Abort(new ConnectionAbortedException($"silent for {silence.TotalSeconds:0.#} s"));
+        }
+    }
+}
+
+/// <summary>Tracks every connection of the Orleans client. The middleware runs after the TLS handshake, so failed handshakes are not tracked.</summary>
+internal sealed class ClientConnections(OpenConnections gateways) : IConfigureOptions<ClientConnectionOptions>
+{
+    public void Configure(ClientConnectionOptions options) => options.ConfigureConnection(connection => connection.Use(gateways.Watch));
+}
+
+/// <summary>Wraps a connection's transport and records when it last received data.</summary>
+internal sealed class TimestampedTransport : IDuplexPipe
+{
+    private readonly TimestampedReader _input;
+
+    public TimestampedTransport(IDuplexPipe transport, TimeProvider time) => (_input, Output) = (new TimestampedReader(transport.Input, time), transport.Output);
+
+    public PipeReader Input => _input;
+
+    public PipeWriter Output { get; }
+
+    /// <summary>The timestamp of the last received data, or of the opening of the connection.</summary>
+    public long LastReceived => _input.LastReceived;
+
+    private sealed class TimestampedReader(PipeReader input, TimeProvider time) : PipeReader
+    {
+        private long _last = time.GetTimestamp();
+
+        public long LastReceived => Volatile.Read(ref _last);
+
+        public override async ValueTask<ReadResult> ReadAsync(CancellationToken cancellationToken = default) => Received(await input.ReadAsync(cancellationToken));
+
+        public override bool TryRead(out ReadResult result)
+        {
+            var isRead = input.TryRead(out result);
+            if (isRead) Received(result);
+            return isRead;
+        }
+
+        public override void AdvanceTo(SequencePosition consumed) => input.AdvanceTo(consumed);
+
+        public override void AdvanceTo(SequencePosition consumed, SequencePosition examined) => input.AdvanceTo(consumed, examined);
+
+        public override void CancelPendingRead() => input.CancelPendingRead();
+
+        public override void Complete(Exception? exception = null) => input.Complete(exception);
+
+        private ReadResult Received(ReadResult result)
+        {
+            if (!result.IsCanceled) Volatile.Write(ref _last, time.GetTimestamp());
+            return result;
+        }
     }
 }

@@ -12,6 +12,13 @@ public static class BalanceConversion
             new(address, balance.Height, balance.Total, balance.Spendable, balance.Immature, balance.Outputs, unspent);
     }
 
+    extension(AvailableFacts)
+    {
+        public static AvailableFacts Of(string address, AvailableFunds funds) => new(
+            address, funds.Height, funds.Available, funds.Immature, funds.Waiting,
+            [.. funds.Outputs.Select(output => new AvailableOutputFacts(output.Output.ToString(), output.Amount, output.IsPending))]);
+    }
+
     extension(UnspentFacts)
     {
         /// <param name="unspent">The output.</param>
@@ -20,4 +27,42 @@ public static class BalanceConversion
         public static UnspentFacts Of(Unspent unspent, int tip, bool isPending = false) => new(
             unspent.Output.ToString(), unspent.Amount, unspent.Height, unspent.IsCoinbase, !Holdings.IsMature(unspent, tip + 1), isPending);
     }
+}
+
+/// <summary>Converts the address book.</summary>
+public static class AddressesConversion
+{
+    extension(AddressesFacts)
+    {
+        public static AddressesFacts Of(AddressPage page, string? next = null) =>
+            new(page.Book.Tried, page.Book.New, page.Book.Terrible, [.. page.Addresses.Select(Convert)], next);
+    }
+
+    private static KnownAddressFacts Convert(AddressView view) => new(
+        view.Address.ToString(),
+        view.IsTried,
+        view.Services,
+        UtcTime.Format(view.LastSeen),
+        view.LastSuccess is { } success ? UtcTime.Format(success) : null,
+        view.LastTry is { } tried ? UtcTime.Format(tried) : null,
+        view.Failures,
+        view.Source.ToString());
+}
+
+/// <summary>Converts the mempool.</summary>
+public static class MempoolConversion
+{
+    extension(MempoolFacts)
+    {
+        public static MempoolFacts Of(MempoolView view) => new(view.Count, view.Bytes, view.MaxBytes, [.. view.Transactions.Select(Convert)]);
+    }
+
+    private static WaitingFacts Convert(MempoolEntry entry) => new(
+        entry.Txid.ToString(),
+        entry.Length,
+        entry.Fee,
+        Math.Round(entry.FeeRate, 3),
+        UtcTime.Format(entry.Received),
+        entry.IsLocal,
+        [.. entry.DependsOn.Select(txid => txid.ToString())]);
 }

@@ -13,7 +13,7 @@ public static class BlockConversion
         public static BlockFacts Of(FoundBlock found)
         {
             var block = found.Parse();
-            return BlockFacts.Of(found, block, [.. block.Transactions.Select(transaction => TransactionFacts.Of(transaction))]);
+            return BlockFacts.Of(found, block, [.. found.ReadTransactions(block).Select(transaction => TransactionFacts.Of(transaction))]);
         }
 
         /// <param name="found">The block as the node returned it.</param>
@@ -26,7 +26,7 @@ public static class BlockConversion
             CertificateFacts.Of(block.Certificate),
             transactions,
             ConfirmationFacts.Of(found.Confirmations),
-            block.Transactions.Count,
+            found.GenesisTransaction is null ? block.Transactions.Count : 1,
             found.Confirmations is null ? null : block.Sealer.ToString());
     }
 
@@ -57,4 +57,171 @@ public static class BlockConversion
     public static Block Parse(this FoundBlock found) => Block.TryParse(found.Bytes, out var block, out var violation)
         ? block
         : throw new InvalidDataException($"the node returned an invalid block {found.Hash}: {violation}");
+
+    /// <summary>Returns the transactions of a parsed block as people see them: those of block 0 are not in its bytes (spec/networks 1.6).</summary>
+    /// <exception cref="InvalidDataException">The transaction of block 0 is invalid.</exception>
+    public static IReadOnlyList<Transaction> ReadTransactions(this FoundBlock found, Block block) =>
+        found.GenesisTransaction is null ? block.Transactions
+        : Transaction.TryParse(found.GenesisTransaction, out var transaction, out var violation) ? [transaction]
+        : throw new InvalidDataException($"the node returned an invalid transaction of block 0: {violation}");
+}
+
+/// <summary>Converts and reads lists of blocks.</summary>
+public static class BlockSummaryConversion
+{
+    /// <summary>The number of payments to read of each block.</summary>
+    private const int MaxPayments = 3;
+
+    extension(BlockSummaryFacts)
+    {
+        public static BlockSummaryFacts Of(BlockSummary block)
+        {
+            var header = BlockHeader.Read(block.Header);
+            return new(
+                block.Height,
+                BlockHeader.HashOf(block.Header).ToString(),
+                UtcTime.Format(header.Timestamp),
+                block.Transactions,
+                block.Length,
+                header.OrderParameter,
+                block.Sealer?.ToString(),
+                ConfirmationFacts.Of(block.Confirmations));
+        }
+
+        /// <summary>
+        /// Reads blocks of the best chain with their payments in descending order, from a height on. Returns fewer if the chain became shorter in the meantime.
+        /// </summary>
+        public static async Task<IReadOnlyList<BlockSummaryFacts>> Read(IBloomClient node, int first, int count, CancellationToken cancellation = default)
+        {
+            if (count < 1) return [];
+            var start = first - count + 1;
+            var reading = node.Ledger.ListPayments(start, count, MaxPayments, cancellation);
+            var blocks = await node.Chain.ListBlocks(Math.Max(0, start - 1), start == 0 ? count : count + 1, cancellation);   // one more, for the interval of the oldest one
+            var payments = (await reading).ToLookup(payment => payment.Height);
+            var facts = new List<BlockSummaryFacts>(count);
+            for (var i = blocks.Length - 1; i >= 0 && blocks[i].Height >= start; i--)
+            {
+                var inBlock = payments[blocks[i].Height].Select(payment => PaymentFacts.Of(payment)).ToArray();
+                facts.Add(BlockSummaryFacts.Of(blocks[i]) with
+                {
+                    Interval = i == 0 ? null : (int)((long)TimestampOf(blocks[i]) - TimestampOf(blocks[i - 1])),
+                    Payments = inBlock.Length > 0 ? inBlock : null,
+                });
+            }
+
+            return facts;
+        }
+    }
+
+    extension(PaymentFacts)
+    {
+        public static PaymentFacts Of(BlockPayment payment) =>
+            new(payment.Txid.ToString(), payment.Address.ToString(), payment.Amount, payment.Height, UtcTime.Format(payment.Timestamp));
+    }
+
+    private static uint TimestampOf(BlockSummary block) => BlockHeader.Read(block.Header).Timestamp;
+}
+
+/// <summary>Converts headers.</summary>
+public static class HeaderConversion
+{
+    extension(HeaderFacts)
+    {
+        public static HeaderFacts Of(in BlockHeader header, int height, bool onBestChain) => new(
+            height,
+            header.ComputeHash().ToString(),
+            onBestChain ? "best" : "side",
+            header.Version,
+            header.PrevHash.ToString(),
+            header.MerkleRoot.ToString(),
+            UtcTime.Format(header.Timestamp),
+            $"0x{header.Difficulty:x8}",
+            header.Nonce,
+            header.OrderParameter,
+            header.MeanPhase,
+            header.OscillatorCount);
+    }
+}
+
+/// <summary>Reads the tip.</summary>
+public static class TipConversion
+{
+    extension(TipFacts)
+    {
+        /// <param name="node">The node.</param>
+        /// <param name="withSupply">Whether to read the supply too.</param>
+        /// <param name="cancellation">Ends the wait.</param>
+        public static async Task<TipFacts> Read(IBloomClient node, bool withSupply = false, CancellationToken cancellation = default)
+        {
+            var identity = await node.Chain.GetIdentity(cancellation);
+            var (tip, timestamp, _, _) = await node.Chain.GetEnd(cancellation);
+            var supply = withSupply ? await node.Ledger.GetSupply(cancellation) : null;
+            return new(
+                tip.Height,
+                tip.Hash.ToString(),
+                UtcTime.Format(timestamp),
+                tip.Work.ToString(),
+                identity.Network,
+                supply is null ? null : new(supply.Height, supply.Outputs, supply.Total));
+        }
+    }
+}
+
+/// <summary>Reads the header of a tip.</summary>
+public static class TipHeader
+{
+    /// <summary>Reads the header by height, which is cheap, or by hash if the chain has changed since the tip was read.</summary>
+    public static async Task<BlockHeader> Read(IBloomClient node, ChainTip tip, CancellationToken cancellation)
+    {
+        var headers = await node.Chain.GetHeaders(tip.Height, 1, cancellation);
+        if (headers.Count > 0 && BlockHeader.HashOf(headers[0]) == tip.Hash) return BlockHeader.Read(headers[0]);
+
+        var block = await node.Chain.FindBlock(tip.Hash, cancellation)
+            ?? throw new InvalidDataException($"the node does not have block {tip.Hash}, which it reported as its tip");
+        return BlockHeader.Read(block.Bytes);
+    }
+}
+
+/// <summary>Converts transactions.</summary>
+public static class TransactionConversion
+{
+    extension(TransactionFacts)
+    {
+        /// <param name="transaction">The transaction.</param>
+        /// <param name="spent">The outputs that it spends, in the order of its inputs; null for an unknown one. Null if they were not read.</param>
+        public static TransactionFacts Of(Transaction transaction, IReadOnlyList<TransactionOutput?>? spent = null)
+        {
+            if (transaction.CreatesCoins)
+                return new(transaction.Id.ToString(), transaction.Bytes.Length, transaction.IsCoinbase, [], Convert(transaction.Outputs, payers: []), transaction.LockTime);
+
+            var inputs = new InputFacts[transaction.Inputs.Count];
+            var payers = new HashSet<Hash256>();
+            UInt128 paid = 0;
+            var isComplete = spent is not null;
+            for (var i = 0; i < inputs.Length; i++)
+            {
+                var output = spent?[i];
+                inputs[i] = new(transaction.Inputs[i].Spends.ToString(), output?.Amount, output?.Address.ToString());
+                isComplete &= output is not null;
+                if (output is null) continue;
+                payers.Add(output.Value.Address);
+                paid += output.Value.Amount;
+            }
+
+            UInt128 received = 0;
+            foreach (var output in transaction.Outputs) received += output.Amount;
+            return new(
+                transaction.Id.ToString(),
+                transaction.Bytes.Length,
+                false,
+                inputs,
+                Convert(transaction.Outputs, payers),
+                transaction.LockTime,
+                isComplete && paid >= received ? (ulong)(paid - received) : null);
+        }
+    }
+
+    private static OutputFacts[] Convert(IReadOnlyList<TransactionOutput> outputs, HashSet<Hash256> payers) => [.. outputs.Zip(
+        PaymentReference.ReadAll(outputs),
+        (output, reference) => new OutputFacts(output.Amount, output.Address.ToString(), output.Amount > 0 && payers.Contains(output.Address)) { Reference = reference })];
 }

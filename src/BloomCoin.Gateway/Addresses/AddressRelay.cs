@@ -1,9 +1,12 @@
+using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Addresses;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Addresses;
 
@@ -139,5 +142,133 @@ internal sealed class AddressRelay(GatewayContext context, SessionRegistry sessi
         }
 
         return chosen;
+    }
+}
+
+/// <summary>The state of the address exchange with one peer. Used by the peer's receive loop, except where noted.</summary>
+internal sealed class PeerAddresses(TimeProvider time)
+{
+    private bool _isAnswered;
+
+    /// <summary>Limits the addresses that the peer may deliver.</summary>
+    public AddressIntake Intake { get; } = new(time);
+
+    /// <summary>True while our GET_ADDR waits for its ADDR.</summary>
+    public bool IsRequested { get; private set; }
+
+    /// <summary>True when the peer has answered our GET_ADDR. Also read by the search for outbound peers.</summary>
+    public bool HasAnswered { get; private set; }
+
+    /// <summary>Records that a GET_ADDR was sent, and admits one full answer.</summary>
+    public void Request()
+    {
+        Intake.Asked();
+        IsRequested = true;
+    }
+
+    /// <summary>Ends the pending request. Returns false if there is none.</summary>
+    public bool EndRequest()
+    {
+        var wasRequested = IsRequested;
+        IsRequested = false;
+        HasAnswered |= wasRequested;
+        return wasRequested;
+    }
+
+    /// <summary>Returns true for the peer's first GET_ADDR only.</summary>
+    public bool TryAnswer()
+    {
+        var isFirst = !_isAnswered;
+        _isAnswered = true;
+        return isFirst;
+    }
+}
+
+/// <summary>The answer to GET_ADDR: 23 % of the address book, at most 1000 addresses.</summary>
+internal sealed record AddressesAnswer(PeerSession Peer, IAddressBookGrain Book) : IAnswer
+{
+    public async Task Send()
+    {
+        await Peer.Connection.WaitForRoom();
+        if (await Peer.Answers.Fetch(Book.Sample) is { } sample) Peer.Send(new AddrMessage(new AddressList(sample)));
+    }
+}
+
+/// <summary>
+/// The configured seeds, from which a node gets its first addresses: resolves their names and adds the results to the address book, like
+/// addresses that peers send.
+/// </summary>
+/// <param name="seeds">Returns the seeds of the configuration and of the network's definition, which can change.</param>
+/// <param name="context">What all sessions share.</param>
+/// <param name="addresses">Gives access to the address book.</param>
+/// <param name="resolve">Resolves a name by DNS.</param>
+internal sealed class Seeds(
+    Func<IReadOnlyList<DnsEndPoint>> seeds, GatewayContext context, AddressRelay addresses, Func<string, CancellationToken, Task<IPAddress[]>> resolve)
+{
+    /// <summary>The number of addresses taken from one name. DNS answers are as untrusted as peers.</summary>
+    public const int MaxAddresses = 256;
+
+    /// <summary>Seeds are used while the address book has fewer addresses than this.</summary>
+    public const int FewAddresses = 16;
+
+    /// <summary>The addresses to which each seed last resolved.</summary>
+    private readonly ConcurrentDictionary<DnsEndPoint, NetworkAddress[]> _found = new();
+
+    private readonly ConcurrentDictionary<DnsEndPoint, MissingPeer> _missing = new();
+    private long? _asked;
+
+    /// <summary>The seeds that could not be reached at the last attempt.</summary>
+    public IEnumerable<MissingPeer> Missing => seeds().Select(seed => _missing.GetValueOrDefault(seed)).OfType<MissingPeer>();
+
+    /// <summary>Resolves the seeds if the address book is nearly empty and the last time was at least <paramref name="every"/> ago.</summary>
+    /// <returns>True if they were resolved.</returns>
+    public async Task<bool> AskWhenNeeded(TimeSpan every, CancellationToken stopping)
+    {
+        var all = seeds();
+        if (all.Count == 0 || (_asked is { } asked && context.Time.GetElapsedTime(asked) < every)) return false;
+        _asked = context.Time.GetTimestamp();
+        var known = await addresses.Book.GetStatistics();
+        if (known.New + known.Tried >= FewAddresses) return false;
+        foreach (var seed in all) await Ask(seed, stopping);
+        return true;
+    }
+
+    /// <summary>Records why an address could not be dialled, in case a seed resolved to it.</summary>
+    public void Failed(IPEndPoint address, CloseCause cause)
+    {
+        var dialled = NetworkAddress.From(address);
+        foreach (var (seed, found) in _found)
+        {
+            if (found.Contains(dialled)) Miss(seed, cause);
+        }
+    }
+
+    private void Miss(DnsEndPoint seed, CloseCause cause) => _missing.AddOrUpdate(
+        seed, _ => new MissingPeer(seed, context.Time.GetTimestamp(), cause), (_, before) => before with { Cause = cause });
+
+    private async Task Ask(DnsEndPoint seed, CancellationToken stopping)
+    {
+        try
+        {
+            var found = await resolve(seed.Host, stopping);
+            if (found.Length > MaxAddresses) found = found[..MaxAddresses];
+            context.Log.SeedAnswered(seed.Host, found.Length);
+            _found[seed] = [.. found.Select(address => NetworkAddress.From(new IPEndPoint(address, seed.Port)))];
+            if (found.Length > 0) await addresses.Book.Add(new AddressBatch(found[0], Encode(found, seed.Port)));
+        }
+        catch (SocketException exception)
+        {
+            Miss(seed, new CloseCause(DisconnectReason.RemoteClosed, exception.Message));
+            context.Log.SeedFailed(seed.Host, exception.Message);
+        }
+    }
+
+    private byte[] Encode(IPAddress[] found, int port)
+    {
+        var now = (uint)context.Time.GetUtcNow().ToUnixTimeSeconds();
+        var blob = new byte[found.Length * AddressEntry.Size];
+        AddressEntry[] entries = [.. found.Select(address => new AddressEntry(now, PeerSession.OwnServices, NetworkAddress.From(new IPEndPoint(address, port))))];
+        ItemList.Encode<AddressEntry, AddressEntry>(entries, blob);
+        return blob;
     }
 }

@@ -1,9 +1,11 @@
+using System.Diagnostics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Gossip;
+using BloomCoin.Peering.Protocol;
 using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway.Blocks;
@@ -26,7 +28,7 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
         (_context, _sessions, _isSealed) = (context, sessions, context.Network.Definition is not null);
         Peers = new PeerState<PeerBlocks>(peer => new PeerBlocks(peer, sessions, Unasked));
         _fetch = new DirectFetch(context, sessions, Peers, Unasked);
-        _heartbeat = new SyncHeartbeat(context, sessions, Peers, _fetch);
+        _heartbeat = new SyncHeartbeat(context, sessions, Peers, _fetch, OnTip);
         _announcement = new TipAnnouncement(sessions, Peers, Lent, options.Value.Fanout, context.Random);
     }
 
@@ -101,6 +103,7 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
         var blocks = Peers[peer];
         var hash = BlockHeader.HashOf(block.Header);
         blocks.Known.Add(hash);
+        if (_isSealed) peer.Clock?.Announced(BlockHeader.Read(block.Header).Timestamp);
 
         // A requested block counts in the peer's favour before it is validated, because a bad one closes the connection.
         var isRequested = blocks.BlockRequests.Deliver(hash, block);
@@ -128,10 +131,173 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
         var announced = BlockHeader.HashOf(last);
         blocks.Known.Add(announced);
         blocks.Announced = announced;
+        if (_isSealed) peer.Clock?.Announced(BlockHeader.Read(last).Timestamp);
         peer.ClaimedHeight = Math.Max(peer.ClaimedHeight, height);
         if (answer.Headers.Count == 1 && _fetch.TryFetch(blocks, height, last, announced)) return;
 
         // On a sealed network a chain of equal length can be better than ours.
         if (height > _context.Tip.Height || (_isSealed && height == _context.Tip.Height)) _sessions.SignalChange();
+    }
+}
+
+/// <summary>Announces a new tip: sends the block to a few peers, chosen at random, and its header to the others (spec/wire-protocol 5.4).</summary>
+/// <param name="sessions">The gateway's sessions.</param>
+/// <param name="blocks">The state of each peer.</param>
+/// <param name="lent">The shared copies of long blocks.</param>
+/// <param name="fanout">The number of peers that receive the block.</param>
+/// <param name="random">Chooses them. A peer must not be able to predict whether it is among them.</param>
+internal sealed class TipAnnouncement(SessionRegistry sessions, PeerState<PeerBlocks> blocks, LentBlocks lent, int fanout, Random random)
+{
+    private readonly BlockSpread _spread = new(fanout, random);
+    private NewestBlock? _newest;
+
+    /// <summary>The last new block, if it has at most 1 MiB. Peers that get its header request it at once, and would otherwise all wait for the store.</summary>
+    public NewestBlock? Newest => Volatile.Read(ref _newest);
+
+    public void Send(TipNews news)
+    {
+        using var span = Instrumentation.Source.StartActivity("bloom.tip.announce", ActivityKind.Producer);
+        var tip = BlockHeader.HashOf(news.Headers[news.Headers.Count - 1]);
+        var peers = sessions.AllEstablished
+            .Where(session => session.Connection.Id != news.Source)
+            .Select(session => blocks[session])
+            .Where(peer => peer.Known.Add(tip))
+            .ToArray();
+        if (news.Block is { Length: <= LentBlocks.Least } newest) Volatile.Write(ref _newest, NewestBlock.Of(tip, newest));
+        span?.SetTag("bloom.height", news.Headers.End - 1).SetTag("bloom.peers", peers.Length);
+
+        _spread.Send(
+            peers,
+            peer => news.Block is { } block && HasRoom(peer.Session.Connection, block.Length) && peer.Pushes.TryTake() && TryPush(peer.Session, tip, block),
+            peer => peer.Session.Send(new HeadersMessage((uint)news.Headers.Start, new HeaderList(news.Headers.Blob.Span))));
+    }
+
+    /// <summary>Sends a block. Returns false if it is a long one and there is no memory for another shared copy.</summary>
+    private bool TryPush(PeerSession peer, Hash256 hash, byte[] block)
+    {
+        if (block.Length <= LentBlocks.Least)
+        {
+            peer.Send(new BlockMessage(block));
+            return true;
+        }
+
+        if (lent.Borrow(hash, block) is not { } shared) return false;
+        peer.Connection.Send(shared);
+        return true;
+    }
+
+    /// <summary>
+    /// Returns false if the block could overflow the send queue. A peer that is reading a long answer gets the header instead and stays
+    /// connected.
+    /// </summary>
+    private static bool HasRoom(PeerConnection connection, int length) =>
+        connection.Unsent < SendQueue.LowWater || connection.Unsent + length < SendQueue.MaxBytes / 2;
+}
+
+/// <summary>A block that was just announced.</summary>
+internal sealed record NewestBlock(Hash256 Hash, BlockBatch Block)
+{
+    public static NewestBlock Of(Hash256 hash, byte[] block)
+    {
+        var batch = new BlockBatchBuilder();
+        batch.Add(block);
+        return new NewestBlock(hash, batch.Build());
+    }
+}
+
+/// <summary>
+/// Announces the tip to a peer that has just connected (spec/networks 2.6). VERSION has its height only, which does not tell two chains of equal
+/// length apart.
+/// </summary>
+/// <param name="Peer">The peer.</param>
+internal sealed record FirstAnnouncement(PeerBlocks Peer) : IAnswer
+{
+    public SendLane Lane => SendLane.Chain;
+
+    public async Task Send()
+    {
+        var (session, context) = (Peer.Session, Peer.Session.Context);
+        var height = context.Tip.Height;
+        var segment = context.Grains.GetGrain<IChainSegmentGrain>(height / IChainSegmentGrain.Heights);
+        if (await session.Answers.Fetch(() => segment.GetHeaders(height, 1)) is not { Count: 1 } tip) return;
+        Peer.Known.Add(BlockHeader.HashOf(tip[0]));
+        session.Send(new HeadersMessage((uint)height, new HeaderList(tip.Blob.Span)));
+    }
+}
+
+/// <summary>
+/// Reports this gateway's peers to the sync and reads the tip: every two seconds, and at once when peers change. A tip whose push was lost is
+/// therefore announced to peers within four seconds. They may have to build on it before there is another one (spec/networks 2.4).
+/// </summary>
+internal sealed class SyncHeartbeat(GatewayContext context, SessionRegistry sessions, PeerState<PeerBlocks> blocks, DirectFetch fetch, Action<TipNews> announce)
+{
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
+
+    private volatile bool _isWithdrawn;
+
+    public async Task Run(CancellationToken stopping)
+    {
+        while (!stopping.IsCancellationRequested && !_isWithdrawn)
+        {
+            try
+            {
+                var peers = new GatewayPeers(context.Silo, [.. Candidates()]);
+                var headers = await context.Grains.GetGrain<ISyncGrain>(0).Announce(peers);
+                var before = context.Tip.Current;
+                var tip = await context.Grains.GetGrain<IChainGrain>(0).GetTip();
+                context.Tip.Refresh(before, new KnownTip(tip.Height, tip.Hash), headers);
+                if (!before.IsAnnounced && before.Hash == tip.Hash) await AnnounceMissed(before);
+                await sessions.WaitForChange(Period, stopping);
+            }
+            catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (Exception exception)
+            {
+                context.Log.HeartbeatFailed(exception);
+                await Task.Delay(Period, context.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    /// <summary>Tells the sync that no peer of this gateway can be asked any more. If the call fails, the sync notices by its failing requests.</summary>
+    public async Task Withdraw()
+    {
+        _isWithdrawn = true;
+        try
+        {
+            await context.Grains.GetGrain<ISyncGrain>(0).Announce(new GatewayPeers(context.Silo, []));
+        }
+        catch (Exception exception)
+        {
+            context.Log.HeartbeatFailed(exception);
+        }
+    }
+
+    private async Task AnnounceMissed(KnownTip tip)
+    {
+        var header = await context.Grains.GetGrain<IChainSegmentGrain>(tip.Height / IChainSegmentGrain.Heights).GetHeaders(tip.Height, 1);
+        if (header.Count == 1 && BlockHeader.HashOf(header[0]) == tip.Hash && context.Tip.Current == tip) announce(new TipNews(header, null, null));
+    }
+
+    private IEnumerable<SyncPeer> Candidates() => sessions.AllEstablished
+        .Where(session => session.Peer!.Services.HasFlag(NodeServices.Blocks))
+        .OrderByDescending(session => session.IsTrusted)
+        .ThenByDescending(session => session.Outbound)
+        .ThenByDescending(session => session.ClaimedHeight)
+        .Take(GatewayPeers.Limit)
+        .Select(Report);
+
+    /// <summary>Reports a peer without its last announcement while the announced block is under way, because the sync would download it again.</summary>
+    private SyncPeer Report(PeerSession session)
+    {
+        var (height, announced) = (session.ClaimedHeight, blocks.Find(session)?.Announced);
+        if (announced is { } block && fetch.IsUnderWay(block)) (height, announced) = (Math.Min(height, (uint)context.Tip.Height), null);
+        return new SyncPeer(session.Key, session.Connection.Id, height, announced, session.IsTrusted)
+        {
+            Node = session.IsTrusted ? session.Node : null,
+            IsChosen = session.IsChosen,
+        };
     }
 }

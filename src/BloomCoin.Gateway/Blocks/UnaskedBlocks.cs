@@ -1,8 +1,12 @@
 using System.Diagnostics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Rules;
+using BloomCoin.Gateway.Connections;
+using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
-using BloomCoin.Telemetry;
+using BloomCoin.Peering.Gossip;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Blocks;
 
@@ -20,8 +24,8 @@ internal sealed class UnaskedBlocks
 
     private readonly Lock _lock = new();
 
-    /// <summary>Hashes of accepted blocks, oldest first. A list of 8 KB is fast enough for a block or two a second and peer.</summary>
-    private readonly List<Hash256> _accepted = new(Remembered);
+    /// <summary>Accepted blocks.</summary>
+    private readonly KnownHashes _accepted = new(Remembered);
 
     /// <summary>Hashes of the blocks that are being validated.</summary>
     private readonly List<Hash256> _judged = [];
@@ -107,7 +111,7 @@ internal sealed class UnaskedBlocks
             End(hash, isAccepted: report.Refusal is null);
             if (report.Refusal is { } refusal)
             {
-                OnRefused(peer, hash, refusal);
+                OnRefused(peer, hash, refusal, block);
             }
             else if (report.New > 0)
             {
@@ -120,6 +124,7 @@ internal sealed class UnaskedBlocks
             End(hash, isAccepted: false);
             span.Fail(exception);
             session.Context.Log.UnaskedBlockFailed(exception);
+            peer.Announce(hash);   // the sync requests it when the chain answers again
         }
         finally
         {
@@ -127,17 +132,21 @@ internal sealed class UnaskedBlocks
         }
     }
 
-    private static void OnRefused(PeerBlocks peer, Hash256 hash, BlockRefusal refusal)
+    private static void OnRefused(PeerBlocks peer, Hash256 hash, BlockRefusal refusal, BlockBatch block)
     {
         var reason = $"rule {refusal.Rule}: {refusal.Reason}";
         switch (refusal.Kind)
         {
-            case RefusalKind.Invalid or RefusalKind.Condemned:
+            case RefusalKind.UnknownSealer when peer.Session.IsChosen:
+                peer.UnknownSealer = UnknownSealer.Of(block.Split()[0], peer.Session.Context.Time.GetTimestamp());
+                peer.Announce(hash);   // the sync requests it again until the definition has changed
+                break;
+            case RefusalKind.Invalid or RefusalKind.Condemned or RefusalKind.UnknownSealer:
                 peer.Session.Note(PeerEvent.InvalidBlock, 1);
                 peer.Session.Connection.Close(DisconnectReason.InvalidBlock, reason);
                 break;
-            case RefusalKind.Orphan:
-                peer.Announce(hash);   // the sync requests its ancestors, from this peer first
+            case RefusalKind.Orphan or RefusalKind.TooEarly:
+                peer.Announce(hash);   // the sync requests its ancestors, from this peer first, or the block again in time
                 break;
             default:
                 peer.Session.Context.Log.UnaskedBlockLeft(peer.Session.Key, reason);
@@ -194,9 +203,123 @@ internal sealed class UnaskedBlocks
         lock (_lock)
         {
             _judged.Remove(hash);
-            if (!isAccepted) return;
-            if (_accepted.Count == Remembered) _accepted.RemoveAt(0);
-            _accepted.Add(hash);
+            if (isAccepted) _accepted.Add(hash);
         }
+    }
+}
+
+/// <summary>
+/// Limits the blocks that one peer sends without a request: their number in a minute (spec/wire-protocol 6.3), and the memory of a long one
+/// while it arrives.
+/// </summary>
+/// <remarks>A block that is skipped is not lost: the 92 bytes of its header announce it as HEADERS would, and the sync requests it.</remarks>
+internal sealed class UnaskedAllowance(PeerBlocks peer, UnaskedBlocks all)
+{
+    /// <summary>The length up to which a BLOCK frame needs no reservation: a connection may buffer this much of any frame.</summary>
+    public const int OwnBytes = ReceiveBuffer.Ahead;
+
+    private bool _isCounted, _isLong;
+
+    /// <summary>True if the operator trusts the peer.</summary>
+    public bool IsTrusted => peer.Session.IsTrusted;
+
+    /// <summary>The bytes of a long block that have arrived and are reserved. Guarded by the lock of <see cref="UnaskedBlocks"/>.</summary>
+    public int Held { get; set; }
+
+    /// <summary>True if the arriving block was evicted. Guarded by the lock of <see cref="UnaskedBlocks"/>.</summary>
+    public bool IsEvicted { get; set; }
+
+    /// <summary>Returns whether to buffer more of a BLOCK frame; see <see cref="MessageTable.FrameFilter"/>.</summary>
+    public bool Buffers(int length, ReadOnlySpan<byte> payload)
+    {
+        if (length <= OwnBytes || payload.Length < HeaderLayout.Size || FrameHeader.Size + payload.Length == length) return true;
+        var hash = BlockHeader.HashOf(payload[..HeaderLayout.Size]);
+        if (peer.BlockRequests.Wants(hash)) return true;
+        if (peer.BlockRequests.WantsAnnounced(hash) || Admits())
+        {
+            _isLong = true;
+            if (all.TryHold(this, payload.Length)) return true;
+        }
+
+        Release();
+        peer.BlockRequests.Missing(hash.ToArray());
+        peer.Known.Add(hash);
+        peer.Announce(hash);
+        return false;
+    }
+
+    /// <summary>Counts the current block once, and returns false if the peer has sent too many.</summary>
+    public bool Admits() => _isCounted || (_isCounted = peer.Session.Limits.Admits(MessageType.Block));
+
+    /// <summary>Releases the reservation of the current block, which is complete or will never be.</summary>
+    public void Release()
+    {
+        if (_isLong) all.EndArrival(this);
+        _isCounted = _isLong = false;
+    }
+
+    /// <summary>Interrupts the connection's wait for the rest of an evicted block, so that its buffer is released at once.</summary>
+    public void Interrupt() => peer.Session.Connection.AskAgain();
+}
+
+/// <summary>
+/// Requests a new block as soon as a peer announces its header, if the block follows the tip (spec/wire-protocol 5.4). The block is then handled like a
+/// pushed one. The sync would request the headers first, which takes another round trip.
+/// </summary>
+/// <remarks>
+/// Only one announced block at a time: a peer that announces several has just caught up, so they are not urgent, and the sync downloads them in pieces
+/// of a suitable size.
+/// </remarks>
+internal sealed class DirectFetch(GatewayContext context, SessionRegistry sessions, PeerState<PeerBlocks> peers, UnaskedBlocks unasked)
+{
+    private readonly BlockSources<PeerBlocks> _sources = new(peer => peer.Session.IsTrusted, context.Random);
+
+    /// <summary>Returns whether a block is being requested or validated. The sync must not download it too.</summary>
+    public bool IsUnderWay(Hash256 block) => _sources.Contains(block) || unasked.IsValidating(block);
+
+    /// <summary>Handles the announcement of one block. Returns false if the sync must examine it.</summary>
+    public bool TryFetch(PeerBlocks peer, uint height, ReadOnlySpan<byte> announced, Hash256 hash)
+    {
+        var header = BlockHeader.Read(announced);
+        if (!peer.Session.Peer!.Services.HasFlag(NodeServices.Blocks) || !context.Tip.IsFollowedBy(height, header.PrevHash)) return false;
+        if (HeaderRules.CheckAlone(header, context.Network.Rules, context.Time.GetUtcNow()) is not null) return false;
+        if (sessions.AllEstablished.Any(session => peers.Find(session)?.BlockRequests.Wants(hash) == true)) return false;
+        if (!_sources.Add(hash, peer)) return true;
+        if (unasked.Has(hash)) _sources.Remove(hash);   // checked last, because the block can arrive from another peer at any moment before
+        else _ = Fetch(peer, hash, height, header.PrevHash);
+        return true;
+    }
+
+    /// <summary>Requests a block from one peer after the other, until it has arrived from any peer or the sync must take over.</summary>
+    private async Task Fetch(PeerBlocks first, Hash256 hash, uint height, Hash256 parent)
+    {
+        for (var peer = first; peer is not null; peer = _sources.Next(hash))
+        {
+            if (!peer.BlockRequests.TryAsk(hash, out var answer)) continue;
+            var received = Receive(peer, hash, answer);
+            await Task.WhenAny(received, Task.Delay(BlockSources<PeerBlocks>.Patience, context.Time));
+            if (!received.IsCompleted && peer.Session.Connection.FrameAge is not null) await Task.WhenAny(received, Task.Delay(BlockSources<PeerBlocks>.Allowed, context.Time));   // a long block
+            var hasArrived = unasked.Has(hash);
+            if (hasArrived || !context.Tip.IsFollowedBy(height, parent))   // another gateway or the sync can be faster
+            {
+                _sources.Remove(hash);
+                if (hasArrived) return;
+                break;
+            }
+        }
+
+        sessions.SignalChange();
+    }
+
+    /// <summary>
+    /// Offers the block to the chain when it arrives, even if another peer has been asked meanwhile. A peer that does not deliver what it announced gets a
+    /// penalty.
+    /// </summary>
+    private async Task Receive(PeerBlocks peer, Hash256 hash, Task<BlockBatch> answer)
+    {
+        await Task.WhenAny(answer, Task.Delay(BlockSources<PeerBlocks>.Allowed, context.Time));
+        if (!answer.IsCompleted || answer is { IsCompletedSuccessfully: true, Result.Blob.Length: 0 }) peer.Session.Note(PeerEvent.SlowResponse, 1);
+        await ((Task)answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (answer is { IsCompletedSuccessfully: true, Result: { Blob.Length: > 0 } block }) await unasked.Offer(peer, hash, block.Split()[0].Span);
     }
 }

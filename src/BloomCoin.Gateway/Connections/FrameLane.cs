@@ -1,5 +1,5 @@
 using System.Buffers;
-using BloomCoin.Protocol.Frames;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Connections;
 

@@ -1,5 +1,5 @@
 using System.Numerics;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Connections;
 

@@ -1,9 +1,9 @@
+using System.Collections.Concurrent;
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
-using BloomCoin.Telemetry;
 using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway.Listening;
@@ -322,4 +322,85 @@ internal sealed class ConnectionSlot(Admission admission, long number, ulong net
     public void Establish() => admission.Establish(this);
 
     public void Dispose() => admission.Free(this);
+}
+
+/// <summary>
+/// This gateway's copy of the cluster's ban list. The list's grain pushes each change; after a missed push the whole list is requested again. A ban for a low
+/// score does not apply to trusted peers (spec/networks 4.1).
+/// </summary>
+internal sealed class BanView(SessionRegistry sessions, TrustedNetworks trusted, TimeProvider time)
+{
+    private readonly Lock _lock = new();
+    private readonly ConcurrentDictionary<string, DateTimeOffset> _until = new(StringComparer.Ordinal);
+
+    /// <summary>The version of the list up to which no change is missing; null before the first.</summary>
+    public BanVersion? Version { get; private set; }
+
+    /// <summary>Returns whether an address is banned.</summary>
+    /// <param name="account">An IPv4 address, or an IPv6 /64.</param>
+    public bool IsBanned(string account) => _until.TryGetValue(account, out var until) && until > time.GetUtcNow();
+
+    /// <summary>Applies a change, and closes the connections of banned addresses.</summary>
+    /// <returns>The trusted addresses in it that were banned for their score, for example before the operator trusted them.</returns>
+    public string[] Take(BanNews news)
+    {
+        var exempt = news.Bans.Where(ban => !ban.IsManual && trusted.ContainsAccount(ban.Address)).Select(ban => ban.Address).ToArray();
+        lock (_lock)
+        {
+            if (news.IsWhole) _until.Clear();
+
+            // A change after a gap is applied, but the version stays, so that the next heartbeat requests what was missed.
+            var isNext = Version is { } version && version with { Number = version.Number + 1 } == news.Version;
+            foreach (var address in news.Lifted) _until.TryRemove(address, out _);
+            foreach (var ban in news.Bans.Where(ban => !exempt.Contains(ban.Address))) _until[ban.Address] = ban.Until;
+            if (news.IsWhole || isNext) Version = news.Version;
+        }
+
+        if (news.Bans.Length == exempt.Length) return exempt;
+        foreach (var session in sessions.All)
+        {
+            if (IsBanned(session.Account)) session.Connection.Close(DisconnectReason.Banned, $"{session.Account} is banned");
+        }
+
+        return exempt;
+    }
+}
+
+/// <summary>Requests missed bans at the start and every two seconds, so that a lost push has an effect for two seconds at most.</summary>
+internal sealed class BanHeartbeat(GatewayContext context, BanView bans)
+{
+    private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
+
+    public async Task Run(CancellationToken stopping)
+    {
+        using var timer = new PeriodicTimer(Period, context.Time);
+        try
+        {
+            do await Ask();
+            while (await timer.WaitForNextTickAsync(stopping));
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            context.Log.BansNoLongerAsked();
+        }
+    }
+
+    /// <summary>Applies a change, and lifts the bans that do not apply to trusted peers, so that the list does not show them.</summary>
+    public void Take(BanNews news)
+    {
+        foreach (var address in bans.Take(news)) context.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(address)).Unban().Ignore();
+    }
+
+    /// <summary>Requests the changes once. While the list cannot be reached, the known bans stay in force.</summary>
+    public async Task Ask()
+    {
+        try
+        {
+            if (await context.Grains.GetGrain<IBanListGrain>(IBanListGrain.Key).GetNews(bans.Version) is { } news) Take(news);
+        }
+        catch (Exception exception)
+        {
+            context.Log.BansUnknown(exception);
+        }
+    }
 }

@@ -63,6 +63,7 @@ internal sealed class DirectoryHeartbeat(GatewayContext context, Admission admis
     /// <summary>Applies the directory's view, which arrives as the answer to a report or as a push when gateways join or leave.</summary>
     public void Take(ClusterView view)
     {
+        if (view.Node != 0) context.Nonce = view.Node;
         if (context.Cluster.Learn(view))
             admission.Learn(view.OtherConnections, view.OtherNetworks.ToDictionary(network => network.Network, network => network.Connections));
         foreach (var (network, count) in view.Drop) admission.Drop(network, count);
@@ -74,7 +75,10 @@ internal sealed class DirectoryHeartbeat(GatewayContext context, Admission admis
         {
             var (connections, networks) = admission.Report();
             Take(await Directory.Report(new GatewayReport(
-                context.Silo, context.Nonce, _addresses, connections, [.. networks.Select(network => new NetworkCount(network.Key, network.Value))])));
+                context.Silo, context.Nonce, _addresses, connections, [.. networks.Select(network => new NetworkCount(network.Key, network.Value))])
+            {
+                Trusted = options.Value.Trusted,
+            }));
         }
         catch (Exception exception)
         {

@@ -1,5 +1,12 @@
 using System.Net;
 using System.Net.Sockets;
+using BloomCoin.Abstractions;
+using BloomCoin.Gateway.Connections;
+using BloomCoin.Gateway.Listening;
+using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
+using BloomCoin.Peering.Outbound;
+using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway.Outbound;
 
@@ -39,5 +46,124 @@ internal static class Dialer
             socket.Dispose();
             throw;
         }
+    }
+}
+
+/// <summary>Opens the connections that an operator requests. Each is dialled once and not replaced when it ends.</summary>
+internal sealed class ManualConnections(GatewayContext context, SessionHost host)
+{
+    /// <summary>Connects to a peer. Completes with its address when the handshake is complete.</summary>
+    /// <exception cref="PeerUnavailableException">The connection or the handshake failed; the message says why.</exception>
+    public async Task<string> Connect(string name, int port)
+    {
+        var target = name.Contains(':', StringComparison.Ordinal) ? $"[{name}]:{port}" : $"{name}:{port}";
+        Socket socket;
+        try
+        {
+            socket = await Dialer.Dial(new DnsEndPoint(name, port), context.Time, CancellationToken.None);
+        }
+        catch (Exception exception) when (exception is SocketException or ArgumentException)
+        {
+            throw new PeerUnavailableException($"{target} does not answer: {exception.Message}", exception);
+        }
+
+        var established = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var holding = Hold(socket, established);
+        await Task.WhenAny(established.Task, holding);
+        if (established.Task.IsCompleted) return await established.Task;
+        throw new PeerUnavailableException($"{target} answers, but the handshake failed: {await holding}");
+    }
+
+    private async Task<string> Hold(Socket socket, TaskCompletionSource<string> established)
+    {
+        try
+        {
+            return (await host.HoldOutbound(socket, onEstablished: session => established.TrySetResult(PeerAddress.Display(session.Key)))).Reason.ToString();
+        }
+        catch (Exception exception)
+        {
+            context.Log.SessionFailed(exception);
+            return exception.Message;
+        }
+    }
+}
+
+/// <summary>Maintains a connection to each peer in <see cref="GatewayOptions.Connect"/>.</summary>
+internal sealed class ConfiguredPeers(GatewayContext context, SessionHost host, IOptions<GatewayOptions> options)
+{
+    private readonly OutboundConnector[] _connectors =
+        [.. options.Value.Connect.Select(target => new OutboundConnector(HostAndPortAttribute.Parse(target), host, context))];
+
+    /// <summary>The peers that are not connected, although they were dialled.</summary>
+    public IEnumerable<MissingPeer> Missing => _connectors.Select(connector => connector.Missing).OfType<MissingPeer>();
+
+    public Task Run(CancellationToken stopping) => Task.WhenAll(_connectors.Select(connector => connector.Run(stopping)));
+}
+
+/// <summary>Maintains the connection to one configured peer: dials it, runs the session, waits, and dials again.</summary>
+internal sealed class OutboundConnector(DnsEndPoint target, SessionHost host, GatewayContext context)
+{
+    private readonly ReconnectBackoff _backoff = new(context.Random, ReconnectBackoff.LongestForConfigured);
+    private volatile MissingPeer? _missing;
+
+    /// <summary>Why the peer is not connected; null while it is, and before the first attempt has failed.</summary>
+    public MissingPeer? Missing => _missing;
+
+    public async Task Run(CancellationToken stopping)
+    {
+        try
+        {
+            while (true)
+            {
+                if (await DialAndHold(stopping) is not { } established)
+                {
+                    _missing = null;
+                    context.Log.DialsItself(target.Host, target.Port);
+                    return;
+                }
+
+                var wait = _backoff.Next(established);
+                context.Log.DialAgain(target.Host, target.Port, wait);
+                await Task.Delay(wait, context.Time, stopping);
+            }
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            context.Log.DiallingEnded(target.Host, target.Port);
+        }
+    }
+
+    /// <returns>How long the connection was established; zero if it never was; null if the target is this node itself.</returns>
+    private async Task<TimeSpan?> DialAndHold(CancellationToken stopping)
+    {
+        var begun = context.Time.GetTimestamp();
+        try
+        {
+            if (await Dial(stopping) is not { } socket) return null;
+            var held = await host.HoldOutbound(socket, onEstablished: _ => _missing = null);
+            Miss(held.Established is null ? begun : context.Time.GetTimestamp(), held.Cause);
+            return held.Established ?? TimeSpan.Zero;
+        }
+        catch (SocketException exception)
+        {
+            Miss(begun, new CloseCause(DisconnectReason.RemoteClosed, exception.Message));
+            context.Log.DialFailed(target.Host, target.Port, exception.Message);
+        }
+        catch (Exception exception) when (exception is not OperationCanceledException)
+        {
+            context.Log.SessionFailed(exception);
+        }
+
+        return TimeSpan.Zero;
+    }
+
+    private void Miss(long since, CloseCause cause) => _missing = new MissingPeer(target, _missing?.Since ?? since, cause);
+
+    /// <summary>Connects to the first address of the target that answers; returns null if all of them are this node's own.</summary>
+    private async Task<Socket?> Dial(CancellationToken stopping)
+    {
+        var addresses = await Dns.GetHostAddressesAsync(target.Host, stopping);
+        var others = Array.FindAll(addresses, address => !context.Cluster.Addresses.Contains(new IPEndPoint(address, target.Port)));
+        return others.Length == 0 ? null : await Dialer.Dial(others, target.Port, context.Time, stopping);
     }
 }

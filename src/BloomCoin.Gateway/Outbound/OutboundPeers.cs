@@ -1,14 +1,16 @@
 using System.Collections.Concurrent;
 using System.Net;
+using System.Net.Sockets;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Addresses;
+using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Outbound;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway.Outbound;
@@ -21,7 +23,7 @@ namespace BloomCoin.Gateway.Outbound;
 /// After a start, anchors are dialled first, so that an attacker who fills the address book while the node is down does not choose its peers.
 /// At most one connection goes to a network, and none to an address that is connected, banned, or this node's own.
 /// </remarks>
-internal sealed partial class OutboundPeers
+internal sealed class OutboundPeers
 {
     /// <summary>The maximum number of dials that one beat begins.</summary>
     private const int MaxStepsPerBeat = 16;
@@ -42,7 +44,6 @@ internal sealed partial class OutboundPeers
     private readonly BanView _bans;
     private readonly AddressRelay _addresses;
     private readonly OutboundSettings _settings;
-    private readonly Seeds _seeds;
     private readonly OutboundPolicy _policy;
     private readonly DialBackoffs _backoffs;
     private readonly IPEndPoint[] _configured;
@@ -55,11 +56,14 @@ internal sealed partial class OutboundPeers
         IOptions<GatewayOptions> options, ChainParameters chain, OutboundSettings settings)
     {
         (_context, _sessions, _host, _admission, _bans, _addresses, _settings) = (context, sessions, host, admission, bans, addresses, settings);
-        _seeds = new Seeds([.. options.Value.Seeds.Union(chain.Definition?.Seeds ?? []).Select(SeedAttribute.Parse)], context, addresses, Dns.GetHostAddressesAsync);
+        Seeds = new Seeds(() => [.. options.Value.Seeds.Union(chain.Definition?.Seeds ?? []).Select(SeedAttribute.Parse)], context, addresses, Dns.GetHostAddressesAsync);
         _policy = new OutboundPolicy(options.Value.MaxPeers, settings.Pace ?? OutboundPace.For(chain.BlockTime), context.Time, context.Random);
         _backoffs = new DialBackoffs(context.Time, context.Random);
         _configured = [.. options.Value.Connect.Select(target => IPEndPoint.TryParse(target, out var endpoint) ? endpoint : null).OfType<IPEndPoint>()];
     }
+
+    /// <summary>The nodes from which this node gets its first addresses.</summary>
+    public Seeds Seeds { get; }
 
     /// <summary>Runs until the gateway stops and the connections have ended.</summary>
     public async Task Run(CancellationToken stopping)
@@ -148,7 +152,7 @@ internal sealed partial class OutboundPeers
             foreach (var unused in selected.Skip(dialled + 1)) await _addresses.Book.Left(unused);
             if (dialled >= 0) return true;
         }
-        while (await _seeds.AskWhenNeeded(_settings.SeedsEvery, stopping));
+        while (await Seeds.AskWhenNeeded(_settings.SeedsEvery, stopping));
         return false;
     }
 
@@ -223,6 +227,105 @@ internal sealed partial class OutboundPeers
             .Select(peer => NetworkGroup.Of(peer.Address, _context.Trusted))
             .Where(group => group != NetworkGroup.None),
     ];
+
+    /// <summary>Starts to dial an address. Returns false if it must not be dialled.</summary>
+    private bool Begin(IPEndPoint address, OutboundKind kind, CancellationToken stopping)
+    {
+        var dial = new OutboundDial(address, kind);
+        if (!(kind == OutboundKind.Chosen ? MayChoose(address) : MayDial(address)) || !_dials.TryAdd(dial.Address, dial))
+        {
+            _backoffs.Ended(dial.Address, TimeSpan.Zero);
+            return false;
+        }
+
+        dial.Ended = DialAndHold(dial, stopping);
+        return true;
+    }
+
+    /// <summary>Checks what the address book does not know: bans, this node's own addresses, network shares, and peers that are connected already.</summary>
+    private bool MayDial(IPEndPoint address) =>
+        !_bans.IsBanned(PeerAddress.AccountOf(address.Address))
+        && !_context.Cluster.Addresses.Contains(address)
+        && _admission.MayDial(address.Address)
+        && (_context.Trusted.Contains(address.Address)
+            || !_sessions.AllEstablished.Any(session => NetworkAddress.From(session.Connection.Remote).Address == NetworkAddress.From(address).Address));
+
+    /// <summary>Also checks that no other chosen peer is of this network. The address book excludes such networks from queries, but not from anchors.</summary>
+    private bool MayChoose(IPEndPoint address) =>
+        MayDial(address) && !TakenGroups().Contains(NetworkGroup.Of(address.Address, _context.Trusted));
+
+    /// <summary>Dials an address, runs the session, and reports the result to the address book.</summary>
+    private async Task DialAndHold(OutboundDial dial, CancellationToken stopping)
+    {
+        await Task.Yield();   // does not delay the beat
+        HeldSession? held = null;
+        try
+        {
+            await _addresses.Book.Trying(dial.EndPoint);
+            var socket = await Dialer.Dial(dial.EndPoint, _context.Time, stopping);
+            held = await _host.HoldOutbound(socket, dial.Kind == OutboundKind.Feeler, session => Begun(dial, session, stopping));
+            if (held.Established is null) Seeds.Failed(dial.EndPoint, held.Cause);
+        }
+        catch (SocketException exception)
+        {
+            Seeds.Failed(dial.EndPoint, new CloseCause(DisconnectReason.RemoteClosed, exception.Message));
+            _context.Log.AddressDead(dial.EndPoint, exception.Message);
+        }
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+        {
+            _context.Log.OutboundEnded();
+        }
+        catch (Exception exception)
+        {
+            _context.Log.OutboundDelayed(exception);
+        }
+
+        await Conclude(dial, held, stopping);
+    }
+
+    /// <summary>Attaches the session to its dial. If the gateway is stopping, the session may be too late for the general close, so it is closed here.</summary>
+    private static void Begun(OutboundDial dial, PeerSession session, CancellationToken stopping)
+    {
+        dial.Session = session;
+        if (stopping.IsCancellationRequested) dial.Close(DisconnectReason.ShuttingDown, "this node is stopping");
+    }
+
+    private async Task Conclude(OutboundDial dial, HeldSession? held, CancellationToken stopping)
+    {
+        _ended.Enqueue((dial, held?.Established ?? TimeSpan.Zero));
+        _dials.TryRemove(dial.Address, out _);
+        if (stopping.IsCancellationRequested) return;   // the connection did not end because of the peer
+        try
+        {
+            var book = _addresses.Book;
+            if (held?.Established is null)
+            {
+                if (held?.Reason != DisconnectReason.SelfConnection) await book.Failed(dial.EndPoint);
+                return;
+            }
+
+            if (dial.Reported is null) await book.Good(dial.EndPoint, (ulong)held.Services, isHeld: false);
+            await book.Left(dial.EndPoint);
+        }
+        catch (Exception exception)
+        {
+            _context.Log.OutboundDelayed(exception);
+        }
+    }
+
+    /// <summary>
+    /// Tells the address book that the handshake succeeded, later that the peer is an anchor, and then regularly that the connection still
+    /// exists.
+    /// </summary>
+    private async Task ReportWhenDue(OutboundDial dial)
+    {
+        if (dial.Session is not { EstablishedAt: { } established } session || dial.Kind == OutboundKind.Feeler) return;
+        var isHeld = dial.Kind == OutboundKind.Chosen && _context.Time.GetElapsedTime(established) >= _settings.WorthKeepingAfter;
+        var isDue = dial.Reported is not { } reported || isHeld != dial.IsKnownAsHeld || _context.Time.GetElapsedTime(reported) >= _settings.ReportEvery;
+        if (!isDue) return;
+        await _addresses.Book.Good(dial.EndPoint, (ulong)session.Peer!.Services, isHeld);
+        (dial.Reported, dial.IsKnownAsHeld) = (_context.Time.GetTimestamp(), isHeld);
+    }
 }
 
 /// <summary>Intervals of the search for outbound peers. They are not configurable, because they affect other people's nodes; tests change them.</summary>
@@ -242,4 +345,36 @@ internal sealed record OutboundSettings
 
     /// <summary>The interval at which seeds are resolved while the address book is nearly empty.</summary>
     public TimeSpan SeedsEvery { get; init; } = TimeSpan.FromMinutes(5);
+}
+
+/// <summary>An address that this gateway chose and dials, from the attempt to the end of the connection.</summary>
+internal sealed class OutboundDial(IPEndPoint endpoint, OutboundKind kind)
+{
+    public IPEndPoint EndPoint { get; } = endpoint;
+
+    public NetworkAddress Address { get; } = NetworkAddress.From(endpoint);
+
+    public OutboundKind Kind { get; } = kind;
+
+    /// <summary>The session; null until the connection is open.</summary>
+    public PeerSession? Session { get; set; }
+
+    /// <summary>The timestamp of the last report to the address book; null before the first.</summary>
+    public long? Reported { get; set; }
+
+    /// <summary>True if the last report named the peer as an anchor.</summary>
+    public bool IsKnownAsHeld { get; set; }
+
+    /// <summary>Completes when the attempt has failed or the connection has ended.</summary>
+    public Task Ended { get; set; } = Task.CompletedTask;
+
+    /// <summary>Closes the connection. Does nothing while it is being opened, because the attempt is cancelled separately.</summary>
+    public void Close(DisconnectReason reason, string detail) => Session?.Connection.Close(reason, detail);
+
+    /// <summary>Returns the data that the policy considers.</summary>
+    public OutboundConnection View(TimeProvider time) => new(
+        Address,
+        Kind,
+        Session?.EstablishedAt is { } established ? time.GetElapsedTime(established) : null,
+        Session?.Merits.LastAnnouncement is { } announced and not 0 ? time.GetElapsedTime(announced) : null);
 }

@@ -2,7 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Gossip;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Phases;
 
@@ -17,7 +17,7 @@ internal sealed class PeerPhases : IGossipPeer
     public PeerPhases(PeerSession session)
     {
         Session = session;
-        Key = PhaseContribution.PeerOf(session.Key);
+        Key = PhaseContribution.PeerOf(session.Node);
         Network = NetworkGroup.Of(session.Connection.Remote.Address, session.Context.Trusted);
         Tally = new PhaseTally(session);
         Exchange = new PhaseExchange(session.Context.PeerRates, session.Context.Time);
@@ -25,7 +25,7 @@ internal sealed class PeerPhases : IGossipPeer
 
     public PeerSession Session { get; }
 
-    /// <summary>Identifies the peer in a merge, at every gateway alike: a hash of its address and port, for which no collision can be found.</summary>
+    /// <summary>Identifies the peer's node in a merge, at every gateway alike, by a hash for which no collision can be found.</summary>
     public ulong Key { get; }
 
     /// <summary>The peer's network; <see cref="NetworkGroup.None"/> if it is trusted, so that its phases are merged.</summary>
@@ -62,5 +62,50 @@ internal sealed class PeerPhases : IGossipPeer
     {
         CoherencePair[] pairs = [.. merges.Select(merge => new CoherencePair(merge.Height, merge.Coherence))];
         Session.Send(new CoherenceMessage(ItemList.Encode<CoherencePair, CoherencePair>(pairs, new byte[pairs.Length * CoherencePair.Size])));
+    }
+}
+
+/// <summary>Counts the valid and invalid phases of one peer, and reports them to the peer's grain in few calls.</summary>
+internal sealed class PhaseTally(PeerSession session)
+{
+    /// <summary>The time between two reports of valid phases.</summary>
+    public static readonly TimeSpan ReportEvery = TimeSpan.FromSeconds(10);
+
+    private int _valid, _invalid;
+    private long _reported = session.Context.Time.GetTimestamp();
+
+    public void AddValid() => Interlocked.Increment(ref _valid);
+
+    public void AddInvalid() => Interlocked.Increment(ref _invalid);
+
+    /// <summary>
+    /// Reports invalid phases at once; valid ones too if the connection has ended, because nothing else would report them. Called once for each
+    /// batch.
+    /// </summary>
+    public void ReportBatch()
+    {
+        Report(PeerEvent.InvalidPhase, ref _invalid);
+        if (!session.Connection.IsOpen) ReportAll();
+    }
+
+    /// <summary>Reports valid phases when it is time. Called once a second.</summary>
+    public void Beat()
+    {
+        if (session.Context.Time.GetElapsedTime(_reported) < ReportEvery) return;
+        _reported = session.Context.Time.GetTimestamp();
+        Report(PeerEvent.ValidPhase, ref _valid);
+    }
+
+    /// <summary>Reports everything because the connection has ended.</summary>
+    public void ReportAll()
+    {
+        Report(PeerEvent.InvalidPhase, ref _invalid);
+        Report(PeerEvent.ValidPhase, ref _valid);
+    }
+
+    private void Report(PeerEvent what, ref int count)
+    {
+        var sum = Interlocked.Exchange(ref count, 0);
+        if (sum > 0) session.Note(what, sum);
     }
 }

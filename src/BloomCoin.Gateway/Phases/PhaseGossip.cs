@@ -2,9 +2,9 @@ using System.Diagnostics.Metrics;
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Gossip;
-using BloomCoin.Protocol.Messages;
-using BloomCoin.Telemetry;
+using BloomCoin.Peering.Protocol;
 using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway.Phases;
@@ -18,7 +18,7 @@ internal sealed class PhaseGossip : IPeerFeature, IDisposable
     private readonly GatewayContext _context;
     private readonly SessionRegistry _sessions;
     private readonly TimeSpan _interval;
-    private readonly GossipRound _round;
+    private readonly Lazy<GossipRound> _round;
     private readonly Signal _due = new();
 
     public PhaseGossip(GatewayContext context, SessionRegistry sessions, IOptions<GossipOptions> options)
@@ -26,7 +26,7 @@ internal sealed class PhaseGossip : IPeerFeature, IDisposable
         (_context, _sessions, _interval) = (context, sessions, options.Value.IntervalOn(context.Network));
         Held = new HeldPhases(context);
         Inbox = new PhaseInbox(context, Held);
-        _round = new GossipRound(GossipStrategies.Named(options.Value.StrategyOn(context.Network), options.Value.Fanout, context.Nonce, context.Random));
+        _round = new(() => new GossipRound(GossipStrategies.Named(options.Value.StrategyOn(context.Network), options.Value.Fanout, context.Nonce, context.Random)));
     }
 
     public PeerState<PeerPhases> Peers { get; } = new(peer => new PeerPhases(peer));
@@ -144,11 +144,11 @@ internal sealed class PhaseGossip : IPeerFeature, IDisposable
     /// <summary>Sends or announces the merge of the working height to peers that may not have it.</summary>
     public async Task RunRound()
     {
-        var sessions = _sessions.AllEstablished.Where(session => session.Peer!.Services.HasFlag(NodeServices.Phases)).ToList();
+        var sessions = _sessions.Nodes.Where(session => session.Peer!.Services.HasFlag(NodeServices.Phases)).ToList();
         if (sessions.Count == 0) return;
         var merge = await Held.Find(Held.WorkingHeight);
         if (merge is null && Held.All().Length == 0) return;   // without phases, no peer needs a state
-        _round.Run([.. sessions.Select(session => Peers[session])], merge, Held.All);
+        _round.Value.Run([.. sessions.Select(session => Peers[session])], merge, Held.All);
     }
 }
 

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using BloomCoin.Chain;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
@@ -58,8 +58,11 @@ internal sealed class GatewayContext : IDisposable
 
     public ILogger Log { get; }
 
-    /// <summary>The nonce in every VERSION that this gateway sends.</summary>
-    public ulong Nonce { get; init; } = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+    /// <summary>
+    /// The nonce in every VERSION that this gateway sends. A gateway that joins others takes over theirs before its first connection, because peers count
+    /// connections with the same nonce as one node.
+    /// </summary>
+    public ulong Nonce { get; set; } = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
 
     /// <summary>The address that this gateway announces to peers; all zero when none is configured.</summary>
     public NetworkAddress ExternalAddress { get; }
@@ -109,7 +112,8 @@ internal sealed class TipView
     /// <summary>Returns whether a block at a height with this parent follows the best block.</summary>
     public bool IsFollowedBy(uint height, Hash256 parent) => Current is var tip && height == tip.Height + 1 && parent == tip.Hash;
 
-    public void MoveTo(int height, Hash256 hash = default) => Volatile.Write(ref _tip, new KnownTip(height, hash));
+    /// <summary>Takes over a tip that is announced to peers now, or that was there before them.</summary>
+    public void MoveTo(int height, Hash256 hash = default) => Volatile.Write(ref _tip, new KnownTip(height, hash) { IsAnnounced = true });
 
     /// <summary>Takes over the heights and the tip that were read from grains.</summary>
     /// <param name="before">The tip when the reading began. If another one was pushed since, that one is newer and stays.</param>
@@ -117,10 +121,14 @@ internal sealed class TipView
     /// <param name="headers">The height of the best header.</param>
     public void Refresh(KnownTip before, KnownTip read, int headers)
     {
-        Interlocked.CompareExchange(ref _tip, read, before);
+        if (read != before with { IsAnnounced = false }) Interlocked.CompareExchange(ref _tip, read, before);
         Volatile.Write(ref _headers, headers);
     }
 }
 
 /// <summary>The height and hash of a tip.</summary>
-internal sealed record KnownTip(int Height, Hash256 Hash);
+internal sealed record KnownTip(int Height, Hash256 Hash)
+{
+    /// <summary>True if this gateway has announced the tip to its peers.</summary>
+    public bool IsAnnounced { get; init; }
+}

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using BloomCoin.Gateway.Connections;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Sessions;
 

@@ -2,9 +2,8 @@ using System.Text;
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Peering;
-using BloomCoin.Protocol;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Limits;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Sessions;
 
@@ -38,6 +37,7 @@ internal sealed class PeerSession : IFrameSink
         Key = PeerAddress.KeyOf(connection.Remote);
         Account = PeerAddress.AccountOf(connection.Remote.Address);
         IsTrusted = context.Trusted.Contains(connection.Remote.Address);
+        Clock = IsChosen ? new PeerClock(context.Time) : null;
         _handshake = new Handshake(outbound, context.Identity, context.IsOurs);
         States = new object?[messages.StateCount];
         Limits = new MessageLimits(this);
@@ -55,6 +55,15 @@ internal sealed class PeerSession : IFrameSink
     /// <summary>True if the operator trusts the peer's address (spec/networks 4).</summary>
     public bool IsTrusted { get; }
 
+    /// <summary>
+    /// True if the operator trusts the peer or this node dialled it. What such peers agree on can tell that this node is wrong; strangers can connect in any
+    /// number.
+    /// </summary>
+    public bool IsChosen => Outbound || IsTrusted;
+
+    /// <summary>The peer's clock, with which that of this machine is compared; null unless the peer is chosen.</summary>
+    public PeerClock? Clock { get; }
+
     /// <summary>True for a feeler: a short connection that only tests whether the address answers. It closes after the handshake.</summary>
     public bool IsFeeler { get; init; }
 
@@ -66,6 +75,12 @@ internal sealed class PeerSession : IFrameSink
 
     /// <summary>The content of the peer's VERSION; null before it arrives.</summary>
     public PeerVersion? Peer { get; private set; }
+
+    /// <summary>
+    /// Identifies the node behind the connection. Two nodes that dial each other have two connections, and a cluster has one with each of its gateways; all have
+    /// the same nonce. Anybody can copy a nonce, so it counts for trusted peers only, and every other connection stands for itself.
+    /// </summary>
+    public string Node => IsTrusted && Peer is { Nonce: not 0 } peer ? $"node:{peer.Nonce:x16}" : Key;
 
     public bool IsEstablished => EstablishedAt is not null;
 
@@ -149,6 +164,7 @@ internal sealed class PeerSession : IFrameSink
         {
             Peer = new PeerVersion(version.Version, version.Services, version.PrintableUserAgent(), version.Nonce);
             ClaimedHeight = version.StartHeight;
+            Clock?.Told(version.Timestamp);
         }
 
         Act(reply);
@@ -331,4 +347,45 @@ internal sealed class PeerMerits(TimeProvider time)
 
     /// <summary>Records the announcement of a block.</summary>
     public void AnnouncedBlock() => Interlocked.Exchange(ref _lastAnnouncement, time.GetTimestamp());
+}
+
+/// <summary>
+/// Applies the limits of spec/wire-protocol 6 to one peer: its own limit for each message type, and the budget that all connections of its
+/// address share.
+/// </summary>
+/// <remarks>Used by the receive loop only.</remarks>
+/// <param name="session">The peer's session.</param>
+internal sealed class MessageLimits(PeerSession session)
+{
+    private MessageLimit?[]? _limits;
+
+    /// <summary>
+    /// Counts a message that was not requested, and returns whether to handle it. A message over a limit is dropped; a flood closes the
+    /// connection.
+    /// </summary>
+    public bool Admits(MessageType type)
+    {
+        var budget = session.Budget;
+        switch (LimitOf(type).Judge())
+        {
+            case LimitVerdict.Accept when budget is null || budget.TryTake(type):
+                return true;
+            case LimitVerdict.Accept when budget!.MayNote():
+            case LimitVerdict.IgnoreAndNote:
+                session.Note(PeerEvent.RateLimited, 1);
+                break;
+            case LimitVerdict.Violation:
+                session.Violate(type, ViolationKind.Flood, $"more than {MessageLimit.Tolerated} times the limit within a minute");
+                break;
+        }
+
+        session.Context.Metrics.Dropped(type);
+        return false;
+    }
+
+    private MessageLimit LimitOf(MessageType type)
+    {
+        _limits ??= new MessageLimit?[MessageRates.LimitedTypes.Count];
+        return _limits[MessageRates.IndexOf(type)] ??= new MessageLimit(session.Context.Rates.PerMinute(type), session.Context.Time);
+    }
 }

@@ -1,9 +1,7 @@
 using System.Diagnostics.Metrics;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Peering;
-using BloomCoin.Protocol;
-using BloomCoin.Protocol.Messages;
-using BloomCoin.Telemetry;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Sessions;
 

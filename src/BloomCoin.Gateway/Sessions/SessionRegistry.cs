@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Net;
+using BloomCoin.Gateway.Connections;
 
 namespace BloomCoin.Gateway.Sessions;
 
@@ -11,6 +13,16 @@ internal sealed class SessionRegistry : IDisposable
     public IEnumerable<PeerSession> All => _sessions.Select(pair => pair.Value);
 
     public IEnumerable<PeerSession> AllEstablished => All.Where(session => session.IsEstablished);
+
+    /// <summary>
+    /// One established connection of each node (<see cref="PeerSession.Node"/>): if there are several, the one that the node with the higher nonce opened, so
+    /// that both sides choose the same.
+    /// </summary>
+    public IEnumerable<PeerSession> Nodes => AllEstablished.Where(session => !session.IsTrusted).Concat(
+        AllEstablished.Where(session => session.IsTrusted)
+            .OrderBy(session => session.Outbound != (session.Context.Nonce > session.Peer!.Nonce))
+            .ThenBy(session => session.EstablishedAt)
+            .DistinctBy(session => session.Node, StringComparer.Ordinal));
 
     public PeerSession? Find(Guid connection) => _sessions.GetValueOrDefault(connection);
 
@@ -40,3 +52,9 @@ internal sealed class SessionRegistry : IDisposable
 
     public void Dispose() => _changed.Dispose();
 }
+
+/// <summary>A peer that should be connected and is not.</summary>
+/// <param name="Name">Its host and port, as configured.</param>
+/// <param name="Since">The timestamp since which it is missing.</param>
+/// <param name="Cause">Why the last attempt failed.</param>
+internal sealed record MissingPeer(DnsEndPoint Name, long Since, CloseCause Cause);

@@ -1,8 +1,8 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Transactions;
-using BloomCoin.Protocol.Messages;
 
 namespace BloomCoin.Gateway.Transactions;
 
@@ -35,12 +35,14 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
 
     public TransactionAnnouncer Announcer { get; }
 
+    public RivalTransactions Rivals { get; } = new();
+
     public void Register(MessageTable messages)
     {
         messages.Add(Peers);
         messages.On<TxMessage>(OnTx);
         messages.On<MempoolMessage>(OnMempool);
-        messages.OnRequest<GetTxMessage>((peer, asked) => peer.Answers.Add(new TransactionsAnswer(Peers[peer], asked.Txids.Bytes.ToArray())));
+        messages.OnRequest<GetTxMessage>((peer, asked) => peer.Answers.Add(new TransactionsAnswer(Peers[peer], Rivals, asked.Txids.Bytes.ToArray())));
         messages.OnNotFound(MessageType.Tx, OnNotFound);
     }
 
@@ -48,6 +50,13 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
     {
         Announcer.Begin(Peers[peer]);
         RequestInventory(peer);
+    }
+
+    /// <summary>Announces transactions to the peers.</summary>
+    public void OnNews(TransactionNews news)
+    {
+        if (news.Rivals is { } rivals) Rivals.Add(rivals);
+        Announcer.Add(news);
     }
 
     /// <summary>Retries overdue requests and sends what had to wait for a peer's limit.</summary>
@@ -153,4 +162,109 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
     }
 
     private bool IsFarBehind(PeerSession session) => session.ClaimedHeight > _context.Tip.Height + FarBehind;
+}
+
+/// <summary>Announces the mempool's new transactions to all peers, in MEMPOOL inventories that combine those of 100 ms.</summary>
+internal sealed class TransactionAnnouncer(SessionRegistry sessions, PeerState<PeerTransactions> peers, TimeProvider time) : IDisposable
+{
+    /// <summary>The number of announcements in memory: about 5 MB. A peer that is further behind misses the oldest ones.</summary>
+    public const int MaxBehind = 50_000;
+
+    private readonly TransactionSpread _spread = new(MaxBehind);
+    private readonly Signal _arrived = new();
+
+    /// <inheritdoc cref="TransactionSpread.Waiting"/>
+    public int Waiting => _spread.Waiting;
+
+    public void Add(TransactionNews news)
+    {
+        _spread.Add(news.Txids, news.Source, news.Again);
+        _arrived.Set();
+    }
+
+    /// <inheritdoc cref="TransactionSpread.Begin"/>
+    public void Begin(PeerTransactions peer) => _spread.Begin(peer);
+
+    public async Task Run(CancellationToken stopping)
+    {
+        while (true)
+        {
+            await _arrived.Wait(stopping);
+            await Task.Delay(TransactionSpread.Gathering, time, stopping);
+            Announce();
+        }
+    }
+
+    /// <summary>Wakes the loop for peers whose limit was used up. Called once a second.</summary>
+    public void Wake()
+    {
+        if (Waiting > 0) _arrived.Set();
+    }
+
+    /// <summary>Sends each peer the announcements that it has not received. Must not run concurrently.</summary>
+    public void Announce() => _spread.Announce(sessions.AllEstablished.Select(session => peers[session]));
+
+    public void Dispose() => _arrived.Dispose();
+}
+
+/// <summary>The state of the transaction relay for one connected peer.</summary>
+internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(session.Context.PeerRates, session.Context.Time)
+{
+    private int _isInventoryPending;
+
+    public PeerSession Session => session;
+
+    public override Guid Connection => session.Connection.Id;
+
+    public override bool IsOpen => session.Connection.IsOpen;
+
+    /// <summary>True once the peer's inventory was requested, which happens once in a connection.</summary>
+    public bool IsAsked { get; private set; }
+
+    /// <summary>Requests the peer's inventory.</summary>
+    public void RequestInventory()
+    {
+        IsAsked = true;
+        Volatile.Write(ref _isInventoryPending, 1);
+        session.Send(MempoolMessage.Request);
+    }
+
+    /// <summary>Returns true for the first inventory after a request.</summary>
+    public bool TakeRequestedInventory() => Interlocked.Exchange(ref _isInventoryPending, 0) == 1;
+
+    public override void Request(byte[] txids) => session.Send(new GetTxMessage(new HashList(txids)));
+
+    public override void Announce(byte[] txids) => session.Send(new MempoolMessage(new HashList(txids)));
+}
+
+/// <summary>
+/// The newest transactions that this node refused because a pending one spends the same output. Peers request them, and learn in this way that the pending
+/// one can be lost.
+/// </summary>
+internal sealed class RivalTransactions
+{
+    /// <summary>The largest number of transactions. They take at most 10 MB, because each has at most 100 000 bytes.</summary>
+    public const int Limit = 100;
+
+    private readonly Lock _lock = new();
+    private readonly Queue<Transaction> _newest = new();
+
+    public void Add(TransactionBatch rivals)
+    {
+        lock (_lock)
+        {
+            foreach (var bytes in rivals.Split())
+            {
+                if (!Transaction.TryParse(bytes.ToArray(), out var rival, out _)) continue;
+                _newest.Enqueue(rival);
+                if (_newest.Count > Limit) _newest.Dequeue();
+            }
+        }
+    }
+
+    /// <summary>Returns a transaction, or nothing if it is not among them.</summary>
+    public ReadOnlyMemory<byte>? Find(Hash256 txid)
+    {
+        lock (_lock) return _newest.FirstOrDefault(rival => rival.Id == txid)?.Bytes;
+    }
 }

@@ -1,6 +1,6 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Storage;
 
 namespace BloomCoin.Grains.Chain;
 
@@ -55,7 +55,7 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
             for (var i = 0; i < headers.Blocks.Count; i++)
             {
                 var next = headers.Blocks[i];
-                if (signatures.Add(linked.Span[i], claims => coins.Take(next.Block, next.Height, claims)) is not { } failure) continue;
+                if (signatures.Add(linked.Span[i], claims => coins.Take(next.Block, next.Height, claims, parameters.Rules)) is not { } failure) continue;
                 violation = failure;
                 headers = Follow(linked.Span[..i], parameters, now, out _);
                 break;
@@ -85,7 +85,7 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
         {
             violation = CheckWithoutCoins(candidate, end, turns, parameters, now);
             if (violation is not null) break;
-            turns.Add(candidate.Block!.Sealer);
+            turns.Add(candidate.Block!.Sealer, candidate.Block.Transactions.Count);
             sum += parameters.Rules.WorkOf(end.Difficulty);
             blocks.Add(new StoredBlock(candidate.Block!, end.Height, sum));
         }
@@ -129,3 +129,157 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
 /// <param name="Signatures">The signatures that are still to be verified.</param>
 internal sealed record BranchRun(
     Branch Parent, Branch Trial, IReadOnlyList<StoredBlock> Blocks, RuleViolation? Violation, CandidateBlock.OpenSignatures Signatures);
+
+/// <summary>
+/// The outputs at the end of one branch: the store's outputs at the fork from the best chain, and the changes by the branch's blocks.
+/// </summary>
+/// <remarks>
+/// The store marks a spent output with the height at which it was spent instead of deleting it, so the state at any fork can be read. A branch takes
+/// about 100 bytes of memory for each output that it created or spent, until it becomes the best chain or leaves the cache.
+/// </remarks>
+internal sealed class BranchCoins
+{
+    private readonly ICoinStore _store;
+    private readonly int _forkHeight;
+    private readonly Dictionary<OutPoint, CoinState> _loaded;
+    private readonly BranchCoins? _below;
+    private readonly CoinView _view;
+
+    private BranchCoins(ICoinStore store, int forkHeight, Dictionary<OutPoint, CoinState> loaded, BranchCoins? below)
+    {
+        (_store, _forkHeight, _loaded, _below) = (store, forkHeight, loaded, below);
+        _view = below is null ? new CoinView(output => _loaded.GetValueOrDefault(output)) : below._view.Above();
+    }
+
+    /// <summary>Returns the outputs of the best chain at a height.</summary>
+    public static BranchCoins At(int height, ICoinStore store) => new(store, height, [], null);
+
+    /// <summary>Returns a layer on top of this one, on which blocks can be tried.</summary>
+    public BranchCoins Above() => new(_store, _forkHeight, _loaded, this);
+
+    /// <summary>Returns the changes of this layer on top of the best chain at a height, without the layers between them.</summary>
+    public BranchCoins OnStore(int height)
+    {
+        var coins = At(height, _store);
+        coins._view.Absorb(_view);
+        return coins;
+    }
+
+    /// <summary>Merges the changes of this layer into the one below, and returns that.</summary>
+    public BranchCoins MergeDown()
+    {
+        _below!._view.Absorb(_view);
+        return _below;
+    }
+
+    /// <summary>Reads, in one query, the outputs that the blocks spend and do not create themselves.</summary>
+    public async Task Load(IEnumerable<Block> blocks)
+    {
+        _loaded.Clear();
+        var made = new HashSet<Hash256>();
+        var wanted = new List<OutPoint>();
+        foreach (var transaction in blocks.SelectMany(block => block.Transactions))
+        {
+            if (!transaction.IsCoinbase) wanted.AddRange(transaction.Inputs.Select(input => input.Spends).Where(output => !made.Contains(output.TxId)));
+            made.Add(transaction.Id);
+        }
+
+        if (wanted.Count == 0) return;
+        var coins = await _store.ReadCoins(wanted);
+        for (var i = 0; i < wanted.Count; i++)
+        {
+            if (coins[i] is { } coin) _loaded[wanted[i]] = AtFork(coin);
+        }
+    }
+
+    /// <summary>
+    /// Checks the next block by rule 6, except for the signatures, which are added to <paramref name="claims"/>. A valid block is applied.
+    /// </summary>
+    public RuleViolation? Take(Block block, int height, List<SignatureClaim> claims, IRuleSet rules)
+    {
+        var layer = _view.Above();
+        var violation = SpendingRules.Check(block, height, layer, claims, rules);
+        if (violation is null) _view.Absorb(layer);
+        return violation;
+    }
+
+    /// <summary>Applies a block that is known to be valid on this branch.</summary>
+    public void Add(Block block, int height)
+    {
+        foreach (var transaction in block.Transactions) _view.Apply(transaction, height);
+    }
+
+    /// <summary>Returns the state of an output at the fork, without the later blocks of the best chain.</summary>
+    private CoinState AtFork(StoredCoin stored) =>
+        stored.Coin.Height > _forkHeight ? CoinState.Missing
+        : stored.SpentHeight <= _forkHeight ? CoinState.Spent(stored.Coin)
+        : CoinState.Unspent(stored.Coin);
+}
+
+/// <summary>Reads branches from the store, and caches the most recent ones, so that a growing branch is read only once.</summary>
+internal sealed class Branches(IChainStore chain, ICoinStore coins, IRuleSet rules)
+{
+    /// <summary>The number of cached branches: more than honest miners extend at the same time.</summary>
+    private const int MaxCached = 8;
+
+    /// <summary>The number of blocks in one query.</summary>
+    private const int Chunk = 250;
+
+    /// <summary>Most recently used first.</summary>
+    private readonly LinkedList<Branch> _cached = [];
+
+    /// <summary>
+    /// Returns the branch that ends in a stored block; null if the block is not stored. Reads at most 200 headers; the branch reads its blocks when
+    /// it needs them.
+    /// </summary>
+    public async Task<Branch?> Find(Hash256 hash)
+    {
+        if (_cached.FirstOrDefault(branch => branch.Hash == hash) is { } cached) return cached;
+        if (await chain.FindHeader(hash) is not { } header) return null;
+
+        var window = HeaderWindow.FromAncestors(await chain.ReadAncestors(hash, HeaderWindow.Length), header.Height);
+        var sealers = new SealerHistory();
+        if (rules.SealersKept > 0)
+        {
+            foreach (var block in await chain.ReadOutlines(hash, rules.SealersKept)) sealers.Add(block.Sealer, block.Transactions);
+        }
+
+        return new Branch(window, sealers, header.Work, () => ReadCoins(hash));
+    }
+
+    /// <summary>
+    /// Caches a branch whose outputs were read. It replaces the cached branch that ends in <paramref name="replaced"/>: itself, or the branch that it
+    /// extends.
+    /// </summary>
+    public void Cache(Branch branch, Hash256 replaced)
+    {
+        if (_cached.FirstOrDefault(cached => cached.Hash == replaced) is { } shorter) _cached.Remove(shorter);
+        _cached.AddFirst(branch);
+        if (_cached.Count > MaxCached) _cached.RemoveLast();
+    }
+
+    /// <summary>Empties the cache. Required after a reorganisation, because it changes where the side branches fork from the best chain.</summary>
+    public void Clear() => _cached.Clear();
+
+    /// <summary>Parses a block of the store.</summary>
+    /// <exception cref="InvalidOperationException">The block is missing or damaged.</exception>
+    public static Block Parse(byte[]? bytes) => bytes is not null && Block.TryParse(bytes, out var block, out _)
+        ? block
+        : throw new InvalidOperationException("a block of a stored branch is missing or damaged");
+
+    /// <summary>Reads the outputs at the fork and applies the branch's blocks to them.</summary>
+    private async Task<BranchCoins> ReadCoins(Hash256 hash)
+    {
+        var path = await chain.FindBranch(hash) ?? throw new InvalidOperationException($"the store has lost block {hash}, the end of a branch");
+        var branch = BranchCoins.At(path.ForkHeight, coins);
+        for (var next = 0; next < path.Blocks.Count;)
+        {
+            var bodies = await chain.ReadBlocks([.. path.Blocks.Skip(next).Take(Chunk)], Constants.MaxBlockLength);
+            var blocks = bodies.Select(Parse).ToList();
+            await branch.Load(blocks);
+            foreach (var block in blocks) branch.Add(block, path.ForkHeight + ++next);
+        }
+
+        return branch;
+    }
+}

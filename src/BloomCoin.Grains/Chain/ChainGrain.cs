@@ -1,8 +1,14 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Health;
+using BloomCoin.Grains.Storage;
+using BloomCoin.Peering;
+using BloomCoin.Peering.Protocol;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
+using Orleans.Core;
+using Orleans.Storage;
 
 namespace BloomCoin.Grains.Chain;
 
@@ -12,7 +18,8 @@ namespace BloomCoin.Grains.Chain;
 /// </remarks>
 [OnCompute, KeepAlive, Reentrant]
 internal sealed class ChainGrain(
-    IChainStore store, ICoinStore coins, ChainParameters parameters, ChainNews news, ChainMetrics metrics, TimeProvider time, ILogger<ChainGrain> log)
+    IChainStore store, ICoinStore coins, ChainParameters parameters, ChainNews news, ChainMetrics metrics, ChainWatch watch,
+    [FromKeyedServices(GrainStorage.Name)] IGrainStorage storage, TimeProvider time, ILogger<ChainGrain> log)
     : Grain, IChainGrain, IDisposable
 {
     /// <summary>The interval at which the writer's tip is compared with the store's.</summary>
@@ -21,7 +28,11 @@ internal sealed class ChainGrain(
     /// <summary>The same after a failed write, until a check succeeds.</summary>
     private static readonly TimeSpan RecheckPeriod = TimeSpan.FromSeconds(1);
 
-    private readonly ChainWriter _writer = new(store, coins, parameters, metrics, time, log, news.Publish);
+    private readonly ChainWriter _writer = new(store, coins, parameters, metrics, watch.Keys, time, log, change =>
+    {
+        watch.Take(change);
+        return news.Publish(change);
+    });
 
     /// <summary>Runs after a failed write, until a check succeeds.</summary>
     private IGrainTimer? _recheck;
@@ -35,12 +46,13 @@ internal sealed class ChainGrain(
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         _shown?.Dispose();
+        if (reason.ReasonCode != DeactivationReasonCode.ShuttingDown) watch.End();
         return Task.CompletedTask;
     }
 
     public Task<ChainTip> GetTip() => Task.FromResult(_writer.Tip);
 
-    public Task<ChainEnd> GetEnd() => Task.FromResult(_writer.End);
+    public Task<ChainEnd> GetEnd() => Task.FromResult(_writer.End with { Pace = watch.Pace });
 
     public Task<ChainIdentity> GetIdentity() => Task.FromResult(new ChainIdentity(parameters.Name, parameters.GenesisHash));
 
@@ -63,8 +75,13 @@ internal sealed class ChainGrain(
         await _writer.Load();
         this.RegisterGrainTimer(CheckTip, new GrainTimerCreationOptions(CheckPeriod, CheckPeriod));
         this.RegisterGrainTimer(ExtendHistory, new GrainTimerCreationOptions(TimeSpan.Zero, CheckPeriod));
-        _shown = metrics.Show(_writer);
+        var incidents = new StateStorageBridge<ChainIncidents>(ChainIncidents.Name, GrainContext, storage);
+        this.RegisterGrainTimer(
+            () => watch.Look(_writer, () => GrainFactory.GetGrain<ISyncGrain>(0).GetStatus(), HasPayments, incidents), new GrainTimerCreationOptions(TimeSpan.Zero, ChainWatch.Period));
+        _shown = metrics.Show(_writer, watch);
     }
+
+    private async Task<bool> HasPayments() => (await GrainFactory.GetGrain<IMempoolGrain>(0).List(1)).Count > 0;
 
     /// <summary>
     /// Completes the history of addresses after an upgrade. Each step is a short write, so that blocks are stored between two steps. A new activation
@@ -133,16 +150,63 @@ public static class GenesisBlock
     /// <exception cref="StorageException">The store holds the chain of another network.</exception>
     public static async Task Plant(IChainStore store, ChainParameters parameters, CancellationToken cancellation)
     {
-        var genesis = new StoredBlock(parameters.Genesis, 0, parameters.Rules.WorkOf(parameters.Genesis.Header.Difficulty));
+        var genesis = new StoredBlock(parameters.Genesis, 0, parameters.Rules.WorkOf(parameters.Genesis.Header.Difficulty))
+        {
+            GenesisTransaction = parameters.GenesisTransaction,
+        };
 
         // If another silo of the cluster writes it first, the store rejects this write and already holds the same block.
         if (await store.ReadTip(cancellation) is null) await store.Append(null, [genesis], cancellation);
 
-        var stored = BlockHeader.HashOf(await store.ReadHeaders(0, 1, cancellation));
+        Check(BlockHeader.HashOf(await store.ReadHeaders(0, 1, cancellation)), parameters);
+    }
+
+    /// <summary>Checks the hash of a stored genesis block.</summary>
+    /// <exception cref="StorageException">It is that of another network.</exception>
+    public static void Check(Hash256 stored, ChainParameters parameters)
+    {
         if (stored != parameters.GenesisHash)
         {
             throw new StorageException(
                 $"the store holds another chain: its genesis block is {stored}, that of {parameters.Name} is {parameters.GenesisHash}");
+        }
+    }
+}
+
+/// <summary>Publishes a new tip: first to the segments, which cache headers, then to the mempool, the gateways and the event log.</summary>
+/// <remarks>
+/// The blocks are already stored. So a recipient that cannot be reached fails neither the write nor the other notifications; it detects the change
+/// later by itself.
+/// </remarks>
+internal sealed class ChainNews(IGrainFactory grains, GatewayClient gateways, EventPublisher events, ILogger<ChainNews> log)
+{
+    public async Task Publish(TipChange change)
+    {
+        using var span = Instrumentation.Source.StartActivity("bloom.chain.publish");
+        var (first, last) = (change.From / IChainSegmentGrain.Heights, change.To / IChainSegmentGrain.Heights);
+        await Task.WhenAll(Enumerable.Range(first, last - first + 1).Select(segment => Invalidate(segment, change.From)));
+
+        grains.GetGrain<IMempoolGrain>(0).OnTip().Ignore();
+
+        var blocks = change.Blocks;
+        var newest = blocks.Skip(blocks.Count - HeadersMessage.MaxAnnounced).ToList();
+        byte[] headers = [.. newest.SelectMany(block => block.Bytes[..BlockHeader.Length].ToArray())];
+        gateways.PushTip(new TipNews(
+            new HeaderRange(newest[0].Height, headers), blocks.Count == 1 ? blocks[0].Bytes.ToArray() : null, change.Source));
+
+        var tip = newest[^1];
+        events.Publish(new TipMoved(tip.Height, tip.Block.Hash, tip.Height - change.From + 1, change.Undone, tip.Block.Transactions.Count));
+    }
+
+    private async Task Invalidate(int segment, int from)
+    {
+        try
+        {
+            await grains.GetGrain<IChainSegmentGrain>(segment).Invalidate(from);
+        }
+        catch (Exception exception)
+        {
+            log.SegmentNotTold(exception, segment, from);
         }
     }
 }

@@ -1,7 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
-using BloomCoin.Telemetry;
+using BloomCoin.Peering;
 
 namespace BloomCoin.Grains.Chain;
 
@@ -51,6 +51,7 @@ internal sealed partial class ChainWriter
     private void Report(BlockRefusal refusal)
     {
         metrics.Refused(refusal.Kind);
+        if (refusal.Kind == RefusalKind.TooEarly) _refusedEarlyOn = _best.Hash;
         if (refusal.Kind == RefusalKind.Unsupported) log.ChainUnsupported(refusal.Height, refusal.Hash, refusal.Reason);
         else if (refusal.Kind != RefusalKind.Orphan) log.BlockRefused(refusal.Name, refusal.Rule, refusal.Reason);
     }
@@ -96,6 +97,7 @@ internal sealed partial class ChainWriter
     private async Task<bool> Commit(Branch branch, BranchRun run, Guid? source, AppendedBatch? batch)
     {
         var (replaced, trial) = (_best.Tip, run.Trial);
+        if (branch != _best) keys.Compare(_best.Sealers, _best.Height, run.Blocks);
         int? fork;
         if (branch == _best)
         {
@@ -116,7 +118,7 @@ internal sealed partial class ChainWriter
         if (branch != _best) _branches.Clear();
         metrics.Stored(run.Blocks.Count, onBest: true);
         _best = trial.AcceptAsBest(coins);
-        await Publish(new TipChange(fork.Value + 1, Math.Max(replaced.Height, _best.Height), replaced.Height - fork.Value, run.Blocks, source));
+        await Publish(new TipChange(fork.Value, replaced, run.Blocks, source));
         return true;
     }
 
@@ -151,6 +153,15 @@ internal sealed partial class ChainWriter
         return new BlockRefusal(height, (int)violation.Rule, violation.Detail, kind, refused.Hash);
     }
 
+    /// <summary>Forgets the verdicts that a changed definition of the network can reverse.</summary>
+    private void FollowDefinition()
+    {
+        if (ReferenceEquals(_judgedBy, parameters.Definition)) return;
+        _judgedBy = parameters.Definition;
+        _condemned.Clear();
+        _orphans.Clear();
+    }
+
     private void Condemn(Hash256 hash, ReadOnlySpan<CandidateBlock> followers)
     {
         _condemned.Add(hash);
@@ -175,6 +186,7 @@ internal sealed partial class ChainWriter
     {
         Fault.DoesNotLink => RefusalKind.Orphan,
         Fault.TimestampTooFarAhead => RefusalKind.TooEarly,
+        Fault.NoSealer => RefusalKind.UnknownSealer,
         _ when violation.IsNotIn010 && parameters == ChainParameters.Mainnet => RefusalKind.Unsupported,
         _ => violation.CondemnsHash ? RefusalKind.Condemned : RefusalKind.Invalid,
     };

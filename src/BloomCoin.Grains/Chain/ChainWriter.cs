@@ -1,6 +1,9 @@
+using System.Diagnostics.Metrics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Health;
+using BloomCoin.Grains.Storage;
+using BloomCoin.Peering;
 using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Grains.Chain;
@@ -24,7 +27,8 @@ namespace BloomCoin.Grains.Chain;
 /// </para>
 /// </remarks>
 internal sealed partial class ChainWriter(
-    IChainStore store, ICoinStore coins, ChainParameters parameters, ChainMetrics metrics, TimeProvider time, ILogger log, Func<TipChange, Task> publish) : IDisposable
+    IChainStore store, ICoinStore coins, ChainParameters parameters, ChainMetrics metrics, SealerKeys keys, TimeProvider time, ILogger log,
+    Func<TipChange, Task> publish) : IDisposable
 {
     /// <summary>The largest distance of an unsolicited block below the tip. A branch that starts deeper hardly ever becomes the best chain.</summary>
     public const int NewsDepth = 100;
@@ -39,6 +43,20 @@ internal sealed partial class ChainWriter(
 
     private readonly OrphanBlocks _orphans = new();
 
+    private readonly NewestBlocks _newest = new();
+
+    /// <summary>The definition of the network by which blocks were condemned and orphans checked.</summary>
+    private NetworkDefinition? _judgedBy = parameters.Definition;
+
+    /// <summary>The last batch that <see cref="Append"/> received and that is not finished.</summary>
+    private AppendedBatch? _lastBatch;
+
+    /// <summary>
+    /// The end of the last batch that was written as a whole, for judging the next one on top of it. Null if another write followed, or if the tip was
+    /// read again: the outputs may then have been read from another chain.
+    /// </summary>
+    private Branch? _written;
+
     private readonly SemaphoreSlim _lock = new(1, 1);
 
     /// <summary>The number of calls so far. A call that has verified signatures compares it, to find out whether others ran meanwhile.</summary>
@@ -49,6 +67,12 @@ internal sealed partial class ChainWriter(
 
     /// <summary>The last tip that was published.</summary>
     private ChainTip _published = null!;
+
+    /// <summary>The tip when a block was last refused because it is dated too far ahead.</summary>
+    private Hash256? _refusedEarlyOn;
+
+    /// <summary>The last blocks that the store has lost, until <see cref="TakeLoss"/> returns them.</summary>
+    private StoreLoss? _loss;
 
     /// <summary>
     /// True after a call that failed: its write may have moved the store's tip all the same. The next call reads the tip before it decides anything.
@@ -65,6 +89,9 @@ internal sealed partial class ChainWriter(
 
     /// <summary>The clock's timestamp of the last change of the tip; at first, of the creation of this writer.</summary>
     public long TipSince { get; private set; } = time.GetTimestamp();
+
+    /// <summary>Whether a block was refused on this tip because it is dated too far ahead. The clock of this machine may then be behind.</summary>
+    public bool HasRefusedEarlyBlock => _refusedEarlyOn == _best.Hash;
 
     /// <summary>The number of blocks that wait for their parent.</summary>
     public int Orphans => _orphans.Count;
@@ -83,12 +110,15 @@ internal sealed partial class ChainWriter(
     {
         var candidates = await CandidateBlock.JudgeAll(block, parameters.Rules);
         if (candidates.Length != 1) throw new ArgumentException($"{candidates.Length} blocks were offered; expected 1", nameof(block));
-        return await WithLock(() => TakeUnsolicited(candidates, source));
+        var report = await WithLock(() => TakeUnsolicited(candidates, source));
+        if (report.New > 0) keys.TakeNews(candidates[0].Block!);
+        return report;
     }
 
     /// <inheritdoc cref="IChainGrain.FindCondemned"/>
     public int FindCondemned(ReadOnlySpan<byte> hashes)
     {
+        FollowDefinition();
         for (var i = 0; i < hashes.Length / Hash256.Length; i++)
         {
             if (_condemned.Contains(new Hash256(hashes[(i * Hash256.Length)..]))) return i;
@@ -96,6 +126,9 @@ internal sealed partial class ChainWriter(
 
         return -1;
     }
+
+    /// <summary>Returns the blocks that the store has lost since the last call; null if there are none.</summary>
+    public StoreLoss? TakeLoss() => Interlocked.Exchange(ref _loss, null);
 
     /// <summary>Compares the tip with the store's, and publishes the store's if it differs.</summary>
     public Task CheckTip() => WithLock(async () =>
@@ -105,7 +138,36 @@ internal sealed partial class ChainWriter(
         return Tip;
     });
 
-    private static ChainEnd EndOf(Branch best) => new(best.Tip, best.Timestamp, best.Difficulty, [.. best.Sealers.Sealers]);
+    /// <inheritdoc cref="IChainGrain.Append"/>
+    /// <remarks>
+    /// A sync sends the next batch before the last one is stored. It is judged on top of the last one while the store writes that, so that neither the
+    /// processor nor the store waits for the other. The result is used only if that write succeeded and nothing else changed the best chain since.
+    /// </remarks>
+    public async Task<AppendReport> Append(BlockBatch blocks)
+    {
+        var batch = new AppendedBatch(blocks);
+        var before = Interlocked.Exchange(ref _lastBatch, batch);
+        try
+        {
+            var candidates = await CandidateBlock.JudgeAll(blocks, parameters.Rules);
+            if (before is not null && candidates.Length > 0 && candidates[0].Parent == before.End)
+            {
+                if (await before.Written.Task is { } branch) batch.Ahead = await JudgeAhead(branch, candidates);
+                await before.Done.Task;
+            }
+
+            return await WithLock(async () => blocks.IsSealedHere && !await IsNext(candidates) ? new AppendReport(0, Tip, null) : await Take(candidates, null, batch));
+        }
+        finally
+        {
+            batch.Written.TrySetResult(null);
+            batch.Done.SetResult();
+            if (Interlocked.CompareExchange(ref _lastBatch, null, batch) == batch) _written = null;   // no batch follows
+        }
+    }
+
+    private static ChainEnd EndOf(Branch best) =>
+        new(best.Tip, best.Timestamp, best.Difficulty, [.. best.Sealers.Sealers]) { BlocksSincePayment = best.Sealers.BlocksSincePayment };
 
     private async Task<AppendReport> TakeUnsolicited(CandidateBlock[] candidates, Guid? source)
     {
@@ -122,6 +184,7 @@ internal sealed partial class ChainWriter(
         try
         {
             _calls++;
+            FollowDefinition();
             await ReloadIfUncertain();
             return await call();
         }
@@ -163,19 +226,41 @@ internal sealed partial class ChainWriter(
     /// <summary>Reads the tip again and publishes it if it changed, because the writer that moved it may not have done so.</summary>
     /// <remarks>
     /// A database that was restored from a backup, or failed over to a replica that lagged, has lost blocks that it had acknowledged. The node
-    /// continues from what is left and logs an error.
+    /// logs an error and stores them again if they are still in memory; otherwise it continues from what is left.
     /// </remarks>
     private async Task Reload()
     {
         await ReadTip();
         if (_best.Hash == _published.Hash) return;
         var old = await store.FindBranch(_published.Hash);
-        if (old is null) log.StoreWentBack(_published.Height, _published.Hash, _best.Height);
-        else log.TipMovedElsewhere(_published.Height);
+        if (old is null)
+        {
+            log.StoreWentBack(_published.Height, _published.Hash, _best.Height);
+            keys.ForgetOwnBlocks();
+            var from = Math.Min(_best.Height + 1, _published.Height);
+            var isRepaired = await StoreAgain();
+            _loss = new StoreLoss(from, _published.Height, isRepaired);
+            if (isRepaired) return;
+        }
+        else
+        {
+            log.TipMovedElsewhere(_published.Height);
+        }
+
         var bodies = await store.ReadBlocks([_best.Hash], Constants.MaxBlockLength);
         var newest = new StoredBlock(Branches.Parse(bodies[0]), _best.Height, _best.Work);
-        var fork = old?.ForkHeight ?? -1;
-        await Publish(new TipChange(fork + 1, Math.Max(_published.Height, _best.Height), _published.Height - fork, [newest], null));
+        await Publish(new TipChange(old?.ForkHeight ?? -1, _published, [newest], null));
+    }
+
+    /// <summary>Stores the blocks after the store's tip again. They are valid there, because they were before.</summary>
+    /// <returns>False if they are not in memory, or if another writer has moved the tip.</returns>
+    private async Task<bool> StoreAgain()
+    {
+        var lost = _newest.After(_best.Hash);
+        if (lost.Count == 0 || !await store.Append(_best.Tip, lost)) return false;
+        await ReadTip();
+        log.BlocksStoredAgain(lost.Count, _best.Height);
+        return true;
     }
 
     /// <summary>Returns whether the store's tip is still the one that this writer judges by.</summary>
@@ -187,6 +272,7 @@ internal sealed partial class ChainWriter(
 
     private async Task Publish(TipChange change)
     {
+        _newest.Add(change.Blocks);
         await publish(change);
         (_published, TipSince) = (_best.Tip, time.GetTimestamp());
     }
@@ -199,12 +285,165 @@ internal sealed partial class ChainWriter(
         _best = await _branches.Find(tip.Hash) ?? throw new InvalidOperationException($"the store has no block for its tip {tip.Hash}");
         log.TipLoaded(_best.Height, _best.Hash);
     }
+
+    /// <summary>
+    /// Returns whether a block of this node's miner still follows the tip. If another one came first, the miner gives its block up. Otherwise two miners with the
+    /// same key could seal two blocks of one height, by which others recognise a key on two nodes.
+    /// </summary>
+    private async Task<bool> IsNext(CandidateBlock[] candidates) => candidates[0].Parent == _best.Hash && await IsAtTip();
+
+    private async Task<BranchRun?> JudgeAhead(Branch branch, CandidateBlock[] candidates)
+    {
+        var run = await branch.Extend(candidates, parameters, time.GetUtcNow());
+        return await run.Signatures.Verify() ? run : null;
+    }
+
+    /// <summary>Returns the judgement of a whole batch that was made ahead; null if there is none, or if it is outdated.</summary>
+    private BranchRun? TakeAhead(AppendedBatch? batch)
+    {
+        var run = batch?.Ahead;
+        if (run is not null) batch!.Ahead = null;
+        return run is not null && run.Parent == _written && _written.Hash == _best.Hash ? run : null;
+    }
+
+    /// <summary>Lets the next batch be judged on top of this one, which the store is about to write.</summary>
+    private void WriteBegins(Branch branch, Branch trial, AppendedBatch? batch)
+    {
+        _written = trial.Hash == batch?.End ? trial.Above(branch.Height) : null;
+        if (_written is not null) batch!.Written.TrySetResult(_written);
+    }
+
+    /// <summary>A batch from its arrival until the end of its append.</summary>
+    private sealed class AppendedBatch(BlockBatch blocks)
+    {
+        /// <summary>The hash of its last block; null if it has none.</summary>
+        public Hash256? End { get; } = blocks.Split() is [.., var last] && last.Length >= BlockHeader.Length ? BlockHeader.HashOf(last.Span) : null;
+
+        /// <summary>The branch that ends with this batch, from the start of its write on; null if the batch is not written as a whole.</summary>
+        public TaskCompletionSource<Branch?> Written { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>Completes when the append has ended, even if it failed.</summary>
+        public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>The judgement on top of the batch before it; null if there is none.</summary>
+        public BranchRun? Ahead { get; set; }
+    }
 }
 
+/// <summary>Blocks that the store had acknowledged and lost.</summary>
+/// <param name="From">The lowest height.</param>
+/// <param name="To">The highest height.</param>
+/// <param name="IsRepaired">Whether they were still in memory and are stored again.</param>
+internal sealed record StoreLoss(int From, int To, bool IsRepaired);
+
 /// <summary>A change of the best chain.</summary>
-/// <param name="From">The lowest height whose block changed.</param>
-/// <param name="To">The highest height whose block changed or was removed.</param>
-/// <param name="Undone">How many blocks left the best chain.</param>
+/// <param name="Fork">The height of the last block that did not change; -1 if the store has lost the tip before, so that it is unknown.</param>
+/// <param name="Replaced">The tip before.</param>
 /// <param name="Blocks">The newest blocks of the best chain: those of the write that moved the tip, at least one.</param>
 /// <param name="Source">The connection that the blocks came over; null if they came over none.</param>
-internal sealed record TipChange(int From, int To, int Undone, IReadOnlyList<StoredBlock> Blocks, Guid? Source);
+internal sealed record TipChange(int Fork, ChainTip Replaced, IReadOnlyList<StoredBlock> Blocks, Guid? Source)
+{
+    /// <summary>The lowest height whose block changed.</summary>
+    public int From => Fork + 1;
+
+    /// <summary>The highest height whose block changed or was removed.</summary>
+    public int To => Math.Max(Replaced.Height, Blocks[^1].Height);
+
+    /// <summary>Whether the store has lost blocks that it had acknowledged.</summary>
+    public bool IsLoss => Fork < 0;
+
+    /// <summary>How many blocks left the best chain.</summary>
+    public int Undone => Replaced.Height - Fork;
+}
+
+/// <summary>The end of the best chain in memory, in case the store loses it in a failover to a standby that lagged.</summary>
+internal sealed class NewestBlocks
+{
+    /// <summary>The largest number of blocks: those of several minutes on most networks.</summary>
+    public const int MaxKept = 100;
+
+    /// <summary>The largest size of all blocks together, in bytes.</summary>
+    public const int MaxBytes = 16 * 1024 * 1024;
+
+    private readonly Queue<StoredBlock> _blocks = new();
+    private Hash256 _tip;
+    private long _bytes;
+
+    /// <summary>Adds the newest blocks of the best chain. Those before them are dropped if they are not the parents, as after a reorganisation.</summary>
+    public void Add(IReadOnlyList<StoredBlock> blocks)
+    {
+        var dropsAll = blocks[0].ParentHash != _tip;
+        foreach (var block in blocks)
+        {
+            _blocks.Enqueue(block);
+            _bytes += block.Bytes.Length;
+        }
+
+        for (var old = dropsAll ? _blocks.Count - blocks.Count : 0; old > 0 || _blocks.Count > MaxKept || _bytes > MaxBytes; old--)
+            _bytes -= _blocks.Dequeue().Bytes.Length;
+        _tip = blocks[^1].Hash;
+    }
+
+    /// <summary>Returns the blocks that follow a block; none if it is not the parent of one of them.</summary>
+    public IReadOnlyList<StoredBlock> After(Hash256 parent) => [.. _blocks.SkipWhile(block => block.ParentHash != parent)];
+}
+
+/// <summary>The metrics of the chain. The silo of the chain's writer reports the tip; every silo reports the blocks that it judged.</summary>
+internal sealed class ChainMetrics
+{
+    private readonly HeldHere<(ChainWriter Writer, ChainWatch Watch)> _chain = new();
+    private readonly KindCounts<BlockPlace> _blocks = new("branch");
+    private readonly KindCounts<RefusalKind> _refusals = new("kind");
+    private readonly KindCounts<ForkDepth> _reorganisations = new("depth");
+
+    public ChainMetrics(IMeterFactory meters, TimeProvider time)
+    {
+        var meter = meters.CreateBloomMeter();
+        meter.CreateObservableGauge("bloom.chain.height", () => _chain.Measure(chain => chain.Writer.Tip.Height), "{block}", "Height of the tip.");
+        meter.CreateObservableGauge(
+            "bloom.chain.tip_age", () => _chain.Measure(chain => time.GetUtcNow().ToUnixTimeSeconds() - (double)chain.Writer.TipTimestamp), "s", "Time since the tip's own timestamp.");
+        meter.CreateObservableGauge(
+            "bloom.chain.tip_unchanged", () => _chain.Measure(chain => time.GetElapsedTime(chain.Writer.TipSince).TotalSeconds), "s", "Time since this silo last saw the tip change, or began to write the chain.");
+        meter.CreateObservableGauge("bloom.chain.pace", Paces, "{chain}", "1 for what the chain does, 0 for the others.");
+        meter.CreateObservableGauge("bloom.chain.orphans", () => _chain.Measure(chain => chain.Writer.Orphans), "{block}", "Blocks that wait for their parent.");
+        meter.CreateObservableCounter("bloom.chain.blocks", () => _blocks.Measure(), "{block}", "Blocks stored, by branch.");
+        meter.CreateObservableCounter("bloom.chain.refusals", () => _refusals.Measure(), "{block}", "Blocks refused, by kind of refusal.");
+        meter.CreateObservableCounter("bloom.chain.reorganisations", () => _reorganisations.Measure(), "{reorganisation}", "Reorganisations, by the number of undone blocks.");
+    }
+
+    /// <inheritdoc cref="HeldHere{T}.Show"/>
+    public IDisposable Show(ChainWriter writer, ChainWatch watch) => _chain.Show(() => (writer, watch));
+
+    public void Stored(int blocks, bool onBest) => _blocks.Add(onBest ? BlockPlace.Best : BlockPlace.Side, blocks);
+
+    public void Refused(RefusalKind kind) => _refusals.Add(kind);
+
+    public void Reorganised(int undone) => _reorganisations.Add(undone switch
+    {
+        <= 1 => ForkDepth.One,
+        2 => ForkDepth.Two,
+        <= 6 => ForkDepth.ThreeToSix,
+        <= 100 => ForkDepth.SevenToHundred,
+        _ => ForkDepth.OverHundred,
+    });
+
+    private IEnumerable<Measurement<int>> Paces() => Enum.GetValues<PaceState>()
+        .SelectMany(state => _chain.Measure(chain => chain.Watch.Pace?.State == state ? 1 : 0, new KeyValuePair<string, object?>("state", state.ToString())));
+}
+
+/// <summary>The kind of branch on which a block was stored.</summary>
+internal enum BlockPlace
+{
+    Best,
+    Side,
+}
+
+/// <summary>The number of blocks that a reorganisation removed from the best chain.</summary>
+internal enum ForkDepth
+{
+    One,
+    Two,
+    ThreeToSix,
+    SevenToHundred,
+    OverHundred,
+}

@@ -1,8 +1,9 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Keys;
-using BloomCoin.Storage;
+using Faults = BloomCoin.Chain.Rules.Fault;
 
 namespace BloomCoin.Grains.Mempool;
 
@@ -15,10 +16,14 @@ namespace BloomCoin.Grains.Mempool;
 /// <item>Refuses the descendants of refused transactions before their signatures are verified.</item>
 /// <item>Verifies signatures on all cores, outside the grain's scheduler, up to the first invalid one of each transaction.</item>
 /// <item>Adds the transactions without a conflict to the pool, in the order of the batch, but parents before children.</item>
+/// <item>Marks the transactions of the pool that conflict with a refused one, because either can be in a block.</item>
 /// </list>
 /// </remarks>
 internal sealed class Admission(ICoinStore store)
 {
+    /// <summary>The transactions that blocks have made invalid.</summary>
+    public LostTransactions Lost { get; } = new();
+
     /// <summary>Gives every open candidate its verdict and adds the accepted ones to the pool.</summary>
     /// <param name="pool">The pool.</param>
     /// <param name="candidates">The batch.</param>
@@ -36,10 +41,13 @@ internal sealed class Admission(ICoinStore store)
         var coins = await BatchCoins.Find(open, pool, store, nextHeight);
         var view = new CoinView(coins.Find);
         foreach (var candidate in open) CheckSpending(candidate, view, nextHeight);
-        await FindConfirmed(open.FindAll(candidate => candidate.Fault == Fault.AlreadySpent));
         RefuseDescendants(open, coins);
+        await FindDecided(open.FindAll(candidate => candidate.Fault is Fault.AlreadySpent or Fault.MissingOutput), coins);
+        foreach (var orphan in open.Where(one => one.IsOrphan)) ClaimConflicts(orphan, pool, coins);
         await Task.Run(() => VerifySignatures(open));
-        return AddToPool(pool, open, coins);
+        var evicted = AddToPool(pool, [.. open], coins);
+        foreach (var refused in open.Where(one => one.IsOrphan || one.Verdict!.Outcome == SubmitOutcome.Conflict)) refused.Contest(pool);
+        return evicted;
     }
 
     /// <summary>Checks rule 6 for one transaction, as if the rest of the batch were valid.</summary>
@@ -77,20 +85,52 @@ internal sealed class Admission(ICoinStore store)
     }
 
     /// <summary>
-    /// Confirms the candidates that are in a block already. Unlike a double spend, such a transaction has outputs on the best chain, spent or not.
+    /// Finds the blocks that have decided about refused candidates: the one that contains the candidate, or the one that spends what it or an ancestor needs.
     /// </summary>
-    private async Task FindConfirmed(List<CandidateTransaction> spent)
+    /// <remarks>
+    /// A candidate that is in a block already has spent its inputs itself. Unlike a double spend, it has outputs on the best chain, spent or not.
+    /// </remarks>
+    private async Task FindDecided(List<CandidateTransaction> refused, BatchCoins coins)
     {
-        if (spent.Count == 0) return;
-        var outputs = await store.ReadCoins([.. spent.Select(candidate => new OutPoint(candidate.Transaction!.Id, 0))]);
-        for (var i = 0; i < spent.Count; i++)
+        var wanted = new List<OutPoint>();
+        var paths = new List<(CandidateTransaction Candidate, int Start, int End)>();
+        foreach (var candidate in refused)
         {
-            if (outputs[i] is { } output) spent[i].Confirm(output.Coin.Height);
+            var id = candidate.Transaction!.Id;
+            if (coins.FindUnusable(candidate.Transaction) is not { } input) continue;
+            if (!candidate.IsNew) Lost.Add(id, input);
+            var path = Lost.Follow(input);
+            if (candidate.IsOrphan && path.Count == 1) continue;   // its parent was never here
+            paths.Add((candidate, wanted.Count + 1, wanted.Count + 1 + path.Count));
+            wanted.AddRange([new OutPoint(id, 0), .. path]);
+        }
+
+        if (wanted.Count == 0) return;
+        var found = await store.ReadCoins(wanted);
+        foreach (var (candidate, start, end) in paths)
+        {
+            if (found[start - 1] is { } own) candidate.Confirm(own.Coin.Height);
+            else if (found.Take(start..end).FirstOrDefault(coin => coin is not null)?.SpentHeight is { } height) candidate.Lose(height);
+        }
+    }
+
+    /// <summary>
+    /// Leaves only the signatures that prove a double spend. The parent of an orphan may be the rival of another pending transaction, and never arrive here.
+    /// </summary>
+    private static void ClaimConflicts(CandidateTransaction orphan, TransactionPool pool, BatchCoins coins)
+    {
+        orphan.Claims.Clear();
+        var verified = new HashSet<(Hash256, Hash256, Hash256)>();   // all inputs of one owner have the same signature
+        for (var i = 0; i < orphan.Transaction!.Inputs.Count; i++)
+        {
+            var input = orphan.Transaction.Inputs[i];
+            if (pool.FindSpender(input.Spends) is not { IsContested: false } || coins.Find(input.Spends) is not { Status: not CoinStatus.Missing, Coin.Address: var owner }) continue;
+            if (verified.Add((owner, new Hash256(input.Signature.Span), new Hash256(input.Signature.Span[Hash256.Length..])))) orphan.Claims.Add(new SignatureClaim(orphan.Transaction, i, owner));
         }
     }
 
     private static void VerifySignatures(List<CandidateTransaction> open) => Parallel.ForEach(
-        open.Where(one => one.IsOpen && !one.IsVerified), candidate =>
+        open.Where(one => (one.IsOpen || one.IsOrphan) && !one.IsVerified), candidate =>
         {
             foreach (var claim in candidate.Claims)
             {
@@ -123,7 +163,7 @@ internal sealed class Admission(ICoinStore store)
     private static bool TryAdd(CandidateTransaction candidate, TransactionPool pool, List<PooledTransaction> evicted)
     {
         if (!candidate.IsOpen) return false;
-        var entry = new PooledTransaction(candidate.Transaction!, candidate.Fee, candidate.Received, candidate.IsLocal);
+        var entry = new PooledTransaction(candidate.Transaction!, candidate.Fee, candidate.Received, candidate.IsLocal) { IsContested = candidate.IsContested };
         var isAdded = pool.TryAdd(entry, candidate.IsNew, evicted, out var refusal);
         if (isAdded) candidate.Accept();
         else candidate.Refuse(refusal!);
@@ -135,5 +175,242 @@ internal sealed class Admission(ICoinStore store)
         var missing = candidate.Transaction!.Inputs.First(input => coins.IsOnlyInBatch(input.Spends)).Spends;
         return new RuleViolation(Fault.MissingOutput,
             $"{candidate.Transaction.Id} spends output {missing.Index} of {missing.TxId}, which was refused");
+    }
+}
+
+/// <summary>A transaction that is being judged for the pool, and its verdict.</summary>
+internal sealed class CandidateTransaction
+{
+    private CandidateTransaction(Transaction? transaction, DateTimeOffset received, bool isLocal, bool isNew) =>
+        (Transaction, Received, IsLocal, IsNew) = (transaction, received, isLocal, isNew);
+
+    /// <summary>The transaction; null if the bytes could not be parsed.</summary>
+    public Transaction? Transaction { get; }
+
+    public DateTimeOffset Received { get; }
+
+    public bool IsLocal { get; }
+
+    /// <summary>False for a transaction that was accepted before. The limits on new transactions do not apply to it.</summary>
+    public bool IsNew { get; }
+
+    /// <summary>
+    /// True if this process has verified the signatures before. They are valid wherever the inputs exist: an input names its output by txid, and the
+    /// txid covers the owner's address.
+    /// </summary>
+    public bool IsVerified { get; set; }
+
+    /// <summary>True if it was contested while it was in the pool before.</summary>
+    public bool IsContested { get; set; }
+
+    /// <summary>True if it was refused because a pending transaction spends the same output, and this was not known of that transaction.</summary>
+    public bool IsNewRival { get; private set; }
+
+    /// <summary>The fee in units; known once rule 6 was checked.</summary>
+    public ulong Fee { get; set; }
+
+    /// <summary>The signatures to verify.</summary>
+    public List<SignatureClaim> Claims { get; } = [];
+
+    /// <summary>The verdict; null while the candidate is open.</summary>
+    public SubmitVerdict? Verdict { get; private set; }
+
+    /// <summary>The violation of a rule; null if there is none.</summary>
+    public Fault? Fault { get; private set; }
+
+    public bool IsOpen => Verdict is null;
+
+    public bool IsAccepted => Verdict?.Outcome == SubmitOutcome.Accepted;
+
+    /// <summary>True if it spends an unknown output, which may still arrive.</summary>
+    public bool IsOrphan => Fault == Faults.MissingOutput;
+
+    /// <summary>
+    /// Reads a transaction from a peer or a client and checks the rules that need no outputs. Copies the bytes, because a view would keep their batch
+    /// in memory.
+    /// </summary>
+    public static CandidateTransaction ReadNew(ReadOnlyMemory<byte> bytes, DateTimeOffset received, bool isLocal)
+    {
+        if (bytes.Length <= MempoolLimits.MaxTransactionLength) return Read(bytes.ToArray(), received, isLocal, isNew: true);
+        var tooLong = Read(bytes, received, isLocal, isNew: true);
+        if (tooLong.IsOpen)
+        {
+            tooLong.Refuse(PoolRefusal.Of(SubmitOutcome.NotRelayed,
+                $"it has {bytes.Length} bytes; a TX message carries at most {MempoolLimits.MaxTransactionLength}"));
+        }
+
+        return tooLong;
+    }
+
+    /// <summary>Reads a transaction from the store.</summary>
+    public static CandidateTransaction ReadStored(ReadOnlyMemory<byte> bytes, DateTimeOffset received, bool isLocal) =>
+        Read(bytes, received, isLocal, isNew: false);
+
+    /// <summary>Returns a copy without a verdict, to be judged again.</summary>
+    public CandidateTransaction Reopen() => Read(Transaction!.Bytes, Received, IsLocal, IsNew, IsVerified);
+
+    public void Accept() => Close(SubmitOutcome.Accepted, 0, "");
+
+    public void Refuse(PoolRefusal refusal) => Close(refusal.Outcome, 0, refusal.Reason);
+
+    public void Refuse(RuleViolation violation)
+    {
+        Fault = violation.Fault;
+        Close(SubmitOutcome.Invalid, (int)violation.Rule, violation.Detail);
+    }
+
+    /// <summary>Adds to the refusal which block has spent one of its outputs, or one that an ancestor needs.</summary>
+    public void Lose(int height) => Verdict = Verdict! with { RivalHeight = height };
+
+    /// <summary>Marks the transactions of the pool with which this refused one conflicts. Its signatures for their outputs must have been verified.</summary>
+    /// <remarks>
+    /// A peer relays only what it has accepted, so another node holds it. A client that was refused pays with other outputs, and if it sends this
+    /// transaction to another node all the same, a peer relays it.
+    /// </remarks>
+    public void Contest(TransactionPool pool) => IsNewRival = !IsLocal && pool.Contest(Transaction!);
+
+    /// <summary>
+    /// Closes the candidate as a transaction of the best chain. Replaces the earlier verdict that its inputs are spent, because it has spent them itself.
+    /// </summary>
+    public void Confirm(int height)
+    {
+        Fault = null;
+        Verdict = new SubmitVerdict(Transaction!.Id, SubmitOutcome.Confirmed, 0, "", Height: height);
+    }
+
+    private static CandidateTransaction Read(
+        ReadOnlyMemory<byte> bytes, DateTimeOffset received, bool isLocal, bool isNew, bool isVerified = false)
+    {
+        if (Transaction.TryParse(bytes, out var transaction, out var violation))
+            violation = TransactionRules.Check(transaction) ?? CheckSpends(transaction);
+        var candidate = new CandidateTransaction(transaction, received, isLocal, isNew) { IsVerified = isVerified };
+        if (violation is not null) candidate.Refuse(violation);
+        return candidate;
+    }
+
+    private static RuleViolation? CheckSpends(Transaction transaction) => transaction.IsCoinbase
+        ? new RuleViolation(Faults.ExtraCoinbase, $"{transaction.Id} is a coinbase, which is valid only as the first transaction of a block")
+        : null;
+
+    private void Close(SubmitOutcome outcome, int rule, string reason) =>
+        Verdict = new SubmitVerdict(Transaction?.Id, outcome, rule, reason, HasBadSignature: Fault == Faults.BadSignature);
+}
+
+/// <summary>The outputs that a batch may spend: those of transactions in the pool, on the best chain, and in the batch itself.</summary>
+/// <remarks>
+/// Outputs on the chain take precedence over those of the batch. So if the batch contains a transaction that is already in a block, its children are
+/// judged by the outputs on the chain.
+/// </remarks>
+internal sealed class BatchCoins
+{
+    private readonly TransactionPool _pool;
+    private readonly int _nextHeight;
+    private readonly Dictionary<OutPoint, CoinState> _onChain = [];
+
+    /// <summary>One transaction for each txid. Which one does not matter, because the txid covers the outputs.</summary>
+    private readonly Dictionary<Hash256, Transaction> _batch = [];
+
+    private BatchCoins(TransactionPool pool, int nextHeight) => (_pool, _nextHeight) = (pool, nextHeight);
+
+    /// <summary>Finds the outputs of a batch; reads those that are not in the pool in one query.</summary>
+    public static async Task<BatchCoins> Find(
+        IReadOnlyCollection<CandidateTransaction> batch, TransactionPool pool, ICoinStore store, int nextHeight)
+    {
+        var coins = new BatchCoins(pool, nextHeight);
+        var wanted = new HashSet<OutPoint>();
+        foreach (var transaction in batch.Select(candidate => candidate.Transaction!))
+        {
+            coins._batch.TryAdd(transaction.Id, transaction);
+            wanted.UnionWith(transaction.Inputs.Select(input => input.Spends).Where(output => !pool.Contains(output.TxId)));
+        }
+
+        if (wanted.Count > 0) await coins.Read([.. wanted], store);
+        return coins;
+    }
+
+    /// <summary>Returns the state of an output, as if all transactions of the batch were valid.</summary>
+    public CoinState Find(OutPoint output) =>
+        _pool.TryFindOutput(output, _nextHeight, out var held) ? held
+        : _onChain.TryGetValue(output, out var stored) ? stored
+        : _batch.TryGetValue(output.TxId, out var maker) && output.Index < (uint)maker.Outputs.Count
+            ? CoinState.Unspent(CoinOf(maker.Outputs[(int)output.Index]))
+        : CoinState.Missing;
+
+    /// <summary>Returns whether an output exists only in the batch: its transaction is neither on the chain nor, so far, in the pool.</summary>
+    public bool IsOnlyInBatch(OutPoint output) =>
+        _batch.ContainsKey(output.TxId) && !_onChain.ContainsKey(output) && !_pool.Contains(output.TxId);
+
+    /// <summary>Returns an input of a refused transaction that is spent on the chain; otherwise one that does not exist, or null.</summary>
+    public OutPoint? FindUnusable(Transaction refused)
+    {
+        OutPoint? missing = null;
+        foreach (var output in refused.Inputs.Select(input => input.Spends))
+        {
+            var status = IsOnlyInBatch(output) ? CoinStatus.Missing : Find(output).Status;
+            if (status == CoinStatus.Spent) return output;
+            if (status == CoinStatus.Missing) missing ??= output;
+        }
+
+        return missing;
+    }
+
+    private async Task Read(IReadOnlyList<OutPoint> outputs, ICoinStore store)
+    {
+        var stored = await store.ReadCoins(outputs);
+        for (var i = 0; i < outputs.Count; i++)
+        {
+            if (stored[i] is not { } coin) continue;
+            _onChain[outputs[i]] = coin.SpentHeight is null ? CoinState.Unspent(coin.Coin) : CoinState.Spent(coin.Coin);
+        }
+    }
+
+    private Coin CoinOf(TransactionOutput made) => new(made.Amount, made.Address, _nextHeight, IsCoinbase: false);
+}
+
+/// <summary>
+/// Transactions that were valid once and lost an output to another transaction in a block, and those that depended on them. A payer may pay again only with the
+/// proof that the first payment can never be in a block, and the chain alone has none for a transaction whose parent has vanished.
+/// </summary>
+/// <remarks>
+/// It keeps one input of each. The inputs lead from a transaction over its lost ancestors to an output on the chain. If that output is spent, the ancestor that
+/// wanted to spend it is not on the chain, or its own outputs would be. So an entry proves nothing by itself, and stays useful after a reorganisation.
+/// </remarks>
+internal sealed class LostTransactions
+{
+    /// <summary>The largest number of transactions. The oldest are forgotten first.</summary>
+    public const int Limit = 10_000;
+
+    /// <summary>The largest number of ancestors to follow. Only undone blocks can return longer chains.</summary>
+    private const int MaxFollowed = 2 * MempoolLimits.MaxAncestors;
+
+    private readonly Dictionary<Hash256, OutPoint> _inputs = [];
+    private readonly Queue<Hash256> _oldest = new();
+
+    public void Add(Hash256 txid, OutPoint lostInput)
+    {
+        if (!_inputs.TryAdd(txid, lostInput)) _inputs[txid] = lostInput;
+        else _oldest.Enqueue(txid);
+        if (_oldest.Count > Limit) _inputs.Remove(_oldest.Dequeue());
+    }
+
+    /// <summary>Adds a transaction that was removed from the pool because a block spends one of its outputs, and its descendants. Returns them.</summary>
+    public IReadOnlyCollection<PooledTransaction> Add(IReadOnlyCollection<PooledTransaction> removed, OutPoint spent)
+    {
+        var ids = removed.Select(one => one.Id).ToHashSet();
+        foreach (var one in removed)
+        {
+            var inputs = one.Transaction.Inputs.Select(input => input.Spends).ToList();
+            Add(one.Id, inputs.Contains(spent) ? spent : inputs.Find(input => ids.Contains(input.TxId)));
+        }
+
+        return removed;
+    }
+
+    /// <summary>Returns an input, and then that of each lost ancestor.</summary>
+    public IReadOnlyList<OutPoint> Follow(OutPoint input)
+    {
+        List<OutPoint> path = [input];
+        while (path.Count < MaxFollowed && _inputs.TryGetValue(path[^1].TxId, out var next)) path.Add(next);
+        return path;
     }
 }

@@ -1,6 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Storage;
 
 namespace BloomCoin.Grains.Mempool;
 
@@ -9,11 +9,11 @@ internal sealed partial class MempoolGrain
 {
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
-        await StoreFailures.Translated(() => _fence.TakeOver(this, "mempool", cancellationToken));
+        await StoreFailures.Translated(() => _fence.TakeOver(this, "mempool", cancellationToken, CompareWithStore));
 
         // The timer's first tick loads the stored transactions, which can take longer than an activation may.
         this.RegisterGrainTimer(Upkeep, new GrainTimerCreationOptions(TimeSpan.Zero, _limits.Upkeep) { KeepAlive = true });
-        _shown = _metrics.Show(() => _pool);
+        _shown = _metrics.Show(() => (_pool, _waiting));
     }
 
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
@@ -22,26 +22,29 @@ internal sealed partial class MempoolGrain
         return Task.CompletedTask;
     }
 
-    public async Task OnTip()
-    {
-        try
-        {
-            await CatchUp();
-        }
-        catch (Exception exception)
-        {
-            // One-way: no caller would see the exception. The next call or the next tick tries again.
-            _log.MempoolFellBehind(exception);
-        }
-    }
+    public Task OnTip() => InBackground(CatchUp);
 
-    private async Task Upkeep(CancellationToken stopping)
+    private Task Upkeep(CancellationToken stopping) => InBackground(async () =>
+    {
+        var tip = await CatchUp();
+        await RemoveExpired();
+        if (_rebroadcast.IsDue()) AnnounceAgain();
+        return tip;
+    });
+
+    /// <summary>Runs when the store answers again after a failure.</summary>
+    private Task CompareWithStore(CancellationToken stopping) => InTurn(() =>
+    {
+        _poolTip = null;
+        return CatchUp();
+    });
+
+    /// <summary>Runs work for which nobody waits, so that no caller would see an exception. The next call or the next tick tries again.</summary>
+    private async Task InBackground(Func<Task<ChainTip>> work)
     {
         try
         {
-            await CatchUp();
-            await RemoveExpired();
-            if (_rebroadcast.IsDue()) AnnounceAgain();
+            await InTurn(work);
         }
         catch (Exception exception)
         {
@@ -55,11 +58,14 @@ internal sealed partial class MempoolGrain
     /// </summary>
     private async Task<ChainTip> CatchUp()
     {
-        var tip = await GrainFactory.GetGrain<IChainGrain>(0).GetTip();
-        if (_poolTip is { } current && current.Hash == tip.Hash) return current;
+        var known = await GrainFactory.GetGrain<IChainGrain>(0).GetTip();
+        if (_poolTip is { } current && current.Hash == known.Hash) return current;
 
         // The store's tip may be newer. All outputs are read from this state or a later one, so none is reported as immature that has matured.
-        tip = await _chain.ReadTip() ?? tip;
+        var tip = await _chain.ReadTip() ?? known;
+        if (tip.Hash != known.Hash && await _chain.FindHeader(known.Hash) is null)
+            throw new StoreUnavailableException("the store has lost the newest blocks; within seconds, the chain stores them again or continues without them");
+
         var before = _poolTip;
         _poolTip = null;   // an exception below leaves the pool to be rebuilt
         if (before is null || (await _store.ReadUndone(1)).Count > 0) await Rebuild(tip);
@@ -74,8 +80,9 @@ internal sealed partial class MempoolGrain
 
     private async Task Rebuild(ChainTip tip)
     {
-        _pool = await _recovery.Run(tip.Height + 1, verified: _pool);
+        (_pool, var storedAgain) = await _recovery.Run(tip.Height + 1, previous: _pool);
         if (_pool.Count > 0) _log.MempoolRecovered(_pool.Count, tip.Height);
+        if (storedAgain > 0) _log.TransactionsStoredAgain(storedAgain);
     }
 
     /// <summary>Removes the transactions that the new blocks contain, and those that conflict with the blocks.</summary>
@@ -103,7 +110,7 @@ internal sealed partial class MempoolGrain
     }
 
     private IEnumerable<Hash256> RemoveSpender(OutPoint output) =>
-        _pool.FindSpender(output) is { } rival ? _pool.Remove(rival.Id).Select(one => one.Id) : [];
+        _pool.FindSpender(output) is { } rival ? _admission.Lost.Add(_pool.Remove(rival.Id), output).Select(one => one.Id) : [];
 
     private async Task RemoveExpired()
     {
@@ -142,16 +149,16 @@ internal sealed class Rebroadcast(TimeSpan every, TimeProvider time, Random rand
     /// <summary>The largest deviation from the mean interval, as a fraction of it.</summary>
     private const double Jitter = 0.25;
 
-    private DateTimeOffset _due = Next(every, time, random);
+    private long _last = time.GetTimestamp();
+    private TimeSpan _pause = Next(every, random);
 
     /// <summary>Returns true once for each announcement that is due.</summary>
     public bool IsDue()
     {
-        if (time.GetUtcNow() < _due) return false;
-        _due = Next(every, time, random);
+        if (time.GetElapsedTime(_last) < _pause) return false;
+        (_last, _pause) = (time.GetTimestamp(), Next(every, random));
         return true;
     }
 
-    private static DateTimeOffset Next(TimeSpan every, TimeProvider time, Random random) =>
-        time.GetUtcNow() + (every * (1 - Jitter + (2 * Jitter * random.NextDouble())));
+    private static TimeSpan Next(TimeSpan every, Random random) => every * (1 - Jitter + (2 * Jitter * random.NextDouble()));
 }

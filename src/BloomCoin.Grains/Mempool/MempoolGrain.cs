@@ -1,31 +1,40 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Storage;
-using BloomCoin.Telemetry;
+using BloomCoin.Grains.Storage;
+using BloomCoin.Peering;
 using Microsoft.Extensions.Logging;
+using Orleans.Concurrency;
 
 namespace BloomCoin.Grains.Mempool;
 
 /// <inheritdoc cref="IMempoolGrain"/>
 /// <remarks>
 /// <para>
-/// The store is authoritative. After a failed write the pool in memory is discarded and rebuilt from the store. Reads interleave with a submission
-/// that waits for the store, so they may show a transaction shortly before it is durable.
+/// Reentrant, because the grain decides itself whose turn it is: calls that submit transactions wait in the <see cref="SubmitQueue"/>, and one call at a time
+/// changes the pool (<see cref="InTurn{T}"/>). Reads do not wait, so they may show a transaction shortly before it is durable.
+/// </para>
+/// <para>
+/// After a failure of the store, the pool is compared with it (<see cref="Recovery"/>): another writer may have changed the store, or a standby may have
+/// taken over that lacks the last transactions.
 /// </para>
 /// <para>
 /// The pool follows the best chain: every submission, every selection for a block, every notification of a new tip and a timer bring it to the
 /// current tip first (<see cref="CatchUp"/>), so a lost notification costs nothing but a delay.
 /// </para>
 /// </remarks>
-[OnCompute, KeepAlive]
-internal sealed partial class MempoolGrain : Grain, IMempoolGrain
+[OnCompute, KeepAlive, Reentrant]
+internal sealed partial class MempoolGrain : Grain, IMempoolGrain, IDisposable
 {
     /// <summary>The largest number of transactions in one call.</summary>
     private const int MaxBatch = 1000;
 
     /// <summary>The largest number of txids in one message, and so in one call (spec/wire-protocol 2, MEMPOOL).</summary>
     private const int MaxInventory = 5000;
+
+    /// <summary>The largest number of transactions that pay one address in one answer.</summary>
+    private const int MaxPaying = 500;
 
     private readonly IMempoolStore _store;
     private readonly IChainStore _chain;
@@ -42,14 +51,19 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain
     private readonly Rebroadcast _rebroadcast;
     private readonly RefusedTransactions _refused = new();
     private readonly OrphanTransactions _orphans = new();
+    private readonly SubmitQueue _waiting;
+    private readonly SemaphoreSlim _turn = new(1, 1);
 
     /// <summary>Completes when the stored transactions are loaded. Reads wait for it.</summary>
     private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private TransactionPool _pool;
 
-    /// <summary>The tip at which the pool is valid; null if the pool must be rebuilt from the store.</summary>
+    /// <summary>The tip at which the pool is valid; null if the pool must be compared with the store.</summary>
     private ChainTip? _poolTip;
+
+    /// <summary>True while <see cref="JudgeWaiting"/> runs.</summary>
+    private bool _isJudging;
 
     private IDisposable? _shown;
 
@@ -63,31 +77,28 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain
         _connected = new ConnectedBlocks(chain);
         _rebroadcast = new Rebroadcast(limits.AnnounceAgain, time, random);
         _pool = new TransactionPool(limits.MaxBytes);
+        _waiting = new SubmitQueue(time);
     }
+
+    public void Dispose() => _turn.Dispose();
 
     public async Task<SubmitReport> Submit(TransactionBatch transactions, Guid? source)
     {
-        var received = transactions.Split();
-        if (received.Count > MaxBatch)
-            throw new ArgumentException($"{received.Count} transactions were submitted in one call; the limit is {MaxBatch}", nameof(transactions));
+        var call = new Submission(transactions, source);
+        if (call.Transactions.Count > MaxBatch)
+            throw new ArgumentException($"{call.Transactions.Count} transactions were submitted in one call; the limit is {MaxBatch}", nameof(transactions));
 
-        var tip = await CatchUp();
-        var now = _time.GetUtcNow();
-        var candidates = received.Select(bytes => CandidateTransaction.ReadNew(bytes, now, isLocal: source is null)).ToList();
-        candidates.ForEach(_refused.RefuseForged);
+        var report = _waiting.Wait(call);
+        if (!_isJudging) JudgeWaiting().Ignore();
         try
         {
-            var accepted = await Admit(candidates, tip.Height + 1, keepOrphans: source is not null);
-            Announce(accepted, source);
+            return await report;
         }
-        catch
+        catch (LimitExceededException)
         {
-            _poolTip = null;   // the pool may hold transactions that the store does not
+            _metrics.Dropped(call);
             throw;
         }
-
-        foreach (var candidate in candidates) _metrics.Judged(candidate.Verdict!.Outcome);
-        return new SubmitReport([.. candidates.Select(candidate => candidate.Verdict!)]);
     }
 
     public async Task<byte[]> FindUnknown(byte[] txids)
@@ -143,12 +154,83 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain
         ]);
     }
 
-    public async Task<BlockSelection> SelectForBlock(int maxBytes)
+    public Task<BlockSelection> SelectForBlock(int maxBytes) => InTurn(async () =>
     {
         var tip = await CatchUp();
         var chosen = _pool.SelectForBlock(maxBytes).ToList();
         var fees = chosen.Aggregate(0UL, (sum, one) => sum + one.Fee);
         return new BlockSelection(tip.Hash, fees, TransactionBatch.Of(chosen.Select(one => one.Transaction.Bytes)));
+    });
+
+    public async Task<PendingFunds> GetFunds(Hash256 address, OutPoint[] outputs)
+    {
+        var spent = await FindSpent(outputs);
+        var (available, waiting) = _pool.FindUnspent(address);
+        return new PendingFunds(_poolTip?.Hash, spent, [.. available.Select(one => new AvailableOutput(one.Output, one.Amount, IsPending: true))], waiting);
+    }
+
+    public async Task<Hash256[]> FindPaying(Hash256 address)
+    {
+        await _loaded.Task;
+        return [.. _pool.FindPaying(address).Take(MaxPaying)];
+    }
+
+    public async Task<bool[]> FindContested(Hash256[] txids)
+    {
+        if (txids.Length > MaxBatch) throw new ArgumentException($"{txids.Length} txids were requested; the limit is {MaxBatch}", nameof(txids));
+        await _loaded.Task;
+        return Array.ConvertAll(txids, _pool.IsContested);
+    }
+
+    /// <summary>Runs work that changes the pool, or needs it at the current tip, while no other such work runs.</summary>
+    private async Task<T> InTurn<T>(Func<Task<T>> work)
+    {
+        await _turn.WaitAsync();
+        try
+        {
+            return await work();
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>Judges the waiting calls until there are none.</summary>
+    private async Task JudgeWaiting()
+    {
+        _isJudging = true;
+        while (!_waiting.IsEmpty) await InTurn(JudgeNext);
+        _isJudging = false;
+    }
+
+    /// <summary>Judges the transactions of the next calls together and completes the calls.</summary>
+    /// <returns>The number of calls; 0 if all have given up in the meantime.</returns>
+    private async Task<int> JudgeNext()
+    {
+        var calls = _waiting.TakeNext();
+        if (calls.Count == 0) return 0;
+        var source = calls[0].Source;
+        Activity.Current = calls[0].Trace;   // of its caller, not of the one that has started this loop
+        try
+        {
+            var tip = await CatchUp();
+            var now = _time.GetUtcNow();
+            var candidates = calls.SelectMany(call => call.Transactions).Select(bytes => CandidateTransaction.ReadNew(bytes, now, isLocal: source is null)).ToList();
+            candidates.ForEach(_refused.RefuseForged);
+            Announce(await Admit(candidates, tip.Height + 1, keepOrphans: source is not null), source);
+            AnnounceRivals(candidates, source);
+            foreach (var candidate in candidates) _metrics.Judged(candidate.Verdict!.Outcome);
+
+            var verdicts = new Queue<SubmitVerdict>(candidates.Select(candidate => candidate.Verdict!));
+            foreach (var call in calls) call.Report.SetResult(new SubmitReport([.. call.Transactions.Select(_ => verdicts.Dequeue())]));
+        }
+        catch (Exception exception)
+        {
+            foreach (var call in calls) call.Report.SetException(exception);
+        }
+
+        return calls.Count;
     }
 
     /// <summary>Judges a batch, stores the valid transactions, and judges the orphans that were waiting for them.</summary>
@@ -157,26 +239,37 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain
     {
         var judged = new List<CandidateTransaction>();
         var evicted = new List<PooledTransaction>();
-        for (var batch = candidates; batch.Count > 0;)
+        try
         {
-            evicted.AddRange(await _admission.Admit(_pool, batch, nextHeight));
-            judged.AddRange(batch);
-            var parents = batch.Where(candidate => candidate.IsAccepted).Select(candidate => candidate.Transaction!.Id).ToHashSet();
-            batch = [.. _orphans.TakeChildrenOf(parents).Select(orphan => orphan.Reopen())];
+            for (var batch = candidates; batch.Count > 0;)
+            {
+                evicted.AddRange(await _admission.Admit(_pool, batch, nextHeight));
+                judged.AddRange(batch);
+                var parents = batch.Where(candidate => candidate.IsAccepted).Select(candidate => candidate.Transaction!.Id).ToHashSet();
+                batch = [.. _orphans.TakeChildrenOf(parents).Select(orphan => orphan.Reopen())];
+            }
+
+            foreach (var candidate in judged.Where(one => IsHeld(one) && !_pool.Contains(one.Transaction!.Id)))
+                candidate.Refuse(new PoolRefusal(SubmitOutcome.FeeTooLow, "the mempool is full, and other transactions of the batch have higher fee rates"));
+            var accepted = judged.Where(one => one.IsAccepted).OrderBy(one => _pool.Find(one.Transaction!.Id)!.Arrival).ToList();
+            await Save(accepted, evicted);
+
+            foreach (var candidate in judged)
+            {
+                _refused.Remember(candidate);
+                if (keepOrphans && candidate.IsOrphan) _orphans.Add(candidate);
+            }
+
+            return accepted;
         }
-
-        foreach (var candidate in judged.Where(one => IsHeld(one) && !_pool.Contains(one.Transaction!.Id)))
-            candidate.Refuse(new PoolRefusal(SubmitOutcome.FeeTooLow, "the mempool is full, and other transactions of the batch have higher fee rates"));
-        var accepted = judged.Where(one => one.IsAccepted).OrderBy(one => _pool.Find(one.Transaction!.Id)!.Arrival).ToList();
-        await Save(accepted, evicted);
-
-        foreach (var candidate in judged)
+        catch
         {
-            _refused.Remember(candidate);
-            if (keepOrphans && candidate.IsOrphan) _orphans.Add(candidate);
+            // The pool keeps acknowledged transactions only. Whether the store has these, its next comparison with the pool shows.
+            foreach (var candidate in judged.Where(one => one.IsAccepted)) _pool.Remove(candidate.Transaction!.Id);
+            _poolTip = null;
+            _fence.NoteFailure();
+            throw;
         }
-
-        return accepted;
     }
 
     private async Task Save(List<CandidateTransaction> accepted, List<PooledTransaction> evicted)
@@ -212,27 +305,55 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain
     private static bool IsRelayed(PooledTransaction held) => held.Length <= MempoolLimits.MaxTransactionLength;
 
     private static byte[] Txids(IEnumerable<PooledTransaction> held) => [.. held.SelectMany(one => one.Id.ToArray())];
+
+    /// <summary>
+    /// Passes on the first rival of each pending transaction. Otherwise only nodes with a peer that holds the rival would learn that the payment can be lost.
+    /// </summary>
+    private void AnnounceRivals(List<CandidateTransaction> candidates, Guid? source)
+    {
+        var rivals = candidates.Where(one => one.IsNewRival).Select(one => one.Transaction!).ToList();
+        if (rivals.Count == 0) return;
+        _gateways.PushTransactions(new TransactionNews([.. rivals.SelectMany(rival => rival.Id.ToArray())], source, Again: false)
+        {
+            Rivals = TransactionBatch.Of(rivals.Select(rival => rival.Bytes)),
+        });
+    }
 }
 
 /// <summary>
-/// The metrics of the mempool. The silo that holds the mempool reports its size; every silo reports the transactions that it judged.
+/// The metrics of the mempool. The silo that holds the mempool reports its size and its queue; every silo reports the transactions that it judged.
 /// </summary>
 internal sealed class MempoolMetrics
 {
-    private readonly HeldHere<TransactionPool> _pool = new();
+    private readonly HeldHere<(TransactionPool Pool, SubmitQueue Queue)> _held = new();
     private readonly KindCounts<SubmitOutcome> _submitted = new("outcome");
+    private readonly KindCounts<Sender> _dropped = new("sender");
 
     public MempoolMetrics(IMeterFactory meters)
     {
         var meter = meters.CreateBloomMeter();
-        meter.CreateObservableGauge("bloom.mempool.transactions", () => _pool.Measure(pool => pool.Count), "{transaction}", "Transactions that wait for a block.");
-        meter.CreateObservableGauge("bloom.mempool.size", () => _pool.Measure(pool => pool.Bytes), "By", "Memory that the transactions take.");
-        meter.CreateObservableGauge("bloom.mempool.limit", () => _pool.Measure(pool => pool.MaxBytes), "By", "Memory that the transactions may take.");
+        meter.CreateObservableGauge("bloom.mempool.transactions", () => _held.Measure(held => held.Pool.Count), "{transaction}", "Transactions that wait for a block.");
+        meter.CreateObservableGauge("bloom.mempool.size", () => _held.Measure(held => held.Pool.Bytes), "By", "Memory that the transactions take.");
+        meter.CreateObservableGauge("bloom.mempool.limit", () => _held.Measure(held => held.Pool.MaxBytes), "By", "Memory that the transactions may take.");
         meter.CreateObservableCounter("bloom.mempool.submitted", () => _submitted.Measure(), "{transaction}", "Transactions judged, by outcome.");
+        meter.CreateObservableGauge("bloom.mempool.queue", () => MeasureQueue(Sender.Client).Concat(MeasureQueue(Sender.Peer)), "{transaction}", "Transactions that wait to be judged.");
+        meter.CreateObservableCounter("bloom.mempool.queue_dropped", () => _dropped.Measure(), "{transaction}", "Transactions that were not judged because too many waited.");
+    }
+
+    /// <summary>Who has sent a transaction to this node.</summary>
+    private enum Sender
+    {
+        Client,
+        Peer,
     }
 
     /// <inheritdoc cref="HeldHere{T}.Show"/>
-    public IDisposable Show(Func<TransactionPool> pool) => _pool.Show(pool);
+    public IDisposable Show(Func<(TransactionPool Pool, SubmitQueue Queue)> held) => _held.Show(held);
 
     public void Judged(SubmitOutcome outcome) => _submitted.Add(outcome);
+
+    public void Dropped(Submission call) => _dropped.Add(call.Source is null ? Sender.Client : Sender.Peer, call.Transactions.Count);
+
+    private IEnumerable<Measurement<int>> MeasureQueue(Sender sender) => _held.Measure(
+        held => (sender == Sender.Client ? held.Queue.Clients : held.Queue.Peers).Transactions, new KeyValuePair<string, object?>("sender", sender.ToString()));
 }

@@ -1,4 +1,6 @@
+using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 
@@ -14,7 +16,14 @@ namespace BloomCoin.Grains.Mempool;
 /// </remarks>
 internal sealed class TransactionPool(long maxBytes)
 {
+    /// <summary>The largest number of an address's outputs that one question reads. An exchange may have more, which are smaller.</summary>
+    public const int MaxCounted = 10_000;
+
+    /// <summary>The largest number of transactions whose ancestors and descendants one question follows.</summary>
+    private const int MaxFollowed = 4 * MempoolLimits.MaxAncestors;
+
     private readonly Dictionary<Hash256, PooledTransaction> _entries = [];
+    private readonly PendingOutputs _outputs = new();
     private readonly Dictionary<OutPoint, PooledTransaction> _spenders = [];
     private readonly SortedSet<PooledTransaction> _byFeeRate = new(FeeRateOrder.BestFirst);
     private long _arrivals;
@@ -53,6 +62,47 @@ internal sealed class TransactionPool(long maxBytes)
         return true;
     }
 
+    /// <summary>
+    /// Marks the transactions that spend the same outputs as a rival whose signatures for these outputs are valid. Returns false if all of them were marked
+    /// already.
+    /// </summary>
+    public bool Contest(Transaction rival)
+    {
+        var isNews = false;
+        foreach (var input in rival.Inputs)
+        {
+            if (FindSpender(input.Spends) is not { IsContested: false } held) continue;
+            held.IsContested = isNews = true;
+        }
+
+        return isNews;
+    }
+
+    /// <summary>Returns whether a transaction, or one that it depends on, is contested.</summary>
+    public bool IsContested(Hash256 id) =>
+        Find(id) is { } held && (held.IsContested || Reach(held, at => at.Parents, MempoolLimits.MaxAncestors).Any(ancestor => ancestor.IsContested));
+
+    /// <summary>
+    /// Returns the unspent outputs of an address that one new transaction can spend all together, largest first, and the sum of the others. Those have to
+    /// wait for the next block, because the new transaction or one that it depends on would exceed the limits on ancestors and descendants, or because a
+    /// rival can still undo them.
+    /// </summary>
+    public (List<PendingOutput> Available, ulong Waiting) FindUnspent(Hash256 address)
+    {
+        var (available, waiting, followed) = (new List<PendingOutput>(), 0ul, 0);
+        var ancestors = new HashSet<PooledTransaction>();
+        foreach (var output in _outputs.Of(address).Take(MaxCounted).Where(output => !_spenders.ContainsKey(output.Output)))
+        {
+            if (ancestors.Contains(output.Maker) || (followed++ < MaxFollowed && TryDependOn(output.Maker, ancestors))) available.Add(output);
+            else waiting += output.Amount;
+        }
+
+        return (available, waiting);
+    }
+
+    /// <summary>Returns the txids of the transactions that pay an address, those with the largest amounts first.</summary>
+    public IEnumerable<Hash256> FindPaying(Hash256 address) => _outputs.Of(address).Take(MaxCounted).Select(output => output.Maker.Id).Distinct();
+
     /// <summary>Adds a transaction whose inputs are in the pool or on the chain, and evicts others if the pool is full.</summary>
     /// <param name="entry">The transaction.</param>
     /// <param name="isNew">False for a transaction that was accepted before or was in an undone block. It may exceed the limits on ancestors and
@@ -79,6 +129,7 @@ internal sealed class TransactionPool(long maxBytes)
         _entries.Add(entry.Id, entry);
         foreach (var input in entry.Transaction.Inputs) _spenders.Add(input.Spends, entry);
         _byFeeRate.Add(entry);
+        _outputs.Add(entry);
         Bytes += entry.Cost;
         foreach (var victim in victims)
         {
@@ -168,6 +219,7 @@ internal sealed class TransactionPool(long maxBytes)
         _entries.Remove(entry.Id);
         foreach (var input in entry.Transaction.Inputs) _spenders.Remove(input.Spends);
         _byFeeRate.Remove(entry);
+        _outputs.Remove(entry);
         Bytes -= entry.Cost;
     }
 
@@ -211,6 +263,19 @@ internal sealed class TransactionPool(long maxBytes)
     }
 
     /// <summary>
+    /// Adds a parent and its ancestors to the ancestors of a new transaction. Changes nothing and returns false if that would exceed a limit.
+    /// </summary>
+    private static bool TryDependOn(PooledTransaction parent, HashSet<PooledTransaction> ancestors)
+    {
+        if (ancestors.Count >= MempoolLimits.MaxAncestors) return false;
+        var added = Reach(parent, at => at.Parents, MempoolLimits.MaxAncestors).Append(parent).Where(one => !ancestors.Contains(one)).ToList();
+        if (ancestors.Count + added.Count > MempoolLimits.MaxAncestors || added.Exists(one => one.IsContested)) return false;
+        if (added.Exists(one => Reach(one, at => at.Children, MempoolLimits.MaxDescendants).Count >= MempoolLimits.MaxDescendants)) return false;
+        ancestors.UnionWith(added);
+        return true;
+    }
+
+    /// <summary>
     /// Finds the transactions to evict for a new one: the lowest fee rates with their descendants, until the new one fits. Refuses the new one if the
     /// next fee rate is not lower than its own, or if it depends on a victim.
     /// </summary>
@@ -249,4 +314,153 @@ internal sealed class TransactionPool(long maxBytes)
 
         return true;
     }
+}
+
+/// <summary>A transaction in the pool, with its links to the others.</summary>
+/// <param name="transaction">The transaction. Its bytes must not be a view of a larger array, which would stay in memory.</param>
+/// <param name="fee">The fee in units: the sum of the inputs less that of the outputs.</param>
+/// <param name="received">The time of arrival.</param>
+/// <param name="isLocal">True if a client of this node sent it.</param>
+internal sealed class PooledTransaction(Transaction transaction, ulong fee, DateTimeOffset received, bool isLocal)
+{
+    /// <summary>
+    /// The fixed memory of an entry, in bytes: this object, the transaction object, and its places in the indexes and lists. PoolMemoryTests measures
+    /// less.
+    /// </summary>
+    private const int EntryCost = 556;
+
+    /// <summary>The memory of an input beside its serialized bytes: 56 bytes parsed, and its place in the index of spent outputs.</summary>
+    private const int InputCost = 192;
+
+    /// <summary>The memory of an output beside its serialized bytes: the parsed form has the same size, and its place in the index by owner has 72 bytes.</summary>
+    private const int OutputCost = TransactionOutput.Length + 72;
+
+    public Transaction Transaction => transaction;
+
+    public Hash256 Id => transaction.Id;
+
+    public ulong Fee => fee;
+
+    /// <summary>The serialized size, in bytes.</summary>
+    public int Length => transaction.Bytes.Length;
+
+    /// <summary>The memory that the entry takes, in bytes.</summary>
+    public long Cost { get; } = transaction.Bytes.Length + EntryCost
+        + ((long)transaction.Inputs.Count * InputCost) + ((long)transaction.Outputs.Count * OutputCost);
+
+    public DateTimeOffset Received => received;
+
+    public bool IsLocal => isLocal;
+
+    /// <summary>True if another node may hold a transaction that spends one of the same outputs. A block can then contain that one instead.</summary>
+    public bool IsContested { get; set; }
+
+    /// <summary>The position in the order of arrival. Assigned by the pool.</summary>
+    public long Arrival { get; set; }
+
+    /// <summary>The transactions in the pool whose outputs it spends, each once.</summary>
+    public List<PooledTransaction> Parents { get; } = [];
+
+    /// <summary>The transactions in the pool that spend its outputs, each once.</summary>
+    public List<PooledTransaction> Children { get; } = [];
+}
+
+/// <summary>Orders by fee per byte, highest first; equal rates by arrival, earliest first. Compares exactly, without division.</summary>
+internal sealed class FeeRateOrder : IComparer<PooledTransaction>
+{
+    public static readonly FeeRateOrder BestFirst = new();
+
+    public int Compare(PooledTransaction? x, PooledTransaction? y)
+    {
+        var (left, right) = ((UInt128)x!.Fee * (uint)y!.Length, (UInt128)y.Fee * (uint)x.Length);
+        return left == right ? x.Arrival.CompareTo(y.Arrival) : right.CompareTo(left);
+    }
+}
+
+/// <summary>The pool's refusal of a transaction that breaks no rule of the chain.</summary>
+/// <param name="Outcome">The kind of refusal.</param>
+/// <param name="Reason">The reason in words, with the numbers.</param>
+internal sealed record PoolRefusal(SubmitOutcome Outcome, string Reason)
+{
+    public static PoolRefusal Of(SubmitOutcome outcome, FormattableString reason) =>
+        new(outcome, reason.ToString(CultureInfo.InvariantCulture));
+}
+
+/// <summary>The outputs of the transactions in the pool by owner, so that a payment can be spent before it is in a block.</summary>
+internal sealed class PendingOutputs
+{
+    private readonly SortedSet<PendingOutput> _outputs = new(Comparer<PendingOutput>.Create(Compare));
+
+    public void Add(PooledTransaction maker) => _outputs.UnionWith(OutputsOf(maker));
+
+    public void Remove(PooledTransaction maker) => _outputs.ExceptWith(OutputsOf(maker));
+
+    /// <summary>Returns the outputs of an address, largest first, spent or not.</summary>
+    public IEnumerable<PendingOutput> Of(Hash256 address)
+    {
+        var prefix = PrefixOf(address);
+        return _outputs.GetViewBetween(new PendingOutput(prefix, ulong.MaxValue, null!, 0), new PendingOutput(prefix, 0, null!, 0))
+            .Where(output => output.Maker.Transaction.Outputs[(int)output.Index].Address == address);
+    }
+
+    /// <summary>Outputs of amount 0 are left out: nobody needs to spend them.</summary>
+    private static IEnumerable<PendingOutput> OutputsOf(PooledTransaction maker) => maker.Transaction.Outputs
+        .Select((output, index) => new PendingOutput(PrefixOf(output.Address), output.Amount, maker, (uint)index)).Where(output => output.Amount > 0);
+
+    private static ulong PrefixOf(Hash256 address)
+    {
+        Span<byte> bytes = stackalloc byte[Hash256.Length];
+        address.CopyTo(bytes);
+        return BinaryPrimitives.ReadUInt64LittleEndian(bytes);
+    }
+
+    private static int Compare(PendingOutput left, PendingOutput right)
+    {
+        if (left.Prefix != right.Prefix) return left.Prefix.CompareTo(right.Prefix);
+        if (left.Amount != right.Amount) return right.Amount.CompareTo(left.Amount);
+        var byArrival = (left.Maker?.Arrival ?? 0).CompareTo(right.Maker?.Arrival ?? 0);
+        return byArrival != 0 ? byArrival : left.Index.CompareTo(right.Index);
+    }
+}
+
+/// <summary>An output of a transaction in the pool.</summary>
+/// <param name="Prefix">The first 8 bytes of the owner's address. The index takes less memory with them than with all 32.</param>
+/// <param name="Amount">The amount in units.</param>
+/// <param name="Maker">The transaction.</param>
+/// <param name="Index">The position among the transaction's outputs.</param>
+internal readonly record struct PendingOutput(ulong Prefix, ulong Amount, PooledTransaction Maker, uint Index)
+{
+    public OutPoint Output => new(Maker.Id, Index);
+}
+
+/// <summary>The mempool's bounds on memory, time and dependencies.</summary>
+internal sealed record MempoolLimits
+{
+    /// <summary>The largest transaction that is relayed, in bytes: a TX message carries no more (spec/wire-protocol 2).</summary>
+    public const int MaxTransactionLength = Constants.MaxTransactionLength;
+
+    /// <summary>The largest number of unconfirmed ancestors of a new transaction. A block that contains it must contain them too.</summary>
+    public const int MaxAncestors = 25;
+
+    /// <summary>The largest number of unconfirmed descendants of a transaction. Its eviction evicts them too.</summary>
+    public const int MaxDescendants = 25;
+
+    /// <summary>
+    /// The memory for transactions, in bytes as <see cref="PooledTransaction.Cost"/> counts them. Above it, the lowest fee rates are evicted.
+    /// </summary>
+    public long MaxBytes { get; init; } = 300_000_000;
+
+    /// <summary>The longest time that a transaction may wait for a block before it is removed.</summary>
+    public TimeSpan Expiry { get; init; } = TimeSpan.FromDays(14);
+
+    /// <summary>
+    /// The mean interval at which unconfirmed transactions of this node's clients are announced again, for peers that connected since. Each interval
+    /// varies by up to a quarter.
+    /// </summary>
+    public TimeSpan AnnounceAgain { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>
+    /// The interval at which the pool removes expired transactions, announces due ones again, and checks for a tip whose notification was lost.
+    /// </summary>
+    public TimeSpan Upkeep { get; init; } = TimeSpan.FromMinutes(1);
 }

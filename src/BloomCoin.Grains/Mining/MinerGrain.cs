@@ -72,10 +72,9 @@ internal sealed class MinerGrain(
     private MinerLoop NewLoop(PrivateKey key)
     {
         var rules = parameters.Rules as SealedRules ?? throw new InvalidOperationException($"{parameters.Name} cannot be mined");
-        var templates = new BlockTemplates(GrainFactory.GetGrain<IMempoolGrain>(0), rules, key);
         return new MinerLoop(
-            Name, settings, GrainFactory.GetGrain<IChainGrain>(0), templates, height => GrainFactory.GetGrain<IPhaseHeightGrain>(height),
-            metrics.Of(Name), time, log)
+            Name, settings, GrainFactory.GetGrain<IChainGrain>(0), GrainFactory.GetGrain<IMempoolGrain>(0), end => new BlockTemplate(end, rules, key),
+            height => GrainFactory.GetGrain<IPhaseHeightGrain>(height), metrics.Of(Name), time, log)
         {
             FirstAttempt = random.Next(MiningRun.MaxFirst),
         };

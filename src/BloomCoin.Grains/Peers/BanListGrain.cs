@@ -1,5 +1,5 @@
 using BloomCoin.Abstractions;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Grains.Peers;
@@ -26,9 +26,9 @@ internal sealed class BanListGrain(
 
     private async Task Load(CancellationToken cancellationToken)
     {
-        await fence.TakeOver(this, "bans", cancellationToken);
+        await fence.TakeOver(this, "bans", cancellationToken, StoreAgain);
         foreach (var ban in await store.ReadBans(time.GetUtcNow(), IBanListGrain.Limit, cancellationToken))
-            _bans.Set(new AddressBan(ban.Address, ban.Since, ban.Until, ban.Reason, ban.IsManual));
+            _bans.Set(ban);
         this.RegisterGrainTimer(KeepHouse, new GrainTimerCreationOptions(TimeSpan.Zero, Housekeeping));
         _shown = metrics.Show(_bans);
     }
@@ -63,9 +63,7 @@ internal sealed class BanListGrain(
     /// </summary>
     private async Task Change(AddressBan? added, IReadOnlyList<string> lifted)
     {
-        await store.ChangeBans(
-            fence.Epoch,
-            added is null ? null : new StoredBan(added.Address, added.Since, added.Until, added.Reason, added.IsManual), lifted);
+        await store.ChangeBans(fence.Epoch, added, lifted);
         NodeEvent[] news =
         [
             .. lifted.Where(address => _bans.Find(address) is not null).Select(address => new AddressUnbanned(address)),
@@ -77,6 +75,20 @@ internal sealed class BanListGrain(
         gateways.PushBans(new BanNews(_version, IsWhole: false, added is null ? [] : [added], [.. lifted]));
         events.Publish(news);
     }
+
+    /// <summary>Gives the store the bans in memory. A standby can lack the last changes: bans as well as their ends.</summary>
+    private async Task StoreAgain(CancellationToken cancellation)
+    {
+        var stored = (await store.ReadBans(time.GetUtcNow(), IBanListGrain.Limit, cancellation)).ToDictionary(ban => ban.Address, EndOf, StringComparer.Ordinal);
+        var lost = _bans.All.Where(ban => stored.GetValueOrDefault(ban.Address) != EndOf(ban)).ToList();
+        List<string> lifted = [.. stored.Keys.Where(address => _bans.Find(address) is null)];
+        foreach (var ban in lost) await store.ChangeBans(fence.Epoch, ban, [], cancellation);
+        if (lifted.Count > 0) await store.ChangeBans(fence.Epoch, null, lifted, cancellation);
+        if (lost.Count + lifted.Count > 0) log.BansStoredAgain(lost.Count + lifted.Count);
+    }
+
+    /// <summary>The end of a ban in the precision of the store.</summary>
+    private static long EndOf(AddressBan ban) => ban.Until.ToUnixTimeMilliseconds();
 
     private async Task KeepHouse(CancellationToken cancellation)
     {

@@ -1,9 +1,8 @@
 using System.Diagnostics.Metrics;
-using System.Net;
 using BloomCoin.Abstractions;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Peering;
-using BloomCoin.Storage;
-using BloomCoin.Telemetry;
+using BloomCoin.Peering.Limits;
 using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Grains.Peers;
@@ -15,7 +14,7 @@ namespace BloomCoin.Grains.Peers;
 /// </remarks>
 [OnCompute, CollectionAgeLimit(Minutes = 2)]
 internal sealed class ReputationGrain(
-    IReputationStore store, TrustedNetworks trusted, ISiloStatusOracle silos, ReputationMetrics metrics, TimeProvider time, ILogger<ReputationGrain> log)
+    IReputationStore store, ISiloStatusOracle silos, ReputationMetrics metrics, TimeProvider time, ILogger<ReputationGrain> log)
     : Grain, IReputationGrain
 {
     private static readonly TimeSpan Save = TimeSpan.FromMinutes(1);
@@ -23,7 +22,6 @@ internal sealed class ReputationGrain(
     private readonly BudgetLedger _budgets = new(silo => silos.GetApproximateSiloStatus(silo) == SiloStatus.Dead, time);
 
     private string _address = "";
-    private bool _isTrusted;
     private ReputationScore _score;
     private ReputationScore? _saved;
     private AddressBan? _ban;
@@ -38,7 +36,6 @@ internal sealed class ReputationGrain(
     private async Task Load(CancellationToken cancellationToken)
     {
         _address = PeerAddress.AccountOfReputation(this.GetPrimaryKeyString());
-        _isTrusted = IsTrusted(_address);
         var kept = await store.ReadScore(_address, cancellationToken);
         _score = kept is null ? ReputationScore.New(time.GetUtcNow()) : new ReputationScore(kept.Score, kept.At);
         _saved = kept is null ? null : _score;
@@ -84,15 +81,27 @@ internal sealed class ReputationGrain(
         return Task.CompletedTask;
     }
 
-    /// <summary>Returns whether an account is trusted. An IPv6 /64 has one score and one ban, so it is trusted if any of its addresses is.</summary>
-    private bool IsTrusted(string account) =>
-        IPNetwork.TryParse(account, out var subnet) ? trusted.Overlaps(subnet) : IPAddress.TryParse(account, out var address) && trusted.Contains(address);
-
+    /// <summary>Bans the address if its score is too low. The score of a trusted address stops there, so that the node still dials it.</summary>
     private async Task BanIfDue()
     {
         var score = _score.ValueAt(time.GetUtcNow());
-        if (score < ReputationScore.BanBelow && LiveBan is null && !_isTrusted)
+        if (score >= ReputationScore.BanBelow || LiveBan is not null) return;
+        if (await IsTrusted())
+            _score = _score with { Value = ReputationScore.BanBelow };
+        else
             await Ban(ReputationScore.BanLength, FormattableString.Invariant($"score {score:0.00}, last for {_lastFault}"), isManual: false);
+    }
+
+    private async Task<bool> IsTrusted()
+    {
+        try
+        {
+            return await GrainFactory.GetGrain<IGatewayDirectoryGrain>(IGatewayDirectoryGrain.Key).Trusts(_address);
+        }
+        catch (TypeLoadException)
+        {
+            return true;   // during an upgrade: the directory is on a silo of an earlier build, which does not know this call. A later fault leads to the ban
+        }
     }
 
     private async Task Ban(TimeSpan length, string reason, bool isManual)
@@ -114,7 +123,7 @@ internal sealed class ReputationGrain(
     {
         try
         {
-            if (_saved != _score && !_isTrusted)
+            if (_saved != _score)
             {
                 var score = _score;
                 await store.SaveScore(new StoredScore(_address, score.Value, score.At), cancellation);
@@ -182,4 +191,80 @@ internal enum BanKind
 
     /// <summary>An operator requested the ban.</summary>
     Manual,
+}
+
+/// <summary>
+/// The message budgets of one address: a token bucket for each message type (spec/wire-protocol 6.3). Gateways lease tokens and report how many
+/// they have spent.
+/// </summary>
+/// <remarks>
+/// <para>
+/// A token is leased to one gateway at a time, so all gateways together never accept more messages than the bucket allows. The lease of a dead
+/// gateway ends at once. All of its tokens count as spent, because the gateway may have spent them. A gateway gets a quarter of the free tokens
+/// (<see cref="LeasedBudget.Share"/>) and calls again when it has spent them. There are at most 256 buckets and one lease for each gateway.
+/// </para>
+/// <para>Every connected address has a ledger, so it is compact: a gateway leases all types together, and usually there is one gateway.</para>
+/// </remarks>
+/// <param name="isDead">Returns whether a silo is known to be dead.</param>
+/// <param name="time">The clock.</param>
+internal sealed class BudgetLedger(Func<SiloAddress, bool> isDead, TimeProvider time)
+{
+    /// <summary>
+    /// The age at which a lease ends if its gateway has not renewed it. The gateway stops using the lease 30 s earlier
+    /// (<see cref="LeasedBudget.Length"/>), so no token is leased to two gateways.
+    /// </summary>
+    public static readonly TimeSpan LeaseLength = LeasedBudget.Length + TimeSpan.FromSeconds(30);
+
+    /// <summary>The unspent tokens of each message type, leased ones included. A type that was never used has no bucket, which is as good as a full one.</summary>
+    private readonly SortedList<byte, TokenBucket> _tokens = [];
+
+    private readonly List<GatewayLease> _leases = new(1);
+
+    public MessageBudget[] Lease(SiloAddress gateway, SpentBudget[] spent)
+    {
+        End(gateway, spent);
+        EndLost();
+        LeasedType[] types = [.. spent.Select(use => new LeasedType(use.Type, LimitOf(use), CountFor(use)))];
+        _leases.Add(new GatewayLease(gateway, types, time.GetTimestamp()));
+        return [.. types.Select(leased => new MessageBudget(leased.Type, leased.Count))];
+    }
+
+    public void End(SiloAddress gateway, SpentBudget[] spent)
+    {
+        foreach (var use in spent) Spend(use.Type, LimitOf(use), use.Spent);
+        _leases.RemoveAll(lease => lease.Gateway.Equals(gateway));
+    }
+
+    private void EndLost() => _leases.RemoveAll(lease =>
+    {
+        if (!isDead(lease.Gateway) && time.GetElapsedTime(lease.At) < LeaseLength) return false;
+        foreach (var (type, perMinute, count) in lease.Types) Spend(type, perMinute, count);
+        return true;
+    });
+
+    private int CountFor(SpentBudget use)
+    {
+        var perMinute = LimitOf(use);
+        var unspent = BucketOf(use.Type, perMinute)?.Whole ?? perMinute;
+        var free = Math.Max(unspent - _leases.Sum(lease => Array.Find(lease.Types, leased => leased.Type == use.Type).Count), 0);
+        return (int)Math.Ceiling((double)free / LeasedBudget.Share);   // a single free token can be leased
+    }
+
+    private void Spend(byte type, int perMinute, int count)
+    {
+        if (count <= 0) return;
+        var tokens = BucketOf(type, perMinute) ?? new TokenBucket(perMinute, time);
+        tokens.Spend(count);
+        _tokens[type] = tokens;
+    }
+
+    /// <summary>Returns the bucket of a message type; null if it is full. A changed limit, for example after a change of the configuration, fills it.</summary>
+    private TokenBucket? BucketOf(byte type, int perMinute) =>
+        _tokens.TryGetValue(type, out var tokens) && tokens.Size == perMinute ? tokens : null;
+
+    private static int LimitOf(SpentBudget use) => Math.Max(use.PerMinute, 1);
+
+    private sealed record GatewayLease(SiloAddress Gateway, LeasedType[] Types, long At);
+
+    private readonly record struct LeasedType(byte Type, int PerMinute, int Count);
 }

@@ -1,5 +1,5 @@
-using System.Runtime.InteropServices;
 using BloomCoin.Abstractions;
+using BloomCoin.Peering.Gossip;
 using BloomCoin.Phases;
 
 namespace BloomCoin.Grains.Phases;
@@ -29,7 +29,7 @@ internal sealed class PhaseContributions(TimeProvider time)
     private const int MaxDescribed = 1000;
 
     /// <summary>The time for which a contribution counts (phase_ttl).</summary>
-    public static readonly TimeSpan TimeToLive = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan TimeToLive = PhaseHistory.Ttl;
 
     private readonly Dictionary<ulong, int> _rowOf = [];
 

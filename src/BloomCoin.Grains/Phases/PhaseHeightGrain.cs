@@ -1,9 +1,9 @@
 using System.Diagnostics.Metrics;
 using BloomCoin.Abstractions;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Phases;
 using BloomCoin.Phases.Kuramoto;
-using BloomCoin.Telemetry;
 
 namespace BloomCoin.Grains.Phases;
 
@@ -14,7 +14,7 @@ internal sealed class PhaseHeightGrain : Grain, IPhaseHeightGrain
     /// <summary>The interval at which expired contributions are removed. A height without contributions is deactivated.</summary>
     private static readonly TimeSpan Upkeep = TimeSpan.FromSeconds(10);
 
-    /// <summary>The phases of this node's miners, and those that silos of version 0.1.0 send.</summary>
+    /// <summary>The phases of this node's miners.</summary>
     private readonly PhaseContributions _contributions;
 
     /// <summary>The merged phases of the peers of all gateways.</summary>
@@ -43,10 +43,9 @@ internal sealed class PhaseHeightGrain : Grain, IPhaseHeightGrain
     {
         var began = _metrics.Begin();
         if (valid.Sum is { } sum) _sums.Put(sum);
-        else for (var i = 0; i < valid.Count; i++) _contributions.Put(valid[i]);
-        var merged = MergeAndPublish();
+        var merged = MergeAndPublish() ?? MergedPhases.None(Height);
         if (valid.Count > 0) _metrics.Merged(valid.Count, began);
-        return Task.FromResult(valid.Sum is null ? merged : (merged ?? MergedPhases.None(Height)) with { ReadsSums = true });
+        return Task.FromResult<MergedPhases?>(merged with { ReadsSums = true });
     }
 
     public Task<MergedPhases> ContributeOwn(string miner, float coherence, byte[] phases)

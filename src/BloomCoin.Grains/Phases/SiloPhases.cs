@@ -1,5 +1,7 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Phases;
 using Microsoft.Extensions.Hosting;
+using Orleans.Concurrency;
 
 namespace BloomCoin.Grains.Phases;
 
@@ -30,28 +32,16 @@ internal sealed class SiloPhases(IGrainFactory grains, ILocalSiloDetails silo, T
     /// <returns>The merge of the height; null if no contribution counts.</returns>
     public async Task<MergedPhases?> Contribute(PhaseBatch valid)
     {
-        Held held;
         PhaseBatch next;
         lock (_lock)
         {
-            held = HeightOf(valid.Height);
+            var held = HeightOf(valid.Height);
             for (var i = 0; i < valid.Count; i++) held.Contributions.Put(valid[i]);
             held.Contributions.Expire();
-            next = (held.ReadsSums ? valid with { Blob = [] } : valid) with { Sum = NextSum(held) };
+            next = new PhaseBatch(valid.Height, valid.Count, []) { Sum = NextSum(held) };
         }
 
-        // The grain may move to a silo of version 0.1.0, where a batch without its contributions fails. So the next one after a failure has them.
-        var readsSums = false;
-        try
-        {
-            var merged = await Send(next);
-            readsSums = merged is { ReadsSums: true };
-            return merged is { Contributors: > 0 } ? merged : null;
-        }
-        finally
-        {
-            held.ReadsSums = readsSums;
-        }
+        return await Send(next) is { Contributors: > 0 } merged ? merged : null;
     }
 
     /// <summary>Returns the contributions to a height and their merge.</summary>
@@ -82,7 +72,7 @@ internal sealed class SiloPhases(IGrainFactory grains, ILocalSiloDetails silo, T
                 var before = held.Contributions.Count;
                 held.Contributions.Expire();
                 if (held.Contributions.Count == 0) _heights.Remove(height);
-                if (!held.ReadsSums || (held.Contributions.Count == before && time.GetElapsedTime(held.SentAt) < Repeat)) continue;
+                if (held.Contributions.Count == before && time.GetElapsedTime(held.SentAt) < Repeat) continue;
                 due.Add(new PhaseBatch(height, 0, []) { Sum = NextSum(held) });
             }
         }
@@ -113,8 +103,39 @@ internal sealed class SiloPhases(IGrainFactory grains, ILocalSiloDetails silo, T
 
         /// <summary>Whether the newest sum contains phases.</summary>
         public bool HasTrusted { get; set; }
+    }
+}
 
-        /// <summary>Whether the height's grain read the last sum, so that it does not need the contributions (<see cref="MergedPhases.ReadsSums"/>).</summary>
-        public bool ReadsSums { get; set; }
+/// <inheritdoc cref="IPhaseMergeGrain"/>
+[StatelessWorker]
+internal sealed class PhaseMergeGrain(SiloPhases phases) : Grain, IPhaseMergeGrain
+{
+    public async Task<PhaseVerdicts> Merge(PhaseBatch batch)
+    {
+        var isValid = new bool[batch.Count];
+        var valid = Verify(batch, isValid);
+        var merged = valid.Count == 0 ? null : await phases.Contribute(valid);
+        return new PhaseVerdicts(merged, isValid);
+    }
+
+    public Task<PhaseRound> Describe(int height) => Task.FromResult(phases.Describe(height));
+
+    /// <summary>
+    /// Copies the contributions whose claimed coherence is correct to a new blob, because the caller reuses its blob after this call.
+    /// </summary>
+    private static PhaseBatch Verify(PhaseBatch batch, bool[] isValid)
+    {
+        var blob = new byte[batch.Count * PhaseContribution.Size];
+        var count = 0;
+        for (var i = 0; i < batch.Count; i++)
+        {
+            var contribution = batch[i];
+            isValid[i] = PhaseClaim.IsValid(contribution.Phases, contribution.Coherence);
+            if (!isValid[i]) continue;
+            contribution.Bytes.CopyTo(blob.AsSpan(count * PhaseContribution.Size));
+            count++;
+        }
+
+        return new PhaseBatch(batch.Height, count, count == batch.Count ? blob : blob[..(count * PhaseContribution.Size)]);
     }
 }

@@ -1,8 +1,8 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Peering.Sync;
-using BloomCoin.Storage;
 
 namespace BloomCoin.Grains.Sync;
 
@@ -208,9 +208,12 @@ internal sealed class HeaderBranch(
         var report = await chain.Append(answer);
         if (report.Refusal is { } refusal)
         {
-            return refusal.Kind == RefusalKind.TooEarly
-                ? HeaderStep.Pause(refusal.ToString(), TooEarlyRetry)
-                : HeaderStep.Fault($"the first block of its branch is invalid: {refusal}");
+            return refusal.Kind switch
+            {
+                RefusalKind.TooEarly => HeaderStep.Pause(refusal.ToString(), TooEarlyRetry),
+                RefusalKind.UnknownSealer when source.IsChosen => HeaderStep.Pause(refusal.ToString(), HeaderSource.RetryAfter),
+                _ => HeaderStep.Fault($"the first block of its branch is invalid: {refusal}"),
+            };
         }
 
         if (report.New > 0) await peer.Note(PeerEvent.ValidBlock, report.New);

@@ -1,4 +1,7 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Peering.Limits;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Sync;
 
 namespace BloomCoin.Grains.Sync;
@@ -17,7 +20,8 @@ internal sealed class SyncCandidates(Func<string, IPeerGrain> peers, TimeProvide
     private readonly Dictionary<Guid, SyncCandidate> _candidates = [];
     private long _reports;
 
-    public int Count => _candidates.Count;
+    /// <summary>The number of nodes; two trusted nodes that dial each other have two connections.</summary>
+    public int Count { get; private set; }
 
     /// <summary>The peers to download blocks from: all that are not avoided, or all if there are no others.</summary>
     public IReadOnlyCollection<SyncCandidate> Deliverers
@@ -52,6 +56,7 @@ internal sealed class SyncCandidates(Func<string, IPeerGrain> peers, TimeProvide
 
         foreach (var connection in _candidates.Keys.Where(connection => !connections.Contains(connection)).ToList())
             _candidates.Remove(connection);
+        Count = _candidates.Values.DistinctBy(candidate => candidate.Peer.Node ?? candidate.Peer.Key, StringComparer.Ordinal).Count();
     }
 
     /// <summary>Returns the peer to ask for headers next; null if no peer may have more than we do.</summary>
@@ -86,7 +91,97 @@ internal sealed class SyncCandidates(Func<string, IPeerGrain> peers, TimeProvide
         _candidates.Values.Where(candidate => candidate.IsWorthAsking(height) && candidate.MayBeAsked);
 
     private SyncCandidate Create(SyncPeer peer, SiloAddress gateway) =>
-        new(peer, new RemotePeer(peers(peer.Key), peer.Key, new PeerSocket(gateway, peer.Connection)), _reports, time);
+        new(peer, new RemotePeer(peers(peer.Key), peer.Key, new PeerSocket(gateway, peer.Connection)) { IsChosen = peer.IsChosen }, _reports, time);
 
     private sealed record Report(GatewayPeers Peers, long ReceivedAt);
+}
+
+/// <summary>One connection that the sync can use, with its record so far.</summary>
+/// <param name="peer">The peer, as first reported by its gateway.</param>
+/// <param name="remote">Sends requests to the peer over this connection.</param>
+/// <param name="arrival">The number of the report that first contained the connection: older connections have lower numbers.</param>
+/// <param name="time">The clock.</param>
+internal sealed class SyncCandidate(SyncPeer peer, RemotePeer remote, long arrival, TimeProvider time)
+{
+    private Attempt? _attempt;
+    private long? _avoidedSince;
+
+    /// <summary>The peer's announcement at the last complete examination of its headers.</summary>
+    private Hash256? _examined;
+
+    private bool _isExamined;
+
+    public SyncPeer Peer { get; private set; } = peer;
+
+    public RemotePeer Remote => remote;
+
+    public long Arrival => arrival;
+
+    /// <summary>The blocks requested from it.</summary>
+    public PeerLoad Load { get; } = new(peer.Key, time) { Height = HeightOf(peer) };
+
+    /// <summary>The deadline of the next request for headers.</summary>
+    public DoublingDeadline HeaderDeadline { get; } = DoublingDeadline.OfHeaders();
+
+    /// <summary>Limits our GET_HEADERS to it. Checked before a request is sent, so that its deadline does not include the wait.</summary>
+    public TokenBucket HeaderPace { get; } = new(MessageRates.Mainnet.PerMinute(MessageType.GetHeaders), time);
+
+    /// <summary>The most work of a chain of valid headers that it has delivered.</summary>
+    public ChainWork Proven { get; private set; }
+
+    /// <summary>
+    /// The number of consecutive failed rounds on its headers. Headers without blocks cost their sender nothing, so they must count against it.
+    /// </summary>
+    public int Failures { get; private set; }
+
+    /// <summary>True for a while after a round without progress in which it was used.</summary>
+    public bool IsAvoided => _avoidedSince is { } since && time.GetElapsedTime(since) < SyncCandidates.Avoidance;
+
+    /// <summary>True if it may be asked for headers now: it was never asked, has news since then, or its pause is over.</summary>
+    public bool MayBeAsked =>
+        _attempt is not { } attempt
+        || time.GetElapsedTime(attempt.At) >= attempt.Retry
+        || (!attempt.IsPause && (Peer.ClaimedHeight > attempt.Claim || Peer.Announced != attempt.Announced));
+
+    /// <summary>Takes over a newer report of its gateway.</summary>
+    public void Update(SyncPeer peer)
+    {
+        Peer = peer;
+        Load.Height = Math.Max(Load.Height, HeightOf(peer));
+    }
+
+    /// <summary>Returns whether a request for headers may bring a better chain: the peer has news, or its headers were never examined.</summary>
+    /// <remarks>
+    /// A chain that is not longer than ours can have more work, and a peer does not announce blocks that it mined before it connected. So every peer
+    /// is asked at least once.
+    /// </remarks>
+    public bool IsWorthAsking(int height) => HasNews(height) || !_isExamined;
+
+    /// <summary>Returns whether it claims more than our height, or has announced a block since its headers were last examined.</summary>
+    public bool HasNews(int height) => Peer.ClaimedHeight > height || (Peer.Announced is { } announced && announced != _examined);
+
+    /// <summary>Records the end of an examination of its headers. It is asked again when it has news, or after the step's retry time.</summary>
+    /// <param name="asked">The peer as reported when the examination began.</param>
+    /// <param name="step">The last step.</param>
+    public void Tried(SyncPeer asked, HeaderStep step)
+    {
+        _attempt = new Attempt(asked.ClaimedHeight, asked.Announced, time.GetTimestamp(), step.Retry, step.Kind == HeaderStepKind.Pause);
+        if (step.Kind == HeaderStepKind.Done) (_examined, _isExamined) = (asked.Announced, true);
+    }
+
+    /// <summary>Records the work and height of a chain of valid headers that it delivered.</summary>
+    public void Proved(ChainWork work, int height)
+    {
+        if (work > Proven) Proven = work;
+        Load.Height = Math.Max(Load.Height, height);
+    }
+
+    /// <summary>Records the result of a round that followed its headers.</summary>
+    public void RoundEnded(bool failed) => Failures = failed ? Failures + 1 : 0;
+
+    public void Avoid() => _avoidedSince = time.GetTimestamp();
+
+    private static int HeightOf(SyncPeer peer) => (int)Math.Min(peer.ClaimedHeight, int.MaxValue);
+
+    private sealed record Attempt(uint Claim, Hash256? Announced, long At, TimeSpan Retry, bool IsPause);
 }

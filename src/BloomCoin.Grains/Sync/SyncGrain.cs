@@ -2,8 +2,8 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Storage;
-using BloomCoin.Telemetry;
+using BloomCoin.Grains.Storage;
+using BloomCoin.Peering;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

@@ -19,13 +19,10 @@ namespace BloomCoin.Node.Configuration;
 /// </remarks>
 internal sealed class ConfigurationCheck(IConfiguration configuration)
 {
-    /// <summary>Keys of earlier versions with their new names.</summary>
-    private static readonly Dictionary<string, string> Renamed = new(StringComparer.OrdinalIgnoreCase)
-    {
-        [$"{HttpOptions.Section}:DashboardToken"] = $"{HttpOptions.Section}:{nameof(HttpOptions.Token)}",
-    };
-
     private readonly List<string> _errors = [];
+
+    /// <summary>The configured network; null if there is an error in it.</summary>
+    public ChainParameters? Network { get; private set; }
 
     /// <summary>One line for each error.</summary>
     public IReadOnlyList<string> Errors => _errors;
@@ -35,6 +32,7 @@ internal sealed class ConfigurationCheck(IConfiguration configuration)
         var check = new ConfigurationCheck(configuration);
         check.CheckSection(configuration.GetSection(NodeOptions.Section), typeof(NodeOptions));
         check.CheckCombinations();
+        check.CheckLogLevels();
         return check;
     }
 
@@ -45,9 +43,8 @@ internal sealed class ConfigurationCheck(IConfiguration configuration)
         {
             var property = options.GetProperties().FirstOrDefault(property => property.Name.Equals(child.Key, StringComparison.OrdinalIgnoreCase));
             if (OptionSections.All.TryGetValue(child.Path, out var nested)) CheckSection(child, nested);
-            else if (Renamed.TryGetValue(child.Path, out var name)) _errors.Add($"{child.Path}: this key was renamed to {name}");
-            else if (property is null) _errors.Add($"{child.Path}: unknown key{Suggest(child.Key, section.Path, options)}");
-            else CheckKey(child, property);
+            else if (property is not null) CheckKey(child, property);
+            else if (!FormerSettings.Contain(child)) _errors.Add($"{child.Path}: unknown key{Suggest(child.Key, section.Path, options)}");
         }
     }
 
@@ -99,14 +96,25 @@ internal sealed class ConfigurationCheck(IConfiguration configuration)
         CheckNetwork();
     }
 
+    /// <summary>Checks the levels of the log, which belong to the framework. It would end with a stack trace.</summary>
+    private void CheckLogLevels()
+    {
+        foreach (var (key, value) in configuration.GetSection("Logging").AsEnumerable())
+        {
+            if (value is not null && key.Contains(":LogLevel:", StringComparison.OrdinalIgnoreCase) && !Enum.TryParse<LogLevel>(value, ignoreCase: true, out _))
+                _errors.Add($"{key} = \"{value}\"; accepted: {string.Join(", ", Enum.GetNames<LogLevel>())}");
+        }
+    }
+
     /// <summary>Reads the network definition, and checks that the network can be mined if that is configured.</summary>
     private void CheckNetwork()
     {
         const string Enabled = $"{MiningOptions.Section}:{nameof(MiningOptions.Enabled)}";
-        var (key, network) = ($"{NodeOptions.Section}:{nameof(NodeOptions.Network)}", configuration[$"{NodeOptions.Section}:{nameof(NodeOptions.Network)}"]);
+        var (key, network) = ($"{NodeOptions.Section}:{nameof(NodeOptions.Network)}", configuration[$"{NodeOptions.Section}:{nameof(NodeOptions.Network)}"] ?? new NodeOptions().Network);
         if (string.IsNullOrWhiteSpace(network)) return;
-        var (parameters, fault) = NodeNetwork.Read(network);
+        var (parameters, fault) = NetworkName.Read(network);
         if (parameters is null) _errors.Add($"{key} = \"{network}\"{(fault is null ? $"; accepted: {Accepted(typeof(NodeOptions).GetProperty(nameof(NodeOptions.Network))!)}" : $": {fault}")}");
+        Network = parameters;
         if (parameters is null || !Read(Enabled, false)) return;
 
         if (parameters.Definition is null) _errors.Add($"{Enabled} = \"true\": anybody can forge blocks of {parameters.Name}, so it can only be followed; accepted on {parameters.Name}: false");
@@ -128,6 +136,7 @@ internal sealed class ConfigurationCheck(IConfiguration configuration)
         var target = Nullable.GetUnderlyingType(type) ?? type;
         if (target == typeof(string)) return true;
         if (string.IsNullOrWhiteSpace(text) || (target.IsEnum && !char.IsAsciiLetter(text[0]))) return false;
+        if (target == typeof(TimeSpan) && text.Count(letter => letter == ':') != 2) return false;   // 00:10 would be ten minutes, and 10 ten days
         try
         {
             value = TypeDescriptor.GetConverter(target).ConvertFromInvariantString(text);

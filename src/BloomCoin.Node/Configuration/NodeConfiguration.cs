@@ -1,3 +1,5 @@
+using System.Text.Json;
+using BloomCoin.Chain;
 using BloomCoin.Node.Hosting;
 
 namespace BloomCoin.Node.Configuration;
@@ -7,20 +9,33 @@ namespace BloomCoin.Node.Configuration;
 /// </summary>
 internal static class NodeConfiguration
 {
+    private const string EnvironmentVariable = "DOTNET_ENVIRONMENT";
+
     /// <summary>The first parts of keys that belong to the framework.</summary>
     private static readonly string[] FrameworkRoots = ["Logging", "environment", "contentRoot", "applicationName"];
 
+    private static readonly string Files = Path.Combine(AppContext.BaseDirectory, "appsettings");
+
     /// <summary>The environment, which selects the second appsettings file: the value of DOTNET_ENVIRONMENT, or Production.</summary>
-    public static string Environment => System.Environment.GetEnvironmentVariable("DOTNET_ENVIRONMENT") ?? Environments.Production;
+    public static string Environment => System.Environment.GetEnvironmentVariable(EnvironmentVariable)?.Trim() is { Length: > 0 } chosen ? chosen : Environments.Production;
 
     /// <summary>Reads and checks the configuration.</summary>
+    /// <param name="args">The command line.</param>
+    /// <param name="network">The configured network. Its definition is read only once, because it may come from a pipe.</param>
     /// <exception cref="StartupException">The configuration is invalid. The exception has a line for each error.</exception>
-    public static IConfigurationRoot ReadChecked(string[] args)
+    public static IConfigurationRoot ReadChecked(string[] args, out ChainParameters network) => ReadChecked(args, Environment, out network);
+
+    /// <inheritdoc cref="ReadChecked(string[], out ChainParameters)"/>
+    internal static IConfigurationRoot ReadChecked(string[] args, string environment, out ChainParameters network)
     {
-        var configuration = Read(args, Environment);
-        var mistakes = UnknownArguments(args)
-            .Select(argument => $"{argument}: unknown argument; set keys in this form: --Bloom:Network=mainnet")
-            .Concat(ConfigurationCheck.Of(configuration).Errors).ToList();
+        var mistakes = UnknownArguments(args).Select(argument => $"{argument}: unknown argument; set keys in this form: --Bloom:Network=mainnet").ToList();
+        if (FileOf(environment) is null && !environment.Equals(Environments.Production, StringComparison.OrdinalIgnoreCase))
+            mistakes.Add($"{EnvironmentVariable} = \"{environment}\"; accepted: {string.Join(", ", Names().Order(StringComparer.Ordinal))}");
+
+        var configuration = Read(args, environment);
+        var check = ConfigurationCheck.Of(configuration);
+        mistakes.AddRange(check.Errors);
+        network = check.Network ?? ChainParameters.Devnet;
         return mistakes.Count > 0 ? throw new StartupException(mistakes) : configuration;
     }
 
@@ -28,15 +43,23 @@ internal static class NodeConfiguration
     public static T Bind<T>(this IConfiguration configuration, string section)
         where T : new() => configuration.GetSection(section).Get<T>() ?? new T();
 
-    public static IConfigurationRoot Read(string[] args, string environment)
+    public static IConfigurationRoot Read(string[] args, string environment) => Read(args, environment, Path.Combine(Files, "appsettings.json"));
+
+    /// <exception cref="StartupException">A file cannot be read.</exception>
+    internal static IConfigurationRoot Read(string[] args, string environment, string first)
     {
-        var files = Path.Combine(AppContext.BaseDirectory, "appsettings");
-        return new ConfigurationBuilder()
-            .AddJsonFile(Path.Combine(files, "appsettings.json"), optional: false)
-            .AddJsonFile(Path.Combine(files, $"appsettings.{environment}.json"), optional: true)
-            .AddEnvironmentVariables()
-            .AddCommandLine(args)
-            .Build();
+        var sources = new ConfigurationBuilder().AddJsonFile(first, optional: false);
+        if (FileOf(environment) is { } file) sources.AddJsonFile(file, optional: false);
+        try
+        {
+            return WrittenSettings.Normalize(sources.AddEnvironmentVariables().AddCommandLine([.. args.Where(argument => !IsShort(argument))]).Build());
+        }
+        catch (Exception exception) when (exception is InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            var cause = exception.GetBaseException();
+            var reason = cause is JsonException { LineNumber: { } line } ? $"line {line + 1} is not valid JSON: {cause.Message.Split(" LineNumber:")[0]}" : cause.Message;
+            throw new StartupException(cause == exception ? reason : $"{exception.Message.TrimEnd('.')}: {reason}", exception);
+        }
     }
 
     /// <summary>
@@ -49,7 +72,8 @@ internal static class NodeConfiguration
         {
             var name = args[index].TrimStart('-', '/');
             var root = name.Split(':', '=')[0];
-            var isKey = root.Equals(NodeOptions.Section, StringComparison.OrdinalIgnoreCase) || FrameworkRoots.Contains(root, StringComparer.OrdinalIgnoreCase);
+            var isKey = !IsShort(args[index])
+                && (root.Equals(NodeOptions.Section, StringComparison.OrdinalIgnoreCase) || FrameworkRoots.Contains(root, StringComparer.OrdinalIgnoreCase));
             var hasValue = name.Contains('=', StringComparison.Ordinal);
             var takesNext = !hasValue && name.Length < args[index].Length && index + 1 < args.Length;
             if (isKey && hasValue) continue;
@@ -57,4 +81,14 @@ internal static class NodeConfiguration
             if (takesNext || (!hasValue && index + 1 < args.Length && !args[index + 1].StartsWith('-'))) index++;   // skip its value
         }
     }
+
+    /// <summary>Returns whether an argument begins with a single dash, which the framework does not accept before a key.</summary>
+    private static bool IsShort(string argument) => argument.StartsWith('-') && !argument.StartsWith("--", StringComparison.Ordinal);
+
+    /// <summary>Returns the file of an environment, in whatever case its name is written; null if there is none.</summary>
+    private static string? FileOf(string environment) =>
+        Names().FirstOrDefault(name => name.Equals(environment, StringComparison.OrdinalIgnoreCase)) is { } name ? Path.Combine(Files, $"appsettings.{name}.json") : null;
+
+    private static IEnumerable<string> Names() =>
+        Directory.EnumerateFiles(Files, "appsettings.*.json").Select(file => Path.GetFileNameWithoutExtension(file)["appsettings.".Length..]);
 }

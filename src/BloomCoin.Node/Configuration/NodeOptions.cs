@@ -5,6 +5,7 @@ using BloomCoin.Chain;
 using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
+using BloomCoin.Peering;
 
 namespace BloomCoin.Node.Configuration;
 
@@ -75,7 +76,7 @@ public sealed class ClusterOptions
 
     /// <summary>The name of this silo in the dashboard and in <c>bloom</c>, such as the name of its pod. It must be unique in the cluster.</summary>
     /// <value>A name; generated at each start by default.</value>
-    [Description("a name")]
+    [MinLength(1), Description("a name")]
     public string? SiloName { get; init; }
 
     /// <summary>The port for connections from other silos.</summary>
@@ -111,8 +112,13 @@ public sealed class MiningOptions
 
     /// <summary>The sealer's key, which seals the blocks and receives the rewards. Every compute silo of a cluster needs the same one.</summary>
     /// <value>The path of a key file, as <c>bloom network new</c> writes it; none by default. Devnet has a key that everybody knows.</value>
-    [Description("the path of a sealer's key file, as bloom network new writes it")]
+    [MinLength(1), Description("the path of a sealer's key file, as bloom network new writes it")]
     public string? KeyFile { get; init; }
+
+    /// <summary>The file with the password of an encrypted <see cref="KeyFile"/>. Only the user of the node may read it.</summary>
+    /// <value>The path of a file whose first line is the password; none by default.</value>
+    [MinLength(1), Description("the path of a file whose first line is the password of the key file")]
+    public string? PasswordFile { get; init; }
 
     /// <summary>The number of miners in the cluster. Each has its own oscillators, and they share their phases like peers.</summary>
     /// <value>1 to 64 miners; 1 by default.</value>
@@ -147,8 +153,8 @@ public sealed class HttpOptions
     /// environment variable.
     /// </summary>
     /// <value>
-    /// At least 16 characters; none by default. Without a token, they are available only to requests from this machine to a loopback address. Requests
-    /// that a proxy forwards are denied.
+    /// At least 16 characters; none by default. Without a token, they are available only on a loopback address, to programs of the same machine and user that
+    /// accept no connections. Requests that a proxy forwards are denied.
     /// </value>
     [PasswordPropertyText(true), MinLength(16), Description("at least 16 characters")]
     public string? Token { get; init; }
@@ -228,7 +234,7 @@ internal sealed class HttpUrlAttribute : ValidationAttribute
 [AttributeUsage(AttributeTargets.Property)]
 internal sealed class IpAddressAttribute : ValidationAttribute
 {
-    public override bool IsValid(object? value) => value is null || (value is string text && IPAddress.TryParse(text, out _));
+    public override bool IsValid(object? value) => value is null || (value is string text && HostAndPort.TryParseIP(text, out _));
 }
 
 /// <summary>Validates a list of IP addresses and networks.</summary>
@@ -236,11 +242,9 @@ internal sealed class IpAddressAttribute : ValidationAttribute
 internal sealed class NetworkListAttribute : ValidationAttribute
 {
     /// <summary>Accepts a list, and each of its values, because the configuration check validates them one by one.</summary>
-    public override bool IsValid(object? value) => value is string text ? TryParse(text) is not null : value is IReadOnlyList<string>;
+    public override bool IsValid(object? value) => value is string text ? TrustedNetworks.TryParseNetwork(text, out _) : value is IReadOnlyList<string>;
 
-    /// <summary>Parses a network. An address is a network of one address. Returns null if the text is invalid.</summary>
-    public static IPNetwork? TryParse(string text) =>
-        IPAddress.TryParse(text, out var address) ? new IPNetwork(address, 8 * address.GetAddressBytes().Length)
-        : IPNetwork.TryParse(text, out var network) ? network
-        : null;
+    /// <summary>Parses a value that was validated at startup.</summary>
+    public static IPNetwork Parse(string text) =>
+        TrustedNetworks.TryParseNetwork(text, out var network) ? network : throw new FormatException($"'{text}' is not an IP address or network");
 }

@@ -1,8 +1,10 @@
 using System.Net;
 using System.Net.Sockets;
+using BloomCoin.Chain;
 using BloomCoin.Gateway;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Node.Configuration;
-using BloomCoin.Storage;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Npgsql;
 
 namespace BloomCoin.Node.Hosting;
@@ -44,13 +46,13 @@ internal static class MaintenanceCommands
     {
         if (args is ["--help" or "-h" or "--version", ..])
         {
-            Console.WriteLine(args[0] == "--version" ? typeof(MaintenanceCommands).Assembly.GetName().Version!.ToString(3) : Help);
+            Print(args[0] == "--version" ? typeof(MaintenanceCommands).Assembly.GetName().Version!.ToString(3) : Help);
             return 0;
         }
 
         if (args is not [Health or Migrate, ..]) return null;
-        var configuration = NodeConfiguration.ReadChecked(args[1..]);
-        return args[0] == Health ? await QueryHealth(configuration) : await MigrateStore(configuration);
+        var configuration = NodeConfiguration.ReadChecked(args[1..], out var network);
+        return args[0] == Health ? await QueryHealth(configuration) : await MigrateStore(configuration, network);
     }
 
     private static async Task<int> QueryHealth(IConfiguration configuration)
@@ -59,35 +61,47 @@ internal static class MaintenanceCommands
         var address = listens.Address.Equals(IPAddress.Any) ? IPAddress.Loopback : listens.Address.Equals(IPAddress.IPv6Any) ? IPAddress.IPv6Loopback : listens.Address;
         try
         {
-            using var http = new HttpClient { Timeout = HealthTimeout };
+            using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = HealthTimeout };
             using var answer = await http.GetAsync(new Uri($"http://{new IPEndPoint(address, listens.Port)}/health/ready"));
-            Console.WriteLine(answer.IsSuccessStatusCode ? "ready" : $"not ready: {await answer.Content.ReadAsStringAsync()}");
+            var text = await answer.Content.ReadAsStringAsync();
+            Print(!answer.IsSuccessStatusCode ? $"not ready: {text}" : text == nameof(HealthStatus.Healthy) ? "ready" : $"ready, but needs attention: {text}");
             return answer.IsSuccessStatusCode ? 0 : 1;
         }
         catch (Exception exception) when (exception is HttpRequestException or TaskCanceledException)
         {
-            Console.WriteLine(exception is TaskCanceledException ? $"no answer within {HealthTimeout.TotalSeconds:0} s" : exception.Message);
+            Print(exception is TaskCanceledException ? $"no answer within {HealthTimeout.TotalSeconds:0} s" : exception.Message);
             return 1;
         }
     }
 
-    private static async Task<int> MigrateStore(IConfiguration configuration)
+    private static async Task<int> MigrateStore(IConfiguration configuration, ChainParameters parameters)
     {
-        var parameters = NodeNetwork.Require(configuration.Bind<NodeOptions>(NodeOptions.Section).Network);
         var start = TimeProvider.System.GetTimestamp();
         for (var attempt = 1; ; attempt++)
         {
             try
             {
                 await (await NodeStorage.Open(configuration, parameters, CancellationToken.None)).DisposeAsync();
-                Console.WriteLine("the schema of the store is up to date");
+                Print("the schema of the store is up to date");
                 return 0;
             }
             catch (StartupException exception) when (IsUnreachable(exception) && TimeProvider.System.GetElapsedTime(start) < DatabaseTimeout)
             {
-                if (attempt == 1) Console.WriteLine($"waiting up to {DatabaseTimeout.TotalSeconds:0} s for the database: {exception.Message}");
+                if (attempt == 1) Print($"waiting up to {DatabaseTimeout.TotalSeconds:0} s for the database: {exception.Message}");
                 await Task.Delay(RetryInterval, TimeProvider.System);
             }
+        }
+    }
+
+    private static void Print(string line)
+    {
+        try
+        {
+            Console.WriteLine(line);
+        }
+        catch (IOException exception)
+        {
+            throw new StartupException($"cannot write the output: {exception.Message}", exception);
         }
     }
 

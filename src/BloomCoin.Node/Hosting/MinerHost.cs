@@ -24,14 +24,11 @@ internal sealed class MinerHost(IGrainFactory grains, MiningPlan plan, ChainPara
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         if (plan.Miners == 0) return;
-        if (!parameters.Definition!.MaySeal(plan.Settings.Key!.Address))
-        {
-            log.NoSealer(plan.Settings.Key.Address, parameters.Name);
-            return;
-        }
-
+        var key = plan.Settings.Key!.Address;
+        if (!parameters.Definition!.MaySeal(key)) log.NoSealer(key, parameters.Name);
         try
         {
+            while (!parameters.Definition.MaySeal(key)) await Task.Delay(Interval, time, stoppingToken);   // a changed definition can allow it
             while (true)
             {
                 var started = await Task.WhenAll(Enumerable.Range(0, plan.Miners).Select(number => Start(MinerName.Of(number))));
@@ -71,22 +68,29 @@ internal sealed record MiningPlan(int Miners, MinerSettings Settings)
         var settings = new MinerSettings(null, KuramotoProfile.Standard, mining.RoundsPerSecond, gossip.IntervalOn(parameters));
         var isEnabled = mining.Enabled ?? (parameters == ChainParameters.Devnet || mining.KeyFile is not null);
         if (!isEnabled || parameters.Definition is null || !roles.HasFlag(SiloRoles.Compute)) return new MiningPlan(0, settings);
-        return new MiningPlan(mining.Miners, settings with { Key = mining.KeyFile is { } path ? ReadKey(path) : PrivateKey.OfDevnet() });
+        return new MiningPlan(mining.Miners, settings with { Key = mining.KeyFile is { } path ? ReadKey(path, mining.PasswordFile) : PrivateKey.OfDevnet() });
     }
 
-    private static PrivateKey ReadKey(string path)
+    private static PrivateKey ReadKey(string path, string? passwordFile)
     {
+        var password = passwordFile is null ? null : Use(nameof(MiningOptions.PasswordFile), passwordFile, () => KeyFile.ReadPassword(passwordFile));
+        return Use(nameof(MiningOptions.KeyFile), path, () => KeyFile.Read(path, () => password));
+    }
+
+    private static T Use<T>(string setting, string path, Func<(T? Value, string? Fault)> read)
+        where T : class
+    {
+        string? fault;
         try
         {
-            var (key, fault) = KeyFile.Read(path);
-            return key ?? throw Unusable(path, fault!);
+            (var value, fault) = read();
+            if (value is not null) return value;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
         {
-            throw Unusable(path, exception.Message);
+            fault = exception.Message;
         }
-    }
 
-    private static StartupException Unusable(string path, string fault) =>
-        new($"{MiningOptions.Section}:{nameof(MiningOptions.KeyFile)} = \"{path}\" cannot be used: {fault}");
+        throw new StartupException($"{MiningOptions.Section}:{setting} = \"{path}\" cannot be used: {fault}");
+    }
 }

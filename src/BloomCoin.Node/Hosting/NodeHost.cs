@@ -7,9 +7,8 @@ using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
 using BloomCoin.Grains.Peers;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Node.Configuration;
-using BloomCoin.Peering;
-using BloomCoin.Storage;
 using BloomCoin.Web;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Orleans.Dashboard;
@@ -55,7 +54,7 @@ internal sealed class NodeHost : IAsyncDisposable
     /// <summary>Checks the configuration, opens the storage and composes the node. Does not listen on any port yet.</summary>
     private static async Task<NodeHost> Create(string[] args)
     {
-        var configuration = NodeConfiguration.ReadChecked(args);
+        var configuration = NodeConfiguration.ReadChecked(args, out var parameters);
         var node = configuration.Bind<NodeOptions>(NodeOptions.Section);
         var cluster = configuration.Bind<ClusterOptions>(ClusterOptions.Section);
         var gateway = configuration.Bind<GatewayOptions>(GatewayOptions.Section);
@@ -65,13 +64,14 @@ internal sealed class NodeHost : IAsyncDisposable
         var unusable = tlsFaults.Concat(Ports.InUse(node.Roles, cluster, gateway, http)).ToList();
         if (unusable.Count > 0) throw new StartupException(unusable);
 
-        var parameters = NodeNetwork.Require(node.Network);
         var storage = await NodeStorage.Open(configuration, parameters, CancellationToken.None);
         try
         {
             var plan = MiningPlan.From(mining, configuration.Bind<GossipOptions>(GossipOptions.Section), node.Roles, parameters);
-            var application = Compose(configuration, node.Roles, cluster, tls, gateway, http, parameters, storage, plan);
+            var previous = await SiloMembership.NewestGeneration(storage.Orleans, cluster, CancellationToken.None);
+            var application = Compose(configuration, node.Roles, cluster, previous, tls, gateway, http, parameters, storage, plan);
             LogTls(application.Logger, cluster, tls);
+            foreach (var (setting, change) in FormerSettings.In(configuration)) application.Logger.FormerSetting(setting, change);
             return new NodeHost(application, storage);
         }
         catch
@@ -82,7 +82,7 @@ internal sealed class NodeHost : IAsyncDisposable
     }
 
     private static WebApplication Compose(
-        IConfiguration configuration, SiloRoles roles, ClusterOptions cluster, TlsIdentity? tls, GatewayOptions gateway, HttpOptions http,
+        IConfiguration configuration, SiloRoles roles, ClusterOptions cluster, int previousGeneration, TlsIdentity? tls, GatewayOptions gateway, HttpOptions http,
         ChainParameters parameters, ChainStorage storage, MiningPlan mining)
     {
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = NodeConfiguration.Environment });
@@ -92,25 +92,29 @@ internal sealed class NodeHost : IAsyncDisposable
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(EndpointAttribute.Parse(http.Listen)));
         builder.Services.AddSingleton<IHostLifetime, Signals>();
         builder.Services.AddSingleton(TimeProvider.System);
-        builder.Services.AddSingleton(TrustedNetworks.Parse(gateway.Trusted));
         builder.Services.Configure<GatewayOptions>(configuration.GetSection(GatewayOptions.Section));
         builder.Services.Configure<GossipOptions>(configuration.GetSection(GossipOptions.Section));
         builder.AddBloomTelemetry(configuration.Bind<TelemetryOptions>(TelemetryOptions.Section), parameters, roles);
         if (gateway.AllowPrivateAddresses is { } allowPrivate) builder.Services.AddSingleton(new AddressBookSettings(allowPrivate));
         builder.UseOrleans(silo =>
         {
-            SiloSetup.Configure(silo, roles, cluster, tls, parameters, storage);
+            SiloSetup.Configure(silo, roles, cluster, previousGeneration, tls, parameters, storage);
             if (http.Dashboard) silo.AddDashboard(dashboard => dashboard.HideTrace = !builder.Environment.IsDevelopment());
         });
 
         // What calls grains is registered after the silo, so that it starts later and stops earlier.
-        builder.Services.AddHealthChecks().AddCheck<ReadyCheck>("ready", timeout: ReadyCheck.Timeout);
+        builder.Services.AddHealthChecks().AddCheck<ReadyCheck>("ready", timeout: ReadyCheck.Timeout).AddCheck<ConditionsCheck>("conditions");
         builder.Services.AddBloomCoinSiloClient();
         builder.Services.AddBloomCoinWeb(new WebSettings(
             IPAddress.IsLoopback(EndpointAttribute.Parse(http.Listen).Address), http.Token,
-            [.. http.TrustedProxies.Select(proxy => NetworkListAttribute.TryParse(proxy)!.Value)], http.Dashboard, http.RequestsPerSecond));
+            [.. http.TrustedProxies.Select(proxy => NetworkListAttribute.Parse(proxy))], http.Dashboard, http.RequestsPerSecond));
         builder.Services.AddSingleton(mining).AddSingleton(mining.Settings);
         if (roles.HasFlag(SiloRoles.Compute)) builder.Services.AddHostedService<MinerHost>();
+        if (parameters != ChainParameters.Mainnet && parameters != ChainParameters.Devnet)
+        {
+            var file = configuration.Bind<NodeOptions>(NodeOptions.Section).Network;
+            builder.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<DefinitionWatch>(services, file));
+        }
 
         var application = builder.Build();
         application.MapHealthChecks("/health/live", new HealthCheckOptions { Predicate = _ => false });

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using System.Globalization;
 using BloomCoin.Chain;
 using BloomCoin.Grains;
-using BloomCoin.Telemetry;
+using BloomCoin.Peering;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace BloomCoin.Node.Hosting;
@@ -28,7 +28,7 @@ internal sealed class NodeMetrics : IHealthCheckPublisher
 
     public Task PublishAsync(HealthReport report, CancellationToken cancellationToken)
     {
-        _isReady = report.Status == HealthStatus.Healthy;
+        _isReady = report.Status != HealthStatus.Unhealthy;
         return Task.CompletedTask;
     }
 }
@@ -40,15 +40,42 @@ internal static class ProcessMetrics
 {
     private const string OpenFiles = "/proc/self/fd", Limits = "/proc/self/limits", LimitName = "Max open files";
 
+    /// <summary>The control groups of the process, and the folder of all groups.</summary>
+    private const string OwnGroups = "/proc/self/cgroup", Groups = "/sys/fs/cgroup";
+
+    /// <summary>Version 1 of control groups reports a value near 2^63 if there is no limit.</summary>
+    private const long Unlimited = 1L << 60;
+
     public static void Add(IMeterFactory meters)
     {
         var meter = meters.CreateBloomMeter();
-        meter.CreateObservableGauge(
-            "bloom.process.memory_limit", () => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes, "By", "The memory limit of the container, or the memory of the machine.");
+        meter.CreateObservableGauge("bloom.process.memory_limit", MemoryLimit, "By", "The memory limit of the container, or the memory of the machine.");
         if (!Directory.Exists(OpenFiles)) return;
         meter.CreateObservableGauge("bloom.process.open_files", () => Directory.EnumerateFileSystemEntries(OpenFiles).Count(), "{file}", "The number of open files and sockets.");
         if (LimitIn(File.ReadLines(Limits)) is { } limit)
             meter.CreateObservableGauge("bloom.process.open_files_limit", () => limit, "{file}", "The maximum number of open files and sockets.");
+    }
+
+    /// <summary>Returns the smallest memory limit of the process's control group and the groups around it; null if there is none.</summary>
+    /// <param name="folder">The folder of all groups.</param>
+    /// <param name="groups">The lines of /proc/self/cgroup, such as <c>0::/system.slice/bloomcoin.service</c>.</param>
+    public static long? MemoryLimitIn(string folder, IEnumerable<string> groups)
+    {
+        long? least = null;
+        foreach (var group in groups.Select(line => line.Split(':', 3)))
+        {
+            var (controllers, path) = (group[1].Split(','), group[2]);
+            if (controllers is not [""] && !controllers.Contains("memory")) continue;
+            var (top, file) = controllers is [""] ? (folder, "memory.max") : (Path.Combine(folder, "memory"), "memory.limit_in_bytes");
+            for (var at = path; at is not null; at = Path.GetDirectoryName(at))
+            {
+                var limits = Path.Combine(top, at.TrimStart('/'), file);
+                if (File.Exists(limits) && long.TryParse(File.ReadAllText(limits), CultureInfo.InvariantCulture, out var limit) && limit < Math.Min(least ?? Unlimited, Unlimited))
+                    least = limit;
+            }
+        }
+
+        return least;
     }
 
     /// <summary>Returns the soft limit; null if there is none.</summary>
@@ -57,4 +84,10 @@ internal static class ProcessMetrics
         && long.TryParse(line[LimitName.Length..].Split(' ', StringSplitOptions.RemoveEmptyEntries)[0], CultureInfo.InvariantCulture, out var limit)
             ? limit
             : null;
+
+    /// <summary>
+    /// Returns the memory limit. The runtime reports the memory of the machine, but in a container only the part that it uses for its heap, 75 % by default.
+    /// </summary>
+    private static long MemoryLimit() =>
+        (File.Exists(OwnGroups) ? MemoryLimitIn(Groups, File.ReadLines(OwnGroups)) : null) ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 }

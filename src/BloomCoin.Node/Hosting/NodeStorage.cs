@@ -1,8 +1,8 @@
 using System.Data.Common;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Chain;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Node.Configuration;
-using BloomCoin.Storage;
 
 namespace BloomCoin.Node.Hosting;
 
@@ -18,8 +18,8 @@ internal static class NodeStorage
         try
         {
             storage = options.Provider == StorageProvider.Sqlite
-                ? await ChainStorage.OpenSqlite(node.DataDirectory, cancellation)
-                : await ChainStorage.OpenPostgreSql(options.ConnectionString!, cancellation);
+                ? await ChainStorage.OpenSqlite(node.DataDirectory == new NodeOptions().DataDirectory ? await FolderOf(parameters, node.DataDirectory, cancellation) : node.DataDirectory, Check, cancellation)
+                : await ChainStorage.OpenPostgreSql(options.ConnectionString!, Check, cancellation);
             await GenesisBlock.Plant(storage.Chain, parameters, cancellation);
             if (options.Provider == StorageProvider.Sqlite)
                 await LocalMembership.Clear(storage.Orleans, configuration.Bind<ClusterOptions>(ClusterOptions.Section).Id, cancellation);
@@ -30,7 +30,18 @@ internal static class NodeStorage
             if (storage is not null) await storage.DisposeAsync();
             throw new StartupException(exception.Message, exception);
         }
+
+        void Check(Hash256 stored) => GenesisBlock.Check(stored, parameters);
     }
+
+    /// <summary>
+    /// Returns the folder of a network while none is configured. The default folder belongs to the first network that used it. Each other one has a folder of its
+    /// own in there, so that you can try several networks without settings.
+    /// </summary>
+    internal static async Task<string> FolderOf(ChainParameters network, string common, CancellationToken cancellation) =>
+        await ChainStorage.ReadGenesis(common, cancellation) is { } stored && stored != network.GenesisHash
+            ? Path.Combine(common, $"{network.Name}-{network.GenesisHash.ToString()[..8]}")
+            : common;
 }
 
 /// <summary>Orleans' membership table of a node that is its own cluster.</summary>

@@ -22,18 +22,20 @@ internal static class Ports
         var taken = new List<Socket>();
         foreach (var (key, endPoint) in wanted)
         {
-            var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
-            taken.Add(socket);
-            if (TryBind(socket, endPoint) is { } problem) yield return $"{key} = {endPoint}: {problem}";
+            if (TryBind(endPoint, taken) is { } problem) yield return $"{key} = {endPoint}: {problem}";
         }
 
         taken.ForEach(socket => socket.Dispose());
     }
 
-    private static string? TryBind(Socket socket, IPEndPoint endPoint)
+    /// <summary>Listens on a port, and adds the socket to those that the caller closes. Returns why it cannot.</summary>
+    private static string? TryBind(IPEndPoint endPoint, List<Socket> taken)
     {
         try
         {
+            var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+            taken.Add(socket);
+
             // Without ReuseAddress, which .NET extends to SO_REUSEPORT: Orleans' listeners have it, and two silos could then share a port.
             socket.Bind(endPoint);
             socket.Listen();
@@ -46,6 +48,7 @@ internal static class Ports
                 SocketError.AddressAlreadyInUse => "the port is in use",
                 SocketError.AccessDenied => "this process has no permission to use the port",
                 SocketError.AddressNotAvailable => "this machine does not have this address",
+                SocketError.AddressFamilyNotSupported => "this machine has no IPv6; use an IPv4 address, such as 0.0.0.0",
                 _ => exception.Message,
             };
         }

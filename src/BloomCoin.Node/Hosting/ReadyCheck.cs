@@ -1,17 +1,15 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
-using BloomCoin.Storage;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace BloomCoin.Node.Hosting;
 
 /// <summary>
-/// The check behind /health/ready. The node is ready if the chain grain answers, the store can be read and written, and the gateway, if this
-/// process has one, accepts peers.
+/// Checks that the chain grain answers, and that the gateway, if this process has one, accepts peers. <see cref="StoreWatch"/> checks the store, because a question
+/// to a store that hangs would hold up the answer.
 /// </summary>
-internal sealed class ReadyCheck(
-    IGrainFactory grains, IChainStore store, StoreWatch writes, IHostApplicationLifetime lifetime, IServiceProvider services) : IHealthCheck
+internal sealed class ReadyCheck(IGrainFactory grains, IHostApplicationLifetime lifetime, IServiceProvider services) : IHealthCheck
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
 
@@ -29,22 +27,18 @@ internal sealed class ReadyCheck(
         if (!lifetime.ApplicationStarted.IsCancellationRequested) return HealthCheckResult.Unhealthy("the node is starting");
         if (lifetime.ApplicationStopping.IsCancellationRequested) return HealthCheckResult.Unhealthy("the node is stopping");
         if (services.GetService<GatewayState>() is { IsOpen: false }) return HealthCheckResult.Unhealthy("the gateway does not accept peers: no compute silo answers");
-        if (writes.Fault is { } fault) return HealthCheckResult.Unhealthy($"the store cannot write blocks: {fault}");
         try
         {
             var tip = await grains.GetGrain<IChainGrain>(0).GetTip().WaitAsync(cancellationToken);
-            var stored = await store.ReadTip(cancellationToken);
-            return stored is null
-                ? HealthCheckResult.Unhealthy("the store has no tip")
-                : HealthCheckResult.Healthy($"height {tip.Height}");
+            return HealthCheckResult.Healthy($"height {tip.Height}");
         }
-        catch (Exception exception) when (exception is StorageException or StoreUnavailableException)
+        catch (StoreUnavailableException exception)
         {
-            return HealthCheckResult.Unhealthy(exception.Message, exception);
+            return HealthCheckResult.Unhealthy($"the chain grain cannot start: {exception.Message}", exception);
         }
         catch (Exception exception) when (exception is OrleansException or TimeoutException or OperationCanceledException)
         {
-            return HealthCheckResult.Unhealthy("the chain grain or the store does not answer", exception);
+            return HealthCheckResult.Unhealthy("the chain grain does not answer", exception);
         }
     }
 }

@@ -1,9 +1,8 @@
-using System.Net;
 using BloomCoin.Chain;
 using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Storage;
 using Orleans.Configuration;
 using Orleans.Storage;
 using ClusterOptions = BloomCoin.Node.Configuration.ClusterOptions;
@@ -18,10 +17,8 @@ internal static class SiloSetup
     /// </summary>
     private const int LocationCacheSize = 100_000;
 
-    /// <summary>The time limit of a TLS handshake. Orleans gives an outbound connection five seconds in total.</summary>
-    private static readonly TimeSpan TlsHandshakeTimeout = TimeSpan.FromSeconds(5);
-
-    public static void Configure(ISiloBuilder silo, SiloRoles roles, ClusterOptions cluster, TlsIdentity? tls, ChainParameters parameters, ChainStorage storage)
+    public static void Configure(
+        ISiloBuilder silo, SiloRoles roles, ClusterOptions cluster, int previousGeneration, TlsIdentity? tls, ChainParameters parameters, ChainStorage storage)
     {
         silo.Configure<Orleans.Configuration.ClusterOptions>(options =>
         {
@@ -29,10 +26,9 @@ internal static class SiloSetup
             options.ServiceId = cluster.ServiceId;
         });
         if (cluster.SiloName is { } name) silo.Configure<SiloOptions>(options => options.SiloName = name);
-        var advertised = cluster.AdvertisedAddress is { } address ? IPAddress.Parse(address) : IPAddress.Loopback;
-        silo.ConfigureEndpoints(advertised, cluster.SiloPort, cluster.ClientPort, listenOnAnyHostAddress: cluster.AdvertisedAddress is not null);
-        if (tls is not null) silo.UseTls(options => TlsPolicy.Apply(options, tls, TlsHandshakeTimeout));
-        silo.Configure<ClusterMembershipOptions>(DetectFailuresWithinSeconds);
+        silo.ConfigureEndpoints(SiloMembership.AddressOf(cluster), cluster.SiloPort, cluster.ClientPort, listenOnAnyHostAddress: cluster.AdvertisedAddress is not null);
+        if (tls is not null) silo.UseTls(options => TlsPolicy.Apply(options, tls, SiloMembership.ConnectTimeout));
+        SiloMembership.Configure(silo, previousGeneration);
         silo.Configure<GrainDirectoryOptions>(options => options.CacheSize = LocationCacheSize);
 
         silo.UseAdoNetClustering(options => (options.Invariant, options.DataSource) = (storage.OrleansInvariant, storage.Orleans));
@@ -43,20 +39,6 @@ internal static class SiloSetup
         silo.Services.AddSingleton(parameters);
         silo.AddBloomCoinGrains(roles);
         if (roles.HasFlag(SiloRoles.Gateway)) silo.AddBloomCoinGateway();
-    }
-
-    /// <summary>Makes the cluster declare a killed silo dead after about two seconds. Orleans' defaults take eleven.</summary>
-    /// <remarks>
-    /// ProbeTimeout applies to a silo that has answered fewer than four probes, and leaves enough time for a start on a busy machine. Later, Orleans
-    /// adapts to the measured response times and waits half of it.
-    /// </remarks>
-    private static void DetectFailuresWithinSeconds(ClusterMembershipOptions options)
-    {
-        options.ProbeTimeout = TimeSpan.FromSeconds(2);
-        options.MaxProbeTimeout = TimeSpan.FromSeconds(4);
-        options.NumMissedProbesLimit = 2;
-        options.TableRefreshTimeout = TimeSpan.FromSeconds(2);
-        options.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(2);
     }
 
     /// <summary>

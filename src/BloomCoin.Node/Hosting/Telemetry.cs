@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using BloomCoin.Chain;
 using BloomCoin.Grains;
 using BloomCoin.Node.Configuration;
-using BloomCoin.Telemetry;
+using BloomCoin.Peering;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;

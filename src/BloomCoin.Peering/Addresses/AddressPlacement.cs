@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using BloomCoin.Peering.Admission;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Limits;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Peering.Addresses;
 
@@ -70,5 +71,279 @@ public sealed class AddressPlacement(byte[] secret)
         address.Write(text[(1 + sizeof(ulong) + sizeof(ulong))..]);
         HMACSHA256.HashData(_secret, text, hash);
         return BinaryPrimitives.ReadUInt64BigEndian(hash);
+    }
+}
+
+/// <summary>The "new" or the "tried" table: buckets of 64 places each. Its memory is fixed.</summary>
+/// <param name="count">The number of buckets.</param>
+internal sealed class AddressBuckets(int count)
+{
+    private readonly KnownAddress?[] _slots = new KnownAddress?[count * AddressPlacement.BucketSize];
+    private readonly int[] _sizes = new int[count];
+    private readonly List<int> _used = new(count);
+    private readonly int[] _usedAt = new int[count];
+
+    /// <summary>The number of addresses.</summary>
+    public int Count { get; private set; }
+
+    public KnownAddress? this[int slot] => _slots[slot];
+
+    /// <summary>Stores an address in an empty place.</summary>
+    public void Put(int slot, KnownAddress address)
+    {
+        if (_slots[slot] is not null) throw new InvalidOperationException($"place {slot} is taken");
+        _slots[slot] = address;
+        Count++;
+        var bucket = slot / AddressPlacement.BucketSize;
+        if (_sizes[bucket]++ > 0) return;
+        _usedAt[bucket] = _used.Count;
+        _used.Add(bucket);
+    }
+
+    public void Clear(int slot)
+    {
+        if (_slots[slot] is null) throw new InvalidOperationException($"place {slot} is empty");
+        _slots[slot] = null;
+        Count--;
+        var bucket = slot / AddressPlacement.BucketSize;
+        if (--_sizes[bucket] > 0) return;
+        var last = _used[^1];
+        _used[_usedAt[bucket]] = last;
+        _usedAt[last] = _usedAt[bucket];
+        _used.RemoveAt(_used.Count - 1);
+    }
+
+    /// <summary>
+    /// Returns a random address from a random bucket; null if the table is empty. A network with few buckets is therefore chosen rarely,
+    /// however many addresses it has.
+    /// </summary>
+    public KnownAddress? Draw(Random random)
+    {
+        if (Count == 0) return null;
+        var bucket = _used[random.Next(_used.Count)];
+        var nth = random.Next(_sizes[bucket]);
+        for (var slot = bucket * AddressPlacement.BucketSize; ; slot++)
+        {
+            if (_slots[slot] is { } address && nth-- == 0) return address;
+        }
+    }
+}
+
+/// <summary>An address in the table with its history. Times are Unix seconds, 0 for never.</summary>
+/// <param name="address">The address and port on which the node listens, according to other peers.</param>
+/// <param name="source">The IP address of the peer that announced it first. It determines the place in the "new" table.</param>
+/// <param name="isTried">Whether it is in the "tried" table.</param>
+public sealed class KnownAddress(NetworkAddress address, UInt128 source, bool isTried = false)
+{
+    /// <summary>An address that nobody has seen for this long is terrible.</summary>
+    public static readonly TimeSpan Horizon = TimeSpan.FromDays(30);
+
+    /// <summary>An address that never answered is terrible after this many failures.</summary>
+    public const int MaxFailuresWithoutSuccess = 3;
+
+    /// <summary>
+    /// An address that has answered, but not within <see cref="LongWithoutSuccess"/>, is terrible after this many failures.
+    /// </summary>
+    public const int MaxFailures = 10;
+
+    /// <inheritdoc cref="MaxFailures"/>
+    public static readonly TimeSpan LongWithoutSuccess = TimeSpan.FromDays(7);
+
+    /// <summary>How far an announced "last seen" may be ahead of this node's clock.</summary>
+    public static readonly TimeSpan Ahead = TimeSpan.FromMinutes(10);
+
+    /// <summary>An address is unlikely to be dialled again for this long after an attempt.</summary>
+    public static readonly TimeSpan RecentTry = TimeSpan.FromMinutes(10);
+
+    private const double RecentlyTried = 0.01, AfterFailure = 0.66;
+    private const int MaxCountedFailures = 8;
+
+    private const long Minute = 60;
+
+    public NetworkAddress Address { get; } = address;
+
+    public UInt128 Source { get; } = source;
+
+    /// <summary>The services that the node offers, according to other peers or its VERSION.</summary>
+    public NodeServices Services { get; set; }
+
+    /// <summary>When a peer last saw it. Announced times are corrected before they are stored.</summary>
+    public long LastSeen { get; set; }
+
+    /// <summary>When this node last dialled it.</summary>
+    public long LastTry { get; set; }
+
+    /// <summary>When a handshake with it last succeeded.</summary>
+    public long LastSuccess { get; set; }
+
+    /// <summary>
+    /// When this node last kept an outbound connection to it, other than a short test. The latest ones are dialled first after a restart.
+    /// </summary>
+    public long LastHeld { get; set; }
+
+    /// <summary>The number of failures since the last success.</summary>
+    public int Failures { get; set; }
+
+    /// <summary>Whether it is in the "tried" table.</summary>
+    public bool IsTried { get; internal set; } = isTried;
+
+    /// <summary>When a failure was last counted. It is not stored.</summary>
+    internal long LastCounted { get; set; }
+
+    /// <summary>Its index in the table's list of all addresses; -1 if it is not in the table.</summary>
+    internal int Index { get; set; } = -1;
+
+    /// <summary>Returns whether the address is terrible: other addresses may replace it, and it is not announced to peers.</summary>
+    public bool IsTerrible(long now) =>
+        now - LastTry > Minute &&   // it may be in the middle of an attempt
+        (LastSeen > now + (long)Ahead.TotalSeconds
+        || now - LastSeen > (long)Horizon.TotalSeconds
+        || (LastSuccess == 0 && Failures >= MaxFailuresWithoutSuccess)
+        || (LastSuccess != 0 && now - LastSuccess > (long)LongWithoutSuccess.TotalSeconds && Failures >= MaxFailures));
+
+    /// <summary>Returns the relative chance of being dialled, from 0 to 1. It falls with failures and right after an attempt.</summary>
+    public double Chance(long now) =>
+        Math.Pow(AfterFailure, Math.Min(Failures, MaxCountedFailures)) * (now - LastTry < (long)RecentTry.TotalSeconds ? RecentlyTried : 1);
+}
+
+/// <summary>Addresses that a gateway of the cluster dials or is connected to, so that no other gateway dials them.</summary>
+/// <remarks>
+/// Reservations expire, because a gateway may die without releasing them. Their number is bounded by the cluster's outbound connections.
+/// </remarks>
+public sealed class AddressReservations(TimeProvider time)
+{
+    /// <summary>The time for an attempt. Connecting and the handshake may take 10 s each.</summary>
+    public static readonly TimeSpan ForDialling = TimeSpan.FromMinutes(1);
+
+    /// <summary>
+    /// The time for an open connection. Gateways report their connections every five minutes, which renews the reservation.
+    /// </summary>
+    public static readonly TimeSpan ForHolding = TimeSpan.FromMinutes(12);
+
+    private readonly Dictionary<NetworkAddress, (long Since, TimeSpan For)> _reserved = [];
+
+    public bool Contains(NetworkAddress address) =>
+        _reserved.TryGetValue(address, out var reservation) && time.GetElapsedTime(reservation.Since) < reservation.For;
+
+    /// <summary>Returns the networks of all reserved addresses.</summary>
+    public IReadOnlySet<ulong> Groups() => _reserved.Keys.Where(Contains).Select(NetworkGroup.Of).ToHashSet();
+
+    public void Reserve(NetworkAddress address, TimeSpan duration)
+    {
+        foreach (var (other, _) in _reserved.Where(one => !Contains(one.Key)).ToList()) _reserved.Remove(other);
+        _reserved[address] = (time.GetTimestamp(), duration);
+    }
+
+    public void Release(NetworkAddress address) => _reserved.Remove(address);
+}
+
+/// <summary>
+/// The last 64 addresses that turned out to be this node's own. They are bounded, because a remote peer can make the node dial itself under
+/// many addresses.
+/// </summary>
+internal sealed class OwnAddresses
+{
+    public const int Limit = 64;
+
+    private readonly HashSet<NetworkAddress> _addresses = [];
+    private readonly Queue<NetworkAddress> _order = new();
+
+    public bool Contains(NetworkAddress address) => _addresses.Contains(address);
+
+    public void Add(NetworkAddress address)
+    {
+        if (!_addresses.Add(address)) return;
+        _order.Enqueue(address);
+        if (_order.Count > Limit) _addresses.Remove(_order.Dequeue());
+    }
+}
+
+/// <summary>
+/// Decides which addresses may be stored and dialled. Other peers must not be able to make this node dial addresses in its operator's own
+/// network.
+/// </summary>
+/// <remarks>Follows IANA's registries of special-purpose addresses (RFC 6890 and its successors), like Bitcoin Core's CNetAddr.</remarks>
+public static class Routability
+{
+    private const int AllBits = 128;
+    private const int MappedBits = 96;
+
+    /// <summary>Unspecified, multicast, reserved and documentation addresses. They are never stored.</summary>
+    private static readonly Prefix[] Unusable =
+    [
+        V4(0, 0, 0, 0, 8), V4(192, 0, 0, 0, 24), V4(192, 0, 2, 0, 24), V4(198, 51, 100, 0, 24), V4(203, 0, 113, 0, 24),
+        V4(224, 0, 0, 0, 4), V4(240, 0, 0, 0, 4),
+        V6(0, 0, AllBits), V6(0x2001_0db8, 0, 32), V6(0x3fff_0000, 0, 20), V6(0x0100_0000, 0, 64), V6(0xff00_0000, 0, 8), V6(0x2001_0010, 0, 28),
+        V6(0x2001_0020, 0, 28),
+    ];
+
+    /// <summary>Loopback, link-local and private addresses. They are stored only on development networks.</summary>
+    private static readonly Prefix[] Private =
+    [
+        V4(10, 0, 0, 0, 8), V4(100, 64, 0, 0, 10), V4(127, 0, 0, 0, 8), V4(169, 254, 0, 0, 16), V4(172, 16, 0, 0, 12), V4(192, 168, 0, 0, 16),
+        V4(198, 18, 0, 0, 15),
+        V6(0, 1, AllBits), V6(0xfc00_0000, 0, 7), V6(0xfe80_0000, 0, 10), V6(0xfec0_0000, 0, 10),
+    ];
+
+    /// <summary>Returns whether an address may be stored and dialled.</summary>
+    /// <param name="address">An address that a peer announced.</param>
+    /// <param name="allowPrivate">Whether to allow loopback, link-local and private addresses.</param>
+    public static bool IsUsable(NetworkAddress address, bool allowPrivate) =>
+        address.Port != 0 && !IsIn(Unusable, address.Address) && (allowPrivate || !IsIn(Private, address.Address));
+
+    private static bool IsIn(Prefix[] prefixes, UInt128 address)
+    {
+        foreach (var prefix in prefixes)
+        {
+            if (prefix.Covers(address)) return true;
+        }
+
+        return false;
+    }
+
+    private static Prefix V4(byte a, byte b, byte c, byte d, int bits) =>
+        new(((UInt128)0xFFFF << 32) | (uint)((a << 24) | (b << 16) | (c << 8) | d), MappedBits + bits);
+
+    private static Prefix V6(uint first, uint last, int bits) => new(((UInt128)first << 96) | last, bits);
+
+    private readonly record struct Prefix(UInt128 Network, int Bits)
+    {
+        public bool Covers(UInt128 address) => (address ^ Network) >> (AllBits - Bits) == 0;
+    }
+}
+
+/// <summary>
+/// Limits the addresses that are accepted from one connection: 0.1 per second, saved up to 1000, plus 1000 for each GET_ADDR that this node
+/// sent. The rest is dropped without a penalty.
+/// </summary>
+/// <remarks>These are Bitcoin Core's limits since 2021 (pull request 22387). Not thread-safe.</remarks>
+public sealed class AddressIntake
+{
+    /// <summary>The number of addresses accepted per second on average.</summary>
+    public const double PerSecond = 0.1;
+
+    /// <summary>The most addresses that an idle connection saves up, and the most in an answer to GET_ADDR.</summary>
+    public const int Capacity = 1000;
+
+    private readonly TokenBucket _saved;
+    private int _answers;
+
+    public AddressIntake(TimeProvider time)
+    {
+        _saved = new TokenBucket(Capacity, TimeSpan.FromSeconds(Capacity / PerSecond), time);
+        _saved.Spend(Capacity - 1);   // a new connection may send one address
+    }
+
+    /// <summary>Allows a full answer. Call it when GET_ADDR is sent.</summary>
+    public void Asked() => _answers += Capacity;
+
+    /// <summary>Returns how many of <paramref name="count"/> received addresses are accepted. The caller drops the rest.</summary>
+    public int Take(int count)
+    {
+        var answered = Math.Min(count, _answers);
+        var saved = Math.Min(count - answered, _saved.Whole);
+        _answers -= answered;
+        _saved.Spend(saved);
+        return answered + saved;
     }
 }

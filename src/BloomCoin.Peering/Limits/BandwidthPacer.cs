@@ -19,7 +19,8 @@ public sealed class BandwidthPacer : IDisposable
     private const int BulkShare = 4;
 
     private readonly Lock _lock = new();
-    private readonly BandwidthBudget? _budget;
+    private readonly TokenBucket? _budget;
+    private readonly long _bytesPerSecond;
     private readonly ITimer? _timer;
     private readonly LinkedList<BandwidthTurn>[] _lines = [new(), new(), new()];
     private int _sinceBulk;
@@ -29,7 +30,8 @@ public sealed class BandwidthPacer : IDisposable
     public BandwidthPacer(long bytesPerSecond, TimeProvider time)
     {
         if (bytesPerSecond == 0) return;
-        _budget = new BandwidthBudget(bytesPerSecond, time);
+        _bytesPerSecond = bytesPerSecond;
+        _budget = new TokenBucket((int)Math.Min(bytesPerSecond / 10, int.MaxValue), TimeSpan.FromMilliseconds(100), time);
         _timer = time.CreateTimer(pacer => ((BandwidthPacer)pacer!).Grant(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
@@ -44,10 +46,12 @@ public sealed class BandwidthPacer : IDisposable
         lock (_lock) return _lines[(int)rank].Sum(turn => (long)turn.Wanted);
     }
 
-    /// <summary>Counts bytes that are sent without waiting.</summary>
+    /// <summary>
+    /// Counts bytes that are sent without waiting. The debt is limited to the bytes of one second, so that a flood of PINGs cannot delay blocks for longer.
+    /// </summary>
     public void Owe(int bytes)
     {
-        lock (_lock) _budget!.Owe(bytes);
+        lock (_lock) _budget!.Spend(bytes, _bytesPerSecond);
     }
 
     /// <summary>
@@ -60,7 +64,7 @@ public sealed class BandwidthPacer : IDisposable
         {
             if (turn.Granted > 0) return Fetch(turn);
             if (turn.IsWaiting && rank >= turn.Rank) return 0;
-            wanted = Math.Min(wanted, _budget!.Capacity);
+            wanted = Math.Min(wanted, _budget!.Size);
             if (!IsAnyoneWaiting && _budget.TryTake(wanted)) return wanted;
             turn.Place.List?.Remove(turn.Place);
             (turn.Rank, turn.Wanted) = (rank, wanted);
@@ -108,7 +112,7 @@ public sealed class BandwidthPacer : IDisposable
                 if (!_budget!.TryTake(bytes))
                 {
                     // Rounds up, because timers count whole milliseconds and would otherwise fire too early.
-                    _timer!.Change(TimeSpan.FromMilliseconds(Math.Ceiling(_budget.Until(bytes).TotalMilliseconds)), Timeout.InfiniteTimeSpan);
+                    _timer!.Change(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(_budget.Until(bytes).TotalMilliseconds))), Timeout.InfiniteTimeSpan);
                     return;
                 }
 

@@ -1,3 +1,5 @@
+using BloomCoin.Peering.Protocol;
+
 namespace BloomCoin.Peering.Sync;
 
 /// <summary>
@@ -221,3 +223,113 @@ public sealed class BlockWindow(int first, TimeProvider time)
 /// <param name="Asks">The requests to send.</param>
 /// <param name="Silent">Peers that did not answer in time. Their ranges are requested from others.</param>
 public sealed record BlockAssignment(IReadOnlyList<BlockAsk> Asks, IReadOnlyList<PeerLoad> Silent);
+
+/// <summary>Consecutive blocks of a download, which are missing, requested or delivered.</summary>
+public sealed class BlockRange(int start, int count)
+{
+    private readonly List<BlockAsk> _asks = [];
+
+    /// <summary>The height of the first block.</summary>
+    public int Start { get; private set; } = start;
+
+    public int Count { get; private set; } = count;
+
+    /// <summary>The height after the last block.</summary>
+    public int End => Start + Count;
+
+    /// <summary>The encoded blocks without gaps; null until they are delivered.</summary>
+    public byte[]? Blocks { get; private set; }
+
+    /// <summary>The peer that delivered the blocks.</summary>
+    public PeerLoad? Deliverer { get; private set; }
+
+    public bool IsMissing => Blocks is null;
+
+    /// <summary>Requests for exactly the current range.</summary>
+    internal IEnumerable<BlockAsk> Fitting => _asks.Where(ask => ask.Start == Start && ask.Count == Count);
+
+    /// <summary>Whether there is a request for the range that is not overdue.</summary>
+    internal bool IsAsked => Fitting.Any(ask => !ask.IsOverdue);
+
+    /// <summary>All unanswered requests, including those made before the range was cut.</summary>
+    internal IReadOnlyList<BlockAsk> Asks => _asks;
+
+    internal bool IsAskedOf(PeerLoad peer) => _asks.Exists(ask => ask.Peer == peer);
+
+    internal bool Fits(BlockAsk ask) => IsMissing && ask.Start == Start && ask.Count == Count;
+
+    internal void Ask(BlockAsk ask) => _asks.Add(ask);
+
+    internal void Release(BlockAsk ask) => _asks.Remove(ask);
+
+    internal void Deliver(PeerLoad peer, byte[] blocks) => (Deliverer, Blocks) = (peer, blocks);
+
+    /// <summary>Removes the first blocks from the range. The remaining ones are missing.</summary>
+    internal void CutFront(int blocks)
+    {
+        Start += blocks;
+        Count -= blocks;
+        (Deliverer, Blocks) = (null, null);
+    }
+}
+
+/// <summary>A request for blocks to one peer.</summary>
+/// <param name="range">The requested range. It may be cut while the request is in flight.</param>
+/// <param name="peer">The peer.</param>
+/// <param name="askedAt">The timestamp of the request.</param>
+public sealed class BlockAsk(BlockRange range, PeerLoad peer, long askedAt)
+{
+    public PeerLoad Peer => peer;
+
+    /// <summary>The height of the first requested block.</summary>
+    public int Start { get; } = range.Start;
+
+    /// <summary>The number of requested blocks.</summary>
+    public int Count { get; } = range.Count;
+
+    public long AskedAt => askedAt;
+
+    /// <summary>
+    /// True if the peer has missed the deadline of this or another request. The request still counts towards
+    /// <see cref="PeerLoad.MaxInFlight"/>, but no longer towards <see cref="BlockWindow.MaxInFlight"/>.
+    /// </summary>
+    public bool IsOverdue { get; internal set; }
+
+    internal BlockRange Range => range;
+}
+
+/// <summary>
+/// Chooses the number of blocks per GET_BLOCKS: 1 to 500, so that the answer has about 8 MiB according to the size of recent blocks
+/// (spec/wire-protocol 5.3).
+/// </summary>
+public sealed class BlockRequestSize
+{
+    /// <summary>The intended size of an answer, in bytes.</summary>
+    public const int TargetBytes = 8 * 1024 * 1024;
+
+    /// <summary>The number of blocks per request before the first answer. It assumes blocks of 1 MiB.</summary>
+    public const int FirstBlocks = 8;
+
+    private const int RecentBlocks = 1000;
+
+    private double _bytes, _blocks;
+
+    /// <summary>
+    /// Whether the size of blocks is known. Until then, send only one request to each peer, because a peer accepts 20 per minute.
+    /// </summary>
+    public bool IsKnown => _blocks > 0;
+
+    /// <summary>
+    /// The number of blocks for the next request. It adapts after one answer: small blocks are requested by 500, large ones in numbers that
+    /// a peer can send in time.
+    /// </summary>
+    public int Next => !IsKnown ? FirstBlocks : Math.Clamp((int)(TargetBytes / Math.Max(1, _bytes / _blocks)), 1, GetBlocksMessage.MaxCount);
+
+    /// <summary>Updates the average size of a block, which covers about the last thousand blocks.</summary>
+    public void Delivered(int blocks, long bytes)
+    {
+        var keep = Math.Clamp(1 - (blocks / (double)RecentBlocks), 0, 1);
+        _bytes = (_bytes * keep) + bytes;
+        _blocks = (_blocks * keep) + blocks;
+    }
+}

@@ -1,4 +1,5 @@
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Chain;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Peering.Transactions;
 
@@ -30,7 +31,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     public static readonly TimeSpan PatienceWithOthers = TimeSpan.FromSeconds(2);
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<Txid, WantedTransaction> _wanted = [];
+    private readonly Dictionary<Hash256, WantedTransaction> _wanted = [];
     private readonly Queue<WantedTransaction> _unasked = new();
 
     public int Count
@@ -49,7 +50,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
         lock (_lock)
         {
             if (peer.IsIgnored) return;
-            foreach (var id in Txid.ReadAll(txids))
+            foreach (var id in ReadAll(txids))
             {
                 if (_wanted.TryGetValue(id, out var wanted)) wanted.AddAnnouncer(peer);
                 else if (peer.Wanted < MaxPerPeer && _wanted.Count < MaxInAll) Want(new WantedTransaction(id, peer));
@@ -62,7 +63,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     {
         lock (_lock)
         {
-            if (FindAsked(peer, Txid.Read(txid)) is not { } wanted) return false;
+            if (FindAsked(peer, new Hash256(txid)) is not { } wanted) return false;
             (wanted.State, wanted.Since) = (WantedState.Delivered, time.GetTimestamp());
             (peer.LastDelivery, peer.IsSilent) = (wanted.Since, false);
             return true;
@@ -97,7 +98,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
         var any = false;
         lock (_lock)
         {
-            foreach (var id in Txid.ReadAll(txids))
+            foreach (var id in ReadAll(txids))
             {
                 if (FindAsked(peer, id) is not { } wanted) continue;
                 any = true;
@@ -126,13 +127,13 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     {
         while (TakeUnasked() is { Count: > 0 } some)
         {
-            if (await findUnknown(Txid.Join(some.Select(wanted => wanted.Id))) is not { } unknown)
+            if (await findUnknown(Join(some.Select(wanted => wanted.Id))) is not { } unknown)
             {
                 lock (_lock) some.ForEach(_unasked.Enqueue);
                 return;
             }
 
-            if (!Ask(some, [.. Txid.ReadAll(unknown)])) return;
+            if (!Ask(some, [.. ReadAll(unknown)])) return;
         }
     }
 
@@ -148,7 +149,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     }
 
     /// <summary>Requests transactions. Returns false if some must wait for the next second because of a peer's limit.</summary>
-    private bool Ask(List<WantedTransaction> some, HashSet<Txid> unknown)
+    private bool Ask(List<WantedTransaction> some, HashSet<Hash256> unknown)
     {
         var isPaced = false;
         lock (_lock)
@@ -171,14 +172,14 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     private void Ask(TransactionPeer peer, WantedTransaction[] chunk)
     {
         foreach (var wanted in chunk) (wanted.State, wanted.Since) = (WantedState.Asked, time.GetTimestamp());
-        peer.Request(Txid.Join(chunk.Select(wanted => wanted.Id)));
+        peer.Request(Join(chunk.Select(wanted => wanted.Id)));
     }
 
-    private WantedTransaction? FindAsked(TransactionPeer peer, Txid id) =>
+    private WantedTransaction? FindAsked(TransactionPeer peer, Hash256 id) =>
         _wanted.GetValueOrDefault(id) is { State: WantedState.Asked } wanted && wanted.From == peer ? wanted : null;
 
     private WantedTransaction? FindDelivered(ReadOnlySpan<byte> txid) =>
-        _wanted.GetValueOrDefault(Txid.Read(txid)) is { State: WantedState.Delivered } wanted ? wanted : null;
+        _wanted.GetValueOrDefault(new Hash256(txid)) is { State: WantedState.Delivered } wanted ? wanted : null;
 
     private bool IsOverdue(WantedTransaction wanted)
     {
@@ -206,4 +207,70 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
         _wanted.Remove(wanted.Id);
         wanted.From.Wanted--;
     }
+
+    /// <summary>Reads txids of 32 bytes each.</summary>
+    private static Hash256[] ReadAll(ReadOnlySpan<byte> txids)
+    {
+        var all = new Hash256[txids.Length / Hash256.Length];
+        for (var index = 0; index < all.Length; index++) all[index] = new Hash256(txids[(index * Hash256.Length)..]);
+        return all;
+    }
+
+    private static byte[] Join(IEnumerable<Hash256> txids) => [.. txids.SelectMany(txid => txid.ToArray())];
+}
+
+/// <summary>A transaction that peers announced, and the progress of its request. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
+internal sealed class WantedTransaction(Hash256 id, TransactionPeer from)
+{
+    /// <summary>The number of further announcers that are remembered. The request survives as many failures.</summary>
+    public const int MaxOthers = 7;
+
+    private List<TransactionPeer>? _others;
+
+    public Hash256 Id => id;
+
+    /// <summary>The peer from which the transaction is or will be requested.</summary>
+    public TransactionPeer From { get; private set; } = from;
+
+    public WantedState State { get; set; }
+
+    /// <summary>The timestamp of the last change of <see cref="State"/>.</summary>
+    public long Since { get; set; }
+
+    /// <summary>Whether another announcer can be asked.</summary>
+    public bool HasOthers => _others is { Count: > 0 };
+
+    /// <summary>Records another peer that announced the transaction.</summary>
+    public void AddAnnouncer(TransactionPeer peer)
+    {
+        if (peer == From || _others?.Count == MaxOthers || _others?.Contains(peer) == true) return;
+        (_others ??= []).Add(peer);
+    }
+
+    /// <summary>Moves the request to the next announcer that is still connected. Returns false if there is none.</summary>
+    public bool TryNext()
+    {
+        while (_others is { Count: > 0 } others)
+        {
+            var next = Math.Max(0, others.FindIndex(peer => !peer.IsSilent));
+            (From, State) = (others[next], WantedState.Announced);
+            others.RemoveAt(next);
+            if (From.IsOpen) return true;
+        }
+
+        return false;
+    }
+}
+
+/// <summary>The progress of a transaction's request.</summary>
+internal enum WantedState
+{
+    /// <summary>Announced, but not requested yet: the mempool may have it.</summary>
+    Announced,
+
+    /// <summary>Requested with GET_TX.</summary>
+    Asked,
+
+    /// <summary>Received, and being validated by the mempool.</summary>
+    Delivered,
 }

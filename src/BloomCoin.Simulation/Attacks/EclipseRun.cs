@@ -1,6 +1,6 @@
 using BloomCoin.Peering.Addresses;
 using BloomCoin.Peering.Admission;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Simulation.Attacks;
 

@@ -22,7 +22,8 @@ internal sealed partial class NodeMiner(SimulatedNode node, NetworkContext netwo
     {
         _stopping = new CancellationTokenSource();
         var settings = new MinerSettings(key, KuramotoProfile.Standard, RoundsPerSecond: 100, network.Settings.GossipInterval);
-        _loop = new MinerLoop("miner:0", settings, this, new BlockTemplates(this, network.Rules, key), node.Phases.Of, new MinerFigures(), network.Time, network.Log)
+        _loop = new MinerLoop(
+            "miner:0", settings, this, this, end => new BlockTemplate(end, network.Rules, key), node.Phases.Of, new MinerFigures(), network.Time, network.Log)
         {
             FirstAttempt = network.Random.Next(MiningRun.MaxFirst),
         };
@@ -59,7 +60,12 @@ internal sealed partial class NodeMiner(SimulatedNode node, NetworkContext netwo
         return Task.FromResult(new AppendReport(Accepted: 1, node.Tip, Refusal: null));
     }
 
-    public Task<BlockSelection> SelectForBlock(int maxBytes) => Task.FromResult(new BlockSelection(node.Tip.Hash, 0, TransactionBatch.Empty));
+    public Task<BlockSelection> SelectForBlock(int maxBytes) =>
+        Task.FromResult(new BlockSelection(node.Tip.Hash, 0, TransactionBatch.Of(Waiting().Select(payment => NodeTransactions.Write(payment).Bytes))));
+
+    public Task<MempoolView> List(int count) => Task.FromResult(new MempoolView(Waiting().Count(), 0, 0, []));
+
+    private IEnumerable<int> Waiting() => node.Transactions.Accepted.Where(payment => !network.BlockOf(node.Tip).Payments.Contains(payment));
 }
 
 /// <summary>The calls that miners do not make.</summary>
@@ -79,11 +85,15 @@ internal sealed partial class NodeMiner : IChainGrain, IMempoolGrain
 
     public Task<bool[]> FindSpent(OutPoint[] outputs) => throw new NotSupportedException();
 
+    public Task<bool[]> FindContested(Hash256[] txids) => throw new NotSupportedException();
+
+    public Task<Hash256[]> FindPaying(Hash256 address) => throw new NotSupportedException();
+
+    public Task<PendingFunds> GetFunds(Hash256 address, OutPoint[] outputs) => throw new NotSupportedException();
+
     public Task<TransactionAnswer> Find(byte[] txids, int maxBytes) => throw new NotSupportedException();
 
     public Task<byte[]> GetInventory(int count) => throw new NotSupportedException();
-
-    public Task<MempoolView> List(int count) => throw new NotSupportedException();
 
     public Task OnTip() => throw new NotSupportedException();
 }

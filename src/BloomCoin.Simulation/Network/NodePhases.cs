@@ -2,8 +2,8 @@ using System.Runtime.InteropServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Phases;
 using BloomCoin.Peering.Gossip;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Phases;
-using BloomCoin.Protocol.Messages;
 
 namespace BloomCoin.Simulation.Network;
 

@@ -1,7 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Peers;
 using BloomCoin.Peering;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Simulation.Network;
 

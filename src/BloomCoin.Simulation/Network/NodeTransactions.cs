@@ -1,13 +1,13 @@
 using System.Buffers.Binary;
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Peering.Limits;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Transactions;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
 
 namespace BloomCoin.Simulation.Network;
 
-/// <summary>The mempool of a node, and its part in the relay of transactions (spec/wire-protocol 5.5). Transactions have numbers; those below 0 are forged.</summary>
+/// <summary>The transactions that a node has accepted, and its part in their relay (spec/wire-protocol 5.5). They have numbers; those below 0 are forged.</summary>
 internal sealed class NodeTransactions
 {
     /// <summary>The length of a TX with a payment. A block of 10 kB has about 50.</summary>
@@ -39,6 +39,16 @@ internal sealed class NodeTransactions
 
     /// <summary>How often this node was sent a transaction, over all transactions.</summary>
     public int TimesSent { get; private set; }
+
+    /// <summary>The accepted transactions.</summary>
+    public IEnumerable<int> Accepted => _mempool.Keys;
+
+    /// <summary>Returns the transaction in a block that stands for a number.</summary>
+    public static Transaction Write(int transaction) =>
+        Transaction.Create([new TransactionInput(new OutPoint(new Hash256(IdOf(transaction)), 0), default)], [new TransactionOutput(1, default)]);
+
+    /// <summary>Returns the number of a transaction in a block.</summary>
+    public static int NumberOf(Transaction transaction) => NumberOf(transaction.Inputs[0].Spends.TxId.ToArray());
 
     /// <summary>Returns when a transaction was accepted; null if it was not.</summary>
     public TimeSpan? AcceptedAt(int transaction) => _mempool.TryGetValue(transaction, out var at) ? at : null;
@@ -108,6 +118,7 @@ internal sealed class NodeTransactions
     {
         var id = new byte[HashLayout.Size];
         BinaryPrimitives.WriteInt32LittleEndian(id, transaction);
+        id[^1] = 1;   // only a coinbase has zeros
         return id;
     }
 

@@ -2,8 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Limits;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Simulation.Network;
 
@@ -53,7 +52,7 @@ internal sealed class PeerLink(SimulatedNode from, SimulatedNode to, TimeSpan la
     public bool IsTrusted { get; set; }
 
     /// <summary>The blocks that the receiver has.</summary>
-    public KnownBlocks<Hash256> Blocks { get; } = new();
+    public KnownHashes Blocks { get; } = new(BlockSpread.MaxKnown);
 
     /// <summary>The blocks that the receiver has announced and not delivered on request.</summary>
     public List<Hash256> Unanswered { get; } = [];

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
@@ -14,7 +15,7 @@ internal sealed class SimulatedBlock
     private SimulatedBlock(SimulatedBlock? parent, ChainWork work, HeaderWindow headers, SealerHistory sealers, TimeSpan @sealed, int? miner)
     {
         (Parent, _headers, _sealers, Sealed, Miner) = (parent, headers, sealers, @sealed, miner);
-        End = new ChainEnd(new ChainTip(headers.Hash, headers.Height, work), headers.Timestamp, headers.Difficulty, [.. sealers.Sealers]);
+        End = new ChainEnd(new ChainTip(headers.Hash, headers.Height, work), headers.Timestamp, headers.Difficulty, [.. sealers.Sealers]) { BlocksSincePayment = sealers.BlocksSincePayment };
     }
 
     /// <summary>The parent; null for the genesis block.</summary>
@@ -27,6 +28,9 @@ internal sealed class SimulatedBlock
     public ChainEnd End { get; }
 
     public ChainTip Tip => End.Tip;
+
+    /// <summary>The payments of this block and all blocks before it.</summary>
+    public ImmutableHashSet<int> Payments { get; private init; } = [];
 
     /// <summary>The number of the node that mined it; null for the genesis block.</summary>
     public int? Miner { get; }
@@ -41,8 +45,12 @@ internal sealed class SimulatedBlock
         var (headers, sealers) = (_headers.Clone(), _sealers.Clone());
         if (Branch.CheckWithoutCoins(next, headers, sealers, parameters, time.GetUtcNow()) is { } violation)
             throw new InvalidOperationException($"a miner sealed an invalid block at height {Tip.Height + 1}: {violation.Detail}");
-        sealers.Add(next.Block!.Sealer);
-        return new SimulatedBlock(this, Tip.Work + parameters.Rules.WorkOf(headers.Difficulty), headers, sealers, time.Elapsed, miner);
+        var transactions = next.Block!.Transactions;
+        sealers.Add(next.Block.Sealer, transactions.Count);
+        return new SimulatedBlock(this, Tip.Work + parameters.Rules.WorkOf(headers.Difficulty), headers, sealers, time.Elapsed, miner)
+        {
+            Payments = Payments.Union(transactions.Skip(1).Select(NodeTransactions.NumberOf)),
+        };
     }
 
     /// <summary>Returns the last block that the chains of this block and of another one share.</summary>

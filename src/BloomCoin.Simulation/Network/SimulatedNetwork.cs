@@ -3,7 +3,7 @@ using BloomCoin.Keys;
 using BloomCoin.Peering.Addresses;
 using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Outbound;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Simulation.Network;
 
@@ -32,11 +32,12 @@ internal sealed class SimulatedNetwork(ChainParameters parameters, NodeSettings 
     /// <param name="sealers">The number of sealers.</param>
     /// <param name="nodes">The number of nodes, sealers included.</param>
     /// <param name="seed">Determines the keys and everything random.</param>
-    public static SimulatedNetwork OfSealers(int blockTime, int sealers, int nodes, int seed)
+    /// <param name="idleTime">The seconds between two blocks while there is nothing to confirm; null for a network that never pauses.</param>
+    public static SimulatedNetwork OfSealers(int blockTime, int sealers, int nodes, int seed, uint? idleTime = null)
     {
         var random = new Random(seed);
         PrivateKey[] keys = [.. Enumerable.Range(0, sealers).Select(_ => NewKey(random))];
-        var definition = new NetworkDefinition("simulation", GenesisTime: 1_800_000_000, (uint)blockTime, [.. keys.Select(key => key.Address)], [], []);
+        var definition = new NetworkDefinition("simulation", GenesisTime: 1_800_000_000, (uint)blockTime, [.. keys.Select(key => key.Address)], [], []) { IdleTime = idleTime };
         var network = new SimulatedNetwork(ChainParameters.Sealed(definition), new NodeSettings(), seed);
         network.AddNodes(nodes);
         if (nodes > sealers) network.Connect();

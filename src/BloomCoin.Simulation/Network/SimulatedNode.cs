@@ -3,8 +3,7 @@ using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Limits;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Simulation.Network;
 
@@ -25,7 +24,7 @@ internal sealed class SimulatedNode : IDisposable
 
     private readonly NetworkContext _network;
     private readonly BlockSpread _spread;
-    private readonly BlockSources<Hash256, PeerLink> _sources;
+    private readonly BlockSources<PeerLink> _sources;
     private NodePhases? _phases;
 
     /// <summary>The last block that has arrived.</summary>
@@ -43,7 +42,7 @@ internal sealed class SimulatedNode : IDisposable
         (Number, Address, Region, _network) = (number, address, region, network);
         Nonce = (ulong)network.Random.NextInt64();
         Tip = _arrived = network.Genesis.Tip;
-        _sources = new BlockSources<Hash256, PeerLink>(link => link.IsTrusted, network.Random);
+        _sources = new BlockSources<PeerLink>(link => link.IsTrusted, network.Random);
         _spread = new BlockSpread(network.Settings.Fanout, network.Random);
         Bandwidth = new BandwidthPacer(Math.Min(network.Settings.BandwidthLimit, (long)region.Upload), network.Time);   // connections share a slow line in the same way
         Reputation = new NodeReputation(network.Time);
@@ -186,7 +185,7 @@ internal sealed class SimulatedNode : IDisposable
 
     private static bool TryAsk(ChainTip block, PeerLink source)
     {
-        if (!source.IsOpen || source.Unanswered.Count >= BlockSources<Hash256, PeerLink>.MaxUnanswered) return false;
+        if (!source.IsOpen || source.Unanswered.Count >= BlockSources<PeerLink>.MaxUnanswered) return false;
         source.Unanswered.Add(block.Hash);
         source.Send(BlockRequest, () => source.To.SendBlock(block, source.Back));
         return true;
@@ -226,11 +225,11 @@ internal sealed class SimulatedNode : IDisposable
     {
         var asked = source;
         while (asked is not null && !TryAsk(block, asked)) asked = _sources.Next(block.Hash);
-        _network.Time.Schedule(BlockSources<Hash256, PeerLink>.Patience, () =>
+        _network.Time.Schedule(BlockSources<PeerLink>.Patience, () =>
         {
             var isLate = asked?.Unanswered.Contains(block.Hash) == true;
             if (isLate) Await(block, asked!);
-            if (isLate && asked!.Back.IsArriving) _network.Time.Schedule(BlockSources<Hash256, PeerLink>.Allowed, AskNext);   // a long block
+            if (isLate && asked!.Back.IsArriving) _network.Time.Schedule(BlockSources<PeerLink>.Allowed, AskNext);   // a long block
             else AskNext();
         });
 
@@ -246,10 +245,10 @@ internal sealed class SimulatedNode : IDisposable
     /// <summary>Lowers the score of a peer that does not deliver a block in time, and disconnects it in the end.</summary>
     private void Await(ChainTip block, PeerLink source)
     {
-        After(BlockSources<Hash256, PeerLink>.Allowed, () => source.Note(PeerEvent.SlowResponse));
+        After(BlockSources<PeerLink>.Allowed, () => source.Note(PeerEvent.SlowResponse));
         After(MessageTimeout, source.Disconnect);
 
-        void After(TimeSpan allowed, Action act) => _network.Time.Schedule(allowed - BlockSources<Hash256, PeerLink>.Patience, () =>
+        void After(TimeSpan allowed, Action act) => _network.Time.Schedule(allowed - BlockSources<PeerLink>.Patience, () =>
         {
             if (source.Unanswered.Contains(block.Hash)) act();
         });

@@ -12,7 +12,7 @@ public sealed class SealingScenario : IScenario
     public string Name => "sealing";
 
     public string Description => """
-        Measures how steadily sealed networks make blocks, and what happens when sealers leave at once. Runs the node's own miners and rules:
+        Measures how long payments take, how steadily sealed networks make blocks, and what happens when sealers leave at once. Runs the node's own miners and rules:
         100 rounds a second, phases shared every second, sealers all over the world.
         """;
 
@@ -31,13 +31,19 @@ public sealed class SealingScenario : IScenario
         [.. from network in ((int BlockTime, int Sealers)[])[(5, 3), (5, 7), (5, 21), (60, 3), (60, 7)]
             select new SealingSetting(network.BlockTime, network.Sealers, network.Sealers - (network.Sealers / 2))];
 
+    /// <summary>Networks that pause, with single payments and with five a second.</summary>
+    public static IReadOnlyList<PaymentSetting> Paying { get; } =
+        [.. from perSecond in (int?[])[null, 5] from sealers in (int[])[1, 3, 7, 21] select new PaymentSetting(sealers, perSecond)];
+
     public IReadOnlyList<IRenderable> Run(ScenarioInput input, CancellationToken cancellation)
     {
+        var payments = input.RunAll(Paying, (setting, seed) => setting.Run(seed, cancellation), cancellation);
         var runs = input.RunAll([.. Undisturbed, .. Weakened, .. Halted], (setting, seed) => setting.Run(seed, cancellation), cancellation);
         if (input.Csv is { } csv) Write(csv, runs);
         return
         [
             new Text(string.Create(CultureInfo.InvariantCulture, $"{input.Runs} runs each, seed {input.Seed}; times in seconds: mean (5th to 95th percentile)\n")),
+            SealingTables.Paying(Paying, payments),
             SealingTables.Undisturbed(runs[..Undisturbed.Count]),
             SealingTables.Weakened(runs[Undisturbed.Count..^Halted.Count]),
             SealingTables.Halted(runs[^Halted.Count..]),

@@ -22,6 +22,24 @@ internal static class SealingTables
         [(60, 21)] = 55,
     };
 
+    public static Table Paying(IReadOnlyList<PaymentSetting> settings, IReadOnlyList<PaymentTimes>[][] runs)
+    {
+        var table = NewTable(
+            $"Seconds from the arrival of a payment, T = {PaymentSetting.BlockTime}, idle time {PaymentSetting.IdleTime}: median, 95th percentile", "payments", "sealers", "in a block", "final");
+        foreach (var (setting, payments) in settings.Zip(runs, (setting, runs) => (setting, runs.SelectMany(run => run).ToList())))
+        {
+            table.AddRow(
+                setting.PerSecond is { } frequent ? $"{frequent} a second" : "one after a pause",
+                $"{setting.Sealers}",
+                Latency(payments.Select(payment => payment.Block)),
+                Latency(payments.Select(payment => payment.Final)));
+        }
+
+        return table;
+
+        static string Latency(IEnumerable<double> seconds) => new Distribution(seconds) is var times ? $"{Number(times.Quantile(0.5))}, {Number(times.Quantile(0.95))}" : "";
+    }
+
     public static Table Undisturbed(IEnumerable<SealingRun[]> settings)
     {
         var table = NewTable("Sealed networks", "T", "sealers", "block time", "specification", "difference", "orphaned", "deepest reorganisation", "blocks of a sealer");

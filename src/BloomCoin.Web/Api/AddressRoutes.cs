@@ -17,6 +17,8 @@ internal static class AddressRoutes
     {
         api.MapGet("/addresses/{address}", GetBalance).WithName("getBalance").WithSummary("Returns the balance of an address").WithTags("Addresses")
             .WithDescription("An address that never received a payment has a balance of zero.");
+        api.MapGet("/addresses/{address}/available", GetAvailable).WithName("getAvailable").WithSummary("Returns what an address can pay with now").WithTags("Addresses")
+            .WithDescription("A payment can spend all outputs of the answer together, the change of pending payments included.");
         api.MapGet("/addresses/{address}/unspent", ListUnspent).WithName("listUnspent").WithSummary("Lists the unspent outputs of an address").WithTags("Addresses")
             .WithDescription("A payment can spend those that are neither immature nor pending.");
         api.MapGet("/addresses/{address}/history", ListHistory).WithName("listHistory").WithSummary("Lists the transactions that paid an address or were paid by it").WithTags("Addresses")
@@ -25,9 +27,15 @@ internal static class AddressRoutes
 
     private static async Task<Results<Ok<BalanceFacts>, ProblemHttpResult>> GetBalance(
         IBloomClient node, [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address, CancellationToken cancellation) =>
-        Hash256.TryParse(address, out var owner)
+        AddressText.TryParse(address, out var owner, out var fault)
             ? TypedResults.Ok(BalanceFacts.Of(owner.ToString(), await node.Ledger.GetBalance(owner, cancellation), unspent: null))
-            : Problem.Malformed(Invalid(address));
+            : Problem.Malformed($"{address} {fault}");
+
+    private static async Task<Results<Ok<AvailableFacts>, ProblemHttpResult>> GetAvailable(
+        IBloomClient node, [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address, CancellationToken cancellation) =>
+        AddressText.TryParse(address, out var owner, out var fault)
+            ? TypedResults.Ok(AvailableFacts.Of(owner.ToString(), await node.Ledger.GetAvailable(owner, cancellation)))
+            : Problem.Malformed($"{address} {fault}");
 
     private static async Task<Results<Ok<UnspentPage>, ProblemHttpResult>> ListUnspent(
         IBloomClient node,
@@ -36,7 +44,7 @@ internal static class AddressRoutes
         [Range(1, MaxPage)] int? limit,
         CancellationToken cancellation)
     {
-        if (!Hash256.TryParse(address, out var owner)) return Problem.Malformed(Invalid(address));
+        if (!AddressText.TryParse(address, out var owner, out var fault)) return Problem.Malformed($"{address} {fault}");
         OutPoint? last = null;
         if (after is not null)
         {
@@ -62,7 +70,7 @@ internal static class AddressRoutes
         [Range(1, MaxPage)] int? limit,
         CancellationToken cancellation)
     {
-        if (!Hash256.TryParse(address, out var owner)) return Problem.Malformed(Invalid(address));
+        if (!AddressText.TryParse(address, out var owner, out var fault)) return Problem.Malformed($"{address} {fault}");
         TransactionPlace? last = null;
         if (before is not null)
         {
@@ -74,10 +82,8 @@ internal static class AddressRoutes
         var count = limit ?? DefaultPage;
         var waiting = last is null ? await mempool.Read(cancellation) : [];
         var page = await node.Ledger.GetHistory(owner, last, count, cancellation);
-        var confirmedIds = page.Transactions.Select(payment => payment.Txid).ToHashSet();   // a block may have included some in the meantime
-        var pending = waiting.Where(transaction => !confirmedIds.Contains(transaction.Txid)).Select(transaction => transaction.For(owner.ToString())).OfType<HistoryFacts>().Take(count);
-        var confirmed = page.Transactions.Select(payment => new HistoryFacts(
-            payment.Txid.ToString(), payment.Place.Height, UtcTime.Format(payment.Timestamp), payment.Received, payment.Sent, payment.Place.Position == 0));
+        var pending = AddressHistory.Pending(waiting, owner, page.Transactions).Take(count);
+        var confirmed = await AddressHistory.Describe(node, owner, page.Transactions, cancellation);
         var next = page.Transactions is [.., var end] && page.Transactions.Length == count
             ? ApiPath.Of($"/addresses/{owner}/history?before={end.Place.Height}:{end.Place.Position}&limit={count}")
             : null;
@@ -85,6 +91,4 @@ internal static class AddressRoutes
 
         static bool TryParse(string text, out int number) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
     }
-
-    private static string Invalid(string address) => $"{address} is not an address of 64 hexadecimal digits";
 }

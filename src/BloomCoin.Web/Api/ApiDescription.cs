@@ -11,6 +11,12 @@ internal static class ApiDescription
     /// <summary>Swagger UI sets style attributes and embeds its images.</summary>
     private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; frame-ancestors 'none'";
 
+    /// <summary>Makes the page fit a phone, and hides the choice of a description and of a server, because there is only one.</summary>
+    private const string Head = """
+        <meta name="viewport" content="width=device-width, initial-scale=1">
+        <style>.swagger-ui .download-url-wrapper, .swagger-ui .servers-title, .swagger-ui .servers { display: none !important }</style>
+        """;
+
     public static void Configure(OpenApiOptions options)
     {
         options.AddDocumentTransformer((document, _, _) =>
@@ -18,7 +24,7 @@ internal static class ApiDescription
             document.Info.Title = "BloomCoin node";
             document.Info.Description = "Queries and controls a node, and submits transactions. Amounts are integers in units: 10^8 units are one BLOOM. Hashes, transaction ids and "
                 + "addresses are 64 hexadecimal digits. Errors are problem details (RFC 9457).";
-            document.Servers?.Clear();   // clients use the server from which they got the document
+            document.Servers = [new OpenApiServer { Url = ".." }];   // the server from which clients got the document, relative to it, also below a path of a proxy
             document.Components ??= new OpenApiComponents();
             document.Components.SecuritySchemes = new Dictionary<string, IOpenApiSecurityScheme>(StringComparer.Ordinal)
             {
@@ -47,8 +53,9 @@ internal static class ApiDescription
             {
                 page.RoutePrefix = Page;
                 page.DocumentTitle = "BloomCoin API";
-                page.SwaggerEndpoint($"/openapi/{ApiPath.Version}.json", ApiPath.Version);
+                page.SwaggerEndpoint($"../openapi/{ApiPath.Version}.json", ApiPath.Version);
                 page.DisplayRequestDuration();
+                page.HeadContent = Head;
             });
         });
 }

@@ -17,7 +17,7 @@ internal static class ApiPath
 /// <summary>Marks the routes that require the node's token.</summary>
 internal sealed class NeedsToken
 {
-    private const string Refusal = "this needs the node's token, as in Authorization: Bearer TOKEN; a node without a token allows it to its own machine";
+    private const string Refusal = "this needs the node's token, as in Authorization: Bearer TOKEN; a node without a token allows it only to programs of its own user and machine, and to no proxy";
 
     public static readonly NeedsToken Mark = new();
 

@@ -1,14 +1,26 @@
+using BloomCoin.Chain;
+using Microsoft.Extensions.DependencyInjection;
+
 namespace BloomCoin.Web.Api;
 
 /// <summary>Maps all routes of the API, in the order of the OpenAPI document.</summary>
 internal static class ApiRoutes
 {
+    /// <summary>The header with the symbol of the network's coins, unless that is BLOOM. So a client can write amounts without another request.</summary>
+    private const string SymbolHeader = "Bloom-Symbol";
+
     public static void MapApi(this IEndpointRouteBuilder application)
     {
         var api = application.MapGroup(ApiPath.Prefix).RequireRateLimiting(ApiRate.Policy)
             .ProducesProblem(StatusCodes.Status400BadRequest)
             .ProducesProblem(StatusCodes.Status429TooManyRequests)
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
+        api.AddEndpointFilter((call, next) =>
+        {
+            var network = call.HttpContext.RequestServices.GetRequiredService<ChainParameters>();
+            if (network.Symbol != NetworkDefinition.DefaultSymbol) call.HttpContext.Response.Headers[SymbolHeader] = network.Symbol;
+            return next(call);
+        });
         NodeRoutes.Map(api);
         SearchRoute.Map(api);
         EventsRoute.Map(api);
@@ -19,6 +31,8 @@ internal static class ApiRoutes
         TransactionRoutes.Map(api);
         MempoolRoutes.Map(api);
         AddressRoutes.Map(api);
+        HistoryTable.Map(api);
+        PayeeRoutes.Map(api);
         PhaseRoutes.Map(api);
         PeerRoutes.Map(api);
         BanRoutes.Map(api);

@@ -58,13 +58,14 @@ internal static class BlockRoutes
     private static async Task<BlockFacts> Describe(IBloomClient node, FoundBlock found, int skip, int limit, CancellationToken cancellation)
     {
         var block = found.Parse();
-        var page = await SpentOutputs.Describe(node, [.. block.Transactions.Skip(skip).Take(limit)], cancellation);
+        var transactions = found.ReadTransactions(block);
+        var page = await SpentOutputs.Describe(node, [.. transactions.Skip(skip).Take(limit)], cancellation);
         var end = skip + page.Count;
         var previous = found is { OnBestChain: true, Height: > 0 } ? await node.Chain.GetHeaders(found.Height - 1, 1, cancellation) : null;
         return BlockFacts.Of(found, block, page) with
         {
             Interval = previous is { Count: 1 } ? (int)(block.Header.Timestamp - (long)BlockHeader.Read(previous[0]).Timestamp) : null,
-            Next = end < block.Transactions.Count ? ApiPath.Of($"/blocks/{found.Hash}?skip={end}&limit={limit}") : null,
+            Next = end < transactions.Count ? ApiPath.Of($"/blocks/{found.Hash}?skip={end}&limit={limit}") : null,
         };
     }
 
@@ -109,7 +110,7 @@ internal static class TipRoute
     {
         api.MapGet("/tip", Get).WithName("getTip").WithSummary("Returns the last block of the best chain").WithTags("Chain");
         api.MapGet("/supply", GetSupply).ForOperators().WithName("getSupply").WithSummary("Returns the number and the sum of all unspent outputs").WithTags("Chain")
-            .WithDescription("Requires the node's token, because the node reads every unspent output for this.");
+            .WithDescription("Requires the node's token.");
     }
 
     private static async Task<Results<Ok<TipFacts>, StatusCodeHttpResult>> Get(IBloomClient node, HttpContext context, CancellationToken cancellation)

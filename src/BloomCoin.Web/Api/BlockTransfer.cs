@@ -34,6 +34,7 @@ internal static class BlockTransfer
     {
         var tip = await node.Chain.GetTip(cancellation);
         if (start > tip.Height + 1) return Problem.Missing($"the best chain ends at height {tip.Height}");
+        if (HeadRequest.Is(context)) return TypedResults.Bytes([], Binary);
         if (exports.Enter(context) is { } refusal) return refusal;
         return TypedResults.Stream(body => Write(node, start, tip.Height, context, body), Binary);
     }

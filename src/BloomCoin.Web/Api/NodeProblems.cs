@@ -1,7 +1,11 @@
+using System.ComponentModel;
 using System.Text.RegularExpressions;
 using BloomCoin.Abstractions;
 using BloomCoin.Client.Connection;
 using Microsoft.AspNetCore.Diagnostics;
+using Microsoft.AspNetCore.Http.Metadata;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Net.Http.Headers;
 
@@ -16,11 +20,14 @@ internal sealed partial class NodeProblems(ILogger<NodeProblems> log) : IExcepti
     /// <summary>The Retry-After header in seconds. A failed silo is replaced within seconds.</summary>
     private const string RetryAfter = "2";
 
+    private const string TooLong = "the body is too long";
+
     private const string JsonRequired = "the body must be JSON in UTF-8: Content-Type: application/json";
 
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
         var (status, detail) = Convert(exception, httpContext.Request);
+        if (status == StatusCodes.Status503ServiceUnavailable) detail ??= await ExplainSilence(httpContext);
         var request = $"{httpContext.Request.Method} {httpContext.Request.Path.ToUriComponent()}";
         if (status == StatusCodes.Status500InternalServerError) LogFailed(log, exception, request);
         if (status == StatusCodes.Status503ServiceUnavailable)
@@ -32,6 +39,18 @@ internal sealed partial class NodeProblems(ILogger<NodeProblems> log) : IExcepti
         await TypedResults.Problem(detail, statusCode: status).ExecuteAsync(httpContext);
         return true;
     }
+
+    /// <summary>Explains the errors that the framework answers by itself.</summary>
+    public static void AddDetail(ProblemDetailsContext context) => context.ProblemDetails.Detail ??= context.ProblemDetails switch
+    {
+        HttpValidationProblemDetails { Errors: { Count: > 0 } errors } => string.Join(" ", errors.SelectMany(error => error.Value)).TrimEnd('.'),
+        { Status: StatusCodes.Status400BadRequest } => Unreadable(context.HttpContext) is { } parameter ? Mismatch(parameter) : null,
+        { Status: StatusCodes.Status404NotFound } => "there is no such path; /openapi/v1.json lists all of the API",
+        { Status: StatusCodes.Status405MethodNotAllowed } => $"the path does not accept {context.HttpContext.Request.Method}",
+        { Status: StatusCodes.Status413PayloadTooLarge } => TooLong,
+        { Status: StatusCodes.Status415UnsupportedMediaType } => JsonRequired,
+        _ => null,
+    };
 
     /// <summary>
     /// Rejects a body that is not in UTF-8, the only encoding of JSON (RFC 8259, 8.1). The framework would answer an unknown encoding with 500.
@@ -45,21 +64,35 @@ internal sealed partial class NodeProblems(ILogger<NodeProblems> log) : IExcepti
     private static (int Status, string? Detail) Convert(Exception exception, HttpRequest request) => exception switch
     {
         BadHttpRequestException bad => (bad.StatusCode, Explain(bad, request)),
-        StoreUnavailableException => (StatusCodes.Status503ServiceUnavailable, "the store of the node does not answer"),
-        NodeUnreachableException or OrleansException or TimeoutException or OperationCanceledException =>
-            (StatusCodes.Status503ServiceUnavailable, "the grains of the node do not answer"),
+        StoreUnavailableException => (StatusCodes.Status503ServiceUnavailable, exception.Message),
+        LimitExceededException => (StatusCodes.Status503ServiceUnavailable, "the node is busy and has not carried out the request; repeat it"),
+        NodeUnreachableException or OrleansException or TimeoutException or OperationCanceledException => (StatusCodes.Status503ServiceUnavailable, null),
         _ => (StatusCodes.Status500InternalServerError, null),
     };
+
+    /// <summary>Returns why a part of the node does not answer: what its own checks have found, if anything.</summary>
+    private static async Task<string> ExplainSilence(HttpContext context)
+    {
+        var health = await context.RequestServices.GetRequiredService<HealthCheckService>().Read(CancellationToken.None);
+        return health.Status == nameof(HealthStatus.Unhealthy) ? string.Join("; ", health.Reasons) : "a part of the node did not answer in time";
+    }
 
     /// <summary>Explains why a request is invalid. The exception's own message contains C# types.</summary>
     private static string Explain(BadHttpRequestException bad, HttpRequest request) => bad.StatusCode switch
     {
-        StatusCodes.Status413PayloadTooLarge => "the body is too long",
+        StatusCodes.Status413PayloadTooLarge => TooLong,
         StatusCodes.Status415UnsupportedMediaType => JsonRequired,
         _ when HttpMethods.IsPost(request.Method) => "the body does not match the schema in /openapi/v1.json",
-        _ when BoundParameter.Match(bad.Message) is { Success: true } bound => $"{bound.Groups["name"]} is missing or does not match the schema in /openapi/v1.json",
+        _ when BoundParameter.Match(bad.Message) is { Success: true } bound => Mismatch(bound.Groups["name"].Value),
         _ => "the request does not match the schema in /openapi/v1.json",
     };
+
+    private static string Mismatch(string parameter) => $"{parameter} is missing or does not match the schema in /openapi/v1.json";
+
+    /// <summary>Returns the optional parameter in the query that has the wrong type. The framework rejects it without an exception.</summary>
+    private static string? Unreadable(HttpContext context) => context.GetEndpoint()?.Metadata.GetOrderedMetadata<IParameterBindingMetadata>()
+        .FirstOrDefault(parameter => context.Request.Query.TryGetValue(parameter.Name, out var value)
+            && !TypeDescriptor.GetConverter(parameter.ParameterInfo.ParameterType).IsValid(value.ToString()))?.Name;
 
     /// <summary>As in: Failed to bind parameter "Nullable&lt;int&gt; limit" from "x".</summary>
     [GeneratedRegex("""parameter "[^"]* (?<name>\w+)""", RegexOptions.CultureInvariant | RegexOptions.NonBacktracking)]

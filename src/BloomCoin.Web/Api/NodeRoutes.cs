@@ -2,7 +2,6 @@ using System.ComponentModel;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Client.Facts;
-using BloomCoin.Shared;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
@@ -24,18 +23,14 @@ internal static class NodeRoutes
 
     private static async Task<StatusFacts> GetStatus(IBloomClient node, HealthCheckService health, HttpContext context, CancellationToken cancellation)
     {
-        var checking = health.CheckHealthAsync(cancellation);
+        var checking = health.Read(cancellation, Caller.Of(context).IsOperator);
         var status = await StatusFacts.Read(node, cancellation) with
         {
-            Health = Convert(await checking),
+            Health = await checking,
             Version = typeof(NodeRoutes).Assembly.GetName().Version!.ToString(3),
         };
         return Caller.Of(context).IsOperator ? status : status with { Sync = status.Sync with { Source = null }, Silos = [.. status.Silos.Select(silo => silo with { Address = Hidden })] };
     }
-
-    private static HealthFacts Convert(HealthReport report) => new(
-        report.Status.ToString(),
-        [.. report.Entries.Values.Where(entry => entry.Status != HealthStatus.Healthy).Select(entry => entry.Description ?? $"a check failed: {entry.Exception?.Message}")]);
 
     private static NetworkFacts GetNetwork([FromServices] ChainParameters network) => NetworkFacts.Of(network);
 
@@ -63,6 +58,7 @@ internal static class SearchRoute
 
         if ((await node.Mempool.Find([name.Hash], 1, cancellation)).Missing.Length == 0) return Found("transaction", name.Hash, null, $"/transactions/{name.Hash}");
         if (await node.Chain.FindBlockOf(name.Hash, cancellation) is { } holder) return Found("transaction", name.Hash, holder.Height, $"/transactions/{name.Hash}");
+        if (!AddressText.TryParse(text, out _, out var fault)) return Problem.Malformed($"{text} {fault}");
         return (await node.Ledger.GetHistory(name.Hash, null, 1, cancellation)).Transactions.Length > 0 || (await node.Ledger.GetBalance(name.Hash, cancellation)).Outputs > 0
             ? Found("address", name.Hash, null, $"/addresses/{name.Hash}")
             : Problem.Missing($"there is no block, no transaction and no address with payments that is {name.Hash}");

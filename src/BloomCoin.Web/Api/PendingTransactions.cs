@@ -56,8 +56,9 @@ internal sealed class PendingTransactions(IBloomClient node, TimeProvider time) 
             for (var i = 0; i < added.Length; i++) known[added[i].Id] = new PendingTransaction(added[i].Id, facts[i], "");
         }
 
-        return [.. entries.Where(entry => known.ContainsKey(entry.Txid)).OrderByDescending(entry => entry.Received)
-            .Select(entry => known[entry.Txid] with { Received = UtcTime.Format(entry.Received) })];
+        var contested = entries.Length == 0 ? [] : await node.Mempool.FindContested(Array.ConvertAll(entries, entry => entry.Txid), cancellation);
+        return [.. entries.Zip(contested).Where(one => known.ContainsKey(one.First.Txid)).OrderByDescending(one => one.First.Received)
+            .Select(one => known[one.First.Txid] with { Received = UtcTime.Format(one.First.Received), Contested = one.Second ? true : null })];
     }
 }
 
@@ -67,8 +68,15 @@ internal sealed class PendingTransactions(IBloomClient node, TimeProvider time) 
 /// <param name="Received">When the node received it.</param>
 internal sealed record PendingTransaction(Hash256 Txid, TransactionFacts Facts, string Received)
 {
+    /// <summary>True if it can still be lost; otherwise null.</summary>
+    public bool? Contested { get; init; }
+
     public IEnumerable<PaymentFacts> Payments =>
-        Facts.Outputs.Where(output => !output.Change).Select(output => new PaymentFacts(Facts.Txid, output.Address, output.Amount, null, Received));
+        Facts.Outputs.Where(output => !output.Change && output.Amount > 0).Select(output => new PaymentFacts(Facts.Txid, output.Address, output.Amount, null, Received)
+        {
+            Contested = Contested,
+            References = output.Reference is { } reference ? [reference] : null,
+        });
 
     /// <summary>Returns the transaction from the point of view of an address; null if it neither pays nor is paid.</summary>
     public HistoryFacts? For(string address)
@@ -76,7 +84,17 @@ internal sealed record PendingTransaction(Hash256 Txid, TransactionFacts Facts, 
         var (received, sent, isPart) = (0ul, 0ul, false);
         foreach (var output in Facts.Outputs.Where(output => output.Address == address)) (received, isPart) = (received + output.Amount, true);
         foreach (var input in Facts.Inputs.Where(input => input.Address == address)) (sent, isPart) = (sent + input.Amount!.Value, true);
-        return isPart ? new HistoryFacts(Facts.Txid, null, Received, received, sent, Coinbase: false) : null;
+        if (!isPart) return null;
+        var references = Facts.Outputs.Where(output => sent > 0 || output.Address == address).Select(output => output.Reference).OfType<string>().ToArray();
+        var others = (sent > 0 ? Facts.Outputs.Where(output => output.Amount > 0).Select(output => output.Address) : Facts.Inputs.Select(input => input.Address))
+            .Where(other => other is not null && other != address).Distinct().Take(2).ToArray();
+        return new HistoryFacts(Facts.Txid, null, Received, received, sent, Coinbase: false)
+        {
+            Contested = Contested,
+            References = references is [] ? null : references,
+            Other = others.FirstOrDefault(),
+            AndOthers = others.Length > 1 ? true : null,
+        };
     }
 }
 
@@ -103,8 +121,9 @@ internal sealed class LatestPayments(IBloomClient node, PendingTransactions memp
     {
         var tip = await node.Chain.GetTip(cancellation);
         if (_latest is { } known && known.Tip == tip.Hash) return known.Payments;
-        var payments = await node.Ledger.ListPayments(Math.Max(0, tip.Height - Blocks + 1), Blocks, PerBlock, cancellation);
-        PaymentFacts[] facts = [.. payments.Take(Limit).Select(payment => PaymentFacts.Of(payment))];
+        var payments = (await node.Ledger.ListPayments(Math.Max(0, tip.Height - Blocks + 1), Blocks, PerBlock, cancellation)).Take(Limit).ToArray();
+        var outputs = await PaidOutputs.Read(node, [.. payments.Select(payment => payment.Txid).Distinct()], SpentOutputs.MaxInAll, cancellation);
+        PaymentFacts[] facts = [.. payments.Select(payment => PaymentFacts.Of(payment) with { References = PaidOutputs.FindReferences(outputs[payment.Txid], payment.Address) })];
         _latest = new Found(tip.Hash, facts);
         return facts;
     }

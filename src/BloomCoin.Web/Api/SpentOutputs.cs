@@ -8,12 +8,15 @@ namespace BloomCoin.Web.Api;
 /// <summary>Describes transactions with the addresses and amounts of the outputs that they spend.</summary>
 internal static class SpentOutputs
 {
-    /// <summary>The number of outputs to read in one call, and for one answer. The largest block spends 300 000, which would take seconds.</summary>
-    private const int MaxOutputs = 1000, MaxInAll = 10_000;
+    /// <summary>The number of outputs to read in one call.</summary>
+    public const int MaxOutputs = 1000;
+
+    /// <summary>The number of outputs to read for one answer. The largest block spends 300 000, which would take seconds.</summary>
+    public const int MaxInAll = 10_000;
 
     public static async Task<IReadOnlyList<TransactionFacts>> Describe(IBloomClient node, IReadOnlyList<Transaction> transactions, CancellationToken cancellation)
     {
-        var wanted = transactions.Where(transaction => !transaction.IsCoinbase).SelectMany(transaction => transaction.Inputs).Select(input => input.Spends).Take(MaxInAll).ToArray();
+        var wanted = transactions.Where(transaction => !transaction.CreatesCoins).SelectMany(transaction => transaction.Inputs).Select(input => input.Spends).Take(MaxInAll).ToArray();
         var known = new Dictionary<OutPoint, TransactionOutput>(wanted.Length);
         foreach (var part in wanted.Chunk(MaxOutputs))
         {
@@ -22,7 +25,7 @@ internal static class SpentOutputs
 
         await AddPending(node, wanted, known, cancellation);
         return [.. transactions.Select(transaction => TransactionFacts.Of(
-            transaction, transaction.IsCoinbase ? [] : [.. transaction.Inputs.Select(input => known.TryGetValue(input.Spends, out var output) ? output : (TransactionOutput?)null)]))];
+            transaction, transaction.CreatesCoins ? [] : [.. transaction.Inputs.Select(input => known.TryGetValue(input.Spends, out var output) ? output : (TransactionOutput?)null)]))];
     }
 
     /// <summary>Adds outputs of pending transactions, which a pending transaction may spend.</summary>

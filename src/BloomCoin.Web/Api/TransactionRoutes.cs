@@ -9,11 +9,14 @@ using Microsoft.AspNetCore.Mvc;
 
 namespace BloomCoin.Web.Api;
 
-/// <summary>GET /transactions/{txid} and POST /transactions</summary>
+/// <summary>GET /transactions/{txid}, POST /transactions and POST /transactions/batch</summary>
 internal static class TransactionRoutes
 {
     /// <summary>The maximum size of the body: the longest relayed transaction as hexadecimal digits in JSON.</summary>
     private const int MaxBody = (2 * Payment.MaxLength) + 100;
+
+    /// <summary>The most transactions in one request, and the maximum size of its body: over 4000 bytes for each transaction.</summary>
+    private const int MaxBatch = 1000, MaxBatchBody = 8 << 20;
 
     public static void Map(IEndpointRouteBuilder api)
     {
@@ -25,6 +28,9 @@ internal static class TransactionRoutes
             .WithDescription("An accepted transaction is stored durably. You can safely submit it again. If it is already in a block, the answer contains the height.")
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).ProducesProblem(StatusCodes.Status413PayloadTooLarge)
             .WithMetadata(new RequestSizeLimitAttribute(MaxBody));
+        api.MapPost("/transactions/batch", SubmitAll).ForOperators().WithName("submitTransactions").WithSummary("Submits up to 1000 signed transactions").WithTags("Transactions")
+            .WithDescription("Answers for each transaction. All accepted ones are stored durably together, which is much faster than one after the other.")
+            .ProducesProblem(StatusCodes.Status413PayloadTooLarge).WithMetadata(new RequestSizeLimitAttribute(MaxBatchBody));
     }
 
     private static async Task<Results<Ok<FoundTransactionFacts>, ProblemHttpResult>> Get(
@@ -33,7 +39,12 @@ internal static class TransactionRoutes
         if (!Hash256.TryParse(txid, out var id)) return Problem.Malformed($"{txid} is not a transaction id of 64 hexadecimal digits");
         if (await Find(node, id, cancellation) is not var (transaction, block)) return Problem.Missing(Unknown(id));
         var facts = (await SpentOutputs.Describe(node, [transaction], cancellation))[0];
-        if (block is null) return TypedResults.Ok(new FoundTransactionFacts(facts, null, (await mempool.Read(cancellation)).FirstOrDefault(one => one.Facts.Txid == facts.Txid)?.Received));
+        if (block is null)
+        {
+            var received = (await mempool.Read(cancellation)).FirstOrDefault(one => one.Facts.Txid == facts.Txid)?.Received;
+            return TypedResults.Ok(new FoundTransactionFacts(facts, null, received) { Contested = (await node.Mempool.FindContested([id], cancellation))[0] ? true : null });
+        }
+
         return TypedResults.Ok(new FoundTransactionFacts(facts, new BlockPlaceFacts(
             block.Height, block.Hash.ToString(), ConfirmationFacts.Of(block.Confirmations), UtcTime.Format(BlockHeader.Read(block.Bytes).Timestamp))));
     }
@@ -58,7 +69,7 @@ internal static class TransactionRoutes
 
         // The block may not contain the transaction any more if the chain was reorganised between the two calls.
         var block = await node.Chain.FindBlockOf(id, cancellation);
-        return block?.Parse().Transactions.FirstOrDefault(one => one.Id == id) is { } confirmed ? (confirmed, block) : null;
+        return block?.ReadTransactions(block.Parse()).FirstOrDefault(one => one.Id == id) is { } confirmed ? (confirmed, block) : null;
     }
 
     private static string Unknown(Hash256 id) => $"transaction {id} is neither pending nor in a block of the best chain";
@@ -74,7 +85,31 @@ internal static class TransactionRoutes
             verdict.Explain(),
             statusCode: StatusCodes.Status422UnprocessableEntity,
             title: "The transaction was rejected",
-            extensions: [new("outcome", verdict.Outcome.ToString()), new("rule", verdict.Rule)]);
+            extensions: [new("outcome", verdict.Outcome.ToString()), new("rule", verdict.Rule), .. await DescribeRival(node, verdict, cancellation)]);
+    }
+
+    private static async Task<Results<Ok<SubmittedListFacts>, ProblemHttpResult>> SubmitAll(
+        IBloomClient node, PendingTransactions mempool, SignedTransactions transactions, CancellationToken cancellation)
+    {
+        if (transactions.Hex is not { Count: > 0 and <= MaxBatch } hex) return Problem.Malformed($"hex must be a list of 1 to {MaxBatch} transactions");
+        var all = new List<ReadOnlyMemory<byte>>(hex.Count);
+        foreach (var digits in hex)
+        {
+            if (!HexDigits.TryParse(digits, out var bytes)) return Problem.Malformed(FormattableString.Invariant($"transaction {all.Count + 1} is not an even number of hexadecimal digits"));
+            all.Add(bytes);
+        }
+
+        var report = await node.Transactions.Submit(TransactionBatch.Of(all), cancellation);
+        mempool.OnSubmitted();
+        return TypedResults.Ok(new SubmittedListFacts([.. report.Verdicts.Select(verdict =>
+            new SubmissionFacts(verdict.Txid?.ToString(), verdict.Outcome.ToString(), verdict.Height, verdict.IsHeld() ? null : verdict.Explain()))]));
+    }
+
+    private static async Task<IEnumerable<KeyValuePair<string, object?>>> DescribeRival(IBloomClient node, SubmitVerdict verdict, CancellationToken cancellation)
+    {
+        if (verdict.RivalHeight is not { } height || await node.Chain.ListBlocks(height, 1, cancellation) is not [var block]) return [];
+        var place = new BlockPlaceFacts(height, BlockHeader.HashOf(block.Header).ToString(), ConfirmationFacts.Of(block.Confirmations), UtcTime.Format(BlockHeader.Read(block.Header).Timestamp));
+        return [new("rival", place)];
     }
 }
 

@@ -5,6 +5,7 @@ using BloomCoin.Client;
 using BloomCoin.Client.Facts;
 using BloomCoin.Web.Api;
 using Microsoft.AspNetCore.Http.Json;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
@@ -16,7 +17,7 @@ namespace BloomCoin.Web.Live;
 /// <see cref="MaxWatchers"/> viewers, and at most <see cref="MaxPerAddress"/> per address, so that one client cannot exclude all others.
 /// </remarks>
 internal sealed class LiveFeed(
-    IBloomClient node, PendingTransactions mempool, LatestPayments payments, TimeProvider time, IOptions<JsonOptions> json) : BackgroundService
+    IBloomClient node, PendingTransactions mempool, LatestPayments payments, HealthCheckService checks, TimeProvider time, IOptions<JsonOptions> json) : BackgroundService
 {
     /// <summary>The maximum number of viewers of one silo.</summary>
     public const int MaxWatchers = 200;
@@ -34,10 +35,13 @@ internal sealed class LiveFeed(
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>The shortest time between two runs of the health checks.</summary>
+    private static readonly TimeSpan HealthInterval = TimeSpan.FromSeconds(1);
+
     /// <summary>How long a node may take to answer before the view reports it as lost.</summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
 
-    private static readonly LiveFrame Nothing = new(null, null, null, null, null);
+    private static readonly LiveFrame Nothing = new(null, null, null, null, null, null);
 
     private readonly NodePoll _poll = new(node);
     private readonly Lock _lock = new();
@@ -49,6 +53,11 @@ internal sealed class LiveFeed(
     private TaskCompletionSource<LiveFrame> _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private LiveFrame _latest = Nothing;
     private int _watchers, _polls;
+
+    /// <summary>The last run of the health checks. No frame waits for it, because a fault that viewers should see can make it slow.</summary>
+    private Task<HealthFacts>? _checking;
+
+    private long _checked;
 
     /// <summary>The number of viewers.</summary>
     public int Watchers => Volatile.Read(ref _watchers);
@@ -62,7 +71,7 @@ internal sealed class LiveFeed(
             if (_watchers == MaxWatchers || share == MaxPerAddress) return false;
             _viewers[caller] = share + 1;
             if (_watchers++ > 0) return true;
-            _latest = Nothing;   // the frame from before the pause is outdated
+            (_latest, _checking) = (Nothing, null);   // what is from before the pause is outdated
             _watched.TrySetResult();
             return true;
         }
@@ -114,7 +123,17 @@ internal sealed class LiveFeed(
         shown.SetResult(frame);
     }
 
-    private async Task<LiveFrame> Look(CancellationToken stopping)
+    private async Task<LiveFrame> Look(CancellationToken stopping) => await ReadNode(stopping) with { Health = ReadHealth(stopping) };
+
+    private string? ReadHealth(CancellationToken stopping)
+    {
+        var health = _checking is { IsCompletedSuccessfully: true } run ? Write(run.Result) : _latest.Health;
+        if (_checking is { IsCompleted: false } || (_checking is not null && time.GetElapsedTime(_checked) < HealthInterval)) return health;
+        (_checking, _checked) = (checks.Read(stopping), time.GetTimestamp());
+        return health;
+    }
+
+    private async Task<LiveFrame> ReadNode(CancellationToken stopping)
     {
         using var timeout = new CancellationTokenSource(AnswerTimeout, time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping, timeout.Token);
@@ -134,6 +153,7 @@ internal sealed class LiveFeed(
                 ReferenceEquals(blocks, _blocks) && _latest.Blocks is { } known ? known : Write(_blocks = blocks),
                 latestPayments,
                 peers,
+                Health: null,
                 Lost: null);
         }
         catch (Exception failure) when (!stopping.IsCancellationRequested && failure is not OutOfMemoryException)

@@ -21,7 +21,7 @@ internal static class LiveRoute
     public static void MapLive(this IEndpointRouteBuilder application) => application.MapGet(Path, Get)
         .RequireRateLimiting(ApiRate.Policy).DisableRequestTimeout().ExcludeFromDescription();
 
-    private static IResult Get(LiveFeed feed, IOptions<JsonOptions> json, IHostApplicationLifetime lifetime, HttpContext context)
+    private static IResult Get(LiveFeed feed, TimeProvider time, IOptions<JsonOptions> json, IHostApplicationLifetime lifetime, HttpContext context)
     {
         var caller = Caller.Of(context).Account;
         if (!feed.TryEnter(caller))
@@ -39,7 +39,7 @@ internal static class LiveRoute
         // When the host stops, it waits for open requests, and this one does not end by itself.
         var end = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, lifetime.ApplicationStopping);
         context.Response.RegisterForDispose(end);
-        return TypedResults.ServerSentEvents(Events(feed, JsonSerializer.Serialize(LiveGreeting.Current, json.Value.SerializerOptions), end.Token));
+        return new EventStream(Events(feed, JsonSerializer.Serialize(LiveGreeting.Current, json.Value.SerializerOptions), end.Token), time);
     }
 
     private static async IAsyncEnumerable<SseItem<string>> Events(LiveFeed feed, string greeting, [EnumeratorCancellation] CancellationToken cancellation)
@@ -50,6 +50,7 @@ internal static class LiveRoute
         while (await Moves(frames))
         {
             var frame = frames.Current;
+            if (IsNew(frame.Health, before?.Health)) yield return new SseItem<string>(frame.Health!, "health");
             if (frame.Lost is { } lost) yield return new SseItem<string>(lost, "lost");
             if (IsNew(frame.Peers, before?.Peers)) yield return new SseItem<string>(frame.Peers!, "peers");
             if (IsNew(frame.Blocks, before?.Blocks)) yield return new SseItem<string>(frame.Blocks!, "blocks");

@@ -35,6 +35,9 @@ internal sealed record LiveState(
 {
     public const int MaxContributions = 12;
 
+    /// <summary>Whether the chain goes on as it should; null if nobody expects blocks.</summary>
+    public PaceFacts? Pace { get; init; }
+
     public static LiveState Of(NodeSnapshot node, DateTimeOffset now) => new(
         now,
         node.Network,
@@ -47,7 +50,10 @@ internal sealed record LiveState(
         node.Merge?.Coherence,
         [.. (node.Round?.Contributors ?? []).Take(MaxContributions).Select(ContributionFacts.Of)],
         node.Merge?.Contributors ?? 0,
-        [.. node.Miners.Select(miner => new LiveMiner(MinerFacts.Of(miner.Key, miner.Value), miner.Value.Quantized.ToArray()))]);
+        [.. node.Miners.Select(miner => new LiveMiner(MinerFacts.Of(miner.Key, miner.Value), miner.Value.Quantized.ToArray()))])
+    {
+        Pace = node.Pace is { } pace ? PaceFacts.Of(pace) : null,
+    };
 }
 
 /// <summary>An active miner and its oscillators.</summary>
@@ -101,5 +107,6 @@ internal sealed record LivePeers(int Total, int SilentGateways, IReadOnlyList<Li
 /// <param name="Blocks">The newest blocks as JSON.</param>
 /// <param name="Payments">A <see cref="LivePayments"/> as JSON.</param>
 /// <param name="Peers">A <see cref="LivePeers"/> as JSON.</param>
+/// <param name="Health">The <see cref="HealthFacts"/> of this silo as JSON; null before the first checks have ended.</param>
 /// <param name="Lost">The reason why the node does not answer, as JSON; null while it answers.</param>
-internal sealed record LiveFrame(string? State, string? Blocks, string? Payments, string? Peers, string? Lost);
+internal sealed record LiveFrame(string? State, string? Blocks, string? Payments, string? Peers, string? Health, string? Lost);

@@ -11,7 +11,7 @@ const pages = {
   search: () => import("./search.js"),
 };
 
-const [, name, id] = location.pathname.split("/");
+const [name, id] = location.pathname.slice(new URL(document.baseURI).pathname.length).split("/");
 const { show } = await pages[name]();
 element(name ? "page" : "home").hidden = false;
 const showing = show(decodeURIComponent(id ?? ""));

@@ -14,11 +14,11 @@ const PageSize = 25, MostSides = 5;
 export async function show(name) {
   const [block, tip] = await Promise.all([get(`blocks/${name}?limit=${PageSize}`), get("tip")]);
   const { header } = block, isBest = header.branch === "best";
-  const next = make("a", { rel: "next", hidden: !isBest || header.height >= tip.height, href: `/block/${header.height + 1}` }, "Next →");
+  const next = make("a", { rel: "next", hidden: !isBest || header.height >= tip.height, href: `block/${header.height + 1}` }, "Next →");
   const state = make("p", { className: "state" }), list = make("div"), more = make("button", { type: "button", className: "more" }, "Show more");
   replace(element("page"), [
     title(`Block ${number(header.height)}`, make("nav", { "aria-label": "Neighbours" },
-      header.height > 0 && make("a", { rel: "prev", href: `/block/${isBest ? header.height - 1 : header.previous}` }, "← Previous"), next)),
+      header.height > 0 && make("a", { rel: "prev", href: `block/${isBest ? header.height - 1 : header.previous}` }, "← Previous"), next)),
     make("div", { className: "columns" },
       make("section", null, state, summary(block)),
       make("section", { className: "seal" }, make("h2", null, "The bloom that sealed it"),
@@ -26,7 +26,7 @@ export async function show(name) {
         make("canvas", { id: "bloomed", role: "img", "aria-label": `Oscillators with a coherence of ${header.order_parameter.toFixed(2)}` }),
         make("p", { className: "reading" }, make("span", null, "coherence ", make("b", null, header.order_parameter.toFixed(3)))))),
     make("section", null, make("h2", null, block.transaction_count === 1 ? "1 transaction" : `${number(block.transaction_count)} transactions`),
-      make("p", { className: "note" }, "The first one pays the miner of the block. The others are payments."), list, more),
+      header.height > 0 && make("p", { className: "note" }, "The first one pays the miner of the block. The others are payments."), list, more),
   ]);
 
   new List(list, more, "transactions", "txid", transaction => transactionCard(transaction, MostSides)).update(block);
@@ -56,7 +56,7 @@ const summary = ({ header, sealer, interval, certificate, bytes, work }) => [
     ["Hash", make("span", { className: "hash whole" }, header.hash), "Identifies the block and all before it."],
   ]),
   make("details", { open: matchMedia("(min-width: 62rem)").matches }, make("summary", null, "All fields"), facts([
-    ["Previous block", header.height === 0 ? undefined : make("a", { href: `/block/${header.previous}`, className: "hash whole" }, header.previous)],
+    ["Previous block", header.height === 0 ? undefined : make("a", { href: `block/${header.previous}`, className: "hash whole" }, header.previous)],
     ["Merkle root", make("span", { className: "hash whole" }, header.merkle_root), "Covers all transactions."],
     ["Bloom", `rounds ${number(certificate.bloom_start)} to ${number(certificate.bloom_end)}, least coherence ${certificate.least_r.toFixed(3)} of ${certificate.threshold.toFixed(3)} needed`],
     ["Mean phase", `${header.mean_phase.toFixed(3)} rad`],

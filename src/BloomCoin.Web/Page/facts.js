@@ -1,4 +1,4 @@
-// Parts that several pages use: a title, a list of facts, and the confirmations of a block.
+// Parts that several pages use: a title, a list of facts, the confirmations of a block, and the state of a pending payment.
 import { make } from "./dom.js";
 
 export function title(words, ...more) {
@@ -14,3 +14,6 @@ export const facts = rows => make("dl", { className: "facts" }, rows.filter(([, 
 export const isFinal = confirmations => confirmations === undefined || confirmations.sealers >= confirmations.majority;
 
 export const confirmed = ({ sealers, total }) => `confirmed by ${sealers} of ${total} ${total === 1 ? "sealer" : "sealers"}`;
+
+// Says that a payment waits for a block. A contested one can still be lost: another transaction spends the same coins.
+export const pendingBadge = contested => make("span", { className: "badge pending" }, contested ? "contested" : "pending");

@@ -5,8 +5,9 @@ import { bloomOf } from "./certificate.js";
 import { Chart } from "./chart.js";
 import { Circle, orderOf } from "./circle.js";
 import { element, make, replace, text } from "./dom.js";
+import { pendingBadge } from "./facts.js";
 import { on } from "./live.js";
-import { addressLink, ago, duration, number, paymentLink, percent, secondsSince } from "./values.js";
+import { addressLink, ago, duration, number, paymentLink, percent, references, secondsSince } from "./values.js";
 
 const Merge = "merge", Settling = 3000, BloomShown = 1200, MaxNetworks = 5;
 
@@ -41,6 +42,7 @@ function showState(next) {
   state = next;
   text("height", number(state.height));
   text("age", duration(secondsSince(state.tip_time)));
+  text("pace", state.pace?.state === "idle" ? "ago; the next comes with a payment" : "ago");
   chart.add(state.coherence ?? state.miners[0]?.facts.coherence, state.working_height);
   showOscillators();
   showWhetherMining();
@@ -124,7 +126,8 @@ function showPayments({ pending, payments }) {
   replace(element("payments"), payments.map(payment => make("li", null,
     paymentLink(payment.txid, payment.amount),
     make("span", null, "to ", addressLink(payment.to)),
-    payment.height === undefined ? make("span", { className: "badge pending" }, "pending") : ago(payment.time))));
+    payment.height === undefined ? pendingBadge(payment.contested) : ago(payment.time),
+    references(payment.references))));
 }
 
 function showPeers({ total, networks }) {

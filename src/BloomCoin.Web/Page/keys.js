@@ -1,4 +1,7 @@
-// Ed25519 keys (RFC 8032) in the browser. A key is kept in localStorage as the text of a key file, which the bloom command reads too.
+// Ed25519 keys (RFC 8032) in the browser. A key is kept in localStorage as the text of a key file, which the bloom command reads too. An encrypted one stays
+// encrypted there: it has an address, and unlock(password) returns the key that signs.
+import { decrypt } from "./pkcs8.js";
+
 const Stored = "bloomcoin.key", SeedLength = 32;
 
 // The bytes before the seed in PKCS #8 (RFC 8410).
@@ -20,27 +23,53 @@ export const newKey = () => fromSeed(crypto.getRandomValues(new Uint8Array(SeedL
 // Everybody has the devnet's only sealer key, which owns all its rewards (spec/networks 1.4).
 export const devnetKey = async () => fromSeed(new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode("BloomCoin devnet"))));
 
-export async function fromSeed(seed) {
-  const key = await crypto.subtle.importKey("pkcs8", new Uint8Array([...Pkcs8, ...seed]), "Ed25519", true, ["sign"]);
-  const { x } = await crypto.subtle.exportKey("jwk", key), address = Uint8Array.fromBase64(x, { alphabet: "base64url" }).toHex();
+export const fromSeed = seed => fromPkcs8(new Uint8Array([...Pkcs8, ...seed]));
+
+async function fromPkcs8(bytes) {
+  const key = await crypto.subtle.importKey("pkcs8", bytes, "Ed25519", true, ["sign"]);
+  const { x, d } = await crypto.subtle.exportKey("jwk", key), [address, seed] = [x, d].map(part => Uint8Array.fromBase64(part, { alphabet: "base64url" }).toHex());
   return {
     address,
-    file: `# BloomCoin key: anyone who has the seed can spend what the address owns\naddress ${address}\nseed ${seed.toHex()}\n`,
+    file: `# BloomCoin key: anyone who has the seed can spend what the address owns\naddress ${address}\nseed ${seed}\n`,
     sign: async bytes => new Uint8Array(await crypto.subtle.sign("Ed25519", key, bytes)),
   };
 }
 
-// Reads a key file. Throws an error that says what is wrong with it.
-export async function fromFile(text) {
-  const [seed, address] = ["seed", "address"].map(name => {
-    const lines = [...text.matchAll(new RegExp(`^${name} +([0-9a-fA-F]{64})[ \\r]*$`, "gm"))];
-    if (lines.length !== 1) throw new Error(`This is not a key file: it has no line "${name}" with 64 hexadecimal digits.`);
-    return lines[0][1].toLowerCase();
-  });
+// Returns the text of a file, which an editor may have saved in UTF-16.
+export async function textOf(file) {
+  const bytes = new Uint8Array(await file.arrayBuffer()), mark = (bytes[0] << 8) | bytes[1];
+  return new TextDecoder(mark === 0xfffe ? "utf-16le" : mark === 0xfeff ? "utf-16be" : "utf-8").decode(bytes);
+}
+
+const lineOf = (text, name) => {
+  const lines = [...text.matchAll(new RegExp(`^[ \\t]*${name}[ \\t]+([0-9a-fA-F]{64})[ \\t]*(?:#.*)?$`, "gm"))];
+  return lines.length === 1 ? lines[0][1].toLowerCase() : undefined;
+};
+
+// Returns whether the text of a key file needs a password.
+export const isEncrypted = text => text.includes("BEGIN ENCRYPTED PRIVATE KEY");
+
+// Reads the text of a key file, also one that openssl has made. Throws an error that says what is wrong with it.
+export async function fromFile(text, password) {
+  const address = lineOf(text, "address"), pem = /-----BEGIN (ENCRYPTED )?PRIVATE KEY-----([^-]+)-----END/.exec(text);
+  if (pem) {
+    const bytes = Uint8Array.fromBase64(pem[2]), key = await fromPkcs8(pem[1] ? await decrypt(bytes, password) : bytes);
+    if (address && key.address !== address) throw new Error("The key in this file does not belong to its address.");
+    return pem[1] ? locked(key.address, address ? text : `address ${key.address}\n${text}`) : key;
+  }
+
+  const seed = lineOf(text, "seed"), missing = !seed ? "seed" : !address ? "address" : undefined;
+  if (missing) throw new Error(`This is not a key file: it has no line "${missing}" with 64 hexadecimal digits.`);
   const key = await fromSeed(Uint8Array.fromHex(seed));
   if (key.address !== address) throw new Error("The seed in this file does not belong to its address.");
   return key;
 }
+
+const locked = (address, file) => ({
+  address,
+  file,
+  unlock: async password => fromPkcs8(await decrypt(Uint8Array.fromBase64(/KEY-----([^-]+)-----END/.exec(file)[1]), password)),
+});
 
 export const save = key => localStorage.setItem(Stored, key.file);
 
@@ -48,5 +77,5 @@ export const forget = () => localStorage.removeItem(Stored);
 
 export async function load() {
   const text = localStorage.getItem(Stored);
-  return text === null ? undefined : fromFile(text);
+  return text === null ? undefined : isEncrypted(text) ? locked(lineOf(text, "address"), text) : fromFile(text);
 }

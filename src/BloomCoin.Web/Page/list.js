@@ -1,6 +1,8 @@
 // A list, newest items first. The newest ones may change at any time; older pages are loaded by scrolling or with the button below the list.
 import { get } from "./api.js";
 
+const textOf = item => JSON.stringify(item, (_, value) => typeof value === "bigint" ? String(value) : value);
+
 export class List {
   #body;
   #button;
@@ -37,7 +39,7 @@ export class List {
     }
 
     for (const item of newest.slice(0, last + 1).toReversed()) {
-      const before = this.#shown.get(item[this.#key]), json = JSON.stringify(item);
+      const before = this.#shown.get(item[this.#key]), json = textOf(item);
       const node = before?.json === json ? before.node : this.#create(item, json);
       if (!before) node.classList.add("fresh");
       else if (before.node !== node) before.node.replaceWith(node);
@@ -54,7 +56,7 @@ export class List {
 
   #append(page) {
     for (const item of page[this.#items]) {
-      if (!this.#shown.has(item[this.#key])) this.#body.append(this.#create(item, JSON.stringify(item)));
+      if (!this.#shown.has(item[this.#key])) this.#body.append(this.#create(item, textOf(item)));
     }
 
     this.#next = page.next;

@@ -1,10 +1,10 @@
 // The node's live updates, which arrive as server-sent events.
-import { element, text } from "./dom.js";
+import { element, make, replace, text } from "./dom.js";
 import { setClock } from "./values.js";
 
 const RetryAfter = 2000, SilentAfter = 5000;
 
-const handlers = { hello: [], state: [], blocks: [], payments: [], peers: [], lost: [] };
+const handlers = { hello: [], state: [], blocks: [], payments: [], peers: [], health: [], lost: [] };
 let events = null, lastEvent = 0;
 
 // Calls a function, which may be asynchronous, with the data of each event of a kind.
@@ -25,6 +25,10 @@ on("state", state => {
   text("network", state.network);
   status("live", "live");
 });
+on("health", ({ reasons }) => {
+  element("attention").hidden = reasons.length === 0;
+  replace(element("attention"), reasons.map(reason => make("li", null, reason)));
+});
 on("lost", why => status("lost", `the node does not answer: ${why.reason}`));
 
 // Connects while the page is visible. A browser keeps at most six connections to a host, and pages in other tabs need them too.
@@ -38,7 +42,7 @@ export function connect() {
 
 function open() {
   if (events) return;
-  const source = events = new EventSource("/live");
+  const source = events = new EventSource("live");
   for (const kind of Object.keys(handlers)) {
     source.addEventListener(kind, event => {
       lastEvent = Date.now();

@@ -6,6 +6,6 @@ const pages = { block: "block", transaction: "tx", address: "address" };
 export async function show() {
   const wanted = (new URLSearchParams(location.search).get("q") ?? "").trim();
   document.querySelector("header input").value = wanted;
-  const { kind } = await get(`search?q=${encodeURIComponent(wanted)}`);
-  location.replace(`/${pages[kind]}/${wanted}`);
+  const { kind, id } = await get(`search?q=${encodeURIComponent(wanted)}`);
+  location.replace(`${pages[kind]}/${wanted.length < id.length ? wanted : id}`);   // the height of a block, or the digits as the node writes them
 }

@@ -2,7 +2,7 @@
 import { get } from "./api.js";
 import { element, make, replace } from "./dom.js";
 import { confirmed, facts, isFinal, title } from "./facts.js";
-import { onTip } from "./live.js";
+import { on, onTip } from "./live.js";
 import { transactionCard } from "./transactions.js";
 import { ago, blockLink, bloom, number } from "./values.js";
 
@@ -10,13 +10,14 @@ const MostSides = 1000;
 
 export async function show(txid) {
   const found = await get(`transactions/${txid}`), { transaction } = found;
-  const paid = transaction.outputs.filter(output => !output.change).reduce((sum, output) => sum + output.amount, 0);
+  const paid = transaction.outputs.filter(output => !output.change).reduce((sum, output) => sum + BigInt(output.amount), 0n);
+  const isStart = !transaction.coinbase && transaction.inputs.length === 0;
   replace(element("page"), [
-    title(`${transaction.coinbase ? "Reward" : "Payment"} of ${bloom(paid)}`),
+    title(`${transaction.coinbase ? "Reward" : isStart ? "Allocation" : "Payment"} of ${bloom(paid)}`),
     make("section", null,
       stateOf(txid, found),
       transactionCard(transaction, MostSides, false),
-      !transaction.coinbase && make("p", { className: "note" }, "A payment spends whole amounts that the payer has received. What is left returns as change.")),
+      !transaction.coinbase && !isStart && make("p", { className: "note" }, "A payment spends whole amounts that the payer has received. What is left returns as change.")),
     make("section", null, facts([
       ["Transaction id", make("span", { className: "hash whole" }, transaction.txid)],
       ["Time", ago(found.block?.time ?? found.received)],
@@ -26,17 +27,23 @@ export async function show(txid) {
   ]);
 }
 
-// An element that says whether a transaction is pending, in a block or final. It follows the chain until the transaction is final.
+// An element that says whether a transaction is pending, in a block or final. It follows the node until the transaction is final.
 export function stateOf(txid, found) {
   const shown = make("p", { className: "state", role: "status" });
-  const update = ({ block }) => {
+  const update = ({ block, contested, isGone }) => {
     shown.className = `state ${block && isFinal(block.confirmations) ? "final" : "open"}`;
-    replace(shown, !block ? ["Pending: waits for the next block."] : ["In block ", blockLink(block.height),
-      !block.confirmations ? "." : isFinal(block.confirmations) ? `, final: ${confirmed(block.confirmations)}.` : `, ${confirmed(block.confirmations)}.`]);
+    replace(shown, isGone ? ["Not paid: this transaction is neither pending nor in a block any more."]
+      : contested ? ["Contested: another transaction spends the same coins, and only one of them can be in a block."]
+      : !block ? ["Pending: waits for the next block."]
+      : ["In block ", blockLink(block.height), !block.confirmations ? "." : isFinal(block.confirmations) ? `, final: ${confirmed(block.confirmations)}.` : `, ${confirmed(block.confirmations)}.`]);
+  };
+  const follow = async () => {
+    if (found.block && isFinal(found.block.confirmations)) return;
+    found = await get(`transactions/${txid}`).catch(failure => failure.status === 404 ? { isGone: true } : Promise.reject(failure));
+    update(found);
   };
   update(found);
-  onTip(async () => {
-    if (!found.block || !isFinal(found.block.confirmations)) update(found = await get(`transactions/${txid}`));
-  });
+  onTip(follow);
+  on("payments", follow);   // a pending payment can become contested
   return shown;
 }

@@ -1,6 +1,6 @@
 // A transaction as a card: who pays on the left, who is paid on the right.
 import { make } from "./dom.js";
-import { addressLink, bloom, paymentLink, transactionLink } from "./values.js";
+import { addressLink, bloom, paymentLink, references, transactionLink } from "./values.js";
 
 // Shows up to a number of inputs and outputs each. The heading is left out on the page of the transaction itself.
 export function transactionCard(transaction, most, hasHeading = true) {
@@ -10,14 +10,27 @@ export function transactionCard(transaction, most, hasHeading = true) {
     make("div", { className: "flow" },
       make("ul", { "aria-label": "from" }, coinbase
         ? make("li", null, make("span", { className: "note" }, "new coins, and the fees of the block"))
+        : inputs.length === 0 ? make("li", null, make("span", { className: "note" }, "coins that exist from the start of the network"))
         : sides(inputs, most, input => [
           input.address ? addressLink(input.address) : "unknown",
           input.amount === undefined ? transactionLink(input.output.split(":")[0]) : paymentLink(input.output.split(":")[0], input.amount),
         ])),
-      make("ul", { "aria-label": "to" }, sides(outputs, most, output => [
+      make("ul", { "aria-label": "to" }, sides(withoutTexts(outputs), most, output => [
         make("span", null, addressLink(output.address), output.change && make("span", { className: "note" }, " change")),
         make("span", { className: "amount" }, bloom(output.amount)),
+        references(output.reference && [output.reference]),
       ]))));
+}
+
+// Leaves out the outputs of amount 0 that hold the reference of the output before them.
+function withoutTexts(outputs) {
+  let isText = false;
+  return outputs.filter(({ amount, reference }) => {
+    isText = amount === 0 && isText;
+    if (isText) return false;
+    isText = reference !== undefined;
+    return true;
+  });
 }
 
 const sides = (all, most, show) => [

@@ -1,7 +1,11 @@
 // How the pages write amounts, times, hashes, and the links to them.
+import { format } from "./addressText.js";
 import { make } from "./dom.js";
 
 export const UnitsPerBloom = 1e8;
+
+// What follows amounts. The node writes it into the page.
+export const symbol = document.documentElement.dataset.symbol;
 
 const Start = 8, End = 6;   // the digits of a hash that are shown in lists
 
@@ -9,11 +13,13 @@ export const number = value => value.toLocaleString("en");
 
 export const percent = part => `${(100 * part).toFixed(0)} %`;
 
-// Writes units as BLOOM, with as many decimals as needed. Computes with integers, because a quotient could lose units.
-export function bloom(units) {
-  const decimals = String(units % UnitsPerBloom).padStart(8, "0").replace(/0+$/, "");
-  return `${number(Math.floor(units / UnitsPerBloom))}${decimals && `.${decimals}`} BLOOM`;
+// Writes units, a number or a BigInt, in coins with as many decimals as needed. Computes with integers, because a quotient could lose units.
+export function coins(units, write = String) {
+  const all = BigInt(units), whole = BigInt(UnitsPerBloom), decimals = String(all % whole).padStart(8, "0").replace(/0+$/, "");
+  return `${write(all / whole)}${decimals && `.${decimals}`}`;
 }
+
+export const bloom = units => `${coins(units, number)} ${symbol}`;
 
 // Writes seconds in the largest unit: 4 s, 12 min, 3 h, 5 d, 2 y.
 export function duration(seconds) {
@@ -24,13 +30,19 @@ export function duration(seconds) {
 
 export const short = hash => `${hash.slice(0, Start)}…${hash.slice(-End)}`;
 
-export const blockLink = (height, words = number(height)) => make("a", { href: `/block/${height}` }, words);
+export const blockLink = (height, words = number(height)) => make("a", { href: `block/${height}` }, words);
 
-export const transactionLink = txid => make("a", { href: `/tx/${txid}`, className: "hash", title: txid }, short(txid));
+export const transactionLink = txid => make("a", { href: `tx/${txid}`, className: "hash", title: txid }, short(txid));
 
-export const paymentLink = (txid, amount) => make("a", { href: `/tx/${txid}`, className: "amount" }, bloom(amount));
+export const paymentLink = (txid, amount) => make("a", { href: `tx/${txid}`, className: "amount" }, bloom(amount));
 
-export const addressLink = address => make("a", { href: `/address/${address}`, className: "hash", title: address }, short(address));
+export function addressLink(address) {
+  const text = format(address);
+  return make("a", { href: `address/${address}`, className: "hash", title: text }, short(text));
+}
+
+// What payments are for. Strangers write these texts: <bdi> keeps letters that are written from right to left from reordering the amount beside them.
+export const references = texts => texts && make("span", { className: "references" }, texts.map(text => make("bdi", null, text)));
 
 // The node's clock minus that of the browser, in milliseconds. An age must not depend on the browser's clock.
 let ahead = 0;

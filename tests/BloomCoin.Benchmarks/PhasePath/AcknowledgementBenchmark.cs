@@ -3,7 +3,7 @@ using System.Globalization;
 using BloomCoin.Abstractions;
 using BloomCoin.Benchmarks.Sockets;
 using BloomCoin.Gateway.Phases;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing;
 
 namespace BloomCoin.Benchmarks.PhasePath;

@@ -8,8 +8,8 @@ using BloomCoin.Phases;
 namespace BloomCoin.Benchmarks.PhasePath;
 
 /// <summary>
-/// Measures the work of a height's grain for a batch of 100 trusted peers from one of two gateways. The baseline is its work for gateways of version
-/// 0.1.0: it adds the contributions and merges those of all peers.
+/// Measures the work of a height's grain for a batch of 100 trusted peers from one of two gateways. The baseline is its work if gateways sent no sums:
+/// it would add the contributions and merge those of all peers.
 /// </summary>
 [MemoryDiagnoser]
 public class HeightBenchmark

@@ -1,7 +1,7 @@
 using System.Globalization;
 using BloomCoin.Benchmarks.Sockets;
 using BloomCoin.Chain;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing;
 
 namespace BloomCoin.Benchmarks.Serving;

@@ -1,5 +1,5 @@
 using BloomCoin.Benchmarks.Sockets;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Benchmarks.Serving;
 

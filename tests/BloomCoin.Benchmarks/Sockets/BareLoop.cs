@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
-using BloomCoin.Protocol.Frames;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Benchmarks.Sockets;
 

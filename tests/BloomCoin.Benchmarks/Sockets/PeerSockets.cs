@@ -1,9 +1,8 @@
 using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Phases;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
 
 namespace BloomCoin.Benchmarks.Sockets;
 

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing;
 
 namespace BloomCoin.Benchmarks.Sockets;
@@ -78,7 +79,7 @@ internal static class ReceiveBenchmark
         for (var run = 0; run < 50; run++)
         {
             var start = Stopwatch.GetTimestamp();
-            for (var count = 0; count < 10_000; count++) Protocol.Frames.FrameChecksum.Of(PeerSockets.Phase.AsSpan(Protocol.Frames.FrameHeader.Size));
+            for (var count = 0; count < 10_000; count++) FrameChecksum.Of(PeerSockets.Phase.AsSpan(FrameHeader.Size));
             best = Math.Min(best, Stopwatch.GetElapsedTime(start).TotalNanoseconds / 10_000);
         }
 

@@ -1,7 +1,7 @@
 using System.Data.Common;
 using System.Globalization;
 using BloomCoin.Chain;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Testing;
 using Microsoft.Data.Sqlite;
 using Npgsql;

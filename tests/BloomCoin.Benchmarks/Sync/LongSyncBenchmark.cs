@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
-using BloomCoin.Protocol.Frames;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing;
 using BloomCoin.Testing.Peers;
 

@@ -26,6 +26,8 @@ public sealed class BalanceCommandTests : IDisposable
             total            11.85410197 BLOOM
             spendable        5.00000001 BLOOM
             immature         6.85410196 BLOOM
+            available        5.00000001 BLOOM
+            waiting          0.00000000 BLOOM
             outputs          3
             unspent          {old.TxId}:1 5.00000000 BLOOM height 3 coinbase
             unspent          {young.TxId}:1 6.85410196 BLOOM height 4 immature
@@ -33,6 +35,14 @@ public sealed class BalanceCommandTests : IDisposable
 
             """.ReplaceLineEndings(),
             _app.Output);
+    }
+
+    [Fact]   // the balance of the last block still has the whole coin
+    public async Task What_is_available_includes_pending_payments_and_their_change()
+    {
+        _node.Waiting.Add(TestBlocks.Spend(_node.Own(TestBlocks.Alice, 500), 200, TestBlocks.Alice));
+        Assert.Equal(0, await _app.Run("balance", TestBlocks.Alice.ToString()));
+        Assert.Equal(("0.00000500 BLOOM", "0.00000200 BLOOM"), (_app.Fact("spendable"), _app.Fact("available")));
     }
 
     [Fact]

@@ -138,7 +138,7 @@ public sealed class CommandLineTests : IDisposable
     public static TheoryData<string> Verbs =>
     [
         "status", "tip", "blocks", "block", "header", "tx", "mempool", "phases", "addresses", "watch", "top", "events", "peers", "peer", "connect", "disconnect", "bans", "ban",
-        "unban", "keygen", "balance", "history", "pay", "send", "import", "export", "network",
+        "unban", "keygen", "balance", "history", "pay", "request", "send", "import", "export", "network",
     ];
 
     [Theory, MemberData(nameof(Verbs))]
@@ -187,7 +187,7 @@ public sealed class CommandLineTests : IDisposable
     public async Task Help_lists_the_exit_codes()
     {
         await _app.Run("--help");
-        Assert.All(["Exit codes:", "0    success", "1    rejected", "2    an invalid command line", "130  stopped"],
+        Assert.All(["Exit codes:", "0    success", "1    rejected", "2    an invalid command line", "3    done, but", "130  stopped"],
             line => Assert.Contains(line, _app.Output, StringComparison.Ordinal));
     }
 

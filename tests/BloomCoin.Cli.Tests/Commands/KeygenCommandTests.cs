@@ -21,6 +21,19 @@ public sealed class KeygenCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task An_encrypted_key_takes_the_password_from_redirected_input()
+    {
+        _app.Input = new StringReader("secret\n");
+        Assert.Equal(0, await _app.Run("keygen", _app.PathOf("my.key"), "--password"));
+        var (key, fault) = KeyFile.Read(_app.PathOf("my.key"), () => "secret");
+        Assert.Null(fault);
+        using (key) Assert.Equal(key!.Address.ToString(), _app.Fact("address"));
+
+        Assert.Equal(2, await _app.Run("keygen", _app.PathOf("other.key"), "--password"));   // there is no other line
+        Assert.Equal($"bloom: the password is empty{Environment.NewLine}", _app.Error);
+    }
+
+    [Fact]
     public async Task The_key_of_the_devnet_is_written_on_request()
     {
         Assert.Equal(0, await _app.Run("keygen", _app.PathOf("dev.key"), "--devnet"));

@@ -36,6 +36,38 @@ public sealed class NetworkCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task Coins_belong_to_a_key_of_their_own_and_blocks_create_no_others()
+    {
+        Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "3", "--coins", "30000000.5"));
+        var network = NetworkDefinition.Parse(await File.ReadAllBytesAsync(Path.Combine(Folder, "network.json")));
+        using var treasury = KeyFile.Read(Path.Combine(Folder, "treasury.key")).Key!;
+        Assert.Equal((0ul, 300u, "BLOOM"), (network.Reward, network.IdleTime, network.Symbol));
+        Assert.Equal([new(Constants.MaxAmount, treasury.Address), new(900_000_050_000_000, treasury.Address)], network.Allocations);
+        Assert.Contains($"  ./dev bloom pay {Folder}/treasury.key ADDRESS 1.5\n", _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Coins_can_belong_to_others_who_are_named_or_in_a_table()
+    {
+        var payees = _app.FileWith(System.Text.Encoding.UTF8.GetBytes($"address;amount;reference\n{TestBlocks.Alice};1,25;Alice\n{TestBlocks.Bob};2;Bob\n"));
+        Assert.Equal(0, await _app.Run(
+            "network", "new", Folder, "--sealers", "1", "--allocate", $"{TestBlocks.Bob}=7", "--allocate", payees, "--reward", "2.5", "--idle-time", "1m", "--symbol", "SHOP"));
+        var network = NetworkDefinition.Parse(await File.ReadAllBytesAsync(Path.Combine(Folder, "network.json")));
+        Assert.Equal((250_000_000ul, 60u, "SHOP"), (network.Reward, network.IdleTime, network.Symbol));
+        Assert.Equal([new(700_000_000, TestBlocks.Bob), new(125_000_000, TestBlocks.Alice), new(200_000_000, TestBlocks.Bob)], network.Allocations);
+        Assert.False(File.Exists(Path.Combine(Folder, "treasury.key")));
+        Assert.Equal("2.50000000 SHOP a block", _app.Fact("reward"));
+    }
+
+    [Fact]
+    public async Task Without_coins_the_definition_says_nothing_about_them()
+    {
+        Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "1"));
+        using var file = JsonDocument.Parse(await File.ReadAllBytesAsync(Path.Combine(Folder, "network.json")));
+        Assert.Equal(["name", "genesisTime", "blockTime", "sealers"], file.RootElement.EnumerateObject().Select(field => field.Name));
+    }
+
+    [Fact]
     public async Task The_output_says_how_to_start_the_nodes_and_what_is_secret()
     {
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "3"));
@@ -45,6 +77,24 @@ public sealed class NetworkCommandTests : IDisposable
         Assert.Contains("whoever has 2 of the 3 controls the network", _app.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("Warning", _app.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("seed", _app.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task With_seeds_the_commands_listen_where_other_nodes_look_for_them()
+    {
+        string[] seeds = ["127.0.0.1:31000", "203.0.113.7:8333", "shop.example.org:9000", "[2001:4860::1]:8333"];
+        Assert.Equal(0, await _app.Run(["network", "new", Folder, "--sealers", "5", .. seeds.SelectMany(seed => new[] { "--seed", seed })]));
+        string[] settings =
+        [
+            " --Bloom:Gateway:Listen=127.0.0.1:31000",
+            " --Bloom:Gateway:Listen=0.0.0.0:8333 --Bloom:Gateway:ExternalAddress=203.0.113.7:8333",
+            " --Bloom:Gateway:Listen=0.0.0.0:9000",
+            " --Bloom:Gateway:Listen=[::]:8333 --Bloom:Gateway:ExternalAddress=[2001:4860::1]:8333",
+            "",
+        ];
+        for (var i = 0; i < settings.Length; i++)
+            Assert.Contains($"/sealer-{i + 1}.key{settings[i]}\n", _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
+        Assert.Equal(["203.0.113.7:8333", "shop.example.org:9000"], seeds.Where(seed => _app.Output.Contains($"Warning: {seed} is an address for examples", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -69,7 +119,7 @@ public sealed class NetworkCommandTests : IDisposable
     public async Task An_invalid_name_creates_nothing(string name)
     {
         Assert.Equal(2, await _app.Run("network", "new", _app.PathOf(name), "--sealers", "1"));
-        Assert.StartsWith($"bloom: cannot create the network: name = {name}; accepted: ", _app.Error, StringComparison.Ordinal);
+        Assert.StartsWith($"bloom: cannot create the network: name = \"{name}\"; accepted: ", _app.Error, StringComparison.Ordinal);
         Assert.False(Path.Exists(_app.PathOf(name)));
     }
 
@@ -80,6 +130,13 @@ public sealed class NetworkCommandTests : IDisposable
     [InlineData("1s is not a duration from 2s to 1h", "--sealers", "3", "--block-time", "1s")]
     [InlineData("61m is not a duration from 2s to 1h", "--sealers", "3", "--block-time", "61m")]
     [InlineData("--seed example.org is not HOST:PORT", "--sealers", "3", "--seed", "example.org")]
+    [InlineData("1.5.5 is not an amount in coins", "--sealers", "3", "--coins", "1.5.5")]
+    [InlineData("allocations = 90000001 coins together; accepted: at most 90000000", "--sealers", "3", "--coins", "90000001")]
+    [InlineData("reward = 1001; accepted: 0 to 1000 coins", "--sealers", "3", "--reward", "1001")]
+    [InlineData("11m is not a duration from 2s to 10m", "--sealers", "3", "--idle-time", "11m")]
+    [InlineData("symbol = \"shop\"; accepted: 1 to 8 of A-Z and 0-9, a letter first", "--sealers", "3", "--symbol", "shop")]
+    [InlineData("f8ec1bcac7a10864e618e456fc0937a99840fcf7f0ab9335e312ae888c1c2d20 is nobody's address", "--sealers", "3", "--allocate", "f8ec1bcac7a10864e618e456fc0937a99840fcf7f0ab9335e312ae888c1c2d20=1")]
+    [InlineData("cannot read nobody.csv", "--sealers", "3", "--allocate", "nobody.csv")]
     public async Task An_invalid_option_exits_2_with_what_is_accepted(string error, params string[] options)
     {
         Assert.Equal(2, await _app.Run(["network", "new", Folder, .. options]));
@@ -117,6 +174,31 @@ public sealed class NetworkCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task The_coins_of_a_network_are_explained()
+    {
+        var keys = Enumerable.Range(0, 2).Select(n => TestBlocks.VectorKey(n).Address).ToList();
+        var network = new NetworkDefinition("shop", 1_767_225_600, 5, keys[..1], [new SealerChange(5000, keys[..1]) { Reward = 0 }], [])
+        {
+            Reward = 250_000_000,
+            Allocations = [new(100_000_000_000_000, keys[1])],
+            IdleTime = 300,
+            Symbol = "SHOP",
+        };
+        Assert.Equal(0, await _app.Run("network", "show", _app.FileWith(System.Text.Encoding.UTF8.GetBytes(network.ToJson()))));
+        Assert.EndsWith(
+            $"""
+              sealer         {keys[0]}
+            reward           2.50000000 SHOP a block
+            idle_time        300 s between blocks while there is nothing to confirm
+            allocation       {keys[1]} 1000000.00000000 SHOP
+            change           at height 5000
+            reward           0.00000000 SHOP a block
+
+            """.ReplaceLineEndings(),
+            _app.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Without_a_file_the_devnet_is_explained()
     {
         Assert.Equal(0, await _app.Run("network", "show", "--json"));
@@ -133,9 +215,9 @@ public sealed class NetworkCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("\"name\": \"shop\"", "\"name\": \"Shop\"", "name = Shop; accepted: 1 to 32 of a-z, 0-9 and -")]
-    [InlineData("\"blockTime\": 5", "\"blockTime\": 1", "blockTime = 1; accepted: 2 to 3600 seconds")]
-    [InlineData("\"sealers\": [", "\"sealers\": [\"abc\",", "sealers[0] = abc; accepted: an Ed25519 public key in 64 hexadecimal digits")]
+    [InlineData("\"name\": \"shop\"", "\"name\": \"Shop\"", "name = \"Shop\"; accepted: 1 to 32 of a-z, 0-9 and -")]
+    [InlineData("\"blockTime\": 5", "\"blockTime\": 1", "blockTime = 1; accepted: 2 to 3600 seconds, as a whole number")]
+    [InlineData("\"sealers\": [", "\"sealers\": [\"abc\",", "sealers[0] = \"abc\"; accepted: an Ed25519 public key in 64 hexadecimal digits")]
     public async Task An_invalid_definition_exits_2_with_the_field_and_what_is_accepted(string valid, string invalid, string error)
     {
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "1"));

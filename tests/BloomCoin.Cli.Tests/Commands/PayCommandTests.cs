@@ -56,6 +56,16 @@ public sealed class PayCommandTests : IDisposable
             _app.Output);
     }
 
+    [Fact]
+    public async Task Blanks_around_an_amount_and_an_address_do_not_matter()
+    {
+        _node.Own(_key.Address, 5 * Bloom);
+        var paying = _app.Run("pay", KeyPath, $" {TestBlocks.Bob} ", "1.5 ");
+        await Advance(_app, () => paying.IsCompleted);
+        Assert.Equal(0, await paying);
+        Assert.Equal("1.50000000 BLOOM", _app.Fact("amount"));
+    }
+
     [Theory]
     [InlineData("--fee", "1000", "0.00001000 BLOOM")]
     [InlineData("--fee-rate", "7", "0.00001372 BLOOM")]
@@ -85,7 +95,7 @@ public sealed class PayCommandTests : IDisposable
         _node.Own(_key.Address, 5 * Bloom);
         var confirmed = 1;
         _node.Confirm = _ => new Confirmations(confirmed, 3);
-        var paying = Pay("1", "--wait");
+        var paying = Start("1", "--wait");
         await _app.WaitForLines(9);
         _node.Add(TestBlocks.On(Chain[^1], 1, Assert.Single(_node.Waiting)).Bytes.ToArray());
         _node.Waiting.Clear();
@@ -103,14 +113,166 @@ public sealed class PayCommandTests : IDisposable
         }
     }
 
+    [Fact]
+    public async Task Who_waits_for_a_payment_is_told_each_new_reason_once()
+    {
+        _node.Own(_key.Address, 5 * Bloom);
+        var paying = Pay("1", "--wait");
+        await _app.WaitForLines(9);
+        foreach (var reason in (string[])["2 of 3 sealers must run", "", "a peer is missing for 30 s", "a peer is missing for 31 s", "the database does not answer\nthe clock is late"])
+        {
+            _app.Reasons = reason;
+            for (var until = _node.Calls + 30; _node.Calls < until; await Task.Yield()) _app.Time.Advance(TimeSpan.FromSeconds(1));
+        }
+
+        _node.Add(TestBlocks.On(Chain[^1], 1, Assert.Single(_node.Waiting)).Bytes.ToArray());
+        _node.Waiting.Clear();
+        for (; !paying.IsCompleted; await Task.Yield()) _app.Time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(0, await paying);
+        Assert.Equal(
+            """
+            bloom: still waiting: 2 of 3 sealers must run
+            bloom: still waiting: a peer is missing for 30 s
+            bloom: still waiting: the database does not answer; the clock is late
+
+            """.ReplaceLineEndings(),
+            _app.Error);
+    }
+
+    [Fact]
+    public async Task A_contested_payment_is_reported_only_when_a_final_block_has_it()
+    {
+        _node.Own(_key.Address, 5 * Bloom);
+        var confirmed = 1;
+        _node.Confirm = _ => new Confirmations(confirmed, 3);
+        _node.BeforeSubmit = () => _node.IsContested = _ => true;
+        var paying = Start("1");
+        await Advance(_app, () => _app.Error.Length > 0);
+        var sent = Assert.Single(_node.Waiting);
+        AssertError($"another payment spends the same coins as {sent.Id}: waiting until a block decides");
+
+        _node.Add(TestBlocks.On(Chain[^1], 1, sent).Bytes.ToArray());
+        _node.Waiting.Clear();
+        await AdvancePolls(5);
+        Assert.Equal((false, ""), (paying.IsCompleted, _app.Output));   // one of three sealers could undo it
+
+        confirmed = 2;
+        await Advance(_app, () => paying.IsCompleted);
+        Assert.Equal((0, "in block 10"), (await paying, _app.Fact("state")));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]   // a reorganisation could make the first payment valid again, and both would be paid
+    public async Task A_lost_payment_is_made_again_but_only_when_a_final_block_has_its_rival(bool waits)
+    {
+        var coin = _node.Own(_key.Address, 5 * Bloom);
+        var confirmed = 1;
+        _node.Confirm = _ => new Confirmations(confirmed, 3);
+        var paying = waits ? Start("1", "--wait") : Start("1");
+        await Advance(_app, () => _node.Waiting.Count > 0);
+        var lost = _node.Submitted[0];
+        _node.JudgeTransaction = transaction => transaction.Id == lost.Id ? new(lost.Id, SubmitOutcome.Invalid, 6, "its coin is spent") { RivalHeight = 9 } : null;
+        _node.Waiting.Clear();
+        _node.Owned[_key.Address].RemoveAll(one => one.Output == coin);
+        var other = _node.Own(_key.Address, 4 * Bloom);
+        await AdvancePolls(10);
+        Assert.Equal((false, lost.Id), (paying.IsCompleted, Assert.Single(_node.Submitted.Select(sent => sent.Id).Distinct())));
+
+        confirmed = 2;
+        await Advance(_app, () => _node.Waiting.Count > 0);
+        var paid = Assert.Single(_node.Waiting);
+        Assert.Equal(other, Assert.Single(paid.Inputs).Spends);
+        _node.Add(TestBlocks.On(Chain[^1], 1, paid).Bytes.ToArray());
+        _node.Waiting.Clear();
+        await Advance(_app, () => paying.IsCompleted);
+        Assert.Equal(0, await paying);
+        Assert.Contains($"bloom: block 9 has another payment of the same coins instead of {lost.Id}: paying again", _app.Error, StringComparison.Ordinal);
+        Assert.Contains(paid.Id.ToString(), _app.Output, StringComparison.Ordinal);
+        Assert.Equal(2, _node.Submitted.Select(sent => sent.Id).Distinct().Count());
+    }
+
+    [Theory, InlineData(false), InlineData(true)]   // the node may have accepted it the first time, and other nodes may have it
+    public async Task A_refusal_after_a_lost_answer_does_not_lead_to_another_payment_before_the_first_is_lost_for_good(bool isInBlock)
+    {
+        _node.Own(_key.Address, 5 * Bloom);
+        _node.Own(_key.Address, 4 * Bloom);
+        _node.Confirm = _ => new Confirmations(1, 3);
+        var attempts = 0;
+        _node.JudgeTransaction = transaction => ++attempts == 1 ? throw new TimeoutException("late")
+            : isInBlock ? new(transaction.Id, SubmitOutcome.Invalid, 6, "its coin is spent") { RivalHeight = 9 }
+            : new(transaction.Id, SubmitOutcome.Conflict, 0, "its coin is spent");
+        using var stop = new CancellationTokenSource();
+        var paying = _app.Run(stop.Token, "pay", KeyPath, TestBlocks.Bob.ToString(), "1");
+        await Advance(_app, () => attempts > 10);
+        await stop.CancelAsync();
+        Assert.Equal(130, await paying);
+        Assert.Single(_node.Submitted.Select(sent => sent.Id).Distinct());
+    }
+
+    [Fact]   // without the proof that it is lost, to pay again could pay twice
+    public async Task A_payment_that_has_vanished_for_no_known_reason_exits_1()
+    {
+        _node.Own(_key.Address, 5 * Bloom);
+        var paying = Start("1", "--wait");
+        await Advance(_app, () => _node.Waiting.Count > 0);
+        var sent = _node.Submitted[0];
+        _node.JudgeTransaction = _ => new(sent.Id, SubmitOutcome.FeeTooLow, 0, "the mempool is full");
+        _node.Waiting.Clear();
+        await Advance(_app, () => paying.IsCompleted);
+        Assert.Equal(1, await paying);
+        AssertError($"transaction {sent.Id} has vanished, and the transaction was rejected: its fee is too low: the mempool is full; another node may still have it: check it with bloom tx before you pay again");
+    }
+
+    [Fact]
+    public async Task When_the_node_stops_answering_after_it_has_accepted_a_payment_the_transaction_is_named()
+    {
+        _node.Own(_key.Address, 5 * Bloom);
+        var paying = Start("1");
+        await Advance(_app, () => _node.Waiting.Count > 0);
+        for (var i = 0; i < 1000; i++) _node.Failures.Enqueue(new TimeoutException("late"));
+        await Advance(_app, () => paying.IsCompleted);
+        Assert.Equal(2, await paying);
+        Assert.EndsWith($"which may have accepted transaction {_node.Waiting[0].Id}: check it with bloom tx before you pay again", _app.Error.TrimEnd(), StringComparison.Ordinal);
+    }
+
+    [Fact]   // for example because it has expired, or because the node has lost its database
+    public async Task A_payment_that_the_node_has_forgotten_is_submitted_again()
+    {
+        _node.Own(_key.Address, 5 * Bloom);
+        var paying = Start("1", "--wait");
+        await Advance(_app, () => _node.Waiting.Count > 0);
+        var sent = _node.Waiting[0];
+        _node.Waiting.Clear();
+        await Advance(_app, () => _node.Waiting.Count > 0);
+        Assert.Equal(sent.Id, Assert.Single(_node.Waiting).Id);
+        _node.Add(TestBlocks.On(Chain[^1], 1, sent).Bytes.ToArray());
+        _node.Waiting.Clear();
+        await Advance(_app, () => paying.IsCompleted);
+        Assert.Equal((0, "10"), (await paying, _app.Fact("block")));
+    }
+
+    [Fact]   // another node can have accepted a payment of the same coins
+    public async Task On_a_network_with_sealers_the_command_ends_when_the_payment_is_final()
+    {
+        _node.Own(_key.Address, 5 * Bloom);
+        var paying = Start("1");
+        await Advance(_app, () => _node.Waiting.Count > 0);
+        await AdvancePolls(5);
+        Assert.False(paying.IsCompleted);
+
+        _node.Add(TestBlocks.On(Chain[^1], 1, _node.Waiting[0]).Bytes.ToArray());
+        _node.Waiting.Clear();
+        await Advance(_app, () => paying.IsCompleted);
+        Assert.Equal((0, "in block 10"), (await paying, _app.Fact("state")));
+    }
+
     [Fact]   // rule 6: a coinbase output is spendable at least 7 blocks after its own; the next block has height 10
     public async Task Immature_coinbase_outputs_are_not_spent()
     {
         _node.Own(_key.Address, 5 * Bloom, height: 4, isCoinbase: true);
         Assert.Equal(1, await Pay("1", "--fee", "0"));
         AssertError(
-            "0 spendable outputs hold 0.00000000 BLOOM, and 1.00000000 are needed, the fee included; "
-            + "5.00000000 BLOOM are in coinbase outputs that are less than 7 blocks old (rule 6)");
+            "0 spendable outputs hold 0.00000000 coins, and 1.00000000 are needed, the fee included; "
+            + "5.00000000 coins are in coinbase outputs that are less than 7 blocks old (rule 6)");
 
         var mature = _node.Own(_key.Address, 2 * Bloom, height: 3, isCoinbase: true);
         Assert.Equal(0, await Pay("1"));
@@ -118,36 +280,52 @@ public sealed class PayCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Outputs_that_pending_transactions_spend_are_not_spent_again()
+    public async Task Ten_payments_can_be_made_from_one_coin_at_the_same_time()
     {
-        _node.Own(_key.Address, 5 * Bloom);
-        _node.Own(_key.Address, 4 * Bloom);
-        Assert.Equal(0, await Pay("1"));
-        Assert.Equal(0, await Pay("1"));
-        Assert.Equal(2, _node.Submitted.Count);   // no more attempts than necessary
-        Assert.Equal(1, await Pay("1", "--fee", "0"));
-        AssertError(
-            "0 spendable outputs hold 0.00000000 BLOOM, and 1.00000000 are needed, the fee included; "
-            + "9.00000000 BLOOM are already spent by pending transactions");
+        _node.Own(_key.Address, 25 * Bloom);
+        using var _ = await _app.Connect();   // starts the node
+        Assert.All(await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => Pay("2"))), code => Assert.Equal(0, code));
+        Assert.Equal(10, _node.Waiting.Count);
+        Assert.Equal(20 * Bloom, _node.Waiting.SelectMany(sent => sent.Outputs).Where(output => output.Address == TestBlocks.Bob).Aggregate(0ul, (sum, output) => sum + output.Amount));
+
+        Assert.Equal(1, await Pay("5", "--fee", "0"));
+        AssertError("1 spendable output holds 4.99998040 coins, and 5.00000000 are needed, the fee included");
     }
 
     [Fact]
-    public async Task After_a_conflict_with_an_unlisted_transaction_other_outputs_are_spent()
+    public async Task After_a_conflict_the_payment_is_made_from_what_is_left()
     {
         var first = _node.Own(_key.Address, 5 * Bloom);
         var second = _node.Own(_key.Address, 4 * Bloom);
-        _node.Unlisted.Add(TestBlocks.Spend(first, 1, TestBlocks.Alice));
+        _node.BeforeSubmit = () =>
+        {
+            _node.BeforeSubmit = null;
+            _node.Waiting.Add(TestBlocks.Spend(first, 1, TestBlocks.Alice));
+        };
         Assert.Equal(0, await Pay("1"));
         Assert.Equal([first, second], _node.Submitted.Select(sent => Assert.Single(sent.Inputs).Spends));
     }
 
     [Fact]
-    public async Task Repeated_conflicts_are_reported()
+    public async Task When_too_many_payments_depend_on_each_other_the_next_one_waits_for_a_block_and_says_so()
     {
-        for (var i = 0; i < 10; i++) _node.Unlisted.Add(TestBlocks.Spend(_node.Own(_key.Address, 5 * Bloom), 1, TestBlocks.Alice));
-        Assert.Equal(1, await Pay("1"));
-        Assert.Equal(PaymentRun.Attempts, _node.Submitted.Count);
-        AssertError("the transaction was rejected: it conflicts with a pending transaction: input 0 is spent by another");
+        _node.Own(_key.Address, 5 * Bloom);
+        Assert.Equal(0, await Pay("1"));
+        _node.IsChainFull = true;
+        Assert.Equal(1, await Pay("4", "--fee", "0"));   // more than there is
+        AssertError("0 spendable outputs hold 0.00000000 coins, and 4.00000000 are needed, the fee included; 3.99999804 coins can be spent after the next block");
+
+        using var app = new TestApp(_node);
+        var paying = app.Run("pay", KeyPath, TestBlocks.Bob.ToString(), "1");
+        await Advance(app, () => app.Error.Length > 0);
+        Assert.Equal("bloom: the money is in pending payments, of which too many depend on each other: waiting for the next block", app.Error.TrimEnd());
+        Assert.Single(_node.Waiting);
+
+        _node.IsChainFull = false;
+        _node.Add(TestBlocks.On(Chain[^1], 1).Bytes.ToArray());
+        await Advance(app, () => paying.IsCompleted);
+        Assert.Equal(0, await paying);
+        Assert.Equal(2, _node.Waiting.Count);
     }
 
     [Fact]
@@ -164,10 +342,13 @@ public sealed class PayCommandTests : IDisposable
     public async Task A_payment_succeeds_when_it_was_mined_before_the_answer_arrived()
     {
         _node.Own(_key.Address, 5 * Bloom);
-        _node.JudgeTransaction = transaction => new(transaction.Id, SubmitOutcome.Confirmed, 0, "", Height: 9);
-        using var app = new TestApp(_node);
-        Assert.Equal(0, await app.Run("pay", KeyPath, TestBlocks.Bob.ToString(), "1"));
-        Assert.Equal("in block 9", app.Fact("state"));
+        _node.JudgeTransaction = transaction =>
+        {
+            _node.Add(TestBlocks.On(Chain[^1], 1, transaction).Bytes.ToArray());
+            return new(transaction.Id, SubmitOutcome.Confirmed, 0, "", Height: 10);
+        };
+        Assert.Equal(0, await Pay("1"));
+        Assert.Equal("in block 10", _app.Fact("state"));
     }
 
     [Fact]
@@ -175,11 +356,25 @@ public sealed class PayCommandTests : IDisposable
     {
         _node.Own(_key.Address, 5 * Bloom);
         _node.JudgeTransaction = _ => throw new TimeoutException("late");
-        using var app = new TestApp(_node);
-        Assert.Equal(2, await app.Run("pay", KeyPath, TestBlocks.Bob.ToString(), "1"));
-        var txid = _node.Submitted[0].Id;
-        Assert.Equal(
-            $"bloom: no answer from the node, which may have accepted transaction {txid}: check it with bloom tx before you pay again", app.Error.TrimEnd());
+        Assert.Equal(2, await Pay("1"));
+        var txid = Assert.Single(_node.Submitted.Select(sent => sent.Id).Distinct());   // the same payment again
+        Assert.Equal(PaymentRun.Attempts, _node.Submitted.Count);
+        AssertError($"no answer from the node, which may have accepted transaction {txid}: check it with bloom tx before you pay again");
+    }
+
+    [Fact]
+    public async Task A_payment_whose_answer_is_lost_is_made_once()
+    {
+        _node.Own(_key.Address, 5 * Bloom);
+        _node.JudgeTransaction = transaction =>
+        {
+            _node.JudgeTransaction = _ => null;
+            _node.Waiting.Add(transaction);
+            throw new TimeoutException("late");
+        };
+        Assert.Equal(0, await Pay("1"));
+        Assert.Equal(Assert.Single(_node.Waiting).Id.ToString(), _app.Fact("txid"));
+        Assert.Equal(2, _node.Submitted.Count);
     }
 
     [Fact]
@@ -194,9 +389,9 @@ public sealed class PayCommandTests : IDisposable
 
     [Theory]
     [InlineData("0", 1, "the amount is zero")]
-    [InlineData("21000000.00000001", 1, "the amount is 21000000.00000001 BLOOM, and the most is 21000000.00000000 (rule 3)")]
-    [InlineData("1,5", 2, "1,5 is not an amount in BLOOM with up to 8 decimals, as in 1.5 (see bloom --help)")]
-    [InlineData("0.000000001", 2, "0.000000001 is not an amount in BLOOM with up to 8 decimals, as in 1.5 (see bloom --help)")]
+    [InlineData("21000000.00000001", 1, "the amount is 21000000.00000001 coins, and the most is 21000000.00000000 (rule 3)")]
+    [InlineData("1,5", 2, "1,5 is not an amount in coins with up to 8 decimals, as in 1.5 (see bloom --help)")]
+    [InlineData("0.000000001", 2, "0.000000001 is not an amount in coins with up to 8 decimals, as in 1.5 (see bloom --help)")]
     public async Task An_invalid_amount_is_rejected_with_the_accepted_format(string amount, int code, string error)
     {
         Assert.Equal(code, await Pay(amount));
@@ -227,8 +422,28 @@ public sealed class PayCommandTests : IDisposable
         AssertError($"cannot use {KeyPath}: others may read or write it; make it yours alone with: chmod 600 {KeyPath}");
     }
 
-    private Task<int> Pay(string amount, params string[] options) =>
-        _app.Run(["pay", KeyPath, TestBlocks.Bob.ToString(), amount, .. options]);
+    /// <summary>Pays, and lets the time pass for which the command waits.</summary>
+    private async Task<int> Pay(string amount, params string[] options)
+    {
+        var paying = Start(amount, options);
+        await Advance(_app, () => paying.IsCompleted);
+        return await paying;
+    }
 
-    private void AssertError(string line) => Assert.Equal($"bloom: {line}", _app.Error.TrimEnd());
+    private Task<int> Start(string amount, params string[] options) => _app.Run(["pay", KeyPath, TestBlocks.Bob.ToString(), amount, .. options]);
+
+    /// <summary>Lets the command ask the node a number of times.</summary>
+    private Task AdvancePolls(int polls)
+    {
+        var until = _node.Calls + (4 * polls);
+        return Advance(_app, () => _node.Calls >= until);
+    }
+
+    private static async Task Advance(TestApp app, Func<bool> isOver)
+    {
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(1));   // leaves the processor to the command
+        for (; !isOver(); await pace.WaitForNextTickAsync()) app.Time.Advance(TimeSpan.FromSeconds(1));
+    }
+
+    private void AssertError(string line) => Assert.Equal($"bloom: {line}", _app.Error.TrimEnd().Split(Environment.NewLine)[^1]);
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Tests.Fakes;
@@ -32,6 +33,27 @@ public sealed class SendCommandTests : IDisposable
         Assert.Equal(0, await _app.Run("send", _app.PathOf("digits.tx")));
         Assert.All(_node.Submitted, sent => Assert.Equal(Payment.Id, sent.Id));
         Assert.EndsWith($"already pending{Environment.NewLine}", _app.Output, StringComparison.Ordinal);
+    }
+
+    public static TheoryData<string, string> Written => new()
+    {
+        { "utf-8", Hex }, { "utf-16", Hex + "\r\n" }, { "latin1", $"# to Alice\n0x{Hex}" }, { "latin1", $"\"{Hex}\"," }, { "latin1", $" {Hex} " },
+    };
+
+    [Theory, MemberData(nameof(Written))]
+    public async Task How_the_digits_were_copied_and_saved_does_not_matter(string encoding, string text)
+    {
+        await File.WriteAllTextAsync(_app.PathOf("digits.tx"), text, Encoding.GetEncoding(encoding));
+        Assert.Equal(0, await _app.Run("send", _app.PathOf("digits.tx")));
+        Assert.Equal(Payment.Id, Assert.Single(_node.Submitted).Id);
+    }
+
+    [Theory, InlineData(""), InlineData("a letter to a friend")]
+    public async Task A_file_without_a_transaction_exits_1(string text)
+    {
+        await File.WriteAllTextAsync(_app.PathOf("letter"), text);
+        Assert.Equal(1, await _app.Run("send", _app.PathOf("letter")));
+        Assert.Equal($"bloom: {_app.PathOf("letter")} has neither the bytes of a transaction nor their hexadecimal digits{Environment.NewLine}", _app.Error);
     }
 
     [Fact]   // a user who got no answer submits it again, and must not be misled into paying twice
@@ -80,7 +102,7 @@ public sealed class SendCommandTests : IDisposable
     {
         Assert.Equal(1, await _app.Run("send", _app.FileWith(new byte[1_000_000])));
         Assert.EndsWith(
-            "has more than 300000 bytes, which is too long for a transaction", _app.Error.TrimEnd(), StringComparison.Ordinal);
+            "has more than 500000 bytes, which is too long for a transaction", _app.Error.TrimEnd(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,7 +1,9 @@
 using System.Text.Json;
+using BloomCoin.Abstractions;
 using BloomCoin.Cli.Commands;
 using BloomCoin.Cli.Tests.Fakes;
 using BloomCoin.Client.Facts;
+using Spectre.Console;
 
 namespace BloomCoin.Cli.Tests.Commands;
 
@@ -33,6 +35,16 @@ public sealed class StatusAndTopTests : IDisposable
         Assert.Equal("the store cannot write blocks: the chain store failed: database or disk is full", _app.Fact("sync"));
     }
 
+    [Theory]
+    [InlineData(PaceState.Idle, 5, "idle: the next block is due with the next payment, or at 2027-01-01T00:05:00Z")]
+    [InlineData(PaceState.Stalled, null, "stalled")]
+    public async Task Status_says_whether_a_quiet_chain_has_nothing_to_confirm(PaceState state, int? minute, string shown)
+    {
+        _node.Pace = new(state, minute is { } latest ? new DateTimeOffset(2027, 1, 1, 0, latest, 0, TimeSpan.Zero) : null);
+        Assert.Equal(ExitCode.Done, await _app.Run("status"));
+        Assert.Equal(shown, _app.Fact("pace"));
+    }
+
     [Fact]
     public async Task Status_as_JSON_has_the_same_facts()
     {
@@ -47,6 +59,22 @@ public sealed class StatusAndTopTests : IDisposable
     {
         Assert.Equal(ExitCode.Done, await _app.Run("top", "--count", "1"));
         Assert.Equal("tip 0 coherence - peers 4 silos 2 messages/s 0.0/0.0", _app.Output.TrimEnd());
+    }
+
+    [Theory]
+    [InlineData(120, "gateway +inbound +outbound")]
+    [InlineData(40, "messages/s in/out")]
+    public async Task Top_shows_everything_at_any_width(int width, string heading)
+    {
+        Assert.Equal(ExitCode.Done, await _app.Run("status", "--json"));
+        var status = JsonSerializer.Deserialize(_app.Output, ApiJson.Default.StatusFacts)!;
+        using var shown = new StringWriter();
+        var screen = AnsiConsole.Create(new() { Ansi = AnsiSupport.No, ColorSystem = ColorSystemSupport.NoColors, Out = new AnsiConsoleOutput(shown) });
+        screen.Profile.Width = width;
+        screen.Write(TopPicture.Draw(new TopFacts(status, []), width));
+        Assert.Matches(heading, shown.ToString());
+        Assert.Contains("10.0.0.1:11111", shown.ToString(), StringComparison.Ordinal);
+        Assert.All(shown.ToString().ReplaceLineEndings("\n").Split('\n'), line => Assert.InRange(line.Length, 0, width));
     }
 
     [Fact]

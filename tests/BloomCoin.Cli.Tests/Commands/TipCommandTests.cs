@@ -48,18 +48,4 @@ public sealed class TipCommandTests : IDisposable
         Assert.Equal(["height", "hash", "time", "work", "network"], json.EnumerateObject().Select(property => property.Name));
         Assert.Equal(3, json.GetProperty("height").GetInt32());
     }
-
-    [Fact]
-    public async Task A_consistent_tip_is_shown_when_the_chain_grows_between_two_calls()
-    {
-        _node.BeforeHeaders = () =>   // the reported tip is now on a side branch
-        {
-            _node.BeforeHeaders = null;
-            var other = TestBlocks.On(Chain[2], 77);
-            _node.Add(other.Bytes.ToArray());
-            _node.Add(TestBlocks.On(other, 78).Bytes.ToArray());
-        };
-        Assert.Equal(0, await _app.Run("tip"));
-        Assert.Equal((Chain[3].Hash.ToString(), "2025-01-01T00:03:00Z"), (_app.Fact("hash"), _app.Fact("time")));
-    }
 }

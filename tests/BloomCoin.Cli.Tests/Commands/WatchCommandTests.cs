@@ -58,9 +58,21 @@ public sealed class WatchCommandTests : IDisposable
             $$"""
             {"time":"2025-01-01T00:04:01Z","network":"testnet","height":3,"hash":"{{Chain[3].Hash}}","tip_age":61,
             "syncing":false,"header_height":3,"peers":5,"working_height":4,"coherence":0.5,"mean_phase":0,"contributors":2,
-            "miners":[{"name":"miner:2","height":4,"attempt":1,"round":321,"coherence":0.75,"mean_phase":1.25,"blocks":6,"merges":9}]}
+            "miners":[{"name":"miner:2","height":4,"attempt":1,"round":321,"coherence":0.75,"mean_phase":1.25,"blocks":6,"merges":9}],
+            "health":{"status":"Healthy","reasons":[]}
+            }
             """.ReplaceLineEndings(""),
             lines[1]);
+    }
+
+    [Fact]
+    public async Task A_line_says_what_needs_attention()
+    {
+        _app.Reasons = "2 of 3 sealers must run";
+        var watch = _app.Run("watch", "--for", "1s");
+        await SecondAfter(line: 1);
+        Assert.Equal(0, await watch);
+        Assert.Equal($"2025-01-01T00:04:00Z tip 3 {Third} coherence 0.5000 contributors 2 peers 5 health Degraded; 2 of 3 sealers must run", _app.Output.TrimEnd());
     }
 
     [Fact]

@@ -1,3 +1,5 @@
+using BloomCoin.Cli.Terminal;
+
 namespace BloomCoin.Cli.Tests.Fakes;
 
 /// <summary>Records written text, and lets a test wait for a number of lines.</summary>
@@ -7,6 +9,9 @@ internal sealed class LineSignal : StringWriter
     private readonly Lock _gate = new();
     private int _lines;
 
+    /// <summary>The error of every flush, as from a full disk; null if it succeeds.</summary>
+    public string? Fault { get; set; }
+
     public override void WriteLine(string? value)
     {
         lock (_gate)
@@ -15,6 +20,17 @@ internal sealed class LineSignal : StringWriter
             _lines++;
             foreach (var (lines, reached) in _waiting) if (lines <= _lines) reached.TrySetResult();
         }
+    }
+
+    public override void Flush()
+    {
+        if (Fault is { } fault) throw new OutputException(fault);
+    }
+
+    public override Task FlushAsync()
+    {
+        Flush();
+        return Task.CompletedTask;
     }
 
     public override string ToString()

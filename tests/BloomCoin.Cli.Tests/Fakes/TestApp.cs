@@ -1,3 +1,4 @@
+using BloomCoin.Chain;
 using BloomCoin.Cli.Commands;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
@@ -10,12 +11,14 @@ namespace BloomCoin.Cli.Tests.Fakes;
 /// <summary>The command line with a node in memory, and a folder for its files.</summary>
 internal sealed class TestApp(IBloomClient? node) : IDisposable
 {
+    private static readonly ClosedPort Closed = new();
+
     /// <summary>An address at which no node answers.</summary>
-    public const string Nowhere = "127.0.0.1:1";
+    public static string Nowhere => $"{Closed}";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-cli-");
     private readonly LineSignal _output = new();
-    private readonly StringWriter _error = new();
+    private readonly LineSignal _error = new();
     private NodeServer? _server;
 
     /// <summary>The clock.</summary>
@@ -24,7 +27,19 @@ internal sealed class TestApp(IBloomClient? node) : IDisposable
     /// <summary>The environment variables. Without an address, the commands use the node in memory.</summary>
     public Dictionary<string, string> Variables { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The answers of the user.</summary>
+    public TextReader Input { get; set; } = TextReader.Null;
+
+    /// <summary>Why the node is degraded, one reason per line; empty while it is healthy.</summary>
+    public string Reasons { get; set; } = "";
+
+    /// <summary>The node's network; null for the devnet.</summary>
+    public ChainParameters? Network { get; set; }
+
     public string Output => _output.ToString();
+
+    /// <summary>The error of writing the output; null if it succeeds.</summary>
+    public string? OutputFault { set => _output.Fault = value; }
 
     public string Error => _error.ToString();
 
@@ -33,10 +48,19 @@ internal sealed class TestApp(IBloomClient? node) : IDisposable
     /// <summary>Runs a command until it ends or is cancelled.</summary>
     public async Task<int> Run(CancellationToken stop, params string[] arguments)
     {
-        if (node is not null) _server ??= await NodeServer.Start(node);
+        if (node is not null) _server ??= await NodeServer.Start(node, reasons: () => Reasons, network: Network);
         Variables.TryAdd(NodeAddress.Variable, _server?.Address ?? Nowhere);
-        var context = new CommandContext(new LineView(_output, TimeProvider.System), _output, _error) { Time = Time, Variable = name => Variables.GetValueOrDefault(name) };
+        var context = new CommandContext(new LineView(_output, TimeProvider.System), _output, _error) { Time = Time, Input = Input, Variable = name => Variables.GetValueOrDefault(name) };
         return await new BloomApp(context).Run(arguments, stop);
+    }
+
+    /// <summary>Runs a command, and lets the time pass for which it waits.</summary>
+    public async Task<int> RunInTime(params string[] arguments)
+    {
+        using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(1));   // leaves the processor to the command
+        var running = Run(arguments);
+        for (; !running.IsCompleted; await pace.WaitForNextTickAsync()) Time.Advance(TimeSpan.FromSeconds(1));
+        return await running;
     }
 
     /// <summary>Connects to the node in memory.</summary>

@@ -19,6 +19,6 @@ public sealed class NodeAddressTests
 
     [Theory]
     [InlineData(""), InlineData("host"), InlineData("host:"), InlineData(":8080"), InlineData("host:0"), InlineData("host:65536"), InlineData("host:+1"), InlineData("::1:8080")]
-    [InlineData("a b:1"), InlineData("host:1/path"), InlineData("user@host:1"), InlineData("ftp://host"), InlineData("http://host/?a=b"), InlineData("http://me:secret@host")]
+    [InlineData("a b:1"), InlineData("host:1/path"), InlineData("user@host:1"), InlineData("ftp://host"), InlineData("http://host/?a=b"), InlineData("http://me:secret@host"), InlineData("127.000.0.01:8080"), InlineData("http://127.0.0.010:8080")]
     public void Anything_else_is_rejected(string text) => Assert.False(NodeAddress.TryParse(text, out _));
 }

@@ -19,6 +19,16 @@ public sealed class NodeApiTests : IDisposable
 
     public void Dispose() => _app.Dispose();
 
+    [Theory, InlineData("http://x:SECRET@127.0.0.1:8080"), InlineData("x:SECRET@127.0.0.1:8080"), InlineData("http://127.0.0.1:8080/?token=SECRET")]
+    public async Task A_token_in_the_address_is_not_printed(string address)
+    {
+        Assert.Equal(2, await _app.Run("tip", "--node", address));
+        _app.Variables[NodeAddress.Variable] = address;
+        Assert.Equal(2, await _app.Run("tip"));
+        Assert.DoesNotContain("SECRET", _app.Error, StringComparison.Ordinal);
+        Assert.Equal(2, _app.Error.Split("set the node's token in the environment variable BLOOM_TOKEN").Length - 1);
+    }
+
     [Fact]
     public async Task A_restricted_command_needs_the_token_of_the_node()
     {
@@ -27,7 +37,7 @@ public sealed class NodeApiTests : IDisposable
         Assert.Equal(0, await _app.Run("tip"));
         Assert.Equal(2, await _app.Run("bans"));
         Assert.Equal(
-            "bloom: this needs the node's token in the environment variable BLOOM_TOKEN; without a token, a node allows it only to its own machine", _app.Error.TrimEnd());
+            "bloom: this needs the node's token in the environment variable BLOOM_TOKEN; without a token, a node allows it only to programs of its own user and machine", _app.Error.TrimEnd());
 
         _app.Variables[NodeApi.TokenVariable] = "another token of 16";
         Assert.Equal(2, await _app.Run("bans"));
@@ -85,9 +95,31 @@ public sealed class NodeApiTests : IDisposable
     {
         _app.Variables[NodeAddress.Variable] = "nowhere";
         Assert.Equal(2, await _app.Run("tip"));
-        Assert.Equal("bloom: BLOOM_NODE = nowhere is not HOST:PORT or a URL, as in 127.0.0.1:8080 or https://node.example.org/bloom", _app.Error.TrimEnd());
+        Assert.Equal("bloom: BLOOM_NODE nowhere is not HOST:PORT or a URL, as in 127.0.0.1:8080 or https://node.example.org/bloom", _app.Error.TrimEnd());
         Assert.Equal(2, await _app.Run("tip", "--node", TestApp.Nowhere));
         Assert.Contains($"no node answers at http://{TestApp.Nowhere}/", _app.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_first_of_several_nodes_that_answers_is_used()
+    {
+        using var server = await NodeServer.Start(_node);
+        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));   // refuses connections, because it does not listen
+        var silent = closed.LocalEndPoint!.ToString()!;
+        Assert.Equal(0, await _app.Run("tip", "--node", silent, "--node", server.Address));
+        Assert.Equal(0, await _app.Run("tip", "--node", server.Address, "--node", silent));
+        Assert.Equal(2, await _app.Run("tip", "--node", silent, "--node", silent));
+        Assert.StartsWith($"bloom: no node answers at http://{silent}/", _app.Error, StringComparison.Ordinal);
+    }
+
+    [Theory, InlineData("Bloom__Client__Gateways__0"), InlineData("Bloom__Client__ConnectionString")]
+    public async Task A_variable_of_version_0_1_0_is_answered_with_the_new_one(string former)
+    {
+        _app.Variables[NodeAddress.Variable] = "";
+        _app.Variables[former] = "node.example.org:30000";
+        Assert.Equal(2, await _app.Run("tip"));
+        Assert.StartsWith($"bloom: {former} is for client applications: set BLOOM_NODE to the HTTP address of the node", _app.Error, StringComparison.Ordinal);
     }
 
     [Fact]

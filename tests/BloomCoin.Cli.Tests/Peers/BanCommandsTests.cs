@@ -36,6 +36,7 @@ public sealed class BanCommandsTests : IDisposable
 
     [Theory]   // a ban applies to an IPv4 address or an IPv6 /64, not to a port
     [InlineData("203.0.113.7:8333", "203.0.113.7")]
+    [InlineData("203.0.113.7 ", "203.0.113.7")]
     [InlineData("::ffff:203.0.113.7", "203.0.113.7")]
     [InlineData("2001:db8::1", "2001:db8::/64")]
     [InlineData("[2001:db8::1]:8333", "2001:db8::/64")]

@@ -66,6 +66,19 @@ public sealed class LiveWatchViewTests
     }
 
     [Fact]
+    public void What_needs_attention_is_above_the_state_and_wraps()
+    {
+        var state = Mining(contributors: 3);
+        var status = state.Node!.Status with { Health = new HealthFacts("Degraded", ["2 of 3 sealers must run, and only one has sealed", "the clock of this machine is 60 s ahead"]) };
+        var lines = WatchFrame.Draw(state with { Node = state.Node with { Status = status } }, 80, 24, Glyphs.Unicode);
+        Assert.Equal(
+            ["2 of 3 sealers must run, and only one has sealed; the clock of this machine is", "60 s ahead"],
+            lines.Skip(1).Take(2).Select(line => line.ToString().TrimEnd()));
+        Assert.Equal(Tone.Alarm, lines[2].Spans[0].Tone);
+        Assert.Contains("tip     1234", lines[3].ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Each_state_overwrites_the_previous_one_and_the_last_remains()
     {
         using var written = new StringWriter();

@@ -17,6 +17,6 @@ public sealed class GatewayAddressTests
 
     [Theory]
     [InlineData(""), InlineData("host"), InlineData("host:"), InlineData(":30000"), InlineData("host:0"), InlineData("host:65536")]
-    [InlineData("host:+1"), InlineData("::1:30000"), InlineData("[host]:1"), InlineData("a b:1"), InlineData("http://host:1")]
+    [InlineData("host:+1"), InlineData("::1:30000"), InlineData("[host]:1"), InlineData("a b:1"), InlineData("http://host:1"), InlineData("192.168.010.020:1")]
     public void Anything_else_is_rejected(string text) => Assert.False(GatewayAddress.TryParse(text, out _));
 }

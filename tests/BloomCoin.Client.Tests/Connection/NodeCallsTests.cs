@@ -24,6 +24,23 @@ public sealed class NodeCallsTests
         Assert.Equal(3, _call.Made);
     }
 
+    [Theory, InlineData(true, 2), InlineData(false, 1)]   // the API answers 503 at once, so that its caller decides
+    public async Task A_call_that_a_busy_node_refused_is_repeated_by_applications_and_not_by_the_API(bool repeatsRefused, int calls)
+    {
+        _call.Failures.Enqueue(new LimitExceededException("busy"));
+        var call = Calls(repeatsRefused).Retry(_call.Make, default);
+        if (repeatsRefused) await call;
+        else await Assert.ThrowsAsync<LimitExceededException>(() => call);
+        Assert.Equal(calls, _call.Made);
+    }
+
+    [Fact]
+    public async Task A_call_that_reaches_no_silo_is_retried()
+    {
+        _call.Failures.Enqueue(new OrleansException("No active nodes are compatible with grain chain"));
+        Assert.Equal("answer", await Calls().Retry(_call.Make, default));
+    }
+
     [Fact]
     public async Task Delays_double_from_250_ms_to_5_s_and_are_extended_by_up_to_25_percent()
     {
@@ -103,10 +120,10 @@ public sealed class NodeCallsTests
         Assert.Equal(("the node did not answer and may have executed the call: gone", 1), (failure.Message, _call.Made));
     }
 
-    private NodeCalls Calls()
+    private NodeCalls Calls(bool repeatsRefused = true)
     {
         var pipeline = new ResiliencePipelineBuilder();
-        CallRetries.Configure(pipeline, _time);
+        CallRetries.Configure(pipeline, _time, repeatsRefused);
         return new NodeCalls(pipeline.Build(), _gateways, Patience, _time);
     }
 

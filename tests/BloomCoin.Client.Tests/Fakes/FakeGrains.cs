@@ -18,7 +18,7 @@ internal sealed class FakeChainGrain(FakeNode node) : Grain, IChainGrain
 
     public Task<int> FindCondemned(byte[] hashes) => throw new NotSupportedException();
 
-    public Task<ChainEnd> GetEnd() => throw new NotSupportedException();
+    public Task<ChainEnd> GetEnd() => node.GetEnd(CancellationToken.None);
 
     public Task<Ancestry?> GetAncestors(Hash256 block, int count) => throw new NotSupportedException();
 }
@@ -49,6 +49,8 @@ internal sealed class FakeLedgerGrain(FakeNode node) : Grain, ILedgerGrain
 
     public Task<Unspent[]> GetUnspent(Hash256 address, OutPoint? after, int count) =>
         node.GetUnspent(address, after, count, CancellationToken.None);
+
+    public Task<AvailableFunds> GetAvailable(Hash256 address) => node.GetAvailable(address, CancellationToken.None);
 
     public Task<KnownOutput[]> FindOutputs(OutPoint[] outputs) => node.Reply<KnownOutput[]>([]);
 
@@ -109,6 +111,12 @@ internal sealed class FakeMempoolGrain(FakeNode node) : Grain, IMempoolGrain
     public Task<MempoolView> List(int count) => node.GetMempool(count, CancellationToken.None);
 
     public Task<bool[]> FindSpent(OutPoint[] outputs) => node.Reply<bool[]>([]);
+
+    public Task<bool[]> FindContested(Hash256[] txids) => node.FindContested(txids, CancellationToken.None);
+
+    public Task<Hash256[]> FindPaying(Hash256 address) => node.FindPaying(address, CancellationToken.None);
+
+    public Task<PendingFunds> GetFunds(Hash256 address, OutPoint[] outputs) => throw new NotSupportedException();
 
     public Task<byte[]> FindUnknown(byte[] txids) => throw new NotSupportedException();
 

@@ -54,12 +54,26 @@ internal sealed partial class FakeNode
         return owned.Skip(start).Take(count).ToArray();
     }, cancellation);
 
+    public Task<AvailableFunds> GetAvailable(Hash256 address, CancellationToken cancellation = default) => Answer(() =>
+    {
+        var (next, spent) = (_best.Count, Waiting.SelectMany(waiting => waiting.Inputs).Select(input => input.Spends).ToHashSet());
+        var owned = Owned.GetValueOrDefault(address, []);
+        var mature = owned.Where(output => !output.IsCoinbase || next - output.Height >= 7).ToList();
+        var made = Waiting.SelectMany(waiting => waiting.Outputs.Select((output, index) => (Output: new OutPoint(waiting.Id, (uint)index), Made: output)))
+            .Where(one => one.Made.Address == address).Select(one => new AvailableOutput(one.Output, one.Made.Amount, IsPending: true));
+        var all = mature.Select(output => new AvailableOutput(output.Output, output.Amount, IsPending: false)).Concat(made)
+            .Where(output => !spent.Contains(output.Output)).OrderByDescending(output => output.Amount).ToList();
+        var available = all.FindAll(output => !output.IsPending || !IsChainFull);
+        return new AvailableFunds(next - 1, Sum(available), Sum(owned.Except(mature)), Sum(all) - Sum(available), [.. available.Take(999)]);
+    }, cancellation);
+
     public Task<KnownOutput[]> FindOutputs(OutPoint[] outputs, CancellationToken cancellation) => Answer(
         () => (KnownOutput[])[.. from owner in Owned from unspent in owner.Value where outputs.Contains(unspent.Output) select new KnownOutput(unspent.Output, unspent.Amount, owner.Key)],
         cancellation);
 
     public Task<AddressPayments> GetHistory(Hash256 address, TransactionPlace? before, int count, CancellationToken cancellation) => Answer(
-        () => new AddressPayments(_best.Count - 1, [.. History.GetValueOrDefault(address, []).Where(payment => before is not { } last || payment.Place.Height < last.Height).Take(count)]),
+        () => new AddressPayments(_best.Count - 1, [.. History.GetValueOrDefault(address, [])
+            .Where(payment => before is not { } last || payment.Place.Height < last.Height || (payment.Place.Height == last.Height && payment.Place.Position < last.Position)).Take(count)]),
         cancellation);
 
     public Task<Supply> GetSupply(CancellationToken cancellation = default) => Answer(() =>
@@ -76,6 +90,8 @@ internal sealed partial class FakeNode
         outputs.Add(new Unspent(output, amount, height, isCoinbase));
         return output;
     }
+
+    private static ulong Sum(IEnumerable<AvailableOutput> outputs) => outputs.Aggregate(0ul, (sum, output) => sum + output.Amount);
 
     private static ulong Sum(IEnumerable<Unspent> outputs) => outputs.Aggregate(0ul, (sum, output) => sum + output.Amount);
 

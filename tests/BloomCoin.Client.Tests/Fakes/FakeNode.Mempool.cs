@@ -9,8 +9,8 @@ internal sealed partial class FakeNode
     /// <summary>The pending transactions, highest fee rate first.</summary>
     public List<Transaction> Waiting { get; } = [];
 
-    /// <summary>Pending transactions that are not listed.</summary>
-    public List<Transaction> Unlisted { get; } = [];
+    /// <summary>Whether so many pending transactions depend on each other that no new one can spend their outputs.</summary>
+    public bool IsChainFull { get; set; }
 
     /// <summary>Every submitted transaction, accepted or not.</summary>
     public List<Transaction> Submitted { get; } = [];
@@ -57,6 +57,15 @@ internal sealed partial class FakeNode
         return new TransactionAnswer(TransactionBatch.Of(found), answered, [.. missing]);
     }, cancellation);
 
+    /// <summary>Returns whether a pending transaction can still be lost.</summary>
+    public Func<Hash256, bool> IsContested { get; set; } = _ => false;
+
+    public Task<bool[]> FindContested(Hash256[] txids, CancellationToken cancellation = default) =>
+        Answer(() => Array.ConvertAll(txids, txid => IsContested(txid)), cancellation);
+
+    public Task<Hash256[]> FindPaying(Hash256 address, CancellationToken cancellation = default) => Answer(
+        () => (Hash256[])[.. Waiting.Where(waiting => waiting.Outputs.Any(output => output.Address == address)).Select(waiting => waiting.Id)], cancellation);
+
     public Task<bool[]> FindSpent(OutPoint[] outputs, CancellationToken cancellation) => Answer(
         () =>
         {
@@ -73,7 +82,7 @@ internal sealed partial class FakeNode
         Submitted.Add(transaction);
         if (Waiting.Exists(waiting => waiting.Id == transaction.Id)) return new(transaction.Id, SubmitOutcome.AlreadyHeld, 0, "");
         if (JudgeTransaction(transaction) is { } refusal) return refusal;
-        var spent = Waiting.Concat(Unlisted).SelectMany(waiting => waiting.Inputs).Select(input => input.Spends);
+        var spent = Waiting.SelectMany(waiting => waiting.Inputs).Select(input => input.Spends);
         if (spent.Intersect(transaction.Inputs.Select(input => input.Spends)).Any())
             return new(transaction.Id, SubmitOutcome.Conflict, 0, "input 0 is spent by another");
         Waiting.Add(transaction);

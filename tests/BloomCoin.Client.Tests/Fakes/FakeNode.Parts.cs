@@ -54,6 +54,8 @@ internal sealed partial class FakeNode :
 
     Task<bool[]> IMempoolClient.FindSpent(OutPoint[] outputs, CancellationToken cancellation) => FindSpent(outputs, cancellation);
 
+    Task<Hash256[]> IMempoolClient.FindPaying(Hash256 address, CancellationToken cancellation) => FindPaying(address, cancellation);
+
     Task<KnownOutput[]> ILedgerClient.FindOutputs(OutPoint[] outputs, CancellationToken cancellation) => FindOutputs(outputs, cancellation);
 
     Task<AddressPayments> ILedgerClient.GetHistory(Hash256 address, TransactionPlace? before, int count, CancellationToken cancellation) => GetHistory(address, before, count, cancellation);

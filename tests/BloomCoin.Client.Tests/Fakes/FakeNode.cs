@@ -9,6 +9,9 @@ namespace BloomCoin.Client.Tests.Fakes;
 internal sealed partial class FakeNode
 {
     private readonly Dictionary<Hash256, (byte[] Block, int Height)> _blocks = [];
+    /// <summary>Lets one call at a time read and change the node, as its grains do.</summary>
+    private readonly Lock _turn = new();
+
     private readonly TaskCompletionSource _delayed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private List<Hash256> _best = [];
 
@@ -46,6 +49,12 @@ internal sealed partial class FakeNode
 
     /// <summary>Runs before headers are returned.</summary>
     public Action? BeforeHeaders { get; set; }
+
+    /// <summary>Runs before each answer about the end of the chain.</summary>
+    public Action? BeforeEnd { get; set; }
+
+    /// <summary>Whether the chain goes on as it should.</summary>
+    public ChainPace? Pace { get; set; }
 
     /// <summary>Blocks that the node no longer returns.</summary>
     public HashSet<Hash256> Lost { get; } = [];
@@ -85,6 +94,13 @@ internal sealed partial class FakeNode
         Answer(() => new ChainIdentity(Network, _best[0]), cancellation);
 
     public Task<ChainTip> GetTip(CancellationToken cancellation = default) => Answer(Tip, cancellation);
+
+    public Task<ChainEnd> GetEnd(CancellationToken cancellation = default) => Answer(() =>
+    {
+        BeforeEnd?.Invoke();
+        var header = BlockHeader.Read(_blocks[_best[^1]].Block);
+        return new ChainEnd(Tip(), header.Timestamp, header.Difficulty, []) { Pace = Pace };
+    }, cancellation);
 
     public Task<AppendReport> Append(BlockBatch blocks, CancellationToken cancellation = default) => Answer(() =>
     {
@@ -175,6 +191,11 @@ internal sealed partial class FakeNode
 
         if (!Silence.IsCompleted) _delayed.TrySetResult();
         await Silence.WaitAsync(cancellation);
-        return await Task.Run(answer, cancellation);
+        return await Task.Run(
+            () =>
+            {
+                lock (_turn) return answer();
+            },
+            cancellation);
     }
 }

@@ -9,7 +9,9 @@ namespace BloomCoin.Client.Tests.Fakes;
 internal static class TestBlocks
 {
     public static readonly Hash256 Alice = DoubleSha256.Of("alice"u8);
-    public static readonly Hash256 Bob = DoubleSha256.Of("bob"u8);
+
+    /// <summary>The public key of <see cref="VectorKey"/> 1: payments to other numbers are refused.</summary>
+    public static readonly Hash256 Bob = Hash256.Parse("48ec2c9c2c2ccec5d115c7842466104a1106c96a583dbbf0250c9d31f53e0812");
 
     public static Block Genesis => ChainParameters.Devnet.Genesis;
 

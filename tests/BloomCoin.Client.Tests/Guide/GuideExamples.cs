@@ -1,7 +1,6 @@
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Client.Connection;
 using BloomCoin.Keys;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -18,49 +17,28 @@ internal static class GuideExamples
         using var host = builder.Build();
         await host.StartAsync();
         var node = host.Services.GetRequiredService<IBloomClient>();
-        await Chain(node, default);
+        await Query(node, default, default, 0);
     }
 
-    /// <summary>The example of the README.</summary>
-    public static async Task Readme(string[] args)
-    {
-        var builder = Host.CreateApplicationBuilder(args);
-        builder.Services.AddBloomCoinClient(builder.Configuration);   // a node on this machine, unless configured otherwise
-        using var host = builder.Build();
-        await host.StartAsync();
-
-        var node = host.Services.GetRequiredService<IBloomClient>();
-        await foreach (var what in node.Events.Read())
-        {
-            if (what is TipMoved tip) Console.WriteLine($"block {tip.Height}");
-        }
-    }
-
-    public static async Task Chain(IBloomClient node, Hash256 txid)
+    public static async Task Query(IBloomClient node, Hash256 txid, Hash256 address, int from)
     {
         var tip = await node.Chain.GetTip();
         var found = await node.Chain.GetBlockAt(tip.Height);
-        if (found is not null && Block.TryParse(found.Bytes, out var block, out _)) Console.WriteLine($"{block.Transactions.Count} transactions");
+        if (found is not null && Block.TryParse(found.Bytes, out var newest, out _)) Console.WriteLine($"{newest.Transactions.Count} transactions");
         if (await node.Chain.FindBlockOf(txid) is { } holder) Console.WriteLine($"in block {holder.Height}, {holder.Confirmations}");
-    }
+        await foreach (var block in node.Chain.ReadBlocks(from)) Console.WriteLine($"{block.Hash}: {block.Transactions.Count} transactions");
 
-    public static async Task Ledger(IBloomClient node, Hash256 address)
-    {
         var balance = await node.Ledger.GetBalance(address);
         Console.WriteLine($"{Amount.Format(balance.Total)} BLOOM, of which {Amount.Format(balance.Immature)} must mature");
         await foreach (var output in node.Ledger.ReadUnspent(address)) Console.WriteLine($"{output.Output}: {output.Amount} units");
-    }
-
-    public static async Task ReadBlocks(IBloomClient node, int from)
-    {
-        await foreach (var block in node.Chain.ReadBlocks(from)) Console.WriteLine($"{block.Hash}: {block.Transactions.Count} transactions");
+        var history = await node.Ledger.GetHistory(address, before: null, count: 20);   // newest first; continue before the last Place
+        foreach (var payment in history.Transactions) Console.WriteLine($"{payment.Txid}: +{payment.Received} -{payment.Sent}");
     }
 
     public static async Task Pay(IBloomClient node, PrivateKey key, Hash256 recipient, CancellationToken cancellation)
     {
-        // Pending transactions spend some outputs already.
-        var taken = await WaitingSpends.Read(node, cancellation);
-        var holdings = await Holdings.Read(node, key.Address, taken, cancellation);
+        // What the key can spend now, the change of pending payments included.
+        var holdings = await Holdings.Read(node, key.Address, cancellation);
 
         // 1.5 BLOOM, for a fee of one unit per byte. The change returns to the payer.
         var order = new PaymentOrder(recipient, 150_000_000, PaymentFee.PerByte(1), key.Address);
@@ -77,37 +55,38 @@ internal static class GuideExamples
         }
     }
 
-    public static async Task Mempool(IBloomClient node)
+    public static async Task Sell(IBloomClient node, Hash256 address, Dictionary<string, ulong> orders, string place, CancellationToken stop)
+    {
+        foreach (var (order, price) in orders) Console.WriteLine(new PaymentRequest(address) { Amount = price, Reference = order });
+        var after = File.Exists(place) && PaymentPosition.TryParse(File.ReadAllText(place), out var kept) ? kept : PaymentPosition.At(0);
+        await foreach (var payment in node.FollowPayments(address, after, stop))
+        {
+            if (payment.Reference is { } order && orders.TryGetValue(order, out var price))
+            {
+                Console.WriteLine($"{order}: {payment.State}");
+                if (payment.State == PaymentState.Final && payment.Amount >= price) orders.Remove(order);   // deliver it here; news can come twice
+            }
+
+            File.WriteAllText(place, payment.Position.ToString());
+            if (orders.Count == 0) break;
+        }
+    }
+
+    public static async Task Operate(IBloomClient node)
     {
         var waiting = await node.Mempool.List(count: 10);
         Console.WriteLine($"{waiting.Count} transactions wait; the best pays {waiting.Transactions.FirstOrDefault()?.Fee} units");
-    }
-
-    public static async Task Phases(IBloomClient node)
-    {
-        if (await node.Phases.GetRound() is { } round)
-            Console.WriteLine($"height {round.Merged.Height}: r = {round.Merged.Coherence} of {round.Merged.Contributors}");
+        if (await node.Phases.GetRound() is { } round) Console.WriteLine($"height {round.Merged.Height}: r = {round.Merged.Coherence}");
         if (await node.Miners.GetState(0) is { IsMining: true } miner) Console.WriteLine($"miner 0 works on height {miner.Height}");
-    }
 
-    public static async Task Peers(IBloomClient node)
-    {
         var peers = await node.Peers.List(PeerOrder.Bytes, descending: true, count: 20);
         foreach (var peer in peers.Peers) Console.WriteLine($"{peer.Address} {peer.UserAgent}");
-        if (await node.Peers.GetState(IPEndPoint.Parse("203.0.113.7:8333")) is { } known)
-            Console.WriteLine($"{known.Connections} connections since {known.FirstSeen:u}, the last ended with {known.LastDisconnect}");
+        if (await node.Peers.GetState(IPEndPoint.Parse("203.0.113.7:8333")) is { } known) Console.WriteLine($"{known.Connections} connections");
         await node.Reputation.Ban("203.0.113.7", TimeSpan.FromDays(7), "floods us");
-    }
-
-    public static async Task WhatItIsMadeOf(IBloomClient node)
-    {
-        foreach (var silo in await node.Silos.List()) Console.WriteLine($"{silo.Name} since {silo.Started:u}: {silo.Activations} grains");
-        foreach (var gateway in await node.Silos.ListGateways()) Console.WriteLine($"{gateway.Gateway}: {gateway.Inbound} inbound, {gateway.Outbound} outbound");
-    }
-
-    public static async Task NodeItself(IBloomClient node)
-    {
         var book = await node.Addresses.List(offset: 0, count: 100);
+
+        foreach (var silo in await node.Silos.List()) Console.WriteLine($"{silo.Name} since {silo.Started:u}: {silo.Activations} grains");
+        foreach (var gateway in await node.Silos.ListGateways()) Console.WriteLine($"{gateway.Gateway}: {gateway.Inbound} inbound");
         var sync = await node.Sync.GetStatus();
         Console.WriteLine($"{book.Addresses.Length} addresses; {(sync.IsRunning ? "syncing" : "not syncing")}");
     }
@@ -116,29 +95,8 @@ internal static class GuideExamples
     {
         await foreach (var what in node.Events.Read(after: kept(), stop))
         {
-            switch (what)
-            {
-                case TipMoved tip: Console.WriteLine($"height {tip.Height}"); break;
-                case EventsMissed: Console.WriteLine($"height {(await node.Chain.GetTip(stop)).Height}, after a gap"); break;
-            }
-
+            if (what is TipMoved or EventsMissed) Console.WriteLine($"height {(await node.Chain.GetTip(stop)).Height}");
             keep(what.Position);
-        }
-    }
-
-    public static async Task Unreachable(IBloomClient node)
-    {
-        try
-        {
-            await node.Peers.Connect("seed.example.org", 8333);
-        }
-        catch (PeerUnavailableException exception)
-        {
-            Console.WriteLine(exception.Message);   // the node answered; the peer did not
-        }
-        catch (NodeUnreachableException exception)
-        {
-            Console.WriteLine(exception.Message);   // the node did not answer and may have connected
         }
     }
 }

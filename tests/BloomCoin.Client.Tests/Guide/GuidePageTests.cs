@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace BloomCoin.Client.Tests.Guide;
 
-/// <summary>Checks that the examples in docs/client.md and in the READMEs of the packages are compiled.</summary>
+/// <summary>Checks that the examples in docs/client.md and in the README of the package are compiled.</summary>
 public sealed partial class GuidePageTests
 {
     private static readonly IReadOnlyList<string[]> Sources =
@@ -12,7 +12,7 @@ public sealed partial class GuidePageTests
             .Select(file => Lines(File.ReadAllText(file))),
     ];
 
-    [Theory, InlineData("docs/client.md", 10), InlineData("src/BloomCoin.Client/README.md", 1), InlineData("README.md", 1)]
+    [Theory, InlineData("docs/client.md", 5), InlineData("src/BloomCoin.Client/README.md", 1)]
     public void Every_example_is_compiled(string page, int atLeast)
     {
         var examples = Example().Matches(File.ReadAllText(Path.Combine(Repository.Root, page))).Select(match => match.Groups["code"].Value).ToList();

@@ -2,33 +2,49 @@ using System.IO.Compression;
 
 namespace BloomCoin.Client.Tests.Packages;
 
-/// <summary>Packs the libraries and uses them in a project outside of this repository.</summary>
+/// <summary>
+/// Packs the libraries and uses them outside of this repository: in the example of the README with the other files of the sample, and in the sample as
+/// version 0.1.0 had it.
+/// </summary>
 public sealed class PackageTests : IDisposable
 {
     private static readonly string[] Libraries = ["Api", "Chain", "Phases", "Keys", "Abstractions", "Client"];
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-packages-");
 
-    private string Packages => Path.Combine(_folder.FullName, "packages");
+    private string Packages => PathOf("packages");
 
     [Fact]
-    public async Task An_application_compiles_with_the_packages_alone()
+    public async Task Applications_of_this_version_and_of_0_1_0_compile_with_the_packages_alone()
     {
-        foreach (var library in Libraries)
-            await DotNet.Run(Repository.Root, "pack", $"src/BloomCoin.{library}", "-c", Repository.Configuration, "--no-build", "-o", Packages, "-v", "quiet");
+        await DotNet.Run(Repository.Root, "pack", "-c", Repository.Configuration, "--no-build", "-o", Packages, "-v", "quiet");
         foreach (var library in Libraries) HasWhatAPackageNeeds(library);
 
-        var version = Path.GetFileNameWithoutExtension(PackageOf("Client"))["BloomCoin.Client.".Length..];
-        var app = Directory.CreateDirectory(Path.Combine(_folder.FullName, "app"));
-        foreach (var source in Directory.GetFiles(Path.Combine(Repository.Root, "src/BloomCoin.Client.Sample"), "*.cs"))
-            File.Copy(source, Path.Combine(app.FullName, Path.GetFileName(source)));
-        await File.WriteAllTextAsync(Path.Combine(app.FullName, "app.csproj"), ProjectOf(version));
-        await File.WriteAllTextAsync(Path.Combine(app.FullName, "nuget.config"), await SourcesAndWhatIsHere());
-        await DotNet.Run(app.FullName, "build", "-c", "Release", "-v", "quiet", "--packages", Path.Combine(_folder.FullName, "restored"));
-        Assert.True(File.Exists(Path.Combine(app.FullName, "bin/Release/net10.0/app.dll")), "the application was not built");
+        await Write("app", "src/BloomCoin.Client.Sample");
+        await File.WriteAllTextAsync(PathOf("app", "Program.cs"), ExampleOfTheReadme());
+        await Write("older", "tests/vectors/sample-0.1.0");
+        await File.WriteAllTextAsync(PathOf("nuget.config"), await SourcesAndWhatIsHere());
+        await File.WriteAllTextAsync(PathOf("both.slnx"), "<Solution><Project Path=\"app/app.csproj\" /><Project Path=\"older/older.csproj\" /></Solution>");
+        await DotNet.Run(_folder.FullName, "build", "both.slnx", "-c", "Release", "-v", "quiet", "--packages", PathOf("restored"));
+        Assert.All(["app", "older"], name => Assert.True(File.Exists(PathOf(name, $"bin/Release/net10.0/{name}.dll")), $"{name} was not built"));
     }
 
     public void Dispose() => _folder.Delete(recursive: true);
+
+    private string PathOf(params string[] parts) => Path.Combine([_folder.FullName, .. parts]);
+
+    /// <summary>Writes a project with the sources of a folder of this repository.</summary>
+    private async Task Write(string name, string sources)
+    {
+        _folder.CreateSubdirectory(name);
+        foreach (var source in Directory.GetFiles(Path.Combine(Repository.Root, sources), "*.cs")) File.Copy(source, PathOf(name, Path.GetFileName(source)));
+        var version = Path.GetFileNameWithoutExtension(PackageOf("Client"))["BloomCoin.Client.".Length..];
+        await File.WriteAllTextAsync(PathOf(name, $"{name}.csproj"), ProjectOf(version));
+    }
+
+    /// <summary>Returns the program in the README, which a reader pastes into an empty project.</summary>
+    private static string ExampleOfTheReadme() =>
+        File.ReadAllText(Path.Combine(Repository.Root, "README.md")).Split("```csharp\n", 2)[1].Split("```", 2)[0];
 
     private string PackageOf(string library) => Assert.Single(Directory.GetFiles(Packages, $"BloomCoin.{library}.*.nupkg"));
 

@@ -22,15 +22,15 @@ public sealed class RepeatedCallsTests
         var transaction = TestBlocks.Spend(TestBlocks.Somewhere(1), 1, TestBlocks.Bob);
         Func<Task>[] calls =
         [
-            () => node.Chain.GetIdentity(), () => node.Chain.GetTip(), () => node.Chain.GetHeaders(0, 1),
+            () => node.Chain.GetIdentity(), () => node.Chain.GetTip(), () => node.Chain.GetEnd(), () => node.Chain.GetHeaders(0, 1),
             () => node.Chain.Append(BlockBatch.Empty), () => node.Chain.GetBlocks([_node.Best[0]], 1),
             () => node.Chain.FindBlock(_node.Best[0]), () => node.Chain.GetBlockAt(0), () => node.Chain.ListBlocks(0, 1),
             () => node.Chain.FindBlockOf(transaction.Id),
             () => node.Ledger.GetBalance(TestBlocks.Bob), () => node.Ledger.GetUnspent(TestBlocks.Bob, null, 1), () => node.Ledger.GetSupply(),
-            () => node.Ledger.FindOutputs([]), () => node.Ledger.GetHistory(TestBlocks.Bob, null, 1), () => node.Ledger.ListPayments(0, 1, 1),
+            () => node.Ledger.GetAvailable(TestBlocks.Bob), () => node.Ledger.FindOutputs([]), () => node.Ledger.GetHistory(TestBlocks.Bob, null, 1), () => node.Ledger.ListPayments(0, 1, 1),
             () => node.Transactions.Submit(TransactionBatch.Of([transaction.Bytes])),
             () => node.Mempool.List(1), () => node.Mempool.Find([transaction.Id], 1),
-            () => node.Mempool.FindSpent([]), () => node.Phases.GetRound(), () => node.Phases.GetMerged(), () => node.Miners.GetState(0), () => node.Sync.GetStatus(), () => node.Addresses.List(0, 1),
+            () => node.Mempool.FindSpent([]), () => node.Mempool.FindContested([]), () => node.Mempool.FindPaying(TestBlocks.Bob), () => node.Phases.GetRound(), () => node.Phases.GetMerged(), () => node.Miners.GetState(0), () => node.Sync.GetStatus(), () => node.Addresses.List(0, 1),
             () => node.Peers.List(PeerOrder.Age, false, 1), () => node.Peers.GetState(new(IPAddress.Loopback, 1)), () => node.Silos.ListGateways(), () => node.Reputation.GetBans(0, 1),
             () => node.Reputation.Ban("203.0.113.7", TimeSpan.FromHours(1), "loud"),
             () => node.Events.GetPosition(), () => node.Events.Read(default(EventPosition)).FirstAsync().AsTask(),

@@ -10,50 +10,39 @@ public sealed partial class BicepTests
 
     private static readonly string Readme = File.ReadAllText(Path.Combine(Bicep.Folder, "README.md"));
 
+    /// <summary>The mistakes show that the linter looks for them: without them, a configuration that disables its rules would go unnoticed.</summary>
     [Fact]
-    public async Task The_linter_has_no_finding()
-    {
-        var (templates, findings) = await Bicep.Lint(Bicep.Folder);
-        Assert.True(findings.Count == 0, string.Join('\n', findings));
-        Assert.Equal(Directory.GetFiles(Bicep.Folder, "*.bicep", SearchOption.AllDirectories).Length, templates);
-    }
-
-    [Fact]
-    public async Task The_linter_finds_each_kind_of_mistake()
+    public async Task The_linter_finds_the_mistakes_in_a_copy_and_nothing_else()
     {
         using var copy = new RepositoryCopy("deploy/azure", "deploy/prometheus");   // A template reads the alerts.
-        (string File, string OldText, string NewText, string Rule)[] mistakes =
+        (string File, string OldText, string NewText, string Rules)[] mistakes =
         [
             ("modules/cluster.bicep", "disableLocalAccounts: true", "disableLocalAccount: true", "BCP089"),
-            ("modules/postgres.bicep", "storageSizeGB: storageGb", "storageSizeGB: 'plenty'", "BCP036"),
+            ("modules/postgres.bicep", "storageSizeGB: storageGb", "storageSizeGB: 'plenty'", "BCP036 no-unused-params"),
             ("modules/registry.bicep", "registries@2025-11-01", "registries@2025-11-02", "BCP081"),
             ("modules/zone.bicep", "privateDnsZones@2024-06-01", "privateDnsZones@2020-06-01", "use-recent-api-versions"),
             ("modules/vault.bicep", "string = vault.name", "string = dashboardToken", "outputs-should-not-contain-secrets"),
             ("modules/identity.bicep", "param location string", "param location string\nparam colour string", "no-unused-params"),
-            ("main.bicep", "location: location, retentionDays: logRetentionDays", "location: 'westeurope'", "BCP035"),
+            ("main.bicep", "location: location, retentionDays: logRetentionDays", "location: 'westeurope'", "BCP035 no-unused-params"),
         ];
         foreach (var mistake in mistakes) copy.Replace($"deploy/azure/{mistake.File}", mistake.OldText, mistake.NewText);
 
-        var (_, findings) = await Bicep.Lint(copy.Path("deploy/azure"));
+        var (templates, findings) = await Bicep.Lint(copy.Path("deploy/azure"));
 
-        Assert.All(mistakes, mistake => Assert.Contains(findings, finding => finding.File == mistake.File && finding.Rule == mistake.Rule));
+        Assert.Equal(
+            mistakes.SelectMany(mistake => mistake.Rules.Split(' ').Select(rule => $"{mistake.File} {rule}")).Order(StringComparer.Ordinal),
+            findings.Where(finding => finding.Rule != "BCP104")   // repeats that a module has a mistake
+                .Select(finding => $"{finding.File} {finding.Rule}").Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal));
+        Assert.Equal(Directory.GetFiles(Bicep.Folder, "*.bicep", SearchOption.AllDirectories).Length, templates);
     }
 
     [Fact]
     public async Task The_snapshot_matches_the_templates_and_the_example_parameters()
     {
-        var (code, output, errors) = await ValidateSnapshot(Bicep.Folder);
+        var (code, output, errors) = await Bicep.Run(
+            "snapshot", Path.Combine(Bicep.Folder, "main.bicepparam"), "--mode", "validate",
+            "--resource-group", "bloomcoin", "--location", "westeurope", "--subscription-id", Guid.Empty.ToString());
         Assert.True(code == 0, $"{errors}{output}\n{Renewal}");
-    }
-
-    [Fact]
-    public async Task A_changed_parameter_no_longer_matches_the_snapshot()
-    {
-        using var copy = new RepositoryCopy("deploy/azure", "deploy/prometheus");
-        copy.Replace("deploy/azure/main.bicepparam", "max: 12", "max: 13");
-        var (code, output, _) = await ValidateSnapshot(copy.Path("deploy/azure"));
-        Assert.Equal(1, code);
-        Assert.Contains("properties.maxCount: 12 => 13", output);
     }
 
     [Fact]
@@ -68,10 +57,6 @@ public sealed partial class BicepTests
         Assert.Equal(Names(template, "parameters"), Sorted(parameters));
         Assert.Equal(Names(template, "outputs"), Sorted(Output().Matches(Readme)).Distinct(StringComparer.Ordinal));
     }
-
-    private static Task<(int Code, string Output, string Errors)> ValidateSnapshot(string folder) => Bicep.Run(
-        "snapshot", Path.Combine(folder, "main.bicepparam"), "--mode", "validate",
-        "--resource-group", "bloomcoin", "--location", "westeurope", "--subscription-id", Guid.Empty.ToString());
 
     private static IEnumerable<string> Names(JsonElement template, string section) =>
         template.GetProperty(section).EnumerateObject().Select(entry => entry.Name).Order(StringComparer.Ordinal);

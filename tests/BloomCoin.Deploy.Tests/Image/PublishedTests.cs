@@ -4,6 +4,7 @@ using BloomCoin.Testing.Processes;
 namespace BloomCoin.Deploy.Tests.Image;
 
 /// <summary>The programs that the image contains, started with the image's user, environment variables and entry point.</summary>
+[Trait("Builds", "Programs")]
 public sealed class PublishedTests(Published published)
 {
     [Fact]

@@ -97,6 +97,15 @@ public sealed partial class AzureOverlayTests
     public void Every_silo_mounts_the_vault() => Assert.All(Manifests.Silos, silo => Assert.Contains(
         silo.Pod.Volumes, volume => volume.Csi?.VolumeAttributes["secretProviderClass"] == Manifests.Of<SecretProviderClass>().Single().Metadata.Name));
 
+    [Fact]   // elsewhere Kubernetes nodes may have no zone, and the constraint would put all silos on one of them
+    public void Only_here_silos_spread_over_zones()
+    {
+        Assert.All(Manifests.Silos, silo => Assert.Contains(silo.Pod.TopologySpreadConstraints, IsOverZones));
+        Assert.All(Overlay.Local.Manifests.Silos, silo => Assert.DoesNotContain(silo.Pod.TopologySpreadConstraints, IsOverZones));
+
+        static bool IsOverZones(V1TopologySpreadConstraint constraint) => constraint.TopologyKey == "topology.kubernetes.io/zone";
+    }
+
     [Fact]
     public void Two_gateways_never_share_a_node()
     {
@@ -105,6 +114,12 @@ public sealed partial class AzureOverlayTests
             constraint is { TopologyKey: "kubernetes.io/hostname", WhenUnsatisfiable: "DoNotSchedule", MaxSkew: 1, NodeTaintsPolicy: "Honor" }
             && constraint.LabelSelector.Matches(gateway.Labels));
     }
+
+    /// <summary>By default, KEDA takes a missing metric for 0 and removes gateways.</summary>
+    [Fact]
+    public void The_autoscaler_removes_no_gateway_while_a_metric_is_missing() => Assert.All(
+        Manifests.Of<ScaledObject>().SelectMany(scaler => scaler.Spec.Triggers).Where(trigger => trigger.Type == "prometheus"),
+        trigger => Assert.Equal("false", trigger.Metadata["ignoreNullValues"]));
 
     private static IEnumerable<string> Section(string title) =>
         Readme.Split('\n').SkipWhile(line => line != title).Skip(1).TakeWhile(line => !line.StartsWith("##", StringComparison.Ordinal));

@@ -96,6 +96,10 @@ public sealed class ConfigurationTests : IDisposable
         });
     }
 
+    [Fact]   // as overlays for version 0.1.0 do
+    public void An_overlay_that_sets_the_network_by_its_name_needs_no_definition() => Assert.All(Overlay.Local.Manifests.Silos, silo =>
+        Assert.True(Assert.Single(silo.Pod.Volumes, volume => volume.Name == "network").ConfigMap.Optional));
+
     private static string Port(Workload silo, string name) => $"{silo.Silo.Port(name)!.ContainerPort}";
 
     /// <summary>Reads the configuration as the node does: two files, then the environment variables. The network definition is in a temporary folder.</summary>

@@ -94,10 +94,10 @@ internal sealed class Organisation : IAsyncDisposable
         _copy.Dispose();
     }
 
-    /// <summary>Returns the contents of the Key Vault, with certificates from the commands in docs/tls.md.</summary>
+    /// <summary>Returns the contents of the Key Vault, with certificates from the commands in docs/security.md.</summary>
     private Dictionary<string, string> Vault(string database)
     {
-        GuidePage.Run("bash", ["-e", "-c", GuidePage.Tls.Blocks.First()], _copy.Root);
+        GuidePage.Run("bash", ["-e", "-c", GuidePage.Security.Blocks.First()], _copy.Root);
         return new(StringComparer.Ordinal)
         {
             ["postgres-connection-string"] = database,

@@ -1,5 +1,6 @@
 using BloomCoin.Cli.Commands;
 using BloomCoin.Cli.Terminal;
+using BloomCoin.Keys;
 using BloomCoin.Testing;
 using k8s.Models;
 
@@ -22,7 +23,7 @@ public sealed class PageTests
     [Theory, MemberData(nameof(Commands))]
     public void Each_command_of_the_page_runs_or_fits_the_manifests(string command)
     {
-        switch (command.Split(' '))
+        switch (command.Replace(" exec -it ", " exec ", StringComparison.Ordinal).Split(' '))
         {
             case ["./dev", "bloom", .. var arguments]:
                 using (var folder = new RepositoryCopy())
@@ -83,7 +84,11 @@ public sealed class PageTests
         Assert.DoesNotContain("sealer", rendered.Replace("\"sealers\"", "", StringComparison.Ordinal), StringComparison.Ordinal);
     }
 
-    private static IEnumerable<string> Parse(IEnumerable<string> arguments) => BloomCommand
-        .Create(new CommandContext(new LineView(TextWriter.Null, TimeProvider.System), TextWriter.Null, TextWriter.Null))
-        .Parse([.. arguments.Select(argument => argument == "ADDRESS" ? new string('a', 64) : argument)]).Errors.Select(error => error.Message);
+    private static IEnumerable<string> Parse(IEnumerable<string> arguments)
+    {
+        using var key = PrivateKey.OfDevnet();
+        var address = key.Address.ToString();
+        var bloom = BloomCommand.Create(new CommandContext(new LineView(TextWriter.Null, TimeProvider.System), TextWriter.Null, TextWriter.Null));
+        return [.. bloom.Parse([.. arguments.Select(argument => argument == "ADDRESS" ? address : argument)]).Errors.Select(error => error.Message)];
+    }
 }

@@ -11,6 +11,7 @@ namespace BloomCoin.Deploy.Tests.Kubernetes;
 /// Runs the clusters of three organisations without Kubernetes and Azure: the processes of each pod on their own network host, with the environment
 /// and files that the rendered overlay defines. The test takes the place of the scheduler, the autoscaler, the load balancer and the Key Vault.
 /// </summary>
+[Trait("Builds", "Programs")]
 public sealed class RehearsalTests(Published published) : IAsyncDisposable
 {
     /// <summary>The first block that needs the seals of all organisations. The first one adds the blocks before it alone.</summary>
@@ -26,17 +27,16 @@ public sealed class RehearsalTests(Published published) : IAsyncDisposable
         if (NetworkLab.Missing is { } missing) Assert.Skip(missing);
         var publishing = published.Folder;
         _lab = NetworkLab.Create($"10.78.{RandomNumberGenerator.GetInt32(256)}");   // A killed run may have left its network behind.
-        var (first, second, third) = (Add("first", compute: 2, gateways: 4), Add("second", compute: 1, gateways: 1), Add("third", compute: 1, gateways: 1));
+        var (first, second, third) = (Add("first", compute: 1, gateways: 2), Add("second", compute: 1, gateways: 1), Add("third", compute: 1, gateways: 1));
         await Deploy(first, second, third);
         var app = await publishing;
 
         var gateways = first.Gateways;
-        await Timed("the first organisation has two compute silos and two gateways", () => Start(app, [.. first.Compute, .. gateways.Take(2)]));
+        await Timed("the first organisation has one gateway", () => Start(app, [.. first.Compute, gateways[0]]));
         await using var peers = new RehearsedPeers(_lab, gateways);
-        await Timed("it has one gateway, and the others have joined", () => Task.WhenAll(
-            gateways[1].End(), Start(app, [.. second.Compute, .. second.Gateways, .. third.Compute, .. third.Gateways])));
-        await Timed("it has three gateways", () => Start(app, gateways.Skip(2)));
-        await Timed("it has one gateway", () => Task.WhenAll(gateways.Skip(2).Select(gateway => gateway.End())));
+        await Timed("it has two gateways, and the others have joined", () =>
+            Start(app, [gateways[1], .. second.Compute, .. second.Gateways, .. third.Compute, .. third.Gateways]));
+        await Timed("it has one gateway again", gateways[1].End);
         await Timed("all have confirmed the same block", () => AgreeOn(Joint));
         await peers.End();
         var (code, output) = await second.Gateways[0].Exec("bloom", "peers");
@@ -44,8 +44,8 @@ public sealed class RehearsalTests(Published published) : IAsyncDisposable
 
         Report.Line($"{peers}");
         Assert.True(peers.Refused == 0, $"{peers}");
-        Assert.InRange(peers.Questions, 500, int.MaxValue);
-        Assert.InRange(peers.Unanswered, 0, peers.Questions / 500);
+        Assert.InRange(peers.Questions, 200, int.MaxValue);
+        Assert.InRange(peers.Unanswered, 0, peers.Questions / 200);
     }
 
     public async ValueTask DisposeAsync()

@@ -5,7 +5,7 @@ using BloomCoin.Chain;
 using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Bans;
@@ -120,29 +120,6 @@ public sealed class BanTests : IAsyncLifetime
         await ExpectRefusal("127.5.0.1");
         using var other = await Establish("127.6.0.1");
         await other.ExpectAnswerToPing();
-    }
-
-    [Fact]   // an IPv4 address mapped into IPv6 is the same account
-    public void An_account_is_an_IPv4_address_or_an_IPv6_64_prefix()
-    {
-        Assert.Equal("203.0.113.7", PeerAddress.AccountOf(IPAddress.Parse("::ffff:203.0.113.7")));
-        Assert.Equal("2001:db8:1:2::/64", PeerAddress.AccountOf(IPAddress.Parse("2001:db8:1:2:3:4:5:6")));
-    }
-
-    [Theory]
-    [InlineData("203.0.113.7", "203.0.113.7")]
-    [InlineData("203.0.113.7:8333", "203.0.113.7")]
-    [InlineData("[2001:db8::1]:8333", "2001:db8::/64")]
-    [InlineData("2001:db8::1", "2001:db8::/64")]
-    [InlineData("2001:db8:0:1::/64", "2001:db8:0:1::/64")]
-    [InlineData("203.0.113.0/64", null)]
-    [InlineData("12", null)]
-    [InlineData("seed.example.org", null)]
-    [InlineData("", null)]
-    public void An_account_is_parsed_from_an_address_with_or_without_port(string text, string? account)
-    {
-        Assert.Equal(account is not null, PeerAddress.TryParseAccount(text, out var read));
-        Assert.Equal(account, read);
     }
 
     private IPEndPoint At(string address) => new(IPAddress.Parse(address), _gateway.EndPoint.Port);

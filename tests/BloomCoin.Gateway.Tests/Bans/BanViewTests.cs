@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
 using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Gateway.Tests.Bans;
@@ -14,7 +15,7 @@ public sealed class BanViewTests : IDisposable
     private readonly SessionRegistry _sessions = new();
     private readonly BanView _view;
 
-    public BanViewTests() => _view = new BanView(_sessions, _time);
+    public BanViewTests() => _view = new BanView(_sessions, TrustedNetworks.Parse("10.9.0.0/16,2001:db8::1/128"), _time);
 
     public void Dispose() => _sessions.Dispose();
 
@@ -62,6 +63,16 @@ public sealed class BanViewTests : IDisposable
         Assert.Equal((false, true), (_view.IsBanned("10.0.0.1"), _view.IsBanned("10.0.0.2")));
         _time.Advance(TimeSpan.FromHours(1));
         Assert.False(_view.IsBanned("10.0.0.2"));
+    }
+
+    [Fact]   // spec/networks 4.1
+    public void A_ban_for_a_low_score_does_not_apply_to_a_trusted_address_and_a_manual_one_does()
+    {
+        var automatic = Whole(1, "10.0.0.1", "10.9.0.1", "2001:db8::/64");
+        Assert.Equal(["10.9.0.1", "2001:db8::/64"], _view.Take(automatic with { Bans = [.. automatic.Bans.Select(ban => ban with { IsManual = false })] }));
+        Assert.Equal((true, false, false), (_view.IsBanned("10.0.0.1"), _view.IsBanned("10.9.0.1"), _view.IsBanned("2001:db8::/64")));
+        Assert.Empty(_view.Take(Push(2, ["10.9.0.1"], [])));
+        Assert.True(_view.IsBanned("10.9.0.1"));
     }
 
     private BanNews Whole(long number, params string[] banned) => new(new BanVersion(Epoch, number), IsWhole: true, Bans(banned), []);

@@ -3,6 +3,8 @@ using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Phases;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
+using BloomCoin.Peering.Protocol;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
@@ -37,8 +39,11 @@ internal sealed class ClusterGateway(IServiceProvider services, SiloAddress silo
     public int PhaseBatches => Phases.Inbox.Batches;
 
     /// <summary>Returns how many messages of a type this gateway accepted from an address.</summary>
-    public long SpentBy(string account, Protocol.Messages.MessageType type) =>
+    public long SpentBy(string account, MessageType type) =>
         services.GetRequiredService<GatewayContext>().Budgets.Find(account)?.TakenOf(type) ?? 0;
+
+    /// <summary>What the operator is told about this silo.</summary>
+    public SiloConditions Conditions => services.GetRequiredService<SiloConditions>();
 
     /// <summary>The gateway's grain service, as grains call it.</summary>
     public IGatewayService Service => new GatewayCaller(services).At(silo);

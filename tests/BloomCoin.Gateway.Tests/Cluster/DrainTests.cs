@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using BloomCoin.Gateway.Tests.Scripted;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Cluster;

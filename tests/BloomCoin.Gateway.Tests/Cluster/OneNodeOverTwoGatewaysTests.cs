@@ -5,7 +5,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Cluster;

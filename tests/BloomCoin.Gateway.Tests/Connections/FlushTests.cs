@@ -1,6 +1,6 @@
 using BloomCoin.Gateway.Tests.Phases;
 using BloomCoin.Gateway.Tests.Scripted;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Connections;
 

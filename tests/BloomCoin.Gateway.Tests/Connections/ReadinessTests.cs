@@ -2,9 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Tests.Scripted;
-using BloomCoin.Protocol;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Connections;
 

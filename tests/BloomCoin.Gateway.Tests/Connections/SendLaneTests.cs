@@ -1,8 +1,7 @@
 using System.Buffers;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Tests.Scripted;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using CsCheck;
 using Microsoft.Extensions.Time.Testing;
 
@@ -101,7 +100,8 @@ public sealed class SendLaneTests
             var frames = Frames(sent.WrittenMemory);
             for (var lane = 0; lane < 3; lane++)
             {
-                Assert.Equal(expected[lane], frames.Where(frame => (int)SendLanes.Of((MessageType)frame[4]) == lane));
+                // As text, because xunit compares the bytes of nested arrays one by one.
+                Assert.Equal(expected[lane].Select(Convert.ToHexString), frames.Where(frame => (int)SendLanes.Of((MessageType)frame[4]) == lane).Select(Convert.ToHexString));
             }
         }, iter: 100);
 

@@ -1,8 +1,7 @@
 using System.Buffers;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Tests.Scripted;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using CsCheck;
 using Microsoft.Extensions.Time.Testing;
 

@@ -3,6 +3,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Protocol;
 using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway.Tests.Listening;
@@ -142,9 +143,9 @@ public sealed class AdmissionTests : IAsyncLifetime
         for (var network = 1; network <= 2; network++) Admit(admission, $"13.{network}.0.1");
         admission.Beat();
         admission.Beat();
-        var ping = await _anyone.Peer.Expect(Protocol.Messages.MessageType.Ping);
+        var ping = await _anyone.Peer.Expect(MessageType.Ping);
         _anyone.Time.Advance(TimeSpan.FromMilliseconds(20));
-        await _anyone.Peer.Send(Wire.Frame(Protocol.Messages.MessageType.Pong, ping));
+        await _anyone.Peer.Send(Wire.Frame(MessageType.Pong, ping));
         await _anyone.Peer.ExpectAnswerToPing();
         Assert.Equal(TimeSpan.FromMilliseconds(20), slot.Candidate.RoundTrip);
         admission.Beat();

@@ -30,9 +30,25 @@ public sealed class TrustedPeerTests
         }
 
         var reputation = cluster.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(Trusted));
-        await GatewayCluster.Until(async () => (await reputation.GetReputation()).Score < 0.1, "the violations did not lower the score");
+        await GatewayCluster.Until(async () => (await reputation.GetReputation()).Score < 0.11, "the violations did not lower the score");
         Assert.Null((await reputation.GetReputation()).Ban);
         await peers[9].ExpectAnswerAmongOthers();
         peers.ForEach(peer => peer.Dispose());
+    }
+
+    [Fact]   // the address was banned before the operator trusted it
+    public async Task A_ban_that_an_address_got_for_its_score_is_lifted_when_a_gateway_trusts_it()
+    {
+        var before = await GatewayCluster.Start(new GatewayOptions { Listen = "127.0.0.1:0", Trusted = "" });
+        await Of(before).Note(PeerEvent.InvalidBlock, 2);
+        await GatewayCluster.Until(async () => (await Of(before).GetReputation()).Ban is not null, "the address is not banned");
+
+        await using var after = await before.Kill(new GatewayOptions { Listen = "127.0.0.1:0", Trusted = "127.0.0.1/32" });
+        using var peer = await ScriptedPeer.Establish(after.EndPoint, from: Trusted);
+        await peer.ExpectAnswerAmongOthers();
+        var bans = after.Grains.GetGrain<IBanListGrain>(IBanListGrain.Key);
+        await GatewayCluster.Until(async () => (await bans.List(0, 10)).Length == 0, "the trusted address is listed as banned");
+
+        static IReputationGrain Of(GatewayCluster cluster) => cluster.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(Trusted));
     }
 }

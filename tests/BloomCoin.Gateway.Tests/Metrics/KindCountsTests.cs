@@ -1,8 +1,7 @@
 using System.Diagnostics.Metrics;
 using BloomCoin.Gateway.Tests.Connections;
 using BloomCoin.Peering;
-using BloomCoin.Protocol.Messages;
-using BloomCoin.Telemetry;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Metrics;
 

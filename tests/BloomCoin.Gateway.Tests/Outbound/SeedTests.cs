@@ -68,5 +68,5 @@ public sealed class SeedTests : IDisposable
     private Task<bool> Ask(Func<string, CancellationToken, Task<IPAddress[]>> resolve) => Make(resolve).AskWhenNeeded(TimeSpan.FromMinutes(5), CancellationToken.None);
 
     private Seeds Make(Func<string, CancellationToken, Task<IPAddress[]>> resolve) =>
-        new([new DnsEndPoint("first", 9000), new DnsEndPoint("second", 9000)], _shared.Context, _shared.Addresses, resolve);
+        new(() => [new DnsEndPoint("first", 9000), new DnsEndPoint("second", 9000)], _shared.Context, _shared.Addresses, resolve);
 }

@@ -3,7 +3,7 @@ using BloomCoin.Gateway.Phases;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Phases;
 

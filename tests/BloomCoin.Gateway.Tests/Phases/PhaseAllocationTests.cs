@@ -1,7 +1,7 @@
 using BloomCoin.Gateway.Phases;
 using BloomCoin.Gateway.Tests.Connections;
 using BloomCoin.Gateway.Tests.Scripted;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Phases;
 

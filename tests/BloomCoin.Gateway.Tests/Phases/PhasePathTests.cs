@@ -1,9 +1,8 @@
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Phases;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
 using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Phases;

@@ -3,7 +3,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Phases;
 
@@ -50,6 +50,25 @@ public sealed class TakingTests : PhaseSessions
         Assert.Equal(keys[0], keys[1]);
         Assert.NotEqual(keys[0], keys[2]);
         Assert.Equal(Gateway.Gossip.Peers[pairs[0].Session].Key, keys[0]);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]   // a stranger can copy the nonce of any node
+    public async Task Two_connections_with_one_nonce_count_as_one_node_if_they_are_trusted(bool areTrusted)
+    {
+        const ulong Nonce = 77;
+        using var gateway = new SessionContext(trusted: areTrusted ? TrustedNetworks.Loopback : TrustedNetworks.None);
+        await using var first = await SessionPair.Establish(gateway, NodeServices.Phases, nonce: Nonce);
+        await using var second = await SessionPair.Establish(gateway, NodeServices.Phases, nonce: Nonce);
+        foreach (var pair in (SessionPair[])[first, second])
+        {
+            await pair.Peer.Send(TestPhases.Make(1).Frame(1));
+            await pair.Peer.ExpectAnswerToPing();
+        }
+
+        gateway.Gossip.Inbox.Flush();
+        var nodes = areTrusted ? 1 : 2;
+        Assert.Equal(nodes, gateway.Phases.Batches.SelectMany(batch => batch.Phases).DistinctBy(phase => phase.Peer).Count());
+        Assert.Equal(nodes, gateway.Sessions.Nodes.Count());
     }
 
     [Theory, InlineData(true), InlineData(false)]   // spec/networks 4.2

@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Tests.Scripted;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Phases;
-using BloomCoin.Protocol.Messages;
 
 namespace BloomCoin.Gateway.Tests.Phases;
 

@@ -3,7 +3,7 @@ using BloomCoin.Gateway.Sessions;
 using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Gateway.Tests.Phases;

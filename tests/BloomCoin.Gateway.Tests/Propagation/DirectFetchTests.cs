@@ -6,8 +6,7 @@ using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Gossip;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Gateway.Tests.Propagation;
@@ -165,7 +164,7 @@ public sealed class DirectFetchTests : IDisposable
     {
         var peers = await Establish(2);
         for (byte nonce = 1; nonce <= 50; nonce++) await peers[0].Peer.Send(Wire.Headers(Next, Changed(76, nonce)));
-        for (var request = 0; request < BlockSources<Hash256, PeerBlocks>.MaxUnanswered; request++) await peers[0].Peer.Expect(MessageType.GetBlocks);
+        for (var request = 0; request < BlockSources<PeerBlocks>.MaxUnanswered; request++) await peers[0].Peer.Expect(MessageType.GetBlocks);
         await peers[0].Peer.ExpectAnswerToPing();
 
         await Announce(peers[1]);

@@ -3,8 +3,7 @@ using BloomCoin.Chain;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Gateway.Transactions;
 using BloomCoin.Peering;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Relay;
 

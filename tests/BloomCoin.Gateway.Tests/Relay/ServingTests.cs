@@ -1,10 +1,10 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Gateway.Transactions;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Relay;
 
@@ -32,6 +32,16 @@ public sealed class ServingTests : IAsyncLifetime
         foreach (var expected in new[] { held[2], held[0], held[2] })
             Assert.Equal(expected.Bytes.ToArray(), await _pair.Peer.Expect(MessageType.Tx));
         Assert.Equal(Payload(Wire.MissingTx(TestTransactions.Ids(absent))), await _pair.Peer.Expect(MessageType.NotFound));
+    }
+
+    [Fact]   // the mempool has refused them, and peers that hold the pending transaction learn in this way that it can be lost
+    public async Task The_newest_rivals_of_pending_transactions_are_served_too()
+    {
+        var rivals = TestTransactions.Make(0..(RivalTransactions.Limit + 1));
+        foreach (var rival in rivals) _gateway.Relay.OnNews(new TransactionNews(rival.Id(), null, Again: false) { Rivals = TransactionBatch.Of([rival.Bytes]) });
+        await _pair.Peer.Send(Wire.GetTx([.. rivals[^1].Id(), .. rivals[0].Id()]));
+        Assert.Equal(rivals[^1].Bytes.ToArray(), await _pair.Peer.Expect(MessageType.Tx));
+        Assert.Equal(Payload(Wire.MissingTx(rivals[0].Id())), await _pair.Peer.Expect(MessageType.NotFound));
     }
 
     [Fact]   // regression: a database restart closed the connections of all peers with pending requests
@@ -135,24 +145,6 @@ public sealed class ServingTests : IAsyncLifetime
         await _pair.Peer.Send(asked);
         await _pair.Peer.Expect(MessageType.Mempool);
         await _pair.Peer.ExpectAnswerToPing();
-    }
-
-    [Fact]   // an idle connection uses at most 20 KB in total
-    public void KnownTransactions_is_limited_and_allocates_nothing_before_its_first_use()
-    {
-        var known = new KnownTransactions();
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        known = new KnownTransactions();
-        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 200);
-
-        for (var i = 0; i < 3000; i++)
-        {
-            Assert.True(known.Add(TestTransactions.Make(i).Id()));
-            Assert.False(known.Add(TestTransactions.Make(i).Id()));
-        }
-
-        Assert.All(Enumerable.Range(2000, 1000), i => Assert.False(known.Add(TestTransactions.Make(i).Id())));
-        Assert.True(known.Add(TestTransactions.Make(1999).Id()));
     }
 
     /// <summary>Advances the clock until no answer is pending.</summary>

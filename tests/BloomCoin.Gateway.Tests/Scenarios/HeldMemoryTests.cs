@@ -4,9 +4,8 @@ using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Connections;
 using BloomCoin.Gateway.Tests.Relay;
 using BloomCoin.Gateway.Tests.Scripted;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Storage;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Scenarios;

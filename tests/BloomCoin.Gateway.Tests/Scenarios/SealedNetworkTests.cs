@@ -8,11 +8,11 @@ using BloomCoin.Chain.Rules;
 using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Grains.Mining;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Keys;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Phases.Kuramoto;
-using BloomCoin.Protocol.Messages;
-using BloomCoin.Storage;
 using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Scenarios;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using BloomCoin.Abstractions;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Scripted;
 

@@ -4,9 +4,12 @@ using BloomCoin.Chain;
 
 namespace BloomCoin.Gateway.Tests.Scripted;
 
-/// <summary>A chain grain that records the blocks it is offered and returns the verdicts that the test sets.</summary>
-internal sealed class ScriptedChain : IChainGrain
+/// <summary>The grains of a chain. They record the offered blocks, and return the verdicts and the tip that the test sets.</summary>
+internal sealed class ScriptedChain : IChainGrain, ISyncGrain, IChainSegmentGrain
 {
+    /// <summary>The height of the tip in the reference chain.</summary>
+    public int Height { get; set; }
+
     /// <summary>The offered blocks, in order.</summary>
     public ConcurrentQueue<byte[]> Offers { get; } = new();
 
@@ -25,7 +28,17 @@ internal sealed class ScriptedChain : IChainGrain
         return new AppendReport(accepted, new ChainTip(default, 0, ChainWork.Zero), refusal, New: IsKnown ? 0 : accepted);
     }
 
-    public Task<ChainTip> GetTip() => throw new NotSupportedException();
+    public Task<ChainTip> GetTip() => Task.FromResult(new ChainTip(new Hash256(ReferenceChain.Hash(Height)), Height, ChainWork.Zero));
+
+    public Task<int> Announce(GatewayPeers peers) => Task.FromResult(Height);
+
+    public Task<HeaderRange> GetHeaders(int start, int count) => Task.FromResult(new HeaderRange(start, ReferenceChain.Headers(start, count)));
+
+    public Task<BlockAnswer> GetBlocks(BlockRequest request) => throw new NotSupportedException();
+
+    public Task Invalidate(int fromHeight) => throw new NotSupportedException();
+
+    public Task<SyncStatus> GetStatus() => throw new NotSupportedException();
 
     public Task<ChainEnd> GetEnd() => throw new NotSupportedException();
 

@@ -26,7 +26,7 @@ public class ScriptedGrains : DispatchProxy
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => (targetMethod?.GetGenericArguments()[0], args?[0]) switch
     {
         ({ } type, _) when type == typeof(IMempoolGrain) => _mempool,
-        ({ } type, _) when type == typeof(IChainGrain) => _chain,
+        ({ } type, _) when type == typeof(IChainGrain) || type == typeof(ISyncGrain) || type == typeof(IChainSegmentGrain) => _chain,
         ({ } type, _) when type == typeof(IPhaseMergeGrain) => _phases,
         ({ } type, long height) when type == typeof(IPhaseHeightGrain) => _phases!.Height((int)height),
         ({ } type, string key) when type == typeof(IPeerGrain) => _peers!.Peer(key),

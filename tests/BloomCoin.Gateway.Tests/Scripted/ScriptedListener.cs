@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Scripted;
 
@@ -9,10 +9,10 @@ internal sealed class ScriptedListener : IDisposable
 {
     private readonly Socket _socket = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
 
-    /// <param name="address">An address of 127.0.0.0/8, or null for one from a network without other peers.</param>
+    /// <param name="address">An address of 127.0.0.0/8, with or without a port, or null for one from a network without other peers.</param>
     public ScriptedListener(string? address = null)
     {
-        _socket.Bind(new IPEndPoint(address is null ? ScriptedPeer.Stranger() : IPAddress.Parse(address), 0));
+        _socket.Bind(address is null ? new IPEndPoint(ScriptedPeer.Stranger(), 0) : IPEndPoint.Parse(address));
         _socket.Listen();
     }
 

@@ -41,6 +41,12 @@ internal sealed class ScriptedMempool : IMempoolGrain
 
     public Task<bool[]> FindSpent(OutPoint[] outputs) => throw new NotSupportedException();
 
+    public Task<bool[]> FindContested(Hash256[] txids) => throw new NotSupportedException();
+
+    public Task<Hash256[]> FindPaying(Hash256 address) => throw new NotSupportedException();
+
+    public Task<PendingFunds> GetFunds(Hash256 address, OutPoint[] outputs) => throw new NotSupportedException();
+
     public Task<byte[]> FindUnknown(byte[] txids)
     {
         ThrowIfBroken();

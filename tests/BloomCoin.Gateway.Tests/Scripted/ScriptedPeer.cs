@@ -2,8 +2,7 @@ using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using BloomCoin.Abstractions;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Scripted;

@@ -59,7 +59,7 @@ internal sealed class SessionContext : IDisposable
         Gossip = new PhaseGossip(Context, Sessions, gossip);
         Addresses = new AddressRelay(Context, Sessions);
         Messages = new MessageTable([Blocks, Relay, Gossip, Addresses]);
-        Bans = new BanView(Sessions, Time);
+        Bans = new BanView(Sessions, Context.Trusted, Time);
         Admission = new Admission(Context, options, Bans);
         _ = new GatewayMetrics(meters, Context, Sessions, Admission, Blocks, Relay, Gossip);
         _beat = Time.CreateTimer(_ => Context.Budgets.Beat(), null, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));

@@ -4,7 +4,7 @@ using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Gateway.Tests.Cluster;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
 using Microsoft.Extensions.Time.Testing;
 
@@ -18,12 +18,12 @@ internal sealed class SessionPair : IAsyncDisposable
     private readonly bool _isOwner;
     private readonly PeerConnection _connection;
 
-    private SessionPair(Socket gateway, ScriptedPeer peer, SessionContext? shared)
+    private SessionPair(Socket gateway, ScriptedPeer peer, SessionContext? shared, bool outbound)
     {
         Peer = peer;
         (_shared, _isOwner) = (shared ?? new SessionContext(), shared is null);
         _connection = new PeerConnection(gateway, Time, _shared.Context.Bandwidth, _shared.Context.Metrics.Traffic);
-        Session = new PeerSession(_connection, outbound: false, _shared.Context, _shared.Messages, _ => _established.TrySetResult());
+        Session = new PeerSession(_connection, outbound, _shared.Context, _shared.Messages, _ => _established.TrySetResult());
         _shared.Sessions.Add(Session);
         peer.Settled = Settled;
         Ended = Session.Run();
@@ -46,20 +46,22 @@ internal sealed class SessionPair : IAsyncDisposable
     /// <param name="shared">The gateway, if several sessions share one; null for a new gateway.</param>
     /// <param name="receiveBuffer">See <see cref="ScriptedPeer.Connect"/>.</param>
     /// <param name="from">The peer's address.</param>
-    public static async Task<SessionPair> Open(SessionContext? shared = null, int? receiveBuffer = null, string from = "127.0.0.1")
+    /// <param name="outbound">True for a session that regards itself as the one that dialled.</param>
+    public static async Task<SessionPair> Open(SessionContext? shared = null, int? receiveBuffer = null, string from = "127.0.0.1", bool outbound = false)
     {
         using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         listener.Listen();
         var peer = await ScriptedPeer.Connect((IPEndPoint)listener.LocalEndPoint!, receiveBuffer, from);
-        return new SessionPair(await listener.AcceptAsync(TestContext.Current.CancellationToken), peer, shared);
+        return new SessionPair(await listener.AcceptAsync(TestContext.Current.CancellationToken), peer, shared, outbound);
     }
 
     public static async Task<SessionPair> Establish(
-        SessionContext? shared = null, NodeServices services = NodeServices.None, uint startHeight = 0, int? receiveBuffer = null, string from = "127.0.0.1")
+        SessionContext? shared = null, NodeServices services = NodeServices.None, uint startHeight = 0, int? receiveBuffer = null, string from = "127.0.0.1",
+        ulong? nonce = null, DateTimeOffset time = default, bool outbound = false)
     {
-        var pair = await Open(shared, receiveBuffer, from);
-        await pair.Peer.Send(Wire.Version(services: services, startHeight: startHeight), Wire.Verack());
+        var pair = await Open(shared, receiveBuffer, from, outbound);
+        await pair.Peer.Send(Wire.Version(nonce: nonce, services: services, startHeight: startHeight, time: time), Wire.Verack());
         await pair.Peer.Expect(MessageType.Version);
         await pair.Peer.Expect(MessageType.Verack);
         await pair._established.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);

@@ -1,13 +1,14 @@
 using System.Net;
 using BloomCoin.Chain;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Scripted;
 
 /// <summary>Builds frames, both well-formed and malformed.</summary>
 internal static class Wire
 {
+    private static long _nonces = 1000;
+
     public static byte[] Frame<TMessage>(scoped TMessage message)
         where TMessage : IMessage, allows ref struct
     {
@@ -33,16 +34,20 @@ internal static class Wire
         return header;
     }
 
-    /// <summary>Returns the VERSION of a scripted peer. By default it offers no services, so that the sync does not request blocks from it.</summary>
+    /// <summary>
+    /// Returns the VERSION of a scripted peer. By default it is a node of its own, does not tell the time, and offers no services, so
+    /// that the sync does not request blocks from it.
+    /// </summary>
     public static byte[] Version(
-        uint version = 1, ulong nonce = 7, NodeServices services = NodeServices.None, uint startHeight = 0, byte[]? genesisHash = null) => Frame(new VersionMessage
+        uint version = 1, ulong? nonce = null, NodeServices services = NodeServices.None, uint startHeight = 0, byte[]? genesisHash = null,
+        DateTimeOffset time = default) => Frame(new VersionMessage
         {
             Version = version,
             Services = services,
-            Timestamp = 0,
+            Timestamp = (ulong)Math.Max(0, time.ToUnixTimeSeconds()),
             Receiver = default,
             Sender = default,
-            Nonce = nonce,
+            Nonce = nonce ?? (ulong)Interlocked.Increment(ref _nonces),
             UserAgent = "/scripted:1/"u8,
             StartHeight = startHeight,
             GenesisHash = genesisHash,

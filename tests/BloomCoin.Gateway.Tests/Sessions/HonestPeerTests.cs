@@ -2,7 +2,7 @@ using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Sessions;

@@ -2,7 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using Orleans.Core.Internal;
 
 namespace BloomCoin.Gateway.Tests.Sessions;

@@ -1,5 +1,5 @@
 using BloomCoin.Gateway.Tests.Scripted;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Sessions;
 

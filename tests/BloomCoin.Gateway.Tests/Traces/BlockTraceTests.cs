@@ -3,7 +3,7 @@ using System.Net;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Traces;

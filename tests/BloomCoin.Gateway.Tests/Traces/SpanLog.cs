@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using BloomCoin.Gateway.Tests.Cluster;
-using BloomCoin.Telemetry;
+using BloomCoin.Peering;
 
 namespace BloomCoin.Gateway.Tests.Traces;
 

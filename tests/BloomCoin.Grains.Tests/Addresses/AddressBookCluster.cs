@@ -1,9 +1,10 @@
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Peers;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Grains.Tests.Support;
-using BloomCoin.Protocol.Messages;
-using BloomCoin.Storage;
+using BloomCoin.Peering.Addresses;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.TestingHost;
@@ -49,7 +50,7 @@ internal sealed class AddressBookCluster : IAsyncDisposable
         await StartSilo();
     }
 
-    public async Task<IReadOnlyList<StoredAddress>> Kept() => await _storage.Addresses.ReadAddresses(after: null, 100_000);
+    public async Task<IReadOnlyList<KnownAddress>> Kept() => await _storage.Addresses.ReadAddresses(after: null, 100_000);
 
     public Task<int> Add(string source, params IEnumerable<string> addresses) => Book.Add(Batch(source, addresses));
 

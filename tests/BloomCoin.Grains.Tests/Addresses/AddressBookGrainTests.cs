@@ -1,7 +1,7 @@
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Mempool;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Grains.Tests.Addresses;
 

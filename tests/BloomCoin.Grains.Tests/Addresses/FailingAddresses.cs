@@ -1,4 +1,6 @@
-using BloomCoin.Storage;
+using BloomCoin.Grains.Storage;
+using BloomCoin.Peering.Addresses;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Grains.Tests.Addresses;
 
@@ -17,10 +19,10 @@ internal sealed class FailingAddresses
     {
         public Task<byte[]> GetSecret(byte[] fresh, CancellationToken cancellation = default) => inner.GetSecret(Secret, cancellation);
 
-        public Task<IReadOnlyList<StoredAddress>> ReadAddresses(StoredAddress? after, int count, CancellationToken cancellation = default) =>
+        public Task<IReadOnlyList<KnownAddress>> ReadAddresses(NetworkAddress? after, int count, CancellationToken cancellation = default) =>
             inner.ReadAddresses(after, count, cancellation);
 
-        public Task Change(WriterEpoch writer, AddressChange change, CancellationToken cancellation = default) =>
-            owner.IsDown ? throw new ChainStoreException("the store is down", isTransient: true, null) : inner.Change(writer, change, cancellation);
+        public Task Change(WriterEpoch writer, IReadOnlyList<(NetworkAddress Address, KnownAddress? Known)> changes, CancellationToken cancellation = default) =>
+            owner.IsDown ? throw new ChainStoreException("the store is down", isTransient: true, null) : inner.Change(writer, changes, cancellation);
     }
 }

@@ -1,6 +1,6 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Grains.Tests.Support;
-using BloomCoin.Storage;
 using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Chain;

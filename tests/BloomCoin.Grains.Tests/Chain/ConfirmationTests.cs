@@ -2,7 +2,7 @@ using System.Reflection;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Chain;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Storage;
 
 namespace BloomCoin.Grains.Tests.Chain;
 
@@ -66,7 +66,7 @@ public sealed class ConfirmationTests
     {
         var store = DispatchProxy.Create<IChainStore, OutlineStore>();
         ((OutlineStore)store).Chain = [Genesis, .. chain.Select(sealer => Genesis with { Sealer = Key(sealer) })];
-        return new LedgerGrain(store, null!, network).ListBlocks(start, count);
+        return new LedgerGrain(store, null!, network, TimeProvider.System).ListBlocks(start, count);
     }
 }
 

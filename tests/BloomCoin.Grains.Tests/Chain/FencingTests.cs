@@ -1,8 +1,9 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Chain;
+using BloomCoin.Grains.Health;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Grains.Tests.Support;
-using BloomCoin.Storage;
 using BloomCoin.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -196,7 +197,8 @@ public sealed class FencingTests
     private static async Task AppendElsewhere(ChainCluster cluster, BlockBatch blocks)
     {
         var other = new ChainWriter(
-            cluster.Store, cluster.Coins, TestBranch.Parameters, new ChainMetrics(new TestMeters(), TimeProvider.System), TimeProvider.System, NullLogger.Instance, _ => Task.CompletedTask);
+            cluster.Store, cluster.Coins, TestBranch.Parameters, new ChainMetrics(new TestMeters(), TimeProvider.System), new SealerKeys(null, TimeProvider.System),
+            TimeProvider.System, NullLogger.Instance, _ => Task.CompletedTask);
         await other.Load();
         Assert.Null((await other.Append(blocks)).Refusal);
     }

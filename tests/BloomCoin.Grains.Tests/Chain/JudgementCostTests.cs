@@ -1,7 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Grains.Tests.Support;
-using BloomCoin.Storage;
 using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Grains.Tests.Chain;

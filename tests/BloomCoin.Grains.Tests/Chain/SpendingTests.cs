@@ -105,7 +105,8 @@ public sealed class SpendingTests : IAsyncLifetime
 
         Assert.Equal((420, null), await Append(heavier, 1));
         var supply = await _cluster.Coins.ReadSupply();
-        Assert.Equal((420, 420 * Rewards.First, heavier.Tip), (supply.Outputs, supply.Total, supply.Tip!.Hash));
+        Assert.Equal((420, 420 * Rewards.First, 420), (supply.Outputs, supply.Total, supply.Height));
+        Assert.Equal(heavier.Tip, (await _cluster.Store.ReadTip())!.Hash);
     }
 
     [Fact]   // docs/scenarios 20

@@ -1,40 +1,73 @@
+using BloomCoin.Grains.Storage;
 using BloomCoin.Grains.Tests.Support;
-using BloomCoin.Storage;
+using BloomCoin.Peering;
 using BloomCoin.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Grains.Tests.Chain;
 
-/// <summary>A store with a full disk still answers reads, so only a write detects the fault.</summary>
-public sealed class StoreWatchTests
+/// <summary>What the watch reports of a store that answers, fails, waits or hangs.</summary>
+public sealed class StoreWatchTests : IAsyncDisposable
 {
-    private static readonly ChainStoreException Full = new("database or disk is full", isTransient: false, null), Busy = new("database is locked", isTransient: true, null);
+    private static readonly ChainStoreException
+        Full = new("database or disk is full", isTransient: false, null),
+        Busy = new("a silo writes", isTransient: true, null),
+        Held = new("another session holds the chain's tip", isTransient: true, null) { Condition = ConditionKind.TipHeld };
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly MemoryChain _chain = new(TestBranch.FromGenesis());
+    private readonly SiloConditions _conditions;
+    private readonly StoreWatch _watch;
+
+    public StoreWatchTests()
+    {
+        _conditions = new SiloConditions(_time);
+        _watch = new StoreWatch(_chain, _conditions, _time, NullLogger<StoreWatch>.Instance);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _watch.StopAsync(CancellationToken.None);
+        _watch.Dispose();
+    }
 
     [Fact]
     public async Task The_fault_is_that_of_the_last_check_with_a_conclusive_result()
     {
-        var time = new FakeTimeProvider();
-        var chain = new MemoryChain(TestBranch.FromGenesis());
-        using var watch = new StoreWatch(chain, time, NullLogger<StoreWatch>.Instance);
-        await watch.StartAsync(TestContext.Current.CancellationToken);
-        Assert.Null(watch.Fault);
-        foreach (var (outcome, fault) in ((ChainStoreException?, string?)[])[(null, null), (Full, Full.Message), (Busy, Full.Message), (null, null), (Busy, null)])
-        {
-            var isTried = false;
-            chain.Probe = () =>
-            {
-                isTried = true;
-                return outcome is null ? Task.CompletedTask : Task.FromException(outcome);
-            };
-            await Eventually.True($"a write was attempted and the fault is {fault}", () =>
-            {
-                if (isTried) return watch.Fault == fault;
-                time.Advance(StoreWatch.Period);
-                return false;
-            });
-        }
+        await _watch.StartAsync(TestContext.Current.CancellationToken);
+        await Check(() => Task.FromResult<string?>(null), null, null);
+        await Check(() => Task.FromException<string?>(Full), ConditionKind.DatabaseReadOnly, "the store cannot write blocks: database or disk is full");
+        await Check(() => Task.FromException<string?>(Busy), ConditionKind.DatabaseReadOnly, "the store cannot write blocks: database or disk is full");
+        Assert.Equal(Full.Message, _watch.Fault);
+        await Check(() => Task.FromException<string?>(Held), ConditionKind.TipHeld, Held.Message);
+        await Check(() => Task.FromResult<string?>(null), null, null);
+        await Check(() => Task.FromException<string?>(Busy), null, null);
+        Assert.Null(_watch.Fault);
+    }
 
-        await watch.StopAsync(TestContext.Current.CancellationToken);
+    [Fact]
+    public async Task A_store_that_hangs_is_reported_and_checked_again()
+    {
+        await _watch.StartAsync(TestContext.Current.CancellationToken);
+        await Check(() => new TaskCompletionSource<string?>().Task, ConditionKind.DatabaseUnavailable, "the database does not answer within 3 s");
+        await Check(() => Task.FromResult<string?>(null), null, null);
+    }
+
+    /// <summary>Lets the time pass until the store is checked with this result, and then until the conditions of the silo are the expected ones.</summary>
+    private async Task Check(Func<Task<string?>> result, ConditionKind? kind, string? text)
+    {
+        var checks = 0;
+        _chain.Probe = () =>
+        {
+            checks++;
+            return result();
+        };
+        await Eventually.True($"the condition is {kind}: {text}", () =>
+        {
+            if (checks > 1) return _conditions.Active.Select(condition => ((ConditionKind?)condition.Kind, condition.Text)).SequenceEqual(kind is null ? [] : [(kind, text!)]);
+            _time.Advance(StoreWatch.Patience);
+            return false;
+        });
     }
 }

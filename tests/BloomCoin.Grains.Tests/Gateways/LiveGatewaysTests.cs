@@ -112,6 +112,29 @@ public sealed class LiveGatewaysTests
         Assert.True(View(1).Sequence < View(1).Sequence);
     }
 
+    [Fact]   // peers count connections with the same nonce as one node
+    public void All_gateways_are_told_the_first_nonce_also_when_its_gateway_is_gone()
+    {
+        _live.Take(Report(1));
+        _live.Take(Report(2));
+        Assert.Equal((101UL, 101UL), (View(1).Node, View(2).Node));
+        _live.Drop(Silo(1));
+        _live.Take(Report(3));
+        Assert.Equal(101UL, View(3).Node);
+    }
+
+    [Theory]
+    [InlineData("10.1.0.0/16", "10.1.2.3", true)]
+    [InlineData("10.1.0.0/16", "10.2.2.3", false)]
+    [InlineData("", "127.0.0.1", false)]
+    [InlineData(null, "127.0.0.1", true)]   // an older gateway, with its default
+    public void An_address_is_trusted_if_a_gateway_trusts_it(string? networks, string address, bool isTrusted)
+    {
+        _live.Take(Report(1) with { Trusted = "" });
+        _live.Take(Report(2) with { Trusted = networks });
+        Assert.Equal(isTrusted, _live.Trust(address));
+    }
+
     private static SiloAddress Silo(int number) => SiloAddress.New(new IPEndPoint(IPAddress.Loopback, number), 1);
 
     private static GatewayReport Report(int gateway, int connections = 0, params (ulong Network, int Count)[] networks) => new(

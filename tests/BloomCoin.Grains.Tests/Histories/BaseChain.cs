@@ -1,6 +1,6 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Storage;
 
 namespace BloomCoin.Grains.Tests.Histories;
 

@@ -1,7 +1,8 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Chain;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Health;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -43,13 +44,15 @@ internal sealed class HistoryRun(ChainStorage storage, HistoryCounts counts) : I
 
     private async Task Start()
     {
-        _writer = new ChainWriter(storage.Chain, storage.Coins, BaseChain.Parameters, new ChainMetrics(new TestMeters(), TimeProvider.System), TimeProvider.System, NullLogger.Instance, change =>
-        {
-            Assert.True(change.Blocks[^1].Work > _published);
-            _published = change.Blocks[^1].Work;
-            if (change.From < change.To) counts.Reorganisations++;
-            return Task.CompletedTask;
-        });
+        _writer = new ChainWriter(
+            storage.Chain, storage.Coins, BaseChain.Parameters, new ChainMetrics(new TestMeters(), TimeProvider.System), new SealerKeys(null, TimeProvider.System),
+            TimeProvider.System, NullLogger.Instance, change =>
+            {
+                Assert.True(change.Blocks[^1].Work > _published);
+                _published = change.Blocks[^1].Work;
+                if (change.From < change.To) counts.Reorganisations++;
+                return Task.CompletedTask;
+            });
         await _writer.Load();
     }
 

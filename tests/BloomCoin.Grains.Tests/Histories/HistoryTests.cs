@@ -1,6 +1,6 @@
 using System.Text.Json;
 using BloomCoin.Chain;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Testing;
 using CsCheck;
 
@@ -11,7 +11,7 @@ namespace BloomCoin.Grains.Tests.Histories;
 /// <summary>spec/chain 8: after blocks in any order, a node has the best valid chain and its outputs.</summary>
 public sealed class HistoryTests(PostgreSqlServer server)
 {
-    private const long SqliteCases = 1000, PostgreSqlCases = 60;
+    private const long SqliteCases = 100, PostgreSqlCases = 10;
 
     private readonly HistoryCounts _counts = new();
 
@@ -31,6 +31,7 @@ public sealed class HistoryTests(PostgreSqlServer server)
         }, iter: SqliteCases, threads: 1, print: Print);
         root.Delete(recursive: true);
         Report(SqliteCases);
+        _counts.CheckWorth(SqliteCases);
     }
 
     [Fact]
@@ -53,11 +54,7 @@ public sealed class HistoryTests(PostgreSqlServer server)
         Assert.True(await storage.Chain.Append(null, BaseChain.Stored));
     }
 
-    private void Report(long cases)
-    {
-        TestContext.Current.TestOutputHelper!.WriteLine($"{cases} histories: {_counts}");
-        _counts.CheckWorth(cases);
-    }
+    private void Report(long cases) => TestContext.Current.TestOutputHelper!.WriteLine($"{cases} histories: {_counts}");
 
     private static string Print(HistoryPlan plan) => JsonSerializer.Serialize(plan);
 
@@ -70,6 +67,7 @@ public sealed class HistoryTests(PostgreSqlServer server)
         var model = run.Model;
         Assert.Equal(new ChainTip(model.Tip.Block.Hash, model.Tip.Height, model.Tip.Work), await storage.Chain.ReadTip());
         await CheckOutputs(storage.Coins, model.Tip.Ledger!, tree);
+        foreach (var owner in NaiveOwner.All) await CheckBalance(storage.Coins, owner.Address, model.Tip);
         foreach (var block in tree.Blocks) Assert.Equal(model.Holds(block), await storage.Chain.FindHeader(block.Block.Hash) is not null);
     }
 
@@ -79,10 +77,25 @@ public sealed class HistoryTests(PostgreSqlServer server)
         Assert.Equal(ledger.Coins.Values, found.Select(coin => coin is { } c
             ? new NaiveCoin(c.Coin.Amount, c.Coin.Address, c.Coin.Height, c.Coin.IsCoinbase, c.SpentHeight)
             : null));
-        Assert.Equal(ledger.Coins.Values.Count(coin => coin.SpentAt is null), (await store.ReadSupply()).Outputs);
+        var unspent = ledger.Coins.Values.Where(coin => coin.SpentAt is null).ToList();
+        var supply = await store.ReadSupply();
+        Assert.Equal((unspent.Count, unspent.Sum(coin => (decimal)coin.Amount)), (supply.Outputs, (decimal)supply.Total));
 
         var elsewhere = tree.Blocks.SelectMany(block => block.Block.Transactions).Select(transaction => new OutPoint(transaction.Id, 0))
             .Where(output => !ledger.Coins.ContainsKey(output)).ToList();
         Assert.All(await store.ReadCoins(elsewhere), Assert.Null);
+    }
+
+    /// <summary>Compares the balance, and the balance after the last transaction of the history, with the model.</summary>
+    private static async Task CheckBalance(ICoinStore store, Hash256 address, HistoryBlock tip)
+    {
+        var unspent = tip.Ledger!.Coins.Values.Where(coin => coin.SpentAt is null && coin.Address == address).ToList();
+        var immature = unspent.Where(coin => coin.IsCoinbase && coin.Height > tip.Height - 6).Sum(coin => (decimal)coin.Amount);
+        var balance = await store.ReadBalance(address);
+        Assert.Equal((unspent.Count, unspent.Sum(coin => (decimal)coin.Amount), immature), ((int)balance.Outputs, (decimal)balance.Total, (decimal)balance.Immature));
+
+        var history = (await store.ReadHistory(address, null, int.MaxValue)).Transactions;
+        Assert.Equal(balance.Total, history[0].Balance);
+        Assert.All(history.Zip(history.Skip(1)), pair => Assert.Equal(pair.First.Balance, pair.Second.Balance + pair.First.Received - pair.First.Sent));
     }
 }

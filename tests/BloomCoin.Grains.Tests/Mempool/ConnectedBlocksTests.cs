@@ -1,8 +1,8 @@
 using System.Reflection;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Mempool;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Grains.Tests.Support;
-using BloomCoin.Storage;
 
 namespace BloomCoin.Grains.Tests.Mempool;
 

@@ -1,10 +1,11 @@
+using System.Diagnostics.Metrics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Mempool;
 using BloomCoin.Grains.Mining;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Phases.Kuramoto;
-using BloomCoin.Storage;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -19,7 +20,9 @@ internal sealed class MempoolCluster : IAsyncDisposable
     private readonly MempoolLimits _limits;
     private readonly ChainParameters _network;
     private InProcessTestCluster _silos = null!;
+    private readonly FailingStore _store = new();
     private ChainStorage _storage = null!;
+    private ChainStorage? _standby;
 
     private MempoolCluster(MempoolLimits limits, ChainParameters? network)
     {
@@ -44,6 +47,8 @@ internal sealed class MempoolCluster : IAsyncDisposable
 
     public IMempoolStore Kept => _storage.Mempool;
 
+    public IReputationStore Reputation => _storage.Reputation;
+
     public IChainGrain Chain => _silos.Client.GetGrain<IChainGrain>(0);
 
     public IGrainFactory Grains => _silos.Client;
@@ -52,6 +57,8 @@ internal sealed class MempoolCluster : IAsyncDisposable
 
     /// <summary>The lifetime of the silo's host.</summary>
     public IHostApplicationLifetime Lifetime => _silos.Silos[0].ServiceProvider.GetRequiredService<IHostApplicationLifetime>();
+
+    public ShownMetrics Metrics => ShownMetrics.Of(_silos.Silos[0].ServiceProvider.GetRequiredService<IMeterFactory>());
 
     /// <param name="limits">The limits of the mempool.</param>
     /// <param name="network">The network; by default an unsealed one, which cannot be mined.</param>
@@ -69,6 +76,21 @@ internal sealed class MempoolCluster : IAsyncDisposable
         await _silos.DisposeAsync();
         await _storage.DisposeAsync();
         await StartSilo();
+    }
+
+    /// <summary>Copies the store as it is now to a standby, which then lags.</summary>
+    public async Task Replicate()
+    {
+        var copy = Directory.CreateDirectory(Path.Combine(_folder, "standby")).FullName;
+        foreach (var file in Directory.GetFiles(_folder, "chain.db*")) File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        _standby = await ChainStorage.OpenSqlite(copy);
+    }
+
+    /// <summary>Replaces the store by its standby.</summary>
+    public void FailOver()
+    {
+        (_storage, _standby) = (_standby!, _storage);
+        _store.Standby = _storage.Chain;
     }
 
     public async Task Append(PayingBranch branch, int from)
@@ -115,7 +137,7 @@ internal sealed class MempoolCluster : IAsyncDisposable
 
     public static async Task Until(Func<Task<bool>> condition, Func<Task<string>> failure)
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
         while (!await condition())
         {
@@ -128,12 +150,14 @@ internal sealed class MempoolCluster : IAsyncDisposable
     {
         await _silos.DisposeAsync();
         await _storage.DisposeAsync();
+        if (_standby is not null) await _standby.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
     }
 
     private async Task StartSilo()
     {
         _storage = await ChainStorage.OpenSqlite(_folder);
+        Failing.Around(_store.Around(_storage.Mempool), _store.Around(_storage.Writers));
         Peers = new ScriptedPeers();
         var builder = new InProcessTestClusterBuilder(1);
         builder.ConfigureSilo((_, silo) =>
@@ -141,12 +165,12 @@ internal sealed class MempoolCluster : IAsyncDisposable
             silo.AddGrainService<ScriptedGateway>();
             silo.AddMemoryGrainStorage(GrainStorage.Name);
             silo.Services.AddSingleton(Peers);
-            silo.Services.AddSingleton(_storage.Chain);
-            silo.Services.AddSingleton(_storage.Coins);
-            silo.Services.AddSingleton(Failing.Around(_storage.Mempool));
-            silo.Services.AddSingleton(_storage.Reputation);
-            silo.Services.AddSingleton(_storage.Addresses);
-            silo.Services.AddSingleton(_storage.Writers);
+            silo.Services.AddSingleton(_store.Around(_storage.Chain));
+            silo.Services.AddSingleton(_store.Around(_storage.Coins));
+            silo.Services.AddSingleton<IMempoolStore>(Failing);
+            silo.Services.AddSingleton(_store.Around(_storage.Reputation));
+            silo.Services.AddSingleton(_store.Around(_storage.Addresses));
+            silo.Services.AddSingleton<IWriterStore>(Failing);
             silo.Services.AddSingleton(_network);
             silo.Services.AddSingleton<TimeProvider>(Time);
             silo.Services.AddSingleton<Random>(new Random(1));

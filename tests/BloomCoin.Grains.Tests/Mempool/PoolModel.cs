@@ -15,6 +15,9 @@ internal sealed class PoolModel(long maxBytes)
     public IEnumerable<PooledTransaction> BestFirst =>
         _held.OrderByDescending(one => one, Comparer<PooledTransaction>.Create(CompareRates)).ThenBy(one => _held.IndexOf(one));
 
+    public IEnumerable<OutPoint> Unspent =>
+        _held.SelectMany(one => one.Transaction.Outputs.Select((_, index) => new OutPoint(one.Id, (uint)index))).Except(_held.SelectMany(Spends));
+
     public SubmitOutcome Add(PooledTransaction entry)
     {
         var spends = Spends(entry).ToHashSet();

@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
+using BloomCoin.Grains.Mempool;
 using BloomCoin.Grains.Tests.Support;
 
 namespace BloomCoin.Grains.Tests.Mempool;
@@ -174,6 +175,45 @@ public sealed class SubmitTests : IAsyncLifetime
     [Fact]
     public async Task More_than_1000_transactions_in_one_call_throw_an_ArgumentException() =>
         await Assert.ThrowsAnyAsync<ArgumentException>(() => _cluster.Submit([.. Enumerable.Repeat(_cluster.Pay(1), 1001)]));
+
+    [Fact]   // so the mempool catches up within moments, however many clients repeat their payments
+    public async Task Payments_that_arrive_while_the_store_hangs_are_stored_together_afterwards()
+    {
+        var answers = new TaskCompletionSource();
+        _cluster.Failing.Held = answers.Task;
+        var first = _cluster.Submit(_cluster.Pay(1));
+        await MempoolCluster.Until(() => Task.FromResult(_cluster.Failing.Changes == 1), () => Task.FromResult("the first payment is not being stored"));
+        var others = Enumerable.Range(2, 10).Select(coinbase => _cluster.Submit(_cluster.Pay(coinbase))).ToList();
+        await AwaitQueue("Client", 10);
+        answers.SetResult();
+
+        foreach (var verdicts in await Task.WhenAll([first, .. others])) Assert.Equal([SubmitOutcome.Accepted], Outcomes(verdicts));
+        Assert.Equal(2, _cluster.Failing.Changes);
+        await AwaitQueue("Client", 0);
+    }
+
+    [Fact]   // callers repeat the call; neither clients nor peers can take the place of the others
+    public async Task While_too_many_transactions_of_clients_wait_further_ones_are_refused_at_once_and_those_of_peers_are_not()
+    {
+        var answers = new TaskCompletionSource();
+        _cluster.Failing.Held = answers.Task;
+        var first = _cluster.Submit(_cluster.Pay(1));
+        await MempoolCluster.Until(() => Task.FromResult(_cluster.Failing.Changes == 1), () => Task.FromResult("the first payment is not being stored"));
+        var garbage = TransactionBatch.Of(Enumerable.Repeat<ReadOnlyMemory<byte>>(new byte[1], 1000));
+        var waiting = Enumerable.Range(0, SubmitQueue.MaxWaiting / 1000).Select(_ => _cluster.Mempool.Submit(garbage, source: null)).ToList();
+        await AwaitQueue("Client", SubmitQueue.MaxWaiting);
+
+        await Assert.ThrowsAsync<LimitExceededException>(() => _cluster.Submit(_cluster.Pay(2)));
+        var fromPeer = _cluster.Submit(Peer, _cluster.Pay(3));
+        await AwaitQueue("Peer", 1);
+        Assert.Equal(1, _cluster.Metrics.Find("bloom.mempool.queue_dropped", "sender=Client"));
+        answers.SetResult();
+        Assert.Equal([SubmitOutcome.Accepted], Outcomes(await fromPeer));
+        await Task.WhenAll([first, .. waiting]);
+    }
+
+    private Task AwaitQueue(string sender, int length) => MempoolCluster.Until(
+        () => Task.FromResult(_cluster.Metrics.Find("bloom.mempool.queue", $"sender={sender}") == length), () => Task.FromResult($"not {length} transactions wait"));
 
     private static SubmitOutcome[] Outcomes(IEnumerable<SubmitVerdict> verdicts) => [.. verdicts.Select(verdict => verdict.Outcome)];
 }

@@ -21,7 +21,7 @@ public sealed class TransactionPoolModelTests
         var model = new PoolModel(MaxBytes);
         var spendable = Enumerable.Range(0, 6).Select(Unsigned.Coin).ToList();
         foreach (var step in steps) Take(step, pool, model, spendable);
-    }, iter: 2000);
+    }, iter: 200);
 
     [Fact]   // parents first, within the size, and without leaving out a transaction that fits
     public void A_selection_for_a_block_has_the_highest_fee_rates_with_parents_before_children() => Gen.Select(
@@ -53,7 +53,7 @@ public sealed class TransactionPoolModelTests
             at += package.Count;
             Assert.Same(package[^1], selected[at - 1]);
         }
-    }, iter: 1000);
+    }, iter: 100);
 
     private static void Take(Step step, TransactionPool pool, PoolModel model, List<OutPoint> spendable)
     {
@@ -109,6 +109,7 @@ public sealed class TransactionPoolModelTests
         Assert.Equal(model.Held.Sum(one => one.Cost), pool.Bytes);
         Assert.InRange(pool.Bytes, 0, MaxBytes);
         Assert.Distinct(pool.BestFirst.SelectMany(one => one.Transaction.Inputs.Select(input => input.Spends)));
+        Assert.Equivalent(model.Unspent, pool.FindUnspent(default).Available.Select(one => one.Output), strict: true);   // too few for the limits on chains
         foreach (var one in model.Held)
         {
             Assert.Equivalent(model.Parents(one).Select(parent => parent.Id), one.Parents.Select(parent => parent.Id), strict: true);

@@ -59,6 +59,37 @@ public sealed class TransactionPoolTests
         Assert.Equal(25, root.Children.Count);
     }
 
+    [Fact]   // a wallet can spend all of them in one payment, and the rest after the next block
+    public void The_available_outputs_of_an_address_can_be_spent_together()
+    {
+        var pool = new TransactionPool(Plenty);
+        var alice = new Hash256([.. Enumerable.Repeat((byte)1, Hash256.Length)]);
+        var last = Unsigned.Paying(10, [Unsigned.Coin(0)], outputs: 2, to: alice);   // a chain, whose end has 24 ancestors
+        Add(pool, last);
+        for (var depth = 1; depth <= 24; depth++) Add(pool, last = Unsigned.Paying(10, [Unsigned.Output(last, 1)], outputs: 2, to: alice));
+        for (var coin = 1; coin <= 30; coin++) Add(pool, Unsigned.Paying(10, [Unsigned.Coin(coin)], outputs: 3, to: alice));
+        Add(pool, Unsigned.Paying(10, [Unsigned.Coin(40)], outputs: 5));   // another address
+
+        var (available, waiting) = pool.FindUnspent(alice);
+        Assert.Equal(25, available.DistinctBy(one => one.Maker).Count());
+        Assert.Equal(available.OrderByDescending(one => one.Amount).Select(one => one.Amount), available.Select(one => one.Amount));
+        Assert.Equal((24ul * 1) + 1 + 2 + (30 * 6), available.Aggregate(waiting, (sum, one) => sum + one.Amount));
+        Assert.Equal(SubmitOutcome.Accepted, Add(pool, Unsigned.Paying(10, [.. available.Select(one => one.Output)])));
+    }
+
+    [Fact]   // otherwise the payment would be refused, although the money is there
+    public void Outputs_at_the_end_of_a_full_chain_wait_for_the_next_block()
+    {
+        var pool = new TransactionPool(Plenty);
+        List<PooledTransaction> chain = [Unsigned.Paying(10, Unsigned.Coin(0))];
+        for (var depth = 1; depth <= 25; depth++) chain.Add(Unsigned.Paying(10, Unsigned.Output(chain[^1])));
+        foreach (var one in chain) Assert.Equal(SubmitOutcome.Accepted, Add(pool, one));
+        Assert.Equal((0, 1ul), (pool.FindUnspent(default).Available.Count, pool.FindUnspent(default).Waiting));
+
+        pool.Confirm(chain[0].Id);
+        Assert.Equal((1, 0ul), (pool.FindUnspent(default).Available.Count, pool.FindUnspent(default).Waiting));
+    }
+
     [Fact]
     public void The_lowest_fee_rate_is_evicted_with_its_descendants()
     {

@@ -20,9 +20,10 @@ internal static class Unsigned
     /// <param name="spends">The outputs that it spends.</param>
     /// <param name="outputs">The number of outputs, of 40 bytes each.</param>
     /// <param name="salt">Distinguishes transactions with the same inputs and outputs.</param>
-    public static PooledTransaction Paying(ulong fee, IReadOnlyList<OutPoint> spends, int outputs = 1, uint salt = 0)
+    /// <param name="to">The address of all outputs.</param>
+    public static PooledTransaction Paying(ulong fee, IReadOnlyList<OutPoint> spends, int outputs = 1, uint salt = 0, Hash256 to = default)
     {
-        var made = Enumerable.Range(0, outputs).Select(index => new TransactionOutput((ulong)index + 1, default));
+        var made = Enumerable.Range(0, outputs).Select(index => new TransactionOutput((ulong)index + 1, to));
         var inputs = spends.Select(output => new TransactionInput(output, default));
         var transaction = Transaction.Create([.. inputs], [.. made], lockTime: salt);
         return new PooledTransaction(transaction, fee, DateTimeOffset.UnixEpoch, isLocal: false);

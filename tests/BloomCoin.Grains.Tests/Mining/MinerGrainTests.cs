@@ -77,15 +77,15 @@ public sealed class MinerGrainTests : IAsyncLifetime
             async () => $"the miner is at {await miner.GetState()}");
     }
 
-    [Fact]
-    public async Task Several_miners_of_a_cluster_mine_on_one_chain()
+    [Fact]   // others recognise a key on two nodes by two blocks of one height
+    public async Task Several_miners_of_a_cluster_never_seal_two_blocks_of_one_height()
     {
         var miners = new[] { await Mine(0), await Mine(1), await Mine(2) };
         await AwaitHeight(_cluster.Branch.Height + 5);
         foreach (var miner in miners) await miner.Stop();
 
         var states = await Task.WhenAll(miners.Select(miner => miner.GetState()));
-        Assert.InRange(states.Sum(state => state.Blocks), (await _cluster.Chain.GetTip()).Height - _cluster.Branch.Height, long.MaxValue);   // more if a tip was replaced
+        Assert.Equal((await _cluster.Chain.GetTip()).Height - _cluster.Branch.Height, states.Sum(state => state.Blocks));
         Assert.True(states.Sum(state => state.Merges) > 0);
     }
 

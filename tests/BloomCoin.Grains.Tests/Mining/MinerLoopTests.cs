@@ -5,6 +5,7 @@ using BloomCoin.Grains.Mining;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Phases.Kuramoto;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Grains.Tests.Mining;
 
@@ -17,7 +18,7 @@ public sealed class MinerLoopTests : IAsyncDisposable
 
     private static readonly MinerSettings Settings = new(Miner.Key, KuramotoProfile.Standard, RoundsPerSecond: 20_000, TimeSpan.FromSeconds(10));
 
-    private readonly ScriptedChain _chain = new();
+    private readonly ScriptedChain _chain = new(Network);
     private readonly CancellationTokenSource _stopping = new();
     private Task _run = Task.CompletedTask;
 
@@ -62,6 +63,18 @@ public sealed class MinerLoopTests : IAsyncDisposable
         await _chain.AwaitOffered(1);
     }
 
+    [Fact]   // else the sealer misses its turns for as long as the mempool recovers from an outage
+    public async Task While_the_mempool_does_not_answer_blocks_are_empty_and_later_ones_are_full()
+    {
+        _chain.Waiting = [_chain.Payment];
+        _chain.MempoolAnswers = new TaskCompletionSource();
+        Start();
+        await _chain.AwaitOffered(1);
+        _chain.MempoolAnswers.SetResult();
+        await ChainCluster.Await(() => Task.FromResult(_chain.Offered[^1].Transactions.Count == 2), () => Task.FromResult("the blocks stay empty"));
+        Assert.Single(_chain.Offered[0].Transactions);
+    }
+
     [Fact]
     public async Task Each_block_extends_the_previous_one()
     {
@@ -71,28 +84,104 @@ public sealed class MinerLoopTests : IAsyncDisposable
             _chain.Blocks.Take(4).Select(block => block.Hash).Prepend(Network.GenesisHash), _chain.Blocks.Take(5).Select(block => block.Header.PrevHash));
     }
 
+    [Fact]   // spec/networks 2.9
+    public async Task A_payment_that_arrives_while_the_oscillators_run_is_in_the_block_and_does_not_restart_them()
+    {
+        var (empty, first) = await SealOne(payAfter: null);
+        var (full, second) = await SealOne(payAfter: first / 2);
+        Assert.Equal((first, 1, 2), (second, empty.Transactions.Count, full.Transactions.Count));
+        Assert.Equal(empty.Certificate.Bytes.ToArray(), full.Certificate.Bytes.ToArray());
+
+        static async Task<(Block Block, TimeSpan Took)> SealOne(TimeSpan? payAfter)
+        {
+            await using var miner = new SimulatedMiner(Network);
+            var took = TimeSpan.Zero;
+            for (; miner.Chain.Blocks.Count == 0; took += RoundPacer.Tick)
+            {
+                if (took >= payAfter) miner.Chain.Waiting = [miner.Chain.Payment];
+                miner.Time.Advance(RoundPacer.Tick);
+            }
+
+            return (miner.Chain.Blocks[0], took);
+        }
+    }
+
+    [Fact]   // spec/networks 2.9
+    public async Task On_a_network_that_pauses_it_keeps_its_bloom_until_a_payment_arrives_or_the_idle_time_has_passed()
+    {
+        var network = ChainParameters.Sealed(Network.Definition! with { IdleTime = 60 });
+        await using var miner = new SimulatedMiner(network);
+        miner.Run(TimeSpan.FromSeconds(50));
+        Assert.Empty(miner.Chain.Blocks);
+
+        miner.Chain.Waiting = [miner.Chain.Payment];
+        miner.Run(RoundPacer.Tick);
+        Assert.Equal(2, Assert.Single(miner.Chain.Blocks).Transactions.Count);
+
+        miner.Chain.Waiting = [];
+        miner.Run(TimeSpan.FromSeconds(59));
+        Assert.Single(miner.Chain.Blocks);
+        miner.Run(TimeSpan.FromSeconds(2));
+        Assert.Equal(2, miner.Chain.Blocks.Count);
+    }
+
+    private static MinerLoop Loop(ScriptedChain chain, ChainParameters network, TimeProvider time, MinerSettings settings) => new(
+        "miner:0", settings, chain, chain, end => new BlockTemplate(end, (SealedRules)network.Rules, Miner.Key), _ => throw new TimeoutException("no phases here"),
+        new MinerFigures(), time, NullLogger.Instance)
+    {
+        FirstAttempt = 0,
+    };
+
     private void Start()
     {
-        var templates = new BlockTemplates(_chain, (SealedRules)Network.Rules, Miner.Key);
-        var loop = new MinerLoop("miner:0", Settings, _chain, templates, _ => throw new TimeoutException("no phases here"), new MinerFigures(), TimeProvider.System, NullLogger.Instance)
-        {
-            FirstAttempt = 0,
-        };
+        var loop = Loop(_chain, Network, TimeProvider.System, Settings);
         _run = Task.Run(() => loop.Run(_stopping.Token));
     }
 
+    /// <summary>A miner without peers on a simulated clock.</summary>
+    private sealed class SimulatedMiner : IAsyncDisposable
+    {
+        private readonly CancellationTokenSource _stopping = new();
+        private readonly Task _run;
+
+        public SimulatedMiner(ChainParameters network)
+        {
+            (Time, Chain) = (new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(network.Genesis.Header.Timestamp)), new ScriptedChain(network));
+            _run = Loop(Chain, network, Time, Settings with { RoundsPerSecond = 100, GossipInterval = TimeSpan.FromHours(1) }).Run(_stopping.Token);
+        }
+
+        public FakeTimeProvider Time { get; }
+
+        public ScriptedChain Chain { get; }
+
+        public void Run(TimeSpan time)
+        {
+            for (var passed = TimeSpan.Zero; passed < time; passed += RoundPacer.Tick) Time.Advance(RoundPacer.Tick);
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            await _stopping.CancelAsync();
+            await _run;
+            _stopping.Dispose();
+        }
+    }
+
     /// <summary>Accepts every block unless the test refuses it.</summary>
-    private sealed class ScriptedChain : IChainGrain, IMempoolGrain
+    private sealed class ScriptedChain(ChainParameters network) : IChainGrain, IMempoolGrain
     {
         private readonly Lock _lock = new();
         private readonly List<Block> _blocks = [], _offered = [];
         private int _selections;
 
-        public Transaction Payment { get; } = new Owner("payer").Pay(1000, 10, [new OutPoint(Network.GenesisHash, 0)]);
+        public Transaction Payment { get; } = new Owner("payer").Pay(1000, 10, [new OutPoint(network.GenesisHash, 0)]);
 
         public Transaction[] Waiting { get; set; } = [];
 
         public Hash256? MempoolTip { get; set; }
+
+        /// <summary>The mempool answers when this has completed.</summary>
+        public TaskCompletionSource MempoolAnswers { get; set; } = Completed();
 
         public Func<Block, BlockRefusal?> Verdict { get; set; } = _ => null;
 
@@ -129,13 +218,21 @@ public sealed class MinerLoopTests : IAsyncDisposable
 
         public async Task<ChainEnd> GetEnd() => new(await GetTip(), Headers()[^1].Header.Timestamp, Headers()[^1].Header.Difficulty, []);
 
-        public Task<BlockSelection> SelectForBlock(int maxBytes)
+        public async Task<BlockSelection> SelectForBlock(int maxBytes)
         {
             Interlocked.Increment(ref _selections);
-            return Task.FromResult(new BlockSelection(MempoolTip ?? Headers()[^1].Hash, 0, TransactionBatch.Of(Waiting.Select(one => one.Bytes))));
+            await MempoolAnswers.Task;
+            return new BlockSelection(MempoolTip ?? Headers()[^1].Hash, 0, TransactionBatch.Of(Waiting.Select(one => one.Bytes)));
         }
 
-        private IReadOnlyList<Block> Headers() => [Network.Genesis, .. Blocks];
+        private static TaskCompletionSource Completed()
+        {
+            var completed = new TaskCompletionSource();
+            completed.SetResult();
+            return completed;
+        }
+
+        private IReadOnlyList<Block> Headers() => [network.Genesis, .. Blocks];
 
         public Task<Ancestry?> GetAncestors(Hash256 block, int count) => throw new NotSupportedException();
 
@@ -149,13 +246,19 @@ public sealed class MinerLoopTests : IAsyncDisposable
 
         public Task<bool[]> FindSpent(OutPoint[] outputs) => throw new NotSupportedException();
 
+        public Task<bool[]> FindContested(Hash256[] txids) => throw new NotSupportedException();
+
+        public Task<Hash256[]> FindPaying(Hash256 address) => throw new NotSupportedException();
+
+        public Task<PendingFunds> GetFunds(Hash256 address, OutPoint[] outputs) => throw new NotSupportedException();
+
         public Task<byte[]> FindUnknown(byte[] txids) => throw new NotSupportedException();
 
         public Task<TransactionAnswer> Find(byte[] txids, int maxBytes) => throw new NotSupportedException();
 
         public Task<byte[]> GetInventory(int count) => throw new NotSupportedException();
 
-        public Task<MempoolView> List(int count) => throw new NotSupportedException();
+        public Task<MempoolView> List(int count) => Task.FromResult(new MempoolView(Waiting.Length, 0, 0, []));
 
         public Task OnTip() => throw new NotSupportedException();
     }

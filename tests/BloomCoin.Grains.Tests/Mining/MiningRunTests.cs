@@ -18,6 +18,8 @@ public sealed class MiningRunTests
 
     private static readonly ChainParameters Network = Owner.NetworkOf(Sealer, Other);
 
+    private static readonly BlockSelection NoPayments = new(Network.GenesisHash, 0, TransactionBatch.Empty);
+
     [Fact]
     public void A_run_can_be_reproduced_from_its_block()
     {
@@ -27,13 +29,11 @@ public sealed class MiningRunTests
         Assert.NotEqual(first.Certificate.Bytes.ToArray(), Mine(Template(Other), Now).Certificate.Bytes.ToArray());
     }
 
-    // No hash covers the seal, so only the nonces of miners with the same key differ.
     [Fact]
     public void Miners_with_the_same_key_have_different_oscillators()
     {
         var blocks = Enumerable.Range(0, 20).Select(first => Mine(Template(), Now, first)).ToList();
         Assert.Distinct(blocks.Select(block => Convert.ToHexString(block.Certificate.FinalPhases)));
-        Assert.All(blocks, block => Assert.Equal(blocks[0].Header.MerkleRoot, block.Header.MerkleRoot));
     }
 
     [Fact]
@@ -59,15 +59,13 @@ public sealed class MiningRunTests
         var run = new MiningRun(Template(), hopeless, Now);
         for (var attempt = 0; attempt < 5; attempt++)
         {
-            Assert.Equal(RunState.Going, run.Advance(19));
-            Assert.Equal((attempt, 19), (run.Attempt, run.Oscillators.Round));
-            Assert.Equal(RunState.Ended, run.Advance(100));
-            Assert.Equal(20, run.Oscillators.Round);
+            Assert.False(run.Advance(20));
+            Assert.Equal((attempt, 20), (run.Attempt, run.Oscillators.Round));
         }
 
         var late = new MiningRun(Template(), KuramotoProfile.Standard with { MaxRounds = 90 }, Now);
-        while (late.Advance(1000) != RunState.Bloomed) Assert.InRange(late.Attempt, 0, 1000);
-        Assert.Equal(Lucas.At((uint)late.Attempt), late.Seal(Now).Header.Nonce);
+        while (!late.Advance(1000)) Assert.InRange(late.Attempt, 0, 1000);
+        Assert.Equal(Lucas.At((uint)late.Attempt), late.Seal(NoPayments, Now).Header.Nonce);
     }
 
     [Fact]
@@ -83,7 +81,7 @@ public sealed class MiningRunTests
             var onTime = DateTimeOffset.FromUnixTimeSeconds(template.Parent.Timestamp + 2);   // at the block time, the difficulty is the parent's
             var run = new MiningRun(template with { Parent = template.Parent with { Difficulty = difficulty } }, KuramotoProfile.Standard, onTime, i);
             long rounds = 0;
-            for (; run.Advance(1) != RunState.Bloomed; rounds++)
+            for (; !run.Advance(1); rounds++)
             {
             }
 
@@ -128,8 +126,23 @@ public sealed class MiningRunTests
         var template = Template(before: [Sealer.Address]);
         Assert.Null(template.Wait);
         var run = new MiningRun(template, KuramotoProfile.Standard, Now);
-        for (var i = 0; i < 10; i++) Assert.NotEqual(RunState.Bloomed, run.Advance(1000));
+        for (var i = 0; i < 10; i++) Assert.False(run.Advance(1000));
         Assert.Equal(TimeSpan.Zero, Template(before: [Sealer.Address, Other.Address]).Wait);
+    }
+
+    [Fact]   // else a chain whose sealers have lost their keys would wait for them for ever
+    public void A_template_ends_with_its_parent_and_with_the_definition_that_names_the_sealers()
+    {
+        var network = Owner.NetworkOf(Sealer);
+        var end = new ChainEnd(new ChainTip(network.GenesisHash, 0, new ChainWork(1)), network.Genesis.Header.Timestamp, network.Genesis.Header.Difficulty, []);
+        var template = new BlockTemplate(end, (SealedRules)network.Rules, Other.Key);
+        Assert.Null(template.Wait);
+        Assert.True(template.IsNext(end.Tip));
+        Assert.False(template.IsNext(end.Tip with { Hash = default }));
+
+        network.Redefine(network.Definition! with { Changes = [new SealerChange(1, [Other.Address])] });
+        Assert.False(template.IsNext(end.Tip));
+        Assert.Equal(TimeSpan.Zero, new BlockTemplate(end, (SealedRules)network.Rules, Other.Key).Wait);
     }
 
     [Fact]
@@ -146,23 +159,23 @@ public sealed class MiningRunTests
         Assert.False(run.Adopt(scattered));
         run.Oscillators.CopyPhases(taken);
         Assert.Equal(coherent, taken);
-        Assert.Equal(RunState.Bloomed, run.Advance(7));
+        Assert.True(run.Advance(7));
     }
 
     private static Block Mine(BlockTemplate template, DateTimeOffset now, int first = 0)
     {
         var run = new MiningRun(template, KuramotoProfile.Standard, now, first);
-        while (run.Advance(100) != RunState.Bloomed)
+        while (!run.Advance(100))
         {
         }
 
-        return run.Seal(now);
+        return run.Seal(NoPayments, now);
     }
 
     private static BlockTemplate Template(Owner? sealer = null, params Hash256[] before)
     {
         var (genesis, rules, key) = (Network.Genesis, (SealedRules)Network.Rules, (sealer ?? Sealer).Key);
         var end = new ChainEnd(new ChainTip(genesis.Hash, 0, new ChainWork(1)), genesis.Header.Timestamp, genesis.Header.Difficulty, before);
-        return new BlockTemplate(end, [Transaction.CreateCoinbase(1, Rewards.At(1), key.Address, version: rules.CoinbaseVersion)], rules, key);
+        return new BlockTemplate(end, rules, key);
     }
 }

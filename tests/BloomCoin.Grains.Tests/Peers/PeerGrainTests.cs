@@ -9,15 +9,11 @@ using Orleans.Serialization;
 namespace BloomCoin.Grains.Tests.Peers;
 
 /// <summary>The grain of a peer: its record, its lifetime, and the requests that it passes to the gateway.</summary>
-public sealed class PeerGrainTests : IAsyncLifetime
+public sealed class PeerGrainTests(SharedCluster shared) : IClassFixture<SharedCluster>
 {
     private static readonly TestBranch Branch = TestBranch.FromGenesis().Extend(30, nonce: 1);
 
-    private ChainCluster _cluster = null!;
-
-    public async ValueTask InitializeAsync() => _cluster = await ChainCluster.Start();
-
-    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+    private readonly ChainCluster _cluster = shared.Cluster;
 
     [Fact]
     public async Task What_a_peer_delivers_is_counted()
@@ -126,9 +122,9 @@ public sealed class PeerGrainTests : IAsyncLifetime
     {
         var grain = _cluster.Grains.GetGrain<IPeerGrain>("peer:absent");
         Assert.False((await grain.GetRecord()).IsKnown);
-        Assert.Empty(_cluster.Peers.Searched);
+        Assert.DoesNotContain("peer:absent", _cluster.Peers.Searched);
         Assert.False((await grain.GetState()).IsKnown);
-        Assert.Equal(["peer:absent"], _cluster.Peers.Searched);
+        Assert.Single(_cluster.Peers.Searched, "peer:absent");
     }
 
     [Theory]   // docs/limits.md: remote peers cannot fill the store
@@ -187,13 +183,6 @@ public sealed class PeerGrainTests : IAsyncLifetime
         var (peer, grain) = await Connected("peer:bad");
         await grain.Disconnect(_cluster.SocketOf(peer), PeerFault.InvalidBlock, "rule 3");
         Assert.Equal((PeerFault.InvalidBlock, "rule 3"), await peer.Ended.Task.WaitAsync(TimeSpan.FromSeconds(10)));
-    }
-
-    [Theory, InlineData("127.0.0.1:8333", "peer:127.0.0.1:8333"), InlineData("[::ffff:10.0.0.1]:1", "peer:10.0.0.1:1"), InlineData("[2001:db8::1]:2", "peer:[2001:db8::1]:2")]
-    public void An_address_has_one_key_however_it_is_written(string endpoint, string key)
-    {
-        Assert.Equal(key, PeerAddress.KeyOf(System.Net.IPEndPoint.Parse(endpoint)));
-        Assert.Equal(key["peer:".Length..], PeerAddress.Display(key));
     }
 
     private async Task<(ScriptedPeer Peer, IPeerGrain Grain)> Connected(string key, bool outbound = true)

@@ -21,9 +21,6 @@ public sealed class GatewaySumsTests : IAsyncLifetime
 
     private ChainCluster _cluster = null!;
 
-    /// <summary>True while the height behaves like one of version 0.1.0, which does not know <see cref="PhaseBatch.Sum"/>.</summary>
-    private volatile bool _isOlder;
-
     private IPhaseHeightGrain Height => _cluster.Grains.GetGrain<IPhaseHeightGrain>(Working);
 
     public async ValueTask InitializeAsync() => _cluster = await ChainCluster.Start(
@@ -55,10 +52,10 @@ public sealed class GatewaySumsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Only_the_first_batch_of_a_gateway_takes_the_contributions_to_the_height()
+    public async Task The_height_gets_the_sums_without_the_contributions()
     {
         for (var peer = 1ul; peer <= 3; peer++) await Gateway(0).Merge(Batch(Working, Of(peer, Around(0, 1))));
-        lock (_lock) Assert.Equal([PhaseContribution.Size, 0, 0], _received.Select(batch => batch.Blob.Length));
+        lock (_lock) Assert.Equal([0, 0, 0], _received.Select(batch => batch.Blob.Length));
         Assert.Equal(3, (await Height.GetMerged())!.Contributors);
     }
 
@@ -96,39 +93,6 @@ public sealed class GatewaySumsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_height_of_version_0_1_0_gets_the_contributions_themselves()
-    {
-        _isOlder = true;
-        for (var peer = 1; peer <= 3; peer++)
-        {
-            var verdicts = await Gateway(peer % 2).Merge(Batch(Working, Of((ulong)peer, Around(0, 1))));
-            Assert.Equal(peer, verdicts.Merged!.Contributors);
-        }
-
-        Assert.Equal(3, (await Height.Describe())!.Contributors.Length);
-    }
-
-    [Fact]
-    public async Task A_gateway_loses_at_most_one_batch_when_a_height_moves_to_a_silo_of_version_0_1_0()
-    {
-        await Gateway(0).Merge(Batch(Working, Of(1, Around(0, 1))));
-        _isOlder = true;
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Gateway(0).Merge(Batch(Working, Of(2, Around(0, 1)))));
-        Assert.NotNull((await Gateway(0).Merge(Batch(Working, Of(2, Around(0, 1))))).Merged);
-    }
-
-    [Fact]
-    public async Task A_height_merges_the_contributions_of_a_gateway_of_version_0_1_0()
-    {
-        Assert.Null(await Height.Contribute(Batch(Working, Of(1, Around(0, 1), network: 9))));
-        await Gateway(0).Merge(Batch(Working, Of(2, Around(0, 1))));
-        var merged = (await Height.Contribute(Batch(Working, Of(3, Around(1, 1)))))!;
-        Assert.Equal(2, merged.Contributors);
-        Assert.InRange(Distance(Around(0.5, 1), merged.Quantized), 0, 0.001);
-        Assert.Equal(3, (await Height.Describe())!.Contributors.Length);
-    }
-
-    [Fact]
     public async Task A_gateway_keeps_phases_of_32_heights_and_those_of_trusted_peers_longest()
     {
         await Gateway(0).Merge(Batch(Working, Of(1, Around(0, 1))));
@@ -148,7 +112,6 @@ public sealed class GatewaySumsTests : IAsyncLifetime
     {
         if (context.InterfaceMethod.Name != nameof(IPhaseHeightGrain.Contribute) || context.Request.GetArgument(0) is not PhaseBatch batch) return;
         if (batch.Count > 0) lock (_lock) _received.Add(batch);
-        if (_isOlder) context.Request.SetArgument(0, batch with { Sum = null });
     }
 
     private Task AwaitContributors(int count) => ChainCluster.Await(

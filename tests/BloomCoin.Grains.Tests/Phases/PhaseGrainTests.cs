@@ -7,15 +7,16 @@ using static BloomCoin.Grains.Tests.Phases.Contributions;
 namespace BloomCoin.Grains.Tests.Phases;
 
 /// <summary>The verification of a batch of PHASEs and its merge into a height.</summary>
-public sealed class PhaseGrainTests : IAsyncLifetime
+public sealed class PhaseGrainTests(SharedCluster shared) : IClassFixture<SharedCluster>
 {
-    private ChainCluster _cluster = null!;
+    private readonly ChainCluster _cluster = shared.Cluster;
+
+    /// <summary>The height of the test. The next one is its own too.</summary>
+    private readonly int _height = 2 * shared.NextTest();
 
     private IPhaseMergeGrain Worker => _cluster.Grains.GetGrain<IPhaseMergeGrain>(0);
 
-    public async ValueTask InitializeAsync() => _cluster = await ChainCluster.Start();
-
-    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+    private IEnumerable<int> Told => _cluster.Peers.Phases.Select(merged => merged.Height).Where(height => height >= _height);
 
     [Theory]   // spec/wire-protocol 4.2: the claim must be finite, in [0, 1] and within 0.01 of r
     [InlineData(float.NaN)]
@@ -27,12 +28,12 @@ public sealed class PhaseGrainTests : IAsyncLifetime
     public async Task A_contribution_with_a_false_claim_is_ignored(float claim)
     {
         var liar = Of(1, Around(1, 1), network: 0, claim);
-        var alone = await Worker.Merge(Batch(5, liar));
+        var alone = await Worker.Merge(Batch(_height, liar));
         Assert.Null(alone.Merged);
         Assert.Equal([false], alone.IsValid);
-        Assert.Null(await Height(5).GetMerged());
+        Assert.Null(await Height(_height).GetMerged());
 
-        var beside = await Worker.Merge(Batch(5, liar, Of(2, Around(2, 1)), liar));
+        var beside = await Worker.Merge(Batch(_height, liar, Of(2, Around(2, 1)), liar));
         Assert.Equal([false, true, false], beside.IsValid);
         Assert.Equal(Around(2, 1), beside.Merged!.Quantized.ToArray());
         Assert.Equal(1, beside.Merged.Contributors);
@@ -42,26 +43,26 @@ public sealed class PhaseGrainTests : IAsyncLifetime
     public async Task A_claim_may_deviate_by_0_01(double off)
     {
         var phases = Around(1, 2);
-        var verdicts = await Worker.Merge(Batch(5, Of(1, phases, network: 0, (float)(OrderParameter.Of(phases).R + off))));
+        var verdicts = await Worker.Merge(Batch(_height, Of(1, phases, network: 0, (float)(OrderParameter.Of(phases).R + off))));
         Assert.Equal([true], verdicts.IsValid);
     }
 
     [Fact]
     public async Task Batches_of_several_gateways_are_merged()
     {
-        await Worker.Merge(Batch(5, Of(1, Around(0, 1)), Of(2, Around(0, 1))));
-        var second = await Worker.Merge(Batch(5, Of(3, Around(1, 1)), Of(4, Around(1, 1))));
+        await Worker.Merge(Batch(_height, Of(1, Around(0, 1)), Of(2, Around(0, 1))));
+        var second = await Worker.Merge(Batch(_height, Of(3, Around(1, 1)), Of(4, Around(1, 1))));
         Assert.Equal(4, second.Merged!.Contributors);
         Assert.InRange(Distance(Around(0.5, 1), second.Merged.Quantized), 0, 0.001);
-        Assert.Equal(second.Merged.Phases, (await Height(5).GetMerged())!.Phases);
+        Assert.Equal(second.Merged.Phases, (await Height(_height).GetMerged())!.Phases);
     }
 
     [Fact]
     public async Task Heights_are_merged_separately()
     {
-        await Worker.Merge(Batch(5, Of(1, Around(0, 1))));
-        Assert.Null(await Height(6).GetMerged());
-        Assert.Null(await Height(6).Describe());
+        await Worker.Merge(Batch(_height, Of(1, Around(0, 1))));
+        Assert.Null(await Height(_height + 1).GetMerged());
+        Assert.Null(await Height(_height + 1).Describe());
     }
 
     [Fact]   // spec/wire-protocol 4.5: at once when the merged coherence first passes 0.8 or z_c
@@ -70,27 +71,27 @@ public sealed class PhaseGrainTests : IAsyncLifetime
         var (cold, warm, hot) = (Around(0, 3), Around(0, 2.1), Around(0, 1.5));
         Assert.Equal([0.67, 0.83, 0.91], new[] { cold, warm, hot }.Select(phases => Math.Round(OrderParameter.Of(phases).R, 2)));
 
-        await Worker.Merge(Batch(5, Of(1, cold)));
-        await Worker.Merge(Batch(5, Of(1, warm)));
+        await Worker.Merge(Batch(_height, Of(1, cold)));
+        await Worker.Merge(Batch(_height, Of(1, warm)));
         await AwaitTold(1);
-        await Worker.Merge(Batch(5, Of(1, cold)));
-        await Worker.Merge(Batch(5, Of(1, warm)));
-        await Worker.Merge(Batch(5, Of(1, hot)));
+        await Worker.Merge(Batch(_height, Of(1, cold)));
+        await Worker.Merge(Batch(_height, Of(1, warm)));
+        await Worker.Merge(Batch(_height, Of(1, hot)));
         await AwaitTold(2);
-        await Worker.Merge(Batch(5, Of(1, warm)));
-        await Worker.Merge(Batch(5, Of(1, hot)));
-        await Worker.Merge(Batch(6, Of(1, hot)));
+        await Worker.Merge(Batch(_height, Of(1, warm)));
+        await Worker.Merge(Batch(_height, Of(1, hot)));
+        await Worker.Merge(Batch(_height + 1, Of(1, hot)));
         await AwaitTold(3);
-        Assert.Equal([5, 5, 6], _cluster.Peers.Phases.Select(merged => merged.Height));
+        Assert.Equal([_height, _height, _height + 1], Told);
     }
 
     [Fact]
     public async Task A_description_lists_miners_and_networks()
     {
         var phases = MemoryMarshal.AsBytes(Around(0, 1).AsSpan()).ToArray();
-        await Height(5).ContributeOwn("miner:0", (float)OrderParameter.Of(Around(0, 1)).R, phases);
-        await Worker.Merge(Batch(5, Of(1, Around(0, 2), network: 9)));
-        var round = (await Height(5).Describe())!;
+        await Height(_height).ContributeOwn("miner:0", (float)OrderParameter.Of(Around(0, 1)).R, phases);
+        await Worker.Merge(Batch(_height, Of(1, Around(0, 2), network: 9)));
+        var round = (await Height(_height).Describe())!;
         Assert.Equal([("miner:0", 0ul), (null, 9ul)], round.Contributors.Select(one => (one.Miner, one.Network)));
         Assert.Equal(1, round.Merged.Contributors);
         Assert.All(round.Contributors, one => Assert.InRange(one.Age, TimeSpan.Zero, TimeSpan.FromSeconds(20)));
@@ -99,11 +100,11 @@ public sealed class PhaseGrainTests : IAsyncLifetime
     [Fact]   // spec/networks 4.2
     public async Task Phases_of_untrusted_peers_are_valid_and_described_but_give_no_merge()
     {
-        var verdicts = await Worker.Merge(Batch(5, Of(1, new ushort[Oscillators.Count], network: 9)));
+        var verdicts = await Worker.Merge(Batch(_height, Of(1, new ushort[Oscillators.Count], network: 9)));
         Assert.Equal([true], verdicts.IsValid);
         Assert.Null(verdicts.Merged);
-        Assert.Null(await Height(5).GetMerged());
-        var round = (await Height(5).Describe())!;
+        Assert.Null(await Height(_height).GetMerged());
+        var round = (await Height(_height).Describe())!;
         Assert.Equal((0, 0f, 0), (round.Merged.Contributors, round.Merged.Coherence, round.Merged.Phases.Length));
         Assert.Single(round.Contributors);
     }
@@ -112,8 +113,8 @@ public sealed class PhaseGrainTests : IAsyncLifetime
     public async Task A_miners_newest_phases_replace_its_older_ones()
     {
         foreach (var mean in new[] { 0.0, 1.0 })
-            await Height(5).ContributeOwn("miner:0", 0.9f, MemoryMarshal.AsBytes(Around(mean, 1).AsSpan()).ToArray());
-        var merged = (await Height(5).GetMerged())!;
+            await Height(_height).ContributeOwn("miner:0", 0.9f, MemoryMarshal.AsBytes(Around(mean, 1).AsSpan()).ToArray());
+        var merged = (await Height(_height).GetMerged())!;
         Assert.Equal(Around(1, 1), merged.Quantized.ToArray());
         Assert.Equal(1, merged.Contributors);
     }
@@ -121,5 +122,5 @@ public sealed class PhaseGrainTests : IAsyncLifetime
     private IPhaseHeightGrain Height(int height) => _cluster.Grains.GetGrain<IPhaseHeightGrain>(height);
 
     private Task AwaitTold(int times) => ChainCluster.Await(
-        () => Task.FromResult(_cluster.Peers.Phases.Count == times), () => Task.FromResult($"told {_cluster.Peers.Phases.Count} times, not {times}"));
+        () => Task.FromResult(Told.Count() == times), () => Task.FromResult($"told {Told.Count()} times, not {times}"));
 }

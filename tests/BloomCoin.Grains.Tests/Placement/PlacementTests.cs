@@ -9,19 +9,9 @@ using Orleans.TestingHost;
 namespace BloomCoin.Grains.Tests.Placement;
 
 /// <summary>Gateways can die at any time, so grains with state are placed on compute silos (docs/architecture.md).</summary>
-public sealed class PlacementTests : IAsyncLifetime
+public sealed class PlacementTests(ClusterOfRoles shared) : IClassFixture<ClusterOfRoles>
 {
-    /// <summary>The silo on which each grain was called.</summary>
-    private readonly ConcurrentDictionary<(GrainId Grain, SiloAddress Silo), bool> _calls = new();
-
-    private ChainCluster _cluster = null!;
-
-    public async ValueTask InitializeAsync() => _cluster = await ChainCluster.Start(
-        onCall: context => _calls.TryAdd((context.TargetId, context.TargetContext.Address.SiloAddress!), true),
-        count: 4,
-        roles: [SiloRoles.Compute, SiloRoles.Gateway, SiloRoles.Compute, SiloRoles.Gateway, SiloRoles.Compute]);
-
-    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+    private readonly ChainCluster _cluster = shared.Cluster;
 
     [Fact]
     public async Task Grains_with_state_are_placed_on_compute_silos_for_every_caller()
@@ -35,7 +25,7 @@ public sealed class PlacementTests : IAsyncLifetime
         }
 
         var compute = _cluster.SilosOf(SiloRoles.Compute).Select(silo => silo.SiloAddress).ToHashSet();
-        var homes = _calls.Keys.Where(call => call.Grain.Type.ToString() is "chain" or "reputation").ToList();
+        var homes = shared.Calls.Where(call => call.Grain.Type.ToString() is "chain" or "reputation").ToList();
         Assert.True(homes.Count > 80);
         Assert.All(homes, call => Assert.Contains(call.Silo, compute));
         Assert.Equal(2, homes.Select(call => call.Silo).Distinct().Count());   // and on all of them
@@ -49,20 +39,25 @@ public sealed class PlacementTests : IAsyncLifetime
             await GrainsOf(gateway).GetGrain<ILedgerGrain>(0).GetSupply();
             var peer = GrainsOf(gateway).GetGrain<IPeerGrain>($"peer:10.0.0.{gateway.SiloAddress.Endpoint.Port % 250}:1");
             await peer.GetState();
-            Assert.Contains((peer.GetGrainId(), gateway.SiloAddress), _calls.Keys);
-            Assert.Contains(_calls.Keys, call => call.Grain.Type.ToString() == "ledger" && call.Silo.Equals(gateway.SiloAddress));
+            Assert.Contains((peer.GetGrainId(), gateway.SiloAddress), shared.Calls);
+            Assert.Contains(shared.Calls, call => call.Grain.Type.ToString() == "ledger" && call.Silo.Equals(gateway.SiloAddress));
         }
     }
 
     [Fact]
     public async Task Without_a_compute_silo_calls_fail_until_a_new_one_joins()
     {
-        var grains = GrainsOf(_cluster.SilosOf(SiloRoles.Gateway)[0]);
+        await using var cluster = await ChainCluster.Start(count: 2, roles: [SiloRoles.Compute, SiloRoles.Gateway, SiloRoles.Compute]);
+        var grains = GrainsOf(cluster.SilosOf(SiloRoles.Gateway)[0]);
         await Retry(() => grains.GetGrain<IChainGrain>(0).GetTip());
-        foreach (var compute in _cluster.SilosOf(SiloRoles.Compute)) await _cluster.Kill(compute.SiloAddress);
-        await ChainCluster.Await(async () => await Fails(() => grains.GetGrain<IChainGrain>(0).GetTip()), () => Task.FromResult("the chain is still there"));
+        await cluster.Kill(cluster.SilosOf(SiloRoles.Compute)[0].SiloAddress);
 
-        await _cluster.Add();
+        // BloomCoin.Client retries calls that fail with exactly this type.
+        await ChainCluster.Await(
+            async () => (await Record.ExceptionAsync(() => grains.GetGrain<IChainGrain>(0).GetTip()))?.GetType() == typeof(OrleansException),
+            () => Task.FromResult("the chain is still there"));
+
+        await cluster.Add();
         await Retry(() => grains.GetGrain<IChainGrain>(0).GetTip());
     }
 
@@ -95,4 +90,22 @@ public sealed class PlacementTests : IAsyncLifetime
 
     /// <summary>Retries a call, because the cluster needs time to notice a joined or lost silo.</summary>
     private static Task Retry(Func<Task> call) => ChainCluster.Await(async () => !await Fails(call), () => Task.FromResult("no compute silo answers"));
+}
+
+/// <summary>Two gateways and two compute silos for all tests of a class.</summary>
+public sealed class ClusterOfRoles : IAsyncLifetime
+{
+    private readonly ConcurrentDictionary<(GrainId Grain, SiloAddress Silo), bool> _calls = new();
+
+    /// <summary>The silos on which each grain was called.</summary>
+    internal IEnumerable<(GrainId Grain, SiloAddress Silo)> Calls => _calls.Keys;
+
+    internal ChainCluster Cluster { get; private set; } = null!;
+
+    public async ValueTask InitializeAsync() => Cluster = await ChainCluster.Start(
+        onCall: context => _calls.TryAdd((context.TargetId, context.TargetContext.Address.SiloAddress!), true),
+        count: 4,
+        roles: [SiloRoles.Compute, SiloRoles.Gateway, SiloRoles.Compute, SiloRoles.Gateway]);
+
+    public ValueTask DisposeAsync() => Cluster.DisposeAsync();
 }

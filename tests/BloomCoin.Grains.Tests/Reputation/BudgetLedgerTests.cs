@@ -59,16 +59,7 @@ public sealed class BudgetLedgerTests
         Assert.Equal(15, Lease(1));
     }
 
-    [Fact]   // during an upgrade: version 0.1.0 calls again only after a second
-    public void A_gateway_of_version_0_1_0_gets_all_that_is_free_up_to_an_equal_part()
-    {
-        Assert.Equal(PerMinute, Lease(0, asksAgain: false));
-        Assert.Equal(0, Lease(1, asksAgain: false));
-        Assert.Equal(30, Lease(0, asksAgain: false));
-        Assert.Equal(30, Lease(1, asksAgain: false));
-    }
-
-    // Gateways of both versions lease, accept messages, renew and die at random. Together they never accept more than one shared bucket allows.
+    // Gateways lease, accept messages, renew and die at random. Together they never accept more than one shared bucket allows.
     [Fact]
     public void All_gateways_together_take_no_more_than_one_bucket_whoever_of_them_dies() =>
         Gen.Select(Gen.Int[0, 4], Gen.Int[0, 7], Gen.Int[0, 40]).Array[1, 200].Sample(steps =>
@@ -83,7 +74,7 @@ public sealed class BudgetLedgerTests
                 var (silo, budget) = gateways[number];
                 if (what == 0) time.Advance(TimeSpan.FromSeconds(amount));
                 else if (what == 1) Die();
-                else if (what < 5) budget.Renew(ledger.Lease(silo, [new SpentBudget(Phase, PerMinute, budget.Report(), AsksAgain: number > 1)])[0].Count);
+                else if (what < 5) budget.Renew(ledger.Lease(silo, [new SpentBudget(Phase, PerMinute, budget.Report())])[0].Count);
                 else taken += Enumerable.Range(0, amount).Count(_ => budget.TryTake());
 
                 Assert.InRange(taken, 0, (PerMinute * (1 + time.GetElapsedTime(start).TotalMinutes)) + 1e-9);   // for rounding
@@ -96,8 +87,8 @@ public sealed class BudgetLedgerTests
             }
         });
 
-    private int Lease(int gateway, int spent = 0, bool asksAgain = true) =>
-        _ledger.Lease(Gateway(gateway), [new SpentBudget(Phase, PerMinute, spent, asksAgain)])[0].Count;
+    private int Lease(int gateway, int spent = 0) =>
+        _ledger.Lease(Gateway(gateway), [new SpentBudget(Phase, PerMinute, spent)])[0].Count;
 
     private static SiloAddress Gateway(int number, int generation = 1) => SiloAddress.New(new IPEndPoint(IPAddress.Loopback, 11111 + number), generation);
 }

@@ -1,6 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;

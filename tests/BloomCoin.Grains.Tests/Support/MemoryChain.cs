@@ -1,6 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Storage;
 
 namespace BloomCoin.Grains.Tests.Support;
 
@@ -33,7 +33,7 @@ internal sealed class MemoryChain : IChainGrain, IChainStore
     public Func<Task> BeforeAppend { get; set; } = () => Task.CompletedTask;
 
     /// <summary>The result of <see cref="IChainStore.ProbeWrite"/>.</summary>
-    public Func<Task> Probe { get; set; } = () => Task.CompletedTask;
+    public Func<Task<string?>> Probe { get; set; } = () => Task.FromResult<string?>(null);
 
     public Task<ChainTip> GetTip() => Task.FromResult(Tip);
 
@@ -110,7 +110,7 @@ internal sealed class MemoryChain : IChainGrain, IChainStore
     public Task<IReadOnlyList<BlockOutline>> ReadOutlines(Hash256 hash, int count, CancellationToken cancellation = default) =>
         throw new NotSupportedException();
 
-    public Task ProbeWrite(CancellationToken cancellation = default) => Probe();
+    public Task<string?> ProbeWrite(CancellationToken cancellation = default) => Probe();
 
     private RefusalKind? Refuse(ReadOnlyMemory<byte> block)
     {

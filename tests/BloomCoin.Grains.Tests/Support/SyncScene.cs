@@ -32,11 +32,11 @@ internal sealed class SyncScene(TestBranch held)
 
     public bool IsRunning => !_run.IsCompleted;
 
-    public ScenePeer Connect(ScriptedPeer script, uint claims, Hash256? announced = null)
+    public ScenePeer Connect(ScriptedPeer script, uint claims, Hash256? announced = null, bool isChosen = false)
     {
         var peer = new ScenePeer(script, Time);
         _peers[script.Key] = peer;
-        _named[script.Key] = new SyncPeer(script.Key, script.Connection, claims, announced);
+        _named[script.Key] = new SyncPeer(script.Key, script.Connection, claims, announced) { IsChosen = isChosen };
         return peer;
     }
 

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Chain;
-using BloomCoin.Storage;
+using BloomCoin.Grains.Health;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Testing;
 using Microsoft.Extensions.Logging;
 
@@ -22,6 +23,8 @@ internal sealed class WriterScene : ILogger, IAsyncDisposable
     public FailingStore Calls { get; } = new();
 
     public IChainStore Store => _storage.Chain;
+
+    public ICoinStore Coins => _storage.Coins;
 
     /// <summary>The blocks that the writer published with new tips.</summary>
     public ConcurrentQueue<StoredBlock> Published { get; } = new();
@@ -46,11 +49,12 @@ internal sealed class WriterScene : ILogger, IAsyncDisposable
 
     private async Task<ChainWriter> Open(IChainStore store, ICoinStore coins)
     {
-        var writer = new ChainWriter(store, coins, _parameters, new ChainMetrics(new TestMeters(), TimeProvider.System), TimeProvider.System, this, change =>
-        {
-            foreach (var block in change.Blocks) Published.Enqueue(block);
-            return Task.CompletedTask;
-        });
+        var writer = new ChainWriter(
+            store, coins, _parameters, new ChainMetrics(new TestMeters(), TimeProvider.System), new SealerKeys(null, TimeProvider.System), TimeProvider.System, this, change =>
+            {
+                foreach (var block in change.Blocks) Published.Enqueue(block);
+                return Task.CompletedTask;
+            });
         await writer.Load();
         return writer;
     }

@@ -76,6 +76,21 @@ public sealed class BlockSyncTests
         _scene.UntilTip(Branch.Tip, withinSeconds: 20);
     }
 
+    [Theory, InlineData(true), InlineData(false)]   // spec/networks 1.5: this node's definition may be the outdated one
+    public void A_trusted_or_outbound_peer_whose_sealer_is_unknown_stays_connected_until_the_sealer_is_known(bool isChosen)
+    {
+        _scene.Chain.Judge = block => BlockHeader.HashOf(block.Span) == Branch.Blocks[101].Hash ? RefusalKind.UnknownSealer : null;
+        var peer = _scene.Connect(new ScriptedPeer("peer:newer", Branch), 9_000, isChosen: isChosen);
+        _scene.Pass(TimeSpan.FromSeconds(30));
+        Assert.Equal(100, _scene.Chain.Tip.Height);
+        Assert.Equal(isChosen ? 0 : 1, peer.CountOf(PeerEvent.InvalidBlock) + peer.CountOf(PeerEvent.InvalidHeader));
+        Assert.Equal(isChosen, peer.Verdict is null);
+        if (!isChosen) return;
+
+        _scene.Chain.Judge = _ => null;
+        _scene.UntilTip(Branch.Tip, withinSeconds: 40);
+    }
+
     [Fact]   // spec/wire-protocol 7.1: valid_block rewards only blocks that were missing
     public void Blocks_that_have_arrived_from_elsewhere_earn_their_sender_no_reward()
     {

@@ -49,6 +49,13 @@ public sealed class SyncCandidatesTests
     }
 
     [Fact]
+    public void A_trusted_node_with_two_connections_is_one_peer()
+    {
+        Report(Peer(10) with { Node = "node:1" }, Peer(10) with { Node = "node:1" }, Peer(10) with { Node = "node:2" }, Peer(10));
+        Assert.Equal(3, _candidates.Count);
+    }
+
+    [Fact]
     public void Only_another_peer_with_news_can_end_a_round_whose_peers_are_silent()
     {
         var source = Peer(20);

@@ -21,14 +21,13 @@ public sealed class BackupTests(PostgreSqlServer server) : IDisposable
         string payment;
         using (var store = NodeStore.PostgreSql(before))
         {
-            await using var node = await NodeProcess.Start(new NodeSettings(store));
+            await using var node = await HostedNode.Start(new NodeSettings(store));
             Assert.Equal(0, (await Bloom.Run(node, "import", ReferenceChain.Path)).Code);
             payment = (await new Payer(node, Path.Combine(_folder.FullName, "my.key")).Pay("1.5"))["txid"];
             Assert.Equal(0, (await Bloom.Run(node, "ban", "203.0.113.7", "--for", "1h")).Code);
             var (code, line) = await Run("backup", before, DumpFile);
             Assert.True(code == 0, line);
             Assert.Equal(0, (await Bloom.Run(node, "ban", "203.0.113.8", "--for", "1h")).Code);
-            await node.Kill();
         }
 
         Assert.Equal((0, $"restore: done; tip at height {ReferenceChain.TipHeight}"), await Run("restore", after, DumpFile));
@@ -61,7 +60,8 @@ public sealed class BackupTests(PostgreSqlServer server) : IDisposable
     private static string[] Migration(string database) =>
         ["--migrate", "--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={database}"];
 
-    private static async Task<(int Code, string Lines)> Run(string script, string database, string file)
+    /// <summary>Runs a script of deploy/postgresql with a database and a file.</summary>
+    internal static async Task<(int Code, string Lines)> Run(string script, string database, string file)
     {
         var parts = new NpgsqlConnectionStringBuilder(database);
         var url = $"postgresql://{parts.Username}@{parts.Host}:{parts.Port}/{parts.Database}";

@@ -1,6 +1,6 @@
 using BloomCoin.Chain;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Node.Tests.Processes;
-using BloomCoin.Storage;
 
 namespace BloomCoin.Node.Tests.Chains;
 
@@ -54,22 +54,28 @@ internal static class StoreCheck
         }
     }
 
-    /// <summary>Compares the stored unspent outputs with those that result from the blocks.</summary>
-    private static async Task CheckOutputs(ICoinStore coins, IReadOnlyList<byte[]> blocks)
+    /// <summary>Returns the outputs that are unspent after these blocks.</summary>
+    public static IReadOnlyDictionary<OutPoint, TransactionOutput> UnspentAfter(IEnumerable<byte[]> blocks)
     {
-        var unspent = new Dictionary<OutPoint, ulong>();
+        var unspent = new Dictionary<OutPoint, TransactionOutput>();
         foreach (var bytes in blocks)
         {
             Assert.True(Block.TryParse(bytes, out var block, out _));
             foreach (var transaction in block.Transactions)
             {
                 foreach (var input in transaction.Inputs.Where(_ => !transaction.IsCoinbase)) Assert.True(unspent.Remove(input.Spends));
-                for (var i = 0; i < transaction.Outputs.Count; i++) unspent.Add(new OutPoint(transaction.Id, (uint)i), transaction.Outputs[i].Amount);
+                for (var i = 0; i < transaction.Outputs.Count; i++) unspent.Add(new OutPoint(transaction.Id, (uint)i), transaction.Outputs[i]);
             }
         }
 
-        var supply = await coins.ReadSupply();
-        Assert.Equal((unspent.Count, unspent.Values.Aggregate(0ul, (sum, amount) => sum + amount)), ((int)supply.Outputs, supply.Total));
+        return unspent;
+    }
+
+    /// <summary>Compares the stored unspent outputs with those that result from the blocks.</summary>
+    private static async Task CheckOutputs(ICoinStore coins, IReadOnlyList<byte[]> blocks)
+    {
+        var (unspent, supply) = (UnspentAfter(blocks), await coins.ReadSupply());
+        Assert.Equal((unspent.Count, unspent.Values.Aggregate(0ul, (sum, output) => sum + output.Amount)), ((int)supply.Outputs, supply.Total));
         Assert.All(await coins.ReadCoins([.. unspent.Keys]), coin => Assert.True(coin is { SpentHeight: null }));
     }
 }

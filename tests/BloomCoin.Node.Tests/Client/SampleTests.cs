@@ -39,10 +39,11 @@ public sealed class SampleTests
     [Fact]
     public async Task Without_a_node_the_sample_prints_one_line()
     {
+        using var nobody = new ClosedPort();
         await using var sample = ChildProcess.Start(
-            "sample/BloomCoin.Client.Sample", ["--Bloom:Client:Gateways:0=127.0.0.1:1", "--Bloom:Client:ConnectTimeout=00:00:01"]);
+            "sample/BloomCoin.Client.Sample", [$"--Bloom:Client:Gateways:0={nobody}", "--Bloom:Client:ConnectTimeout=00:00:01"]);
         Assert.Equal(2, await sample.Exit());
-        Assert.Equal("no node answered at 127.0.0.1:1 within 1 s", Assert.Single(sample.Errors));
+        Assert.Equal($"no node answered at {nobody} within 1 s", Assert.Single(sample.Errors));
     }
 
     /// <summary>Returns the number after "height".</summary>

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using BloomCoin.Chain;
 using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.HostileHour;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Node.Tests.Cluster;
 
@@ -46,35 +46,11 @@ internal sealed class ClusterPeer : IDisposable
 
     public Task Send(byte[] frames) => _gateway.Send(frames, CancellationToken.None);
 
-    /// <summary>Returns the number of received messages of a type.</summary>
-    public int Count(MessageType type) => _counts.GetValueOrDefault(type);
-
     /// <summary>Completes when a number of messages of a type have been received.</summary>
-    public Task Receive(MessageType type, int count = 1) => Eventually.True($"{count} {type} have arrived", () => Count(type) >= count);
-
-    /// <summary>Requests a header, and repeats the request while the gateway has too many pending answers to accept it.</summary>
-    public async Task AskUntilAnswered()
-    {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(500), TimeProvider.System);
-        for (var asked = 0; asked < 20 && Count(MessageType.Headers) == 0; asked++)
-        {
-            await Send(Frames.Of(new GetHeadersMessage(1, 1)));
-            await timer.WaitForNextTickAsync();
-        }
-
-        Assert.NotEqual(0, Count(MessageType.Headers));
-    }
+    public Task Receive(MessageType type, int count = 1) => Eventually.True($"{count} {type} have arrived", () => _counts.GetValueOrDefault(type) >= count);
 
     /// <summary>Completes when the gateway has sent a block or its header.</summary>
     public Task Hear(Hash256 block) => Block(block).Task.WaitAsync(Patience, TimeProvider.System);
-
-    /// <summary>Returns 63 similar phases with their correct coherence.</summary>
-    public static byte[] Phases(uint height)
-    {
-        var phases = new ushort[63];
-        for (var index = 0; index < phases.Length; index++) phases[index] = (ushort)(index * 100);
-        return Frames.Phase(height, phases);
-    }
 
     public void Dispose() => _gateway.Dispose();
 

@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Net;
 using BloomCoin.Client;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Network;
 using BloomCoin.Node.Tests.Processes;
-using BloomCoin.Storage;
 using Npgsql;
 
 namespace BloomCoin.Node.Tests.Cluster;
@@ -27,11 +27,8 @@ public sealed class DatabaseTests : IAsyncDisposable
         var database = new NpgsqlConnectionStringBuilder(direct);
         await using var proxy = new CountingProxy(database.Port);
         database.Port = proxy.Port;
-        await using (var cluster = await SiloCluster.Start(
-            database.ToString(),
-            store => new NodeSettings(store, Network: "devnet", RoundsPerSecond: 200) { More = ["--Bloom:Gateway:MaxPeers=0"] },
-            compute: 1,
-            gateways: 1))
+        await using (var cluster = await HostedCluster.Start(
+            database.ToString(), store => new NodeSettings(store, Network: "devnet", RoundsPerSecond: 200) { More = ["--Bloom:Gateway:MaxPeers=0"] }))
         await using (var connection = await cluster.Connect())
         {
             var node = connection.Node;
@@ -49,10 +46,10 @@ public sealed class DatabaseTests : IAsyncDisposable
             await Become(cluster, HttpStatusCode.ServiceUnavailable);
             Assert.True(await cluster.AllAnswer("live", HttpStatusCode.OK));
             await ReadsOn(node);
-            var (code, line) = await Bloom.Run(cluster["gateway-1"].Node, "ban", "10.66.0.1");
+            var (code, line) = await Bloom.Run(cluster.Gateway, "ban", "10.66.0.1");
             Report.Line($"a write without the database: {line}");
             Assert.NotEqual(0, code);
-            Assert.Contains("the store of the node does not answer", line, StringComparison.Ordinal);
+            Assert.Contains("the database does not answer: Failed to connect to ", line, StringComparison.Ordinal);
 
             proxy.Mend();
             await Become(cluster, HttpStatusCode.OK);
@@ -101,7 +98,7 @@ public sealed class DatabaseTests : IAsyncDisposable
         Assert.NotEmpty(await node.Reputation.GetBans(0, 10, CancellationToken.None));
     }
 
-    private static Task Become(SiloCluster cluster, HttpStatusCode status) =>
+    private static Task Become(HostedCluster cluster, HttpStatusCode status) =>
         Eventually.True($"/health/ready is {status} at all silos", () => cluster.AllAnswer("ready", status));
 
     private async Task BansAreThere(IBloomClient node) => Assert.Equal(

@@ -1,37 +1,32 @@
-using System.Globalization;
 using System.Net.Sockets;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Client.Connection;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Chains;
-using BloomCoin.Node.Tests.Crash;
+using BloomCoin.Node.Tests.Client;
 using BloomCoin.Node.Tests.Network;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Verbs;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Storage;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Node.Tests.Cluster;
 
 /// <summary>
-/// docs/scenarios 25 with processes: kills silos of each role while the cluster mines, gossips and syncs with another node. Each round kills another
-/// silo and starts it again. BLOOM_KILL_ROUNDS sets the number of rounds; the default is two.
+/// docs/scenarios 25 with processes: kills both silos of a cluster, one after the other, while it mines, gossips and syncs with another node, and an application,
+/// which finds the silos in the database, follows the events. New silos have joined before, and replace them.
 /// </summary>
 [Collection(SiloCluster.OneAtATime)]
 public sealed class KilledSiloTests(PostgreSqlServer server)
 {
-    private static readonly string[] Order = ["compute-1", "gateway-1", "compute-2", "gateway-2"];
-
-    private static readonly int Rounds = KillRounds.Or(2);
-
     private static readonly TimeSpan BanLength = TimeSpan.FromHours(1);
 
     private readonly List<Hash256> _paid = [];
     private readonly List<string> _banned = [];
 
     [Fact]
-    public async Task No_acknowledged_data_is_lost_when_silos_are_killed()
+    public async Task No_acknowledged_data_is_lost_and_an_application_stays_connected_when_all_silos_are_killed_and_replaced()
     {
         var told = 0;
         var database = await server.CreateDatabase();
@@ -39,36 +34,34 @@ public sealed class KilledSiloTests(PostgreSqlServer server)
         using var ownStore = NodeStore.Sqlite();
         var keyFile = Path.Combine(ownStore.Directory, "cluster.key");
         KeyFile.Create(keyFile, key);
-        await using (var cluster = await SiloCluster.Start(database, store => new NodeSettings(store, Network: "devnet", RoundsPerSecond: 200)
-        {
-            More = ["--Bloom:Gossip:Interval=00:00:01", "--Bloom:Gateway:MaxPeers=0"],
-        }))
-        await using (var peer = await HostedNode.Start(new NodeSettings(ownStore, Network: "devnet", RoundsPerSecond: 100)
-        {
-            More =
-            [
-                "--Bloom:Gossip:Interval=00:00:01", "--Bloom:Gateway:MaxPeers=0",
-                $"--Bloom:Gateway:Connect:0=127.0.0.1:{cluster["gateway-1"].Port}", $"--Bloom:Gateway:Connect:1=127.0.0.1:{cluster["gateway-2"].Port}",
-            ],
-        }))
-        await using (var connection = await cluster.Connect())
+        string[] more = ["--Bloom:Gossip:Interval=00:00:01", "--Bloom:Gateway:MaxPeers=0"];
+        await using (var peer = await HostedNode.Start(new NodeSettings(ownStore, Network: "devnet", RoundsPerSecond: 100) { More = more }))
+        await using (var cluster = await SiloCluster.Start(database, Settings(peer), compute: 1, gateways: 1))
+        await using (var login = await ReadingLogin.Create(database))
+        await using (var connection = await ConnectedClient.With(("Bloom:Client:ConnectionString", login.ConnectionString)))
         {
             var node = connection.Node;
+            using var stop = new CancellationTokenSource();
+            var events = new SeenEvents();
+            var following = events.Follow(node, stop.Token);
             var tips = new SeenTips(node);
             await Eventually.True("the miner has mature outputs", async () => await tips.Height() > 10, TimeSpan.FromMinutes(2));
-            var back = new List<(string Silo, TimeSpan Answer, TimeSpan Peers, TimeSpan Block)>();
-            for (var round = 0; round < Rounds; round++)
+
+            await using var successors = await HostedCluster.Start(database, Settings(peer));
+            foreach (var silo in cluster.Silos)
             {
-                var silo = cluster[Order[round % Order.Length]];
-                await Acknowledge(cluster, node, keyFile, round);
+                await Acknowledge(silo, node, keyFile);
                 await tips.Height();
                 await silo.Node.Kill();
-                back.Add(await ServiceIsBack(cluster, tips, silo));
-                await silo.Start();
+                await ServiceIsBack(silo.Name, tips, successors.Gateway.Ports.Gateway);
             }
 
-            Tell(back);
             await Agree(node, peer);
+            await events.Grow("all silos are replaced");
+            await stop.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => following);
+            events.AreInOrder();
+
             await tips.AreThere();
             await AllIsThere(node);
             told = tips.Count;
@@ -77,22 +70,24 @@ public sealed class KilledSiloTests(PostgreSqlServer server)
         await using var storage = await ChainStorage.OpenPostgreSql(database);
         var blocks = await StoreCheck.HoldsOneChain(storage);
         Report.Line($"{blocks.Count} blocks; {told} tips were read, {_paid.Count} payments and {_banned.Count} bans acknowledged");
+
+        Func<NodeStore, NodeSettings> Settings(TestNode peer) => store => new NodeSettings(store, Network: "devnet", Connect: peer.Ports.GatewayAddress, RoundsPerSecond: 200) { More = more };
     }
 
     /// <summary>Lets the cluster acknowledge a payment and a ban just before a silo is killed.</summary>
-    private async Task Acknowledge(SiloCluster cluster, IBloomClient node, string keyFile, int round)
+    private async Task Acknowledge(ClusterSilo silo, IBloomClient node, string keyFile)
     {
         using var friend = PrivateKey.Generate();
-        var payment = await VerbOutput.Facts(cluster[Order[round % Order.Length]].Node, "pay", keyFile, friend.Address.ToString(), "0.1");
+        var payment = await VerbOutput.Facts(silo.Node, "pay", keyFile, friend.Address.ToString(), "0.1");
         _paid.Add(Hash256.Parse(payment["txid"]));
 
-        var address = FormattableString.Invariant($"10.9.{round}.1");
+        var address = FormattableString.Invariant($"10.9.{_banned.Count}.1");
         await node.Reputation.Ban(address, BanLength, "a test", CancellationToken.None);
         _banned.Add(address);
     }
 
-    /// <summary>Measures how long it takes until a client gets an answer, a peer can connect, and the chain grows.</summary>
-    private static async Task<(string Silo, TimeSpan Answer, TimeSpan Peers, TimeSpan Block)> ServiceIsBack(SiloCluster cluster, SeenTips tips, ClusterSilo killed)
+    /// <summary>Waits until a client gets an answer, a peer can connect, and the chain grows, and prints how long it took.</summary>
+    private static async Task ServiceIsBack(string killed, SeenTips tips, int port)
     {
         var start = TimeProvider.System.GetTimestamp();
         var height = -1;
@@ -108,12 +103,13 @@ public sealed class KilledSiloTests(PostgreSqlServer server)
                 return false;
             }
         });
-        var answer = TimeProvider.System.GetElapsedTime(start);
-        var port = cluster.Silos.First(silo => silo.IsGateway && silo != killed).Port;
+        Tell("a client got an answer");
         await Eventually.True("a peer can connect", () => IsTaken(port));
-        var peers = TimeProvider.System.GetElapsedTime(start);
+        Tell("a peer was taken");
         await Eventually.True("a block is added", async () => await tips.Height() > height, TimeSpan.FromMinutes(1));
-        return (killed.Name, answer, peers, TimeProvider.System.GetElapsedTime(start));
+        Tell("a block was added");
+
+        void Tell(string what) => Report.Line(FormattableString.Invariant($"{killed} killed: {what} after {TimeProvider.System.GetElapsedTime(start).TotalSeconds:0.0} s"));
     }
 
     private static async Task<bool> IsTaken(int port)
@@ -159,16 +155,4 @@ public sealed class KilledSiloTests(PostgreSqlServer server)
 
         Assert.Empty(left);
     }
-
-    private static void Tell(List<(string Silo, TimeSpan Answer, TimeSpan Peers, TimeSpan Block)> back)
-    {
-        foreach (var kind in back.GroupBy(round => round.Silo[..round.Silo.IndexOf('-', StringComparison.Ordinal)]))
-        {
-            Report.Line($"{kind.Count()} x {kind.Key} killed: a client got an answer after {Range(kind.Select(round => round.Answer))}, "
-                + $"a peer taken after {Range(kind.Select(round => round.Peers))}, a block added after {Range(kind.Select(round => round.Block))}");
-        }
-    }
-
-    private static string Range(IEnumerable<TimeSpan> times) =>
-        string.Create(CultureInfo.InvariantCulture, $"{times.Average(time => time.TotalSeconds):0.0} s (at most {times.Max().TotalSeconds:0.0} s)");
 }

@@ -1,55 +1,54 @@
-using BloomCoin.Abstractions;
+using System.IO.Compression;
 using BloomCoin.Client;
+using BloomCoin.Node.Configuration;
+using BloomCoin.Node.Tests.Backup;
 using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Verbs;
 
 namespace BloomCoin.Node.Tests.Cluster;
 
-/// <summary>An upgrade on one machine: the new version opens the data folder of the old one.</summary>
-public sealed class OlderDataTests
+/// <summary>The data of version 0.1.0 (vectors/data-0.1.0): 501 blocks of the reference chain, and a ban.</summary>
+public sealed class OlderDataTests(PostgreSqlServer server)
 {
-    private const string Address = "203.0.113.7";
+    private const int TipHeight = 500;
 
-    [Fact]
-    public async Task A_data_folder_of_version_0_1_0_keeps_its_chain_and_its_bans()
+    [Theory, InlineData(StorageProvider.Sqlite), InlineData(StorageProvider.PostgreSql)]
+    public async Task The_data_of_version_0_1_0_is_opened_whole(StorageProvider provider)
     {
-        using var older = new OlderBuild();
-        using var store = NodeStore.Sqlite();
-        var old = new NodeSettings(store) { Program = older.Program, Trust = "Diversity:ExemptLoopback=false" };
-        await using (var node = await NodeProcess.Start(old))
+        using var store = await NodeStore.Create(provider, server);
+        await Restore(store);
+        await using (var node = await HostedNode.Start(new NodeSettings(store)))
         {
-            await using (var connection = await Bloom.Connect(node))
-            {
-                await Bloom.Import(connection.Node, ReferenceChain.File);
-                await connection.Node.Reputation.Ban(Address, TimeSpan.FromDays(7), "floods us");
-            }
-
-            await node.Process.Terminate();
-            Assert.Equal(0, await node.Process.Exit());
+            await using var client = await Bloom.Connect(node);
+            Assert.Equal(ReferenceChain.Hashes[TipHeight], (await client.Node.Chain.GetTip()).Hash);
+            Assert.Equal("203.0.113.7", Assert.Single(await client.Node.Reputation.GetBans(0, 10)).Address);
+            await ItsAddressesGetAHistory(client.Node);
         }
 
-        await using var upgraded = await HostedNode.Start(new NodeSettings(store));
-        await using var client = await Bloom.Connect(upgraded);
-        Assert.Equal(ReferenceChain.Tip, (await client.Node.Chain.GetTip()).Hash);
-        Assert.Equal(Address, Assert.Single(await client.Node.Reputation.GetBans(0, 10)).Address);
-        await ItsAddressesGetAHistory(client.Node);
+        await using var storage = await store.Open();
+        Assert.Equal(TipHeight + 1, (await StoreCheck.HoldsOneChain(storage)).Count);
+    }
+
+    private static async Task Restore(NodeStore store)
+    {
+        var recorded = Path.Combine(AppContext.BaseDirectory, "vectors", "data-0.1.0");
+        if (store.Database is null) await ZipFile.ExtractToDirectoryAsync(recorded + ".zip", store.Directory);
+        else Assert.Equal((0, $"restore: done; tip at height {TipHeight}"), await BackupTests.Run("restore", store.Database, recorded + ".dump"));
     }
 
     /// <summary>The node adds the history of addresses to the older chain while it runs. It must explain every balance.</summary>
     private static async Task ItsAddressesGetAHistory(IBloomClient node)
     {
-        await Eventually.True("the history is complete", async () => (await node.Ledger.GetHistory(default, null, 1)).IndexedHeight == ReferenceChain.TipHeight);
-        foreach (var (address, balance) in ReferenceBalances.ByAddress)
+        await Eventually.True("the history is complete", async () => (await node.Ledger.GetHistory(default, null, 1)).IndexedHeight == TipHeight);
+        var unspent = StoreCheck.UnspentAfter(Enumerable.Range(0, TipHeight + 1).Select(ReferenceChain.Stored)).Values.ToLookup(output => output.Address, output => (long)output.Amount);
+        foreach (var address in ReferenceBalances.ByAddress.Keys)
         {
-            var (sum, last) = (0L, (TransactionPlace?)null);
-            while ((await node.Ledger.GetHistory(address, last, 1000)).Transactions is { Length: > 0 } page)
-            {
-                sum += page.Sum(payment => (long)payment.Received - (long)payment.Sent);
-                last = page[^1].Place;
-            }
-
-            Assert.Equal((long)balance, sum);
+            var balance = unspent[address].Sum();
+            Assert.Equal(balance, (long)(await node.Ledger.GetBalance(address)).Total);
+            var payments = (await node.Ledger.GetHistory(address, null, 1000)).Transactions;
+            Assert.Equal(balance, (long?)payments[0].Balance);
+            Assert.Equal(balance, payments.Sum(payment => (long)payment.Received - (long)payment.Sent));
         }
     }
 }

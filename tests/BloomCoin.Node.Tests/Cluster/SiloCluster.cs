@@ -76,7 +76,7 @@ internal sealed class ClusterSilo : IAsyncDisposable
 {
     private readonly NodeStore _store;
     private readonly NodePorts? _ports;
-    private NodeSettings _settings;
+    private readonly NodeSettings _settings;
     private NodeProcess? _node;
 
     /// <param name="name">The name: compute or gateway, which is its role, and a number.</param>
@@ -98,9 +98,6 @@ internal sealed class ClusterSilo : IAsyncDisposable
 
     /// <summary>The port for peers.</summary>
     public int Port => Node.Ports.Gateway;
-
-    /// <summary>Changes the settings of the next starts. They may name another version of the node.</summary>
-    public void Upgrade(Func<NodeStore, NodeSettings> settings) => _settings = WithRole(settings);
 
     public async Task Start()
     {

@@ -17,6 +17,7 @@ public sealed class ConfigurationCheckTests
 
     [Theory]
     [InlineData("Bloom:Network", "mainnet")]
+    [InlineData("Bloom:Network", "MainNet")]
     [InlineData("bloom:NETWORK", "devnet")]
     [InlineData("Bloom:Storage:Provider", "sqlite")]
     [InlineData("Bloom:Cluster:SiloPort", "65535")]
@@ -27,6 +28,7 @@ public sealed class ConfigurationCheckTests
     [InlineData("Bloom:Gateway:BandwidthLimit", "0")]
     [InlineData("Bloom:Gateway:RateLimits:GET_BLOCKS", "0")]
     [InlineData("Bloom:Gateway:Trusted", "")]
+    [InlineData("Bloom:Gateway:Trusted", "127.0.0.1")]
     [InlineData("Bloom:Gateway:Trusted", "10.0.0.0/8, 2001:db8::/32")]
     [InlineData("Bloom:Gossip:Interval", "00:00:00.100")]
     [InlineData("Bloom:Mining:Enabled", "true")]
@@ -59,10 +61,14 @@ public sealed class ConfigurationCheckTests
     [InlineData("Bloom:Gateway:BandwidthLimit", "999")]
     [InlineData("Bloom:Gateway:RateLimits:TX", "-1")]
     [InlineData("Bloom:Gateway:RateLimits:TXX", "1")]
-    [InlineData("Bloom:Gateway:Trusted", "127.0.0.1")]
+    [InlineData("Bloom:Gateway:Trusted", "10/8")]
+    [InlineData("Bloom:Gateway:Trusted", "010.0.0.0/8")]
     [InlineData("Bloom:Gossip:Interval", "10")]
+    [InlineData("Bloom:Gossip:Interval", "00:10")]   // ten minutes or ten seconds?
     [InlineData("Bloom:Gossip:Fanout", "33")]
     [InlineData("Bloom:Mining:Enabled", "yes")]
+    [InlineData("Bloom:Mining:KeyFile", "")]
+    [InlineData("Logging:LogLevel:Default", "Loud")]
     [InlineData("Bloom:Mining:Miners", "0")]
     [InlineData("Bloom:Mining:RoundsPerSecond", "-1")]
     [InlineData("Bloom:Mining:RoundsPerSecond", "NaN")]
@@ -77,7 +83,6 @@ public sealed class ConfigurationCheckTests
 
     [Theory]   // the errors end up in logs
     [InlineData("Bloom:Http:Token", "too short", "Bloom:Http:Token has an invalid value; accepted: at least 16 characters")]
-    [InlineData("Bloom:Http:DashboardToken", "a secret of sixteen", "Bloom:Http:DashboardToken: this key was renamed to Bloom:Http:Token")]
     [InlineData("Bloom:Storage", "Host=db;Password=secret", "Bloom:Storage: this is a section and cannot have a value")]
     public void The_value_of_a_secret_is_not_shown(string key, string value, string line) => Assert.Equal([line], Check((key, value)).Errors);
 
@@ -120,7 +125,7 @@ public sealed class ConfigurationCheckTests
         using var network = new OwnNetwork(sealers: 1);
         File.WriteAllText(network.Network, network.Definition.ToJson().Replace("\"blockTime\": 2", "\"blockTime\": 1", StringComparison.Ordinal));
         Assert.Equal(
-            [$"Bloom:Network = \"{network.Network}\": blockTime = 1; accepted: 2 to 3600 seconds"], Check(("Bloom:Network", network.Network)).Errors);
+            [$"Bloom:Network = \"{network.Network}\": blockTime = 1; accepted: 2 to 3600 seconds, as a whole number"], Check(("Bloom:Network", network.Network)).Errors);
     }
 
     [Fact]
@@ -129,7 +134,7 @@ public sealed class ConfigurationCheckTests
         using var network = new OwnNetwork(sealers: 1);
         File.WriteAllText(network.Network, (network.Definition with { Seeds = ["203.0.113.7:8333", "no host"] }).ToJson());
         Assert.Equal(
-            [$"Bloom:Network = \"{network.Network}\": seeds = no host; accepted: a host, or a host and port, such as seed.example.org or 203.0.113.7:8333"],
+            [$"Bloom:Network = \"{network.Network}\": seeds[1] = \"no host\"; accepted: a host, or a host and port, such as seed.example.org or 203.0.113.7:8333"],
             Check(("Bloom:Network", network.Network)).Errors);
     }
 

@@ -1,4 +1,7 @@
+using BloomCoin.Gateway;
 using BloomCoin.Node.Configuration;
+using BloomCoin.Node.Hosting;
+using Microsoft.Extensions.Configuration;
 
 namespace BloomCoin.Node.Tests.Configuration;
 
@@ -42,6 +45,109 @@ public sealed class NodeConfigurationTests
         Assert.Empty(NodeConfiguration.UnknownArguments(arguments));
 
     [Theory]
+    [InlineData("a:1", "--Bloom:Gateway:Connect=a:1")]
+    [InlineData("a:1|b:2", "--Bloom:Gateway:Connect= a:1 , b:2 ")]
+    [InlineData("a:1|b:2", "--Bloom:Gateway:Connect:0=a:1", "--Bloom:Gateway:Connect:1=b:2")]
+    [InlineData("", "--Bloom:Gateway:Connect=")]
+    public void A_list_is_one_value_a_comma_list_or_has_indexes(string expected, params string[] arguments) =>
+        Assert.Equal(expected, string.Join('|', NodeConfiguration.Read(arguments, "Production").Bind<GatewayOptions>(GatewayOptions.Section).Connect));
+
+    [Theory, InlineData("--Bloom:Gateway:Trusted=10.0.0.0/8,::1"), InlineData("--Bloom:Gateway:Trusted:0=10.0.0.0/8", "--Bloom:Gateway:Trusted:1=::1")]
+    public void The_trusted_networks_are_a_list_like_the_others(params string[] arguments) =>
+        Assert.Equal("10.0.0.0/8,::1", NodeConfiguration.Read(arguments, "Production").Bind<GatewayOptions>(GatewayOptions.Section).Trusted);
+
+    [Fact]
+    public void A_list_on_the_command_line_replaces_that_of_the_environment()
+    {
+        var written = new ConfigurationBuilder()
+            .AddInMemoryCollection([new("Bloom:Gateway:Seeds:0", "a"), new("Bloom:Gateway:Seeds:1", "b")])
+            .AddInMemoryCollection([new("bloom:gateway:seeds", "c")]).Build();
+        Assert.Equal(["c"], WrittenSettings.Normalize(written).Bind<GatewayOptions>(GatewayOptions.Section).Seeds);
+    }
+
+    [Theory]
+    [InlineData("Bloom:Http:DashboardToken", "a secret of sixteen", "Bloom:Http:Token", "a secret of sixteen")]
+    [InlineData("Bloom:Gateway:Diversity:ExemptLoopback", "false", "Bloom:Gateway:Trusted", "")]
+    [InlineData("Bloom:Gateway:Diversity:ExemptLoopback", "true", "Bloom:Gateway:Trusted", null)]
+    public void A_setting_of_version_0_1_0_keeps_its_meaning(string former, string value, string key, string? expected)
+    {
+        var configuration = NodeConfiguration.ReadChecked([$"--{former}={value}"], "Production", out _);
+        Assert.Equal(expected, configuration[key]);
+        var (setting, change) = Assert.Single(FormerSettings.In(configuration));
+        Assert.Equal(former, setting);
+        Assert.Contains(key, change, StringComparison.Ordinal);
+        Assert.Equal("127.0.0.1,10.0.0.0/8", NodeConfiguration.Read([$"--{former}={value}", $"--{key}=127.0.0.1,10.0.0.0/8"], "Production")[key]);
+    }
+
+    [Theory]   // a ConfigMap that is optional and missing is mounted as a folder with ..data alone
+    [InlineData("..data", "mainnet")]
+    [InlineData("notes", null)]
+    public void A_definition_that_Kubernetes_does_not_have_means_mainnet_as_in_version_0_1_0(string content, string? network)
+    {
+        var folder = StoreFolder.Create("bloom-mounted-");
+        folder.CreateSubdirectory(content);
+        string[] arguments = [$"--Bloom:Network={Path.Combine(folder.FullName, "network.json")}"];
+        try
+        {
+            if (network is null)
+            {
+                Assert.Throws<StartupException>(() => NodeConfiguration.ReadChecked(arguments, "Production", out _));
+                return;
+            }
+
+            var configuration = NodeConfiguration.ReadChecked(arguments, "Production", out var parameters);
+            Assert.Equal(network, parameters.Name);
+            Assert.Contains("joins mainnet", Assert.Single(FormerSettings.In(configuration)).Change, StringComparison.Ordinal);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
+    public void An_address_and_a_key_for_rewards_of_version_0_1_0_are_answered_with_the_key_file()
+    {
+        var folder = StoreFolder.Create("bloom-former-");
+        File.WriteAllText(Path.Combine(folder.FullName, "miner.key"), "");
+        var found = FormerSettings.In(NodeConfiguration.ReadChecked(
+            [$"--Bloom:DataDirectory={folder.FullName}", $"--Bloom:Mining:Address={new string('a', 64)}"], "Production", out _)).ToList();
+        folder.Delete(recursive: true);
+        Assert.Equal(["Bloom:Mining:Address", Path.Combine(folder.FullName, "miner.key")], found.Select(one => one.Setting));
+        Assert.All(found, one => Assert.Contains("Bloom:Mining:KeyFile", one.Change, StringComparison.Ordinal));
+    }
+
+    [Fact]   // files and secrets often end with a line end
+    public void Blanks_and_line_ends_around_a_value_do_not_count() =>
+        Assert.Equal("a secret of sixteen", NodeConfiguration.Read(["--Bloom:Http:Token=a secret of sixteen\r\n"], "Production")["Bloom:Http:Token"]);
+
+    [Fact]
+    public void A_tilde_is_the_home_folder() => Assert.Equal(
+        Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), "shop/network.json"),
+        NodeConfiguration.Read(["--Bloom:Network=~/shop/network.json"], "Production")["Bloom:Network"]);
+
+    [Fact]   // cluster, written as clustr, would start a single node that mines
+    public void An_environment_without_a_file_is_reported_with_those_that_have_one() => Assert.Equal(
+        ["DOTNET_ENVIRONMENT = \"clustr\"; accepted: Cluster, Development, Production"],
+        Assert.Throws<StartupException>(() => NodeConfiguration.ReadChecked([], "clustr", out _)).Lines);
+
+    [Fact]
+    public void A_broken_file_is_reported_with_its_line()
+    {
+        var file = Path.GetTempFileName();
+        File.WriteAllText(file, "{\n  \"Bloom\": {\n    \"Network\" \"devnet\"\n  }\n}");
+        var line = Assert.Single(Assert.Throws<StartupException>(() => NodeConfiguration.Read([], "Production", file)).Lines);
+        File.Delete(file);
+        Assert.Contains(file, line, StringComparison.Ordinal);
+        Assert.Contains("line 3 is not valid JSON", line, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_letter_case_of_an_environment_does_not_matter() =>
+        Assert.Equal("PostgreSql", NodeConfiguration.Read([], "cluster")["Bloom:Storage:Provider"]);
+
+    [Theory]
+    [InlineData("-Bloom:Gateway:MaxPeers=5")]
     [InlineData("--help")]
     [InlineData("mainnet")]
     [InlineData("--Network=mainnet")]

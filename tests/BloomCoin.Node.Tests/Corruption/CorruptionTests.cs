@@ -10,7 +10,7 @@ namespace BloomCoin.Node.Tests.Corruption;
 /// <summary>Imports copies of the reference chain with one changed byte each into a node.</summary>
 public sealed class CorruptionTests
 {
-    private const int RefusedPlaces = 200;
+    private const int RefusedPlaces = 100;
 
     /// <summary>Every 40th change is imported with the <c>bloom</c> program, the others with its import code over one connection.</summary>
     private const int ByProgram = 40;

@@ -3,6 +3,7 @@ using BloomCoin.Chain;
 using BloomCoin.Cli;
 using BloomCoin.Cli.Commands;
 using BloomCoin.Cli.Terminal;
+using BloomCoin.Keys;
 using BloomCoin.Node.Configuration;
 
 namespace BloomCoin.Node.Tests.Documentation;
@@ -16,7 +17,7 @@ public sealed partial class CommandTests : IDisposable
     /// <summary>Example values for placeholders.</summary>
     private static readonly Dictionary<string, string> Placeholders = new(StringComparer.Ordinal)
     {
-        ["ADDRESS"] = new string('a', 64),
+        ["ADDRESS"] = AnAddress(),
         ["TXID"] = new string('a', 64),
         ["TOKEN"] = "a token of the reader's",
     };
@@ -52,6 +53,12 @@ public sealed partial class CommandTests : IDisposable
     public void There_are_commands_to_check() => Assert.InRange(Commands.Count, 25, 500);
 
     public void Dispose() => File.Delete(_definition);
+
+    private static string AnAddress()
+    {
+        using var key = PrivateKey.OfDevnet();
+        return key.Address.ToString();
+    }
 
     private static System.CommandLine.RootCommand Parser() => BloomCommand.Create(
         new CommandContext(new LineView(TextWriter.Null, TimeProvider.System), TextWriter.Null, TextWriter.Null));

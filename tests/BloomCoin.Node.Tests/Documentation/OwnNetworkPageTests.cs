@@ -1,6 +1,10 @@
 using System.Globalization;
+using System.Net;
 using System.Net.NetworkInformation;
+using System.Net.Sockets;
 using System.Security.Cryptography;
+using BloomCoin.Keys;
+using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Verbs;
 
@@ -21,19 +25,21 @@ public sealed class OwnNetworkPageTests : IDisposable
     public async Task Three_commands_run_a_network_of_three_nodes_on_one_machine()
     {
         var commands = CommandTests.CommandsOf(Page[Page.IndexOf(OneMachine, StringComparison.Ordinal)..]).Select(CommandTests.WordsOf).Take(3).ToList();
-        Assert.Equal([["./dev", "bloom"], ["./dev", "network"], ["./dev", "bloom"]], commands.Select(command => command[..2]));
+        Assert.Equal(["network", "shop", "pay"], commands.Select(command => command[2]));
 
         await Bloom(commands[0][2..]);
         var offset = FreeOffset();
+        using var other = new TcpListener(IPAddress.Loopback, 8081 + offset);   // so the network takes ports that are 100 higher
+        other.Start();
         await using var network = ChildProcess.StartCommand(
             "network",
             ["env", "--default-signal=INT", "bash", RepositoryFile.Path("deploy", "local", "network"), .. commands[1][2..]],
             _folder.FullName,
-            [("BLOOM_NETWORK_OFFSET", offset.ToString(CultureInfo.InvariantCulture))]);
+            [("BLOOM_NODE", NodeProcess.Program), ("BLOOM_NETWORK_OFFSET", offset.ToString(CultureInfo.InvariantCulture))]);
         await network.Line("Ctrl+C stops all");
-        string[] nodes = [.. Enumerable.Range(8080 + offset, 3).Select(port => $"127.0.0.1:{port}")];
-        await AreOneNetwork(nodes);
-        await Bloom(["--node", nodes[2], .. commands[2][2..], "--for", "1s"]);
+        Assert.Contains($"network: port {8081 + offset} is in use, so all nodes take ports that are 100 higher", network.Errors);
+        string[] nodes = [.. Enumerable.Range(8180 + offset, 3).Select(port => $"127.0.0.1:{port}")];
+        await PayEverywhere(nodes, commands[2]);
 
         await network.Interrupt();
         Assert.Equal(0, await network.Exit());
@@ -48,7 +54,7 @@ public sealed class OwnNetworkPageTests : IDisposable
         var machines = $"127.{RandomNumberGenerator.GetInt32(1, 255)}.{RandomNumberGenerator.GetInt32(1, 255)}.";
         await Bloom(CommandTests.WordsOf(commands[0].Replace(Machines, machines, StringComparison.Ordinal))[2..]);
 
-        var nodes = new List<(ChildProcess Process, NodePorts Ports)>();
+        var nodes = new List<(NodeHost Host, NodePorts Ports)>();
         try
         {
             for (var number = 1; number <= 3; number++)
@@ -58,32 +64,31 @@ public sealed class OwnNetworkPageTests : IDisposable
                     .Replace($"ExternalAddress={FirstMachine}", $"ExternalAddress={Machines}{number}", StringComparison.Ordinal)
                     .Replace("sealer-1.key", $"sealer-{number}.key", StringComparison.Ordinal)
                     .Replace("0.0.0.0", $"{machines}{number}", StringComparison.Ordinal)
-                    .Replace(Machines, machines, StringComparison.Ordinal);
+                    .Replace(Machines, machines, StringComparison.Ordinal)
+                    .Replace("=shop/", $"={_folder.FullName}/shop/", StringComparison.Ordinal);
                 string[] arguments = [.. ports.Arguments, .. CommandTests.WordsOf(command)[2..], $"--Bloom:DataDirectory={_folder.FullName}/{number}"];
-                nodes.Add((ChildProcess.Start("BloomCoin.Node", arguments, _folder.FullName), ports));
+                nodes.Add((await Task.Run(() => NodeHost.Start(arguments)), ports));
             }
 
-            foreach (var (process, _) in nodes) await process.Line("is ready on shop");
-            await AreOneNetwork([.. nodes.Select(node => node.Ports.HttpEndpoint)]);
+            await PayEverywhere([.. nodes.Select(node => node.Ports.HttpEndpoint)], CommandTests.WordsOf("./dev bloom pay shop/treasury.key ADDRESS 1.5 --wait"));
         }
         finally
         {
-            foreach (var (process, _) in nodes) await process.DisposeAsync();
+            foreach (var (host, _) in nodes)
+            {
+                await host.Application.StopAsync();
+                await host.DisposeAsync();
+            }
         }
     }
 
-    /// <summary>Waits until all sealers have confirmed the same first block on each node.</summary>
-    private static async Task AreOneNetwork(string[] nodes)
+    /// <summary>Pays with coins that exist from the start, and waits until the payment is final on the last node, and known to the others.</summary>
+    private async Task PayEverywhere(string[] nodes, string[] pay)
     {
+        using var payee = PrivateKey.Generate();
+        await Bloom(["--node", nodes[^1], .. pay[2..].Select(word => word == "ADDRESS" ? $"{payee.Address}" : word)]);
         foreach (var node in nodes)
-        {
-            await Eventually.True($"{node} has a block that all three sealers have confirmed", async () =>
-                (await VerbOutput.JsonAt(node, "tip")).GetProperty("height").GetInt32() > 2
-                && (await VerbOutput.JsonAt(node, "block", "1")).GetProperty("confirmations") is var by && by.GetProperty("sealers").GetInt32() == 3);
-        }
-
-        var first = await Task.WhenAll(nodes.Select(async node => (await VerbOutput.JsonAt(node, "block", "1")).GetProperty("header").GetProperty("hash").GetString()));
-        Assert.Single(first.Distinct());
+            await Eventually.True($"{node} has the payment", async () => (await VerbOutput.JsonAt(node, "balance", $"{payee.Address}")).GetProperty("total").GetInt64() == 150_000_000);
     }
 
     private async Task Bloom(string[] arguments)
@@ -93,7 +98,7 @@ public sealed class OwnNetworkPageTests : IDisposable
         Assert.True(code == 0, output);
     }
 
-    /// <summary>Returns a number that can be added to all default ports, because the results are free.</summary>
+    /// <summary>Returns a number that can be added to all default ports, because the results are free, and also those 100 higher.</summary>
     private static int FreeOffset()
     {
         var taken = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port).ToHashSet();
@@ -101,7 +106,7 @@ public sealed class OwnNetworkPageTests : IDisposable
         {
             var offset = RandomNumberGenerator.GetInt32(100, 2000);   // the system assigns ports from 32768 on
             int[] first = [8333, 8080, 11111, 30000];
-            if (!first.SelectMany(port => Enumerable.Range(port + offset, 3)).Any(taken.Contains)) return offset;
+            if (!first.SelectMany(port => Enumerable.Range(port + offset, 3).Concat(Enumerable.Range(port + offset + 100, 3))).Any(taken.Contains)) return offset;
         }
     }
 }

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using BloomCoin.Chain;
 using BloomCoin.Node.Tests.Chains;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Node.Tests.HostileHour;

@@ -1,7 +1,7 @@
 using System.Net;
 using BloomCoin.Chain;
 using BloomCoin.Node.Tests.Chains;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Node.Tests.HostileHour;
 

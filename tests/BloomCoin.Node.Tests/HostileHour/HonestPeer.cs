@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using BloomCoin.Chain;
 using BloomCoin.Node.Tests.Chains;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Node.Tests.HostileHour;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Node.Tests.HostileHour;
 

@@ -1,9 +1,10 @@
 using System.Diagnostics;
+using System.Text.RegularExpressions;
 
 namespace BloomCoin.Node.Tests.Observability;
 
 /// <summary>The alerts in deploy/prometheus/alerts.yml and their runbooks.</summary>
-public sealed class AlertTests
+public sealed partial class AlertTests
 {
     private static readonly string[] Severities = ["critical", "warning", "info"];
 
@@ -24,8 +25,7 @@ public sealed class AlertTests
 
     [Fact]
     public void Every_runbook_belongs_to_an_alert() => Assert.Empty(
-        AnchorsOf("docs/operations.md").Where(anchor => anchor.StartsWith("bloom", StringComparison.Ordinal))
-            .Except(Alert.All.Select(alert => alert.Runbook.Split('#')[^1]), StringComparer.Ordinal));
+        AnchorsOf("docs/operations.md").Except(Alert.All.Select(alert => alert.Runbook.Split('#')[^1]), StringComparer.Ordinal));
 
     [Fact]
     public async Task Promtool_accepts_the_rules()
@@ -38,8 +38,10 @@ public sealed class AlertTests
         Assert.True(check.ExitCode == 0, output);
     }
 
-    /// <summary>Returns the anchors that GitHub generates for headings.</summary>
-    private static IEnumerable<string> AnchorsOf(string page) => File.ReadLines(RepositoryFile.Path([.. page.Split('/')]))
-        .Where(line => line.StartsWith('#'))
-        .Select(line => line.TrimStart('#').Trim().ToLowerInvariant().Replace(' ', '-'));
+    /// <summary>Returns the anchors in the table of alerts.</summary>
+    private static IEnumerable<string> AnchorsOf(string page) =>
+        Anchor().Matches(File.ReadAllText(RepositoryFile.Path([.. page.Split('/')]))).Select(match => match.Groups["id"].Value);
+
+    [GeneratedRegex("""^\| <a id="(?<id>[a-z]+)"></a>""", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    private static partial Regex Anchor();
 }

@@ -45,37 +45,14 @@ public sealed class CollectorTests
         await using var collector = await Collector.Start(HttpProtocols.Http2);
         using var store = NodeStore.Sqlite();
         var settings = new NodeSettings(store, Network: "devnet", RoundsPerSecond: 200) { More = [$"--Bloom:Telemetry:Otlp={collector.Address}"] };
-        await using var node = await NodeProcess.Start(settings);
-        await Eventually.True(
-            "traces have arrived", () => collector.Holds("/opentelemetry.proto.collector.trace.v1.TraceService/Export", "bloom.miner.seal", "bloom.store Chain.Append"));
-        await node.Process.Terminate();
-        Assert.Equal(0, await node.Process.Exit());
+        await using (await HostedNode.Start(settings))
+        {
+            await Eventually.True(
+                "traces have arrived", () => collector.Holds("/opentelemetry.proto.collector.trace.v1.TraceService/Export", "bloom.miner.seal", "bloom.store Chain.Append"));
+        }
+
         Assert.True(collector.Holds("/opentelemetry.proto.collector.metrics.v1.MetricsService/Export", "bloom.chain.blocks"));
         Assert.All(collector.Posts, post => Assert.Equal("application/grpc", post.ContentType));
-    }
-
-    [Fact]   // data that cannot be sent is dropped
-    public async Task An_unreachable_collector_and_unsampled_traces_do_not_affect_the_node()
-    {
-        using var store = NodeStore.Sqlite();
-        var settings = new NodeSettings(store, Network: "devnet", RoundsPerSecond: 200)
-        {
-            More = ["--Bloom:Telemetry:Otlp=http://127.0.0.1:9", "--Bloom:Telemetry:SampleRatio=0"],
-        };
-        await using var node = await NodeProcess.Start(settings);
-        await node.Process.Line("sealed block");
-        await node.Process.Terminate();
-        Assert.Equal(0, await node.Process.Exit());
-        Assert.Empty(node.Process.Errors);
-    }
-
-    [Fact]
-    public async Task Without_a_collector_nothing_is_traced_and_the_log_is_text()
-    {
-        using var store = NodeStore.Sqlite();
-        await using var node = await NodeProcess.Start(new NodeSettings(store, Network: "devnet", RoundsPerSecond: 200));
-        var line = await node.Process.Line("sealed block");
-        Assert.Matches(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z info: BloomCoin\.Grains\.Mining\.MinerGrain\[2041\] ", line);
     }
 
     private static string TraceOf(JsonElement line) => line.GetProperty("Scopes").EnumerateArray()

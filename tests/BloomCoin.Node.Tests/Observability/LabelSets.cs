@@ -1,11 +1,10 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Grains;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Node.Configuration;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
-using BloomCoin.Protocol;
-using BloomCoin.Protocol.Messages;
-using BloomCoin.Storage;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Node.Tests.Observability;
 
@@ -24,12 +23,14 @@ internal static class LabelSets
         ["outcome"] = Of<SubmitOutcome>(),
         ["branch"] = Of(["Best", "Side"]),
         ["depth"] = Of(["One", "Two", "ThreeToSix", "SevenToHundred", "OverHundred"]),
-        ["state"] = Of(["Idle", "Headers", "Blocks"]),
+        ["state"] = Of(["Headers", "Blocks", .. Enum.GetNames<PaceState>()]),
         ["half"] = Of(["New", "Tried"]),
         ["miner"] = Of([.. Enumerable.Range(0, 64).Select(number => $"{number}"), "other"]),
         ["queue"] = Of(["Transactions", "TransactionBytes", "PhaseBatches", "UnaskedBlockBytes", "LentBlockBytes", "Announcements"]),
+        ["sender"] = Of(["Client", "Peer"]),
         ["rank"] = Of<BandwidthRank>(),
         ["roles"] = Of<SiloRoles>(),
+        ["condition"] = Of<ConditionKind>(),
         ["network"] = Of(["mainnet", "devnet"]),
         ["version"] = Of([typeof(NodeOptions).Assembly.GetName().Version!.ToString(3)]),
         ["store"] = Of(["Chain", "Coins", "Mempool", "Reputation", "Addresses", "Writers"]),

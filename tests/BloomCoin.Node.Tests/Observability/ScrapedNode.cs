@@ -6,7 +6,8 @@ namespace BloomCoin.Node.Tests.Observability;
 public sealed class ScrapedNode : IAsyncLifetime
 {
     private readonly NodeStore _store = NodeStore.Sqlite(), _otherStore = NodeStore.Sqlite();
-    private NodeProcess _node = null!, _other = null!;
+    private NodeProcess _node = null!;   // a process of its own, because metrics belong to a process
+    private HostedNode _other = null!;
 
     internal Scrape Seen { get; } = new();
 
@@ -17,7 +18,7 @@ public sealed class ScrapedNode : IAsyncLifetime
     {
         string[] more = ["--Bloom:Gossip:Interval=00:00:00.500"];
         _node = await NodeProcess.Start(new NodeSettings(_store, Network: "devnet", RoundsPerSecond: 50) { More = more });
-        _other = await NodeProcess.Start(new NodeSettings(_otherStore, Network: "devnet", Connect: _node.Ports.GatewayAddress, RoundsPerSecond: 50) { More = more });
+        _other = await HostedNode.Start(new NodeSettings(_otherStore, Network: "devnet", Connect: _node.Ports.GatewayAddress, RoundsPerSecond: 50) { More = more });
 
         // Some metrics exist only for moments, such as those of a merge, which ends with the next block. So combine several answers.
         var awaited = MetricsPage.Rows.Keys.ToHashSet(StringComparer.Ordinal);

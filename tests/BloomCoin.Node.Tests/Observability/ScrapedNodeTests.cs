@@ -1,5 +1,5 @@
 using BloomCoin.Node.Tests.Network;
-using BloomCoin.Protocol.Frames;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Node.Tests.Observability;
 

@@ -1,15 +1,15 @@
 using System.Net;
 using BloomCoin.Client.Connection;
+using BloomCoin.Grains.Storage;
 using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Processes;
-using BloomCoin.Storage;
 using Npgsql;
 
 namespace BloomCoin.Node.Tests.Partition;
 
 /// <summary>
-/// docs/scenarios 25 with separate hosts: a network partition between the silos of a mining cluster, in which all sockets stay open. The database
+/// docs/scenarios 25 with separate hosts: network partitions between the silos of a mining cluster, in which all sockets stay open. The database
 /// ensures that there is one tip, even if two silos believe to be the writer.
 /// </summary>
 [Collection(SiloCluster.OnSeparateHosts)]
@@ -41,12 +41,12 @@ public sealed class PartitionTests : IAsyncDisposable
             await Grows("a compute silo is isolated", tips);
             await Heal("a compute silo is back", lab, cluster, tips);
 
-            lab.Part(db, hosts["compute-2"]);
-            await NotReady(cluster["gateway-1"]);
-            Assert.Equal(HttpStatusCode.OK, await cluster["gateway-1"].Node.Health("live"));
-            await Heal("the database and a compute silo are back", lab, cluster, tips);
+            await using (var client = await TwoGateways.Connect(cluster["gateway-1"], cluster["gateway-2"]))
+            {
+                lab.Part(hosts["gateway-1"]);
+                await client.LosesOne();
+            }
 
-            lab.Part(hosts["gateway-1"]);
             await Grows("a gateway is isolated", tips);
             await Heal("a gateway is back", lab, cluster, tips);
 
@@ -116,9 +116,6 @@ public sealed class PartitionTests : IAsyncDisposable
         query.Parameters.Add(new NpgsqlParameter<int> { TypedValue = Active });
         return (int)(long)(await query.ExecuteScalarAsync())!;
     }
-
-    private static Task NotReady(ClusterSilo silo) => Eventually.True(
-        $"{silo.Name} is not ready", async () => await silo.Node.Health("ready") is HttpStatusCode.ServiceUnavailable, Patience);
 
     private static async Task<int?> Height(SeenTips tips)
     {

@@ -4,6 +4,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Client.Connection;
+using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Crash;
@@ -13,9 +14,9 @@ using BloomCoin.Node.Tests.Relay;
 namespace BloomCoin.Node.Tests.Partition;
 
 /// <summary>
-/// A single writer for the mempool (docs/architecture.md), with separate hosts: the silo that hosts the mempool is paused, or separated from the other
-/// silos but not from the database. Another silo takes over, and the first one continues until it learns of it. Meanwhile, clients of both spend the
-/// same outputs. BLOOM_KILL_ROUNDS sets the number of rounds, up to fifty; by default each case happens once.
+/// A single writer for the mempool (docs/architecture.md), with separate hosts: the silo that hosts the mempool is separated from the other silos but not
+/// from the database, or paused. Another silo takes over, and the first one continues until it learns of it. Meanwhile, clients of both spend the
+/// same outputs. BLOOM_KILL_ROUNDS sets the number of rounds, up to fifty; by default there is one, and the silo is separated.
 /// </summary>
 [Collection(SiloCluster.OnSeparateHosts)]
 public sealed class TwoMempoolsTests : IAsyncDisposable
@@ -29,7 +30,7 @@ public sealed class TwoMempoolsTests : IAsyncDisposable
     private static readonly TimeSpan PayEvery = TimeSpan.FromMilliseconds(100), Patience = TimeSpan.FromMinutes(2);
 
     /// <summary>A round spends some fifty coins, and the reference chain has 4000.</summary>
-    private static readonly int Rounds = Math.Min(KillRounds.Or(2), 50);
+    private static readonly int Rounds = Math.Min(KillRounds.Or(1), 50);
 
     private readonly ConcurrentBag<(int Coin, Hash256 Txid)> _acknowledged = [];
     private int _coins;
@@ -54,7 +55,7 @@ public sealed class TwoMempoolsTests : IAsyncDisposable
         {
             var holder = await Holder(cluster);
             var others = hosts.Where(host => host.Key != holder.Name).Select(host => host.Value).ToList();
-            var (isPaused, before) = (round % 2 == 0, _acknowledged.Count);
+            var (isPaused, before) = (round % 2 == 1, _acknowledged.Count);
             await using (var old = await MempoolClient.Connect(holder.Node))
             {
                 using var gone = new CancellationTokenSource();
@@ -63,13 +64,13 @@ public sealed class TwoMempoolsTests : IAsyncDisposable
                 if (isPaused) await Pause(holder, connection.Node);
                 else NetworkLab.CutOff(hosts[holder.Name], others);
 
-                await holder.Node.Process.Exit(Patience);   // exits when it learns that it was declared dead
+                Assert.Equal(SiloEnd.ExitCode, await holder.Node.Process.Exit(Patience));   // it has learnt that it was declared dead
                 await gone.CancelAsync();
                 await paying;
             }
 
             if (!isPaused) NetworkLab.Reconnect(hosts[holder.Name], others);
-            await holder.Start();
+            if (round < Rounds - 1) await holder.Start();
             Report.Line($"{holder.Name} {(isPaused ? "was paused" : "was isolated")}: {_acknowledged.Count - before} payments were acknowledged, {_coins} outputs are spent so far");
             await AllIsHeldOnce(cluster["gateway-1"]);
         }

@@ -13,14 +13,18 @@ internal static class Bloom
 {
     private const string Program = "cli/bloom";
 
-    public static ChildProcess Launch(TestNode node, params string[] arguments) => ChildProcess.Start(Program, At(node.Ports.HttpEndpoint, arguments));
+    public static ChildProcess Launch(TestNode node, params string[] arguments) =>
+        ChildProcess.Start(Program, At(node.Ports.HttpEndpoint, arguments), environment: [(NodeApi.TokenVariable, NodeProcess.Token)]);
 
     /// <summary>Runs a command as a process. Returns the exit code and the output or error.</summary>
-    public static Task<(int Code, string Line)> RunProcess(TestNode node, params string[] arguments) =>
-        ChildProcess.Run(Program, At(node.Ports.HttpEndpoint, arguments));
+    public static async Task<(int Code, string Line)> RunProcess(TestNode node, params string[] arguments)
+    {
+        await using var bloom = Launch(node, arguments);
+        return await bloom.ExitAndLines();
+    }
 
     /// <summary>Runs a command inside the test process, which is faster. For tests that do not depend on the process itself.</summary>
-    public static Task<(int Code, string Line)> Run(TestNode node, params string[] arguments) => RunAt(node.Ports.HttpEndpoint, token: null, arguments);
+    public static Task<(int Code, string Line)> Run(TestNode node, params string[] arguments) => RunAt(node.Ports.HttpEndpoint, NodeProcess.Token, arguments);
 
     /// <summary>Runs a command inside the test process with the node at an address.</summary>
     public static async Task<(int Code, string Line)> RunAt(string address, string? token, params string[] arguments)

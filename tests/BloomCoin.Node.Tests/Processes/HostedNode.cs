@@ -1,4 +1,5 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using BloomCoin.Node.Hosting;
 
 namespace BloomCoin.Node.Tests.Processes;
@@ -12,9 +13,10 @@ internal sealed class HostedNode : TestNode
     private readonly NodeHost _host;
 
     /// <summary>Gives the nodes together as many threads as they would have as processes, and removes variables that would change their configuration.</summary>
-    static HostedNode()
+    [ModuleInitializer]
+    internal static void Prepare()
     {
-        ThreadPool.SetMinThreads(32, 32);
+        ThreadPool.SetMinThreads(64, 64);
         foreach (var name in Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(name => name.StartsWith("Bloom__", StringComparison.OrdinalIgnoreCase)).ToList())
             Environment.SetEnvironmentVariable(name, null);
     }

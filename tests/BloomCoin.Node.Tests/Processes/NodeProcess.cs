@@ -5,6 +5,12 @@ namespace BloomCoin.Node.Tests.Processes;
 /// <summary>A node as a process: <c>dotnet BloomCoin.Node.dll</c> with its own store and ports.</summary>
 internal sealed class NodeProcess : TestNode
 {
+    /// <summary>The token of each node. Without one, a node allows nothing to the test process, which could be a proxy: it accepts connections too.</summary>
+    public const string Token = "a token for all nodes";
+
+    /// <summary>The path of the node that the tests start. It is compiled ahead of time.</summary>
+    public static readonly string Program = Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.dll");
+
     private readonly ChildProcess _process;
 
     private NodeProcess(ChildProcess process, NodePorts ports)
@@ -42,7 +48,7 @@ internal sealed class NodeProcess : TestNode
     /// <summary>Starts a node without waiting. It may fail or be killed during the start.</summary>
     public static NodeProcess Launch(NodeSettings settings, NodePorts ports) =>
         new(ChildProcess.Start(
-            settings.Program, [.. settings.Arguments, .. ports.Arguments], under: settings.Under,
+            settings.Program, [$"--Bloom:Http:Token={Token}", .. settings.Arguments, .. ports.Arguments], under: settings.Under,
             environment: settings.IsUnderLoad ? [("DOTNET_TC_CallCounting", "1")] : []), ports);
 
     /// <summary>Starts a node that may never become ready, and waits until it prints a text.</summary>

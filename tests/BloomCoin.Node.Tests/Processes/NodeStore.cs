@@ -1,24 +1,25 @@
+using BloomCoin.Grains.Storage;
 using BloomCoin.Node.Configuration;
-using BloomCoin.Storage;
 
 namespace BloomCoin.Node.Tests.Processes;
 
 /// <summary>The store of a node in a test: a folder and, with PostgreSQL, a database.</summary>
 internal sealed class NodeStore : IDisposable
 {
-    private readonly string? _database;
-
     private NodeStore(string? database)
     {
-        _database = database;
+        Database = database;
         Directory = StoreFolder.Create("bloom-node-").FullName;
     }
 
     public string Directory { get; }
 
-    public IEnumerable<string> Arguments => _database is null
+    /// <summary>The connection string of the database; null with SQLite.</summary>
+    public string? Database { get; }
+
+    public IEnumerable<string> Arguments => Database is null
         ? [$"--Bloom:DataDirectory={Directory}"]
-        : [$"--Bloom:DataDirectory={Directory}", "--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={_database}"];
+        : [$"--Bloom:DataDirectory={Directory}", "--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={Database}"];
 
     public static NodeStore Sqlite() => new(null);
 
@@ -28,7 +29,7 @@ internal sealed class NodeStore : IDisposable
         provider == StorageProvider.Sqlite ? Sqlite() : PostgreSql(await server.CreateDatabase());
 
     /// <summary>Opens the store while no node uses it.</summary>
-    public Task<ChainStorage> Open() => _database is null ? ChainStorage.OpenSqlite(Directory) : ChainStorage.OpenPostgreSql(_database);
+    public Task<ChainStorage> Open() => Database is null ? ChainStorage.OpenSqlite(Directory) : ChainStorage.OpenPostgreSql(Database);
 
     public void Dispose() => System.IO.Directory.Delete(Directory, recursive: true);
 }

@@ -1,20 +1,16 @@
 using BloomCoin.Abstractions;
-using BloomCoin.Node.Configuration;
 using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Processes;
 
 namespace BloomCoin.Node.Tests.Relay;
 
 /// <summary>The relay of a transaction between two nodes, one of which is killed.</summary>
-public sealed class TransactionTests(PostgreSqlServer server)
+public sealed class TransactionTests
 {
-    [Theory]   // spec/wire-protocol 5: announcement, request and transfer; an acknowledged transaction survives kill -9
-    [InlineData(StorageProvider.Sqlite)]
-    [InlineData(StorageProvider.PostgreSql)]
-    public async Task A_transaction_is_relayed_to_another_node_and_survives_a_kill(StorageProvider provider)
+    [Fact]   // spec/wire-protocol 5: announcement, request and transfer; an acknowledged transaction survives kill -9, with PostgreSQL as in KilledSiloTests
+    public async Task A_transaction_is_relayed_to_another_node_and_survives_a_kill()
     {
-        using var firstStore = await NodeStore.Create(provider, server);
-        using var secondStore = await NodeStore.Create(provider, server);
+        using NodeStore firstStore = NodeStore.Sqlite(), secondStore = NodeStore.Sqlite();
         await using var first = await NodeProcess.Start(new NodeSettings(firstStore));
         var (code, line) = await Bloom.Run(first, "import", ReferenceChain.Path);
         Assert.True(code == 0, line);

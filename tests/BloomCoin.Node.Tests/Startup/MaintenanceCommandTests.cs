@@ -9,7 +9,7 @@ public sealed class MaintenanceCommandTests(PostgreSqlServer server)
     public async Task Health_prints_whether_the_node_is_ready()
     {
         using var store = NodeStore.Sqlite();
-        var node = await NodeProcess.Start(new NodeSettings(store));
+        var node = await HostedNode.Start(new NodeSettings(store));
         string[] configuration = [.. store.Arguments, .. node.Ports.Arguments];
         Assert.Equal((0, "ready"), await Run(["--health", .. configuration]));
         Assert.Equal((0, "ready"), await Run(["--health", $"--Bloom:Http:Listen=0.0.0.0:{node.Ports.Http}"]));

@@ -10,9 +10,9 @@ public sealed class PostgreSqlStartupErrorTests(PostgreSqlServer server)
     [Fact]
     public async Task An_unreachable_server_is_reported_with_its_address()
     {
-        var port = NodePorts.Free().Gateway;
-        var line = await Fail($"Host=127.0.0.1;Port={port};Database=bloom;Username=bloom;Password={Password}");
-        Assert.StartsWith($"PostgreSQL at 127.0.0.1:{port} cannot be reached: ", line, StringComparison.Ordinal);
+        using var nobody = new ClosedPort();
+        var line = await Fail($"Host=127.0.0.1;Port={nobody.Number};Database=bloom;Username=bloom;Password={Password}");
+        Assert.StartsWith($"PostgreSQL at {nobody} cannot be reached: ", line, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -21,7 +21,7 @@ public sealed class StartupErrorTests
             "Bloom:Network = \"testnet\"; accepted: mainnet, devnet, or the path of a network definition",
             "Bloom:Storage:Provider = \"Oracle\"; accepted: Sqlite or PostgreSql",
         ],
-        (await Fail(
+        (await FailingStart.RunProcess(
             "--Bloom:Network=testnet", "--Bloom:Storage:Provider=Oracle", "--Bloom:Cluster:SiloPort=70000",
             "--Bloom:Gateway:Listen=127.0.0.1", "--Bloom:Gateway:Connect:0=127.0.0.1:8333", "--Bloom:Gateway:Connect:1=nowhere",
             "--Bloom:Gossip:Interval=10")).Order(StringComparer.Ordinal));
@@ -75,7 +75,7 @@ public sealed class StartupErrorTests
         using var store = NodeStore.Sqlite();
         await using var node = await HostedNode.Start(new NodeSettings(store));
         Assert.Equal([$"the data folder {store.Directory} is in use by another node"],
-            await Fail($"--Bloom:DataDirectory={store.Directory}"));
+            await FailingStart.RunProcess($"--Bloom:DataDirectory={store.Directory}"));
     }
 
     [Fact]

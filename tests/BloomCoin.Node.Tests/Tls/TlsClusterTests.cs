@@ -12,7 +12,7 @@ namespace BloomCoin.Node.Tests.Tls;
 /// <summary>Which clients and silos a cluster with TLS accepts.</summary>
 public sealed class TlsClusterTests(TlsCluster cluster) : IClassFixture<TlsCluster>
 {
-    [Fact]   // docs/tls.md
+    [Fact]   // docs/security.md
     public async Task An_application_connects_with_a_certificate_of_the_cluster()
     {
         await using var client = await cluster.Connect(cluster.Authority.Issue("app", usage: TestAuthority.ClientAuthentication));

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 using BloomCoin.Client.Tls;
 
 namespace BloomCoin.Node.Tests.Tls;
@@ -39,6 +40,16 @@ public sealed class TlsFilesTests : IDisposable
         var files = _authority.Issue("silo");
         var (certificate, key) = (File.ReadAllText(files.Certificate!), File.ReadAllText(files.Key!));
         files.Certificate = files.Key = _authority.Write("both.pem", keyFirst ? key + "\n" + certificate : certificate + "\n" + key);
+        Assert.Empty(Faults(files));
+    }
+
+    [Theory]
+    [InlineData("utf-8"), InlineData("utf-16"), InlineData("utf-16BE")]
+    public void How_an_editor_saves_a_file_does_not_matter(string encoding)
+    {
+        var files = _authority.Issue("silo");
+        foreach (var file in (string[])[files.Certificate!, files.Key!, files.Authority!])
+            File.WriteAllText(file, $"Bag Attributes\r\n{File.ReadAllText(file).ReplaceLineEndings("\r\n")}\r\n", Encoding.GetEncoding(encoding));
         Assert.Empty(Faults(files));
     }
 

@@ -9,39 +9,21 @@ using Npgsql;
 
 namespace BloomCoin.Node.Tests.Verbs;
 
-/// <summary>Runs every command of <c>bloom</c> against a node, a cluster, and a node behind a reverse proxy, and checks exit codes and JSON.</summary>
+/// <summary>Runs every command of <c>bloom</c> against a cluster, also through a reverse proxy and without the token, and checks exit codes and JSON.</summary>
 [Collection(SiloCluster.OneAtATime)]
 public sealed class EveryVerbTests
 {
-    private const string Address = "61666a6f7962c0a9e5a6a1bcb1a0a7e1a9b3c3d5e7f9010305070b0d11131719", Stranger = "203.0.113.9", Gossip = "--Bloom:Gossip:Interval=00:00:00.500";
-
-    [Fact]
-    public async Task With_one_node()
-    {
-        using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(new NodeSettings(store, Network: "devnet", RoundsPerSecond: 300) { More = [Gossip] });
-        await RunAll(arguments => Bloom.RunProcess(node, arguments), store.Directory, asText: false);
-    }
-
-    [Fact]
-    public async Task Behind_a_reverse_proxy_with_and_without_the_token()
-    {
-        const string token = "a token for this test";
-        using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(new NodeSettings(store, Network: "devnet", RoundsPerSecond: 300) { More = [Gossip, $"--Bloom:Http:Token={token}"] });
-        await using var proxy = await ReverseProxy.Start(Browser.At(node), "/bloom/node");
-        var address = new Uri(proxy.Address, "bloom/node").ToString();
-        await RunAll(arguments => Bloom.RunAt(address, token, arguments), store.Directory, asText: false);
-        File.Delete(Path.Combine(store.Directory, "verbs.key"));
-        await RunAll(arguments => Bloom.RunAt(address, token: null, arguments), store.Directory, asText: false, isOperator: false);
-    }
+    private const string Address = "712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b", Stranger = "203.0.113.9", Gossip = "--Bloom:Gossip:Interval=00:00:00.500";
 
     [Fact]
     public async Task With_a_gateway_of_the_cluster_that_dev_starts()
     {
-        await using var cluster = await LocalCluster.Start("--Bloom:Network=devnet", "--Bloom:Mining:RoundsPerSecond=300", Gossip);
+        await using var cluster = await LocalCluster.Start($"--Bloom:Http:Token={NodeProcess.Token}", "--Bloom:Network=devnet", "--Bloom:Mining:RoundsPerSecond=300", Gossip);
         var files = StoreFolder.Create("bloom-verbs-");
-        await RunAll(arguments => Bloom.RunAt(cluster.HttpAddress("gateway-1"), token: null, arguments), files.FullName, asText: true);
+        await RunAll(arguments => Bloom.RunAt(cluster.HttpAddress("gateway-1"), NodeProcess.Token, arguments), files.FullName, isOperator: true);
+        File.Delete(Path.Combine(files.FullName, "verbs.key"));
+        await using (var proxy = await ReverseProxy.Start(new Uri($"http://{cluster.HttpAddress("gateway-1")}"), "/bloom/node"))
+            await RunAll(arguments => Bloom.RunAt(new Uri(proxy.Address, "bloom/node").ToString(), token: null, arguments), files.FullName, isOperator: false);
         files.Delete(recursive: true);
         Assert.Equal((4, 2), await Seen());
 
@@ -80,12 +62,13 @@ public sealed class EveryVerbTests
     private static HashSet<string> Names(JsonElement status, string what) =>
         [.. status.GetProperty(what).EnumerateArray().Select(one => one.GetProperty("name").GetString()!)];
 
-    private static async Task RunAll(Func<string[], Task<(int Code, string Output)>> bloom, string folder, bool asText, bool isOperator = true)
+    private static async Task RunAll(Func<string[], Task<(int Code, string Output)>> bloom, string folder, bool isOperator)
     {
         var (key, blocks) = (Path.Combine(folder, "verbs.key"), Path.Combine(folder, "verbs.blocks"));
         await Eventually.True("there are some blocks", async () => (await bloom(["header", "1"])).Code == 0);
         using var block = JsonDocument.Parse((await bloom(["block", "1", "--json"])).Output);
         var reward = block.RootElement.GetProperty("transactions")[0].GetProperty("txid").GetString()!;
+        using var closed = new ClosedPort();
         Step[] steps =
         [
             new("status", []) { HasJson = true }, new("tip", []) { HasJson = true }, new("blocks", []) { HasJson = true }, new("block", ["1"]) { HasJson = true },
@@ -93,9 +76,9 @@ public sealed class EveryVerbTests
             new("balance", [Address]) { HasJson = true }, new("history", [Address]) { HasJson = true }, new("mempool", []) { HasJson = true }, new("phases", [], 0, 1) { HasJson = true },
             new("addresses", []) { HasJson = true, IsRestricted = true }, new("peers", []) { HasJson = true }, new("peer", [Stranger], 1) { HasJson = true, IsRestricted = true },
             new("ban", [Stranger, "--for", "1h"]) { IsRestricted = true }, new("bans", []) { HasJson = true, IsRestricted = true }, new("unban", [Stranger]) { IsRestricted = true },
-            new("connect", ["127.0.0.1:1"], 1) { IsRestricted = true }, new("disconnect", [Stranger], 1) { IsRestricted = true },
+            new("connect", [$"{closed}"], 1) { IsRestricted = true }, new("disconnect", [Stranger], 1) { IsRestricted = true },
             new("watch", ["--for", "2s"]) { HasJson = true }, new("top", ["--count", "2"]) { HasJson = true }, new("events", ["--count", "1"]) { HasJson = true },
-            new("keygen", [key]), new("pay", [key, Address, "1", "--dry-run"], 1), new("send", ["00"], 1),
+            new("keygen", [key]), new("pay", [key, Address, "1", "--dry-run"], 1), new("request", [Address, "1"]), new("send", ["00"], 1),
             new("export", [blocks]), new("import", [blocks]), new("completion", ["bash"]), new("network", ["show"]) { HasJson = true },
         ];
         Assert.Equal(Verbs().Order(StringComparer.Ordinal), steps.Select(step => step.Verb).Order(StringComparer.Ordinal));   // every command is covered
@@ -108,7 +91,7 @@ public sealed class EveryVerbTests
                 continue;
             }
 
-            if (asText || !step.HasJson) await Run(bloom, step, asJson: false);
+            if (isOperator || !step.HasJson) await Run(bloom, step, asJson: false);
             if (step.HasJson) await Run(bloom, step, asJson: true);
         }
     }

@@ -1,3 +1,5 @@
+using BloomCoin.Keys;
+
 namespace BloomCoin.Node.Tests.Verbs;
 
 /// <summary>Which key files <c>bloom</c> accepts when it runs as another user than root, as in a container.</summary>
@@ -20,16 +22,17 @@ public sealed class KeyFileOwnerTests : IDisposable
     {
         Assert.SkipUnless(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "running a program as another user requires root on Linux");
         var file = Path.Combine(_folder.FullName, "sealer.key");
-        Assert.Equal(0, (await ChildProcess.Run("cli/bloom", "keygen", file)).Code);
+        using (var key = PrivateKey.Generate()) KeyFile.Create(file, key);
         await Command("chown", owner, file);
         await Command("chmod", mode, file);
         await Command("chmod", "755", _folder.FullName);
 
+        using var nobody = new ClosedPort();
         await using var pay = ChildProcess.Start(
-            "cli/bloom", ["--node", $"127.0.0.1:{NodePorts.Free().Http}", "pay", file, new string('a', 64), "1"],
+            "cli/bloom", ["--node", $"{nobody}", "pay", file, "712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b", "1"],
             under: ["setpriv", $"--reuid={User}", $"--regid={User}", "--clear-groups"]);
 
-        // There is no node: with an accepted key, the command fails later, when it connects.
+        // With an accepted key, the command fails later, when it connects.
         Assert.Equal(isAccepted, !(await pay.ExitAndLines()).Lines.Contains("others may read or write it", StringComparison.Ordinal));
     }
 

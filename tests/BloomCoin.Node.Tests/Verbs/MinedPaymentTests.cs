@@ -17,7 +17,8 @@ public sealed class MinedPaymentTests
         using var network = new OwnNetwork(sealers: 1);
         var (file, miner) = (network.KeyPath(0), network.Keys[0].Address.ToString());
         var (_, friend) = await Keygen(store, "friend.key");
-        await using var node = await HostedNode.Start(network.Sealer(0, store, roundsPerSecond: 1000));
+        var sealer = network.Sealer(0, store, roundsPerSecond: 1000);
+        await using var node = await HostedNode.Start(sealer with { More = [.. sealer.More, "--Bloom:Mining:Miners=3"] });
         await Eventually.True("a reward can be spent", async () => await Spendable(node, miner) >= Rewards.First, TimeSpan.FromMinutes(2));
 
         var payment = await VerbOutput.Facts(node, "pay", file, friend, "1.5", "--fee", "1000", "--dry-run");

@@ -1,6 +1,6 @@
 using BloomCoin.Node.Tests.Network;
 using BloomCoin.Node.Tests.Processes;
-using BloomCoin.Protocol.Frames;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Node.Tests.Verbs;
 

@@ -1,26 +1,20 @@
 using BloomCoin.Chain;
-using BloomCoin.Node.Configuration;
 using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Node.Tests.Web;
 
 namespace BloomCoin.Node.Tests.Verbs;
 
 /// <summary>Compares the output of <c>bloom</c>'s queries with the data of the public implementation.</summary>
-public sealed class ReadingVerbTests(PostgreSqlServer server)
+[Collection<ExplorerNode>]
+public sealed class ReadingVerbTests(ExplorerNode reference)
 {
-    [Theory]
-    [InlineData(StorageProvider.Sqlite)]
-    [InlineData(StorageProvider.PostgreSql)]
-    public async Task Tip_blocks_supply_and_balances_match_the_reference(StorageProvider provider)
+    [Fact]
+    public async Task Tip_blocks_supply_and_balances_match_the_reference()
     {
-        using var store = await NodeStore.Create(provider, server);
-        await using var node = await HostedNode.Start(new NodeSettings(store));
-        var (code, line) = await Bloom.Run(node, "import", ReferenceChain.Path);
-        Assert.True(code == 0, line);
-
-        await CheckTip(node);
-        await CheckBlocks(node);
-        foreach (var (address, units) in ReferenceBalances.ByAddress) await CheckBalance(node, address, units);
+        await CheckTip(reference.Node);
+        await CheckBlocks(reference.Node);
+        foreach (var (address, units) in ReferenceBalances.ByAddress) await CheckBalance(reference.Node, address, units);
     }
 
     private static async Task CheckTip(TestNode node)

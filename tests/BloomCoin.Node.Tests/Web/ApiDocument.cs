@@ -84,6 +84,8 @@ internal sealed class ApiDocument(JsonNode root)
     /// <summary>A parameter of an operation.</summary>
     internal sealed record Parameter(string Name, bool IsInPath, bool IsRequired, JsonNode Schema)
     {
+        private const string Payee = "48ec2c9c2c2ccec5d115c7842466104a1106c96a583dbbf0250c9d31f53e0812";
+
         /// <summary>A valid value.</summary>
         public string Valid => Name switch
         {
@@ -92,6 +94,10 @@ internal sealed class ApiDocument(JsonNode root)
             "peer" => "203.0.113.7:8333",
             "sort" => "Bytes",
             "q" => "1",
+            "to" => Payee,
+            "link" => $"bloom:{Payee}",
+            "amount" => "1.5",
+            "reference" => "INV-42",
             "after" => $"{new string('a', 64)}:0",
             "before" when Schema["minimum"] is null => "5:0",
             _ when Schema["minimum"] is { } least => $"{least}",
@@ -104,7 +110,7 @@ internal sealed class ApiDocument(JsonNode root)
         {
             get
             {
-                yield return "wrong";
+                yield return Name == "reference" ? "%0A%01" : "wrong";
                 if (Schema["minimum"] is { } least) yield return $"{least.GetValue<long>() - 1}";
                 if (Schema["maximum"] is { } most) yield return $"{most.GetValue<long>() + 1}";
             }

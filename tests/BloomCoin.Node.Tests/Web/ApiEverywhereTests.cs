@@ -11,58 +11,32 @@ using BloomCoin.Node.Tests.Verbs;
 
 namespace BloomCoin.Node.Tests.Web;
 
-/// <summary>Does everything that an operator, a wallet and an explorer do over HTTP, wherever the node runs.</summary>
-[Collection(SiloCluster.OneAtATime)]
+/// <summary>
+/// Does everything that an operator, a wallet and an explorer do over HTTP, where it is hardest: through a reverse proxy, with a token, at a gateway that has to ask
+/// other silos.
+/// </summary>
 public sealed class ApiEverywhereTests(PostgreSqlServer server)
 {
     private const string Token = "a token for this test", Banned = "203.0.113.7";
 
-    private static readonly string[] More = ["--Bloom:Http:RequestsPerSecond=100000"], WithToken = [.. More, $"--Bloom:Http:Token={Token}"];
-
     [Fact]
-    public async Task A_node_on_this_machine_needs_no_token()
+    public async Task A_gateway_behind_a_reverse_proxy_answers_for_the_whole_cluster_to_those_who_have_the_token()
     {
-        using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(new NodeSettings(store) { More = More });
-        using var client = new ApiClient(Browser.At(node));
-        await DoEverything(client);
-
-        await using var proxy = await ReverseProxy.Start(Browser.At(node));
-        using var stranger = new ApiClient(proxy.Address);
-        await IsRestricted(stranger);
-    }
-
-    [Fact]
-    public async Task A_node_behind_a_reverse_proxy_needs_the_token()
-    {
-        using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(new NodeSettings(store) { More = WithToken });
-        await using var proxy = await ReverseProxy.Start(Browser.At(node));
+        await using var cluster = await HostedCluster.Start(
+            await server.CreateDatabase(), store => new NodeSettings(store) { More = ["--Bloom:Http:RequestsPerSecond=100000", $"--Bloom:Http:Token={Token}"] });
+        await using var proxy = await ReverseProxy.Start(Browser.At(cluster.Gateway));
         using var client = new ApiClient(proxy.Address, Token);
-        await DoEverything(client);
+        await Transfer(client);
+        await Explore(client);
+        await Pay(client);
+        await Operate(client);
+        Assert.Equal(2, (await client.Get("status", ApiJson.Default.StatusFacts)).Silos.Count);
 
         foreach (var wrong in (string?[])[null, "another token of 16"])
         {
             using var stranger = new ApiClient(proxy.Address, wrong);
             await IsRestricted(stranger);
         }
-    }
-
-    [Fact]
-    public async Task A_gateway_answers_for_the_whole_cluster()
-    {
-        await using var cluster = await SiloCluster.Start(await server.CreateDatabase(), store => new NodeSettings(store) { More = WithToken }, compute: 1, gateways: 1);
-        using var client = new ApiClient(Browser.At(cluster["gateway-1"].Node), Token);
-        await DoEverything(client);
-        Assert.Equal(2, (await client.Get("status", ApiJson.Default.StatusFacts)).Silos.Count);
-    }
-
-    private static async Task DoEverything(ApiClient node)
-    {
-        await Transfer(node);
-        await Explore(node);
-        await Pay(node);
-        await Operate(node);
     }
 
     /// <summary>Imports the reference chain in parts, one of which is interrupted and one of which is damaged, and exports it.</summary>
@@ -105,6 +79,7 @@ public sealed class ApiEverywhereTests(PostgreSqlServer server)
             }
 
             Assert.Equal((long)balance, sum);
+            await IsTable(node, address, (decimal)balance / Constants.UnitsPerBloom);
         }
 
         var blocks = (await node.Get("blocks?limit=50", ApiJson.Default.BlockPage)).Blocks;
@@ -122,6 +97,23 @@ public sealed class ApiEverywhereTests(PostgreSqlServer server)
         Assert.Equal(whole.Transactions[1].Txid, Assert.Single(part.Transactions).Txid);
         Assert.Equal("address", (await node.Get($"search?q={payment.To}", ApiJson.Default.SearchFacts)).Kind);
         Assert.Equal(HttpStatusCode.NotFound, await node.Status(HttpMethod.Get, $"search?q={new string('a', 64)}"));
+    }
+
+    /// <summary>The table of an address has the columns that a spreadsheet shows, and its amounts add up to the balance.</summary>
+    private static async Task IsTable(ApiClient node, Hash256 address, decimal balance)
+    {
+        foreach (var (query, separator, mark) in ((string, char, string)[])[("", ',', "."), ("?comma=true", ';', ",")])
+        {
+            var bytes = await node.GetBytes($"addresses/{address}/history.csv{query}");
+            Assert.Equal([0xef, 0xbb, 0xbf], bytes[..3]);
+            var rows = System.Text.Encoding.UTF8.GetString(bytes[3..]).Split("\r\n", StringSplitOptions.RemoveEmptyEntries).Select(row => row.Split(separator)).ToList();
+            Assert.Equal(["time", "block", "state", "other side", "reference", "amount", "balance"], rows[0]);
+            Assert.Equal(balance, rows.Skip(1).Sum(row => Number(row[5])));
+            Assert.Equal(balance, Number(rows[1][6]));
+            Assert.Equal(Number(rows[^1][5]), Number(rows[^1][6]));
+
+            decimal Number(string cell) => decimal.Parse(cell.Replace(mark, ".", StringComparison.Ordinal), System.Globalization.CultureInfo.InvariantCulture);
+        }
     }
 
     /// <summary>Pays as a wallet does: with the key on the client's side.</summary>

@@ -9,7 +9,8 @@ internal sealed class Browser : IAsyncDisposable
 {
     private const string PathVariable = "BLOOM_TEST_CHROMIUM";
 
-    private static readonly string[] Places = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
+    /// <summary>The first one has no windows, which saves a quarter of the processor time.</summary>
+    private static readonly string[] Places = ["/usr/bin/chromium-headless-shell", "/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
 
     private static readonly string? Folder = Environment.GetEnvironmentVariable("BLOOM_SCREENSHOTS");
 
@@ -81,15 +82,14 @@ internal sealed class Browser : IAsyncDisposable
         await Save(name, isWhole: isWhole);
     }
 
-    /// <summary>Saves a screenshot beside the tests or, if it is for docs/, in the folder in BLOOM_SCREENSHOTS.</summary>
+    /// <summary>Saves a screenshot if BLOOM_SCREENSHOTS names the folder of those for docs/. The others are saved beside the tests.</summary>
     /// <param name="name">The name of the file, without its extension.</param>
     /// <param name="isForDocs">Whether docs/ has the picture.</param>
     /// <param name="isWhole">Whether to show the whole page, and not only what fits the screen.</param>
-    public Task Save(string name, bool isForDocs = true, bool isWhole = true)
+    public async Task Save(string name, bool isForDocs = true, bool isWhole = true)
     {
-        var path = Path.Combine((isForDocs ? Folder : null) ?? Path.Combine(AppContext.BaseDirectory, "screenshots"), name + ".png");
-        Report.Line($"saved {path}");
-        return Page.ScreenshotAsync(new() { Path = path, FullPage = isWhole });
+        if (Folder is null) return;
+        await Page.ScreenshotAsync(new() { Path = Path.Combine(isForDocs ? Folder : Path.Combine(AppContext.BaseDirectory, "screenshots"), name + ".png"), FullPage = isWhole });
     }
 
     public async ValueTask DisposeAsync() => await Page.CloseAsync();

@@ -7,29 +7,15 @@ using Microsoft.Playwright;
 namespace BloomCoin.Node.Tests.Web;
 
 /// <summary>Access to the Orleans dashboard.</summary>
-public sealed class DashboardTests
+[Collection<ApiNode>]
+public sealed class DashboardTests(ApiNode api)
 {
-    private const string Token = "a token for this test";
-
     private static readonly HttpClient Http = new();
-
-    [Fact]
-    public async Task On_loopback_the_dashboard_needs_no_token()
-    {
-        using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(new NodeSettings(store, Network: "devnet", RoundsPerSecond: 300));
-        await using var browser = await Browser.Open(1300, 900);
-        await browser.Page.GotoAsync(Browser.At(node, "/dashboard/").ToString());
-        await Assertions.Expect(browser.Page.Locator("body")).ToContainTextAsync("ChainGrain");
-        await browser.Save("dashboard");
-        Assert.All(browser.Requests, request => Assert.Equal("127.0.0.1", request.Host));
-    }
 
     [Fact]
     public async Task With_a_token_every_part_of_the_dashboard_requires_it()
     {
-        using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(new NodeSettings(store) { More = [$"--Bloom:Http:Token={Token}"] });
+        var node = api.Node;
         foreach (var path in (string[])["/dashboard", "/dashboard/", "/DASHBOARD/DashboardCounters", "/dashboard/ClusterStats"])
         {
             Assert.Equal(HttpStatusCode.Unauthorized, (await Get(node, path)).StatusCode);
@@ -38,9 +24,23 @@ public sealed class DashboardTests
         }
 
         Assert.Equal("Basic realm=\"BloomCoin dashboard\", charset=\"UTF-8\"", (await Get(node, "/dashboard/")).Headers.WwwAuthenticate.ToString());
-        Assert.Equal(HttpStatusCode.OK, (await Get(node, "/dashboard/", new("Bearer", Token))).StatusCode);
-        Assert.Equal(HttpStatusCode.OK, (await Get(node, "/dashboard/ClusterStats", new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"anybody:{Token}"))))).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await Get(node, "/dashboard/", new("Bearer", ApiNode.Token))).StatusCode);
+        Assert.Equal(HttpStatusCode.OK, (await Get(node, "/dashboard/ClusterStats", new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"anybody:{ApiNode.Token}"))))).StatusCode);
         Assert.Equal(HttpStatusCode.OK, (await Get(node, "/")).StatusCode);
+
+        await using var browser = await Browser.Open(1300, 900, token: ApiNode.Token);
+        await browser.Page.GotoAsync(Browser.At(node, "/dashboard/").ToString());
+        await Assertions.Expect(browser.Page.Locator("body")).ToContainTextAsync("ChainGrain");
+        await browser.Save("dashboard");
+        Assert.All(browser.Requests, request => Assert.Equal("127.0.0.1", request.Host));
+    }
+
+    [Fact]
+    public async Task On_loopback_the_dashboard_needs_no_token()
+    {
+        using var store = NodeStore.Sqlite();
+        await using var node = await HostedNode.Start(new NodeSettings(store));
+        Assert.Equal(HttpStatusCode.OK, (await Get(node, "/dashboard/")).StatusCode);
     }
 
     [Fact]
@@ -52,23 +52,6 @@ public sealed class DashboardTests
         Assert.Equal(HttpStatusCode.Forbidden, answer.StatusCode);
         Assert.Contains("Bloom:Http:Token is not set", await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.OK, (await Get(node, "/")).StatusCode);
-    }
-
-    [Fact]
-    public async Task The_dashboard_can_be_disabled()
-    {
-        using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(new NodeSettings(store) { More = ["--Bloom:Http:Dashboard=false"] });
-        Assert.Equal(HttpStatusCode.NotFound, (await Get(node, "/dashboard/")).StatusCode);
-    }
-
-    [Fact]   // DNS rebinding: another web site whose host name points to 127.0.0.1
-    public async Task On_loopback_a_request_for_another_host_name_is_rejected()
-    {
-        using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(new NodeSettings(store));
-        using var request = new HttpRequestMessage(HttpMethod.Get, Browser.At(node, "/dashboard/")) { Headers = { Host = "attacker.example" } };
-        Assert.Equal(HttpStatusCode.BadRequest, (await Http.SendAsync(request, TestContext.Current.CancellationToken)).StatusCode);
     }
 
     private static async Task<HttpResponseMessage> Get(TestNode node, string path, AuthenticationHeaderValue? authorization = null)

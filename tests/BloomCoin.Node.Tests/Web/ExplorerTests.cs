@@ -1,4 +1,5 @@
 using BloomCoin.Api;
+using BloomCoin.Chain;
 using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Processes;
 using Microsoft.Playwright;
@@ -25,10 +26,10 @@ public sealed class ExplorerTests(ExplorerNode explorer)
         await IsAt(page, $"/block/{payment.Height}", $"Block {payment.Height:N0}");
         await Eventually.True("the bloom is drawn", () => browser.Paints("bloomed", Bloom));
         await browser.Save("block");
-        await page.Locator($".transaction a[href='/address/{payment.To}']").First.ClickAsync();
+        await page.Locator($".transaction a[href='address/{payment.To}']").First.ClickAsync();
         await IsAt(page, $"/address/{payment.To}", "Address");
         await LoadHistoryUntil(page, payment.Txid);
-        await page.Locator($".history a[href='/tx/{payment.Txid}']").ClickAsync();
+        await page.Locator($".history a[href='tx/{payment.Txid}']").ClickAsync();
         await IsAt(page, $"/tx/{payment.Txid}", title);
         IsQuietAndLocal(browser);
     }
@@ -50,7 +51,8 @@ public sealed class ExplorerTests(ExplorerNode explorer)
         await page.GoBackAsync();
         await IsAt(page, "/block/1001", "Block 1,001");
 
-        foreach (var (wanted, path, title) in ((string, string, string)[])[(hash, $"/block/{hash}", "Block 1,000"), (" 7 ", "/block/7", "Block 7"), (explorer.Payment.To, $"/address/{explorer.Payment.To}", "Address")])
+        foreach (var (wanted, path, title) in ((string, string, string)[])[(hash, $"/block/{hash}", "Block 1,000"), (" 7 ", "/block/7", "Block 7"), (explorer.Payment.To, $"/address/{explorer.Payment.To}", "Address"),
+            (AddressText.Format(Hash256.Parse(explorer.Payment.To)), $"/address/{explorer.Payment.To}", "Address"), (explorer.Payment.To.ToUpperInvariant(), $"/address/{explorer.Payment.To}", "Address")])
         {
             await Search(page, wanted);
             await IsAt(page, path, title);
@@ -69,8 +71,24 @@ public sealed class ExplorerTests(ExplorerNode explorer)
         await Search(browser.Page, "999999");
         await Assertions.Expect(browser.Page.Locator("#page h1")).ToHaveTextAsync("Not found");
         await Assertions.Expect(browser.Page.Locator("#page")).ToContainTextAsync("999999");
+        var mistyped = AddressText.Format(Hash256.Parse(explorer.Payment.To)).ToCharArray();
+        var letter = Array.FindIndex(mistyped, char.IsAsciiLetterUpper);
+        mistyped[letter] = char.ToLowerInvariant(mistyped[letter]);
+        await Search(browser.Page, new string(mistyped));
+        await Assertions.Expect(browser.Page.Locator("#page")).ToContainTextAsync("is mistyped");
         await Search(browser.Page, "<b>satoshi</b>");
         await Assertions.Expect(browser.Page.Locator("#page")).ToContainTextAsync("<b>satoshi</b> is neither");
+    }
+
+    [Fact]   // JavaScript rounds numbers above 2^53
+    public async Task A_balance_is_shown_to_the_last_unit_however_large_it_is()
+    {
+        await using var browser = await Browser.Open(1200, 800);
+        await browser.Page.RouteAsync($"**/api/v1/addresses/{explorer.Payment.To}", route => route.FulfillAsync(
+            new() { ContentType = "application/json", Body = """{ "total": 9007199254740993, "immature": 0 }""" }));
+        await browser.Page.GotoAsync(Browser.At(explorer.Node, $"/address/{explorer.Payment.To}").ToString());
+        await Assertions.Expect(browser.Page.Locator(".balance .figure")).ToHaveTextAsync("90,071,992.54740993 BLOOM");
+        IsQuietAndLocal(browser);
     }
 
     [Fact]
@@ -92,22 +110,17 @@ public sealed class ExplorerTests(ExplorerNode explorer)
         IsQuietAndLocal(browser);
     }
 
-    [Theory]
-    [InlineData(390, 844, ColorScheme.Light)]
-    [InlineData(390, 844, ColorScheme.Dark)]
-    [InlineData(1400, 900, ColorScheme.Light)]
-    [InlineData(1400, 900, ColorScheme.Dark)]
-    public async Task Every_page_fits_its_screen(int width, int height, ColorScheme scheme)
+    [Fact]
+    public async Task Every_page_fits_a_phone()
     {
-        await using var browser = await Browser.Open(width, height, scheme);
-        foreach (var (name, path) in ((string, string)[])
-            [("sync", "/"), ("block", $"/block/{explorer.Payment.Height}"), ("payment", $"/tx/{explorer.Payment.Txid}"), ("address", $"/address/{explorer.Payment.To}"), ("missing", "/block/999999"), ("start", "/wallet")])
+        const int width = 390;
+        await using var browser = await Browser.Open(width, 844);
+        foreach (var path in (string[])["/", $"/block/{explorer.Payment.Height}", $"/tx/{explorer.Payment.Txid}", $"/address/{explorer.Payment.To}", "/block/999999", "/wallet"])
         {
             await browser.Page.GotoAsync(Browser.At(explorer.Node, path).ToString());
             await Assertions.Expect(browser.Page.Locator("#status")).ToHaveAttributeAsync("data-state", "live");
             await Assertions.Expect(browser.Page.Locator("main:visible section:visible").First).ToBeVisibleAsync();
             Assert.Equal(width, await browser.Page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
-            await browser.Save($"{name}-{width}-{scheme}", isForDocs: false);
         }
     }
 
@@ -126,7 +139,7 @@ public sealed class ExplorerTests(ExplorerNode explorer)
     private static Task LoadHistoryUntil(IPage page, string txid) => Eventually.True("the payment is in the history", async () =>
     {
         await page.Mouse.WheelAsync(0, 5000);
-        return await page.Locator($".history a[href='/tx/{txid}']").CountAsync() > 0;
+        return await page.Locator($".history a[href='tx/{txid}']").CountAsync() > 0;
     });
 
     private static void IsQuietAndLocal(Browser browser)

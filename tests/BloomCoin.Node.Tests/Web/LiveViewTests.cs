@@ -17,8 +17,11 @@ public sealed class LiveViewTests
     /// <summary>Trusts the other node, so that the two mine together.</summary>
     private const string Neighbours = "Trusted=127.0.0.0/8";
 
-    /// <summary>The colour of the chart's line in the light scheme.</summary>
-    private const int Line = 0x6c5ce0;
+    /// <summary>The colour of the chart's line in the dark scheme.</summary>
+    private const int Line = 0xa294ff;
+
+    /// <summary>The time that the chart shows, in seconds.</summary>
+    private const double Remembered = 120;
 
     [Fact]
     public async Task The_page_shows_moving_oscillators_and_new_blocks_without_requests_to_other_sites()
@@ -39,6 +42,8 @@ public sealed class LiveViewTests
         await Assertions.Expect(browser.Page.Locator("#blocks .confirmed").Nth(1)).ToHaveTextAsync("2 of 3");
         await Assertions.Expect(browser.Page.Locator("#doing")).ToContainTextAsync("The bloom that sealed block");
         await ShowsPayments(browser, node, network);
+        using (var client = new ApiClient(Browser.At(node)))
+            await Eventually.True("the miner has adopted phases of the other node", async () => (await client.Get("miners", ApiJson.Default.MinersFacts)).Miners[0].Merges > 0);
         await browser.SaveWhen("live-view", async () => await HeightOf(browser) >= 4 * FullList && await browser.Page.Locator("#bloom").IsVisibleAsync(), isWhole: false);
         await ShowsTheBlockThatIsClicked(browser);
         Assert.Empty(browser.Complaints);
@@ -46,47 +51,34 @@ public sealed class LiveViewTests
     }
 
     [Fact]
-    public async Task The_page_is_complete_as_soon_as_it_is_opened()
-    {
-        using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(Mining(store));
-        using var client = new ApiClient(Browser.At(node));
-        await Eventually.True("the node remembers 20 s", async () => (await client.Get("coherence", ApiJson.Default.CoherenceFacts)).Samples.Count(sample => sample.Coherence > 0) >= 40);
-        await using var browser = await Browser.Open(1000, 800);
-        await browser.Page.GotoAsync(Browser.At(node).ToString());
-        await Assertions.Expect(browser.Page.Locator("#contributors")).ToHaveTextAsync("1");
-        await Eventually.True("the chart shows what happened 13 to 18 s ago", () => browser.Paints("chart", Line, 0.865, 0.895), TimeSpan.FromSeconds(10));
-        await browser.Save("live-view-tablet", isForDocs: false);
-    }
-
-    [Fact]
-    public async Task The_page_reconnects_after_the_node_was_killed()
+    public async Task On_a_phone_the_page_is_complete_as_soon_as_it_is_opened_and_reconnects_after_the_node_was_away()
     {
         using var store = NodeStore.Sqlite();
         var settings = Mining(store);
-        await using var node = await NodeProcess.Start(settings);
-        await using var browser = await Browser.Open(1000, 800);
-        await Watch(browser, node);
-        var reached = await HeightOf(browser);
-        Assert.Empty(browser.Complaints);
-        await node.Kill();
-        await Assertions.Expect(browser.Page.Locator("#status")).ToHaveAttributeAsync("data-state", "lost");
+        var node = await HostedNode.Start(settings);
+        await using var browser = await Browser.Open(390, 844, ColorScheme.Dark);
+        int reached;
+        await using (node)
+        {
+            using var client = new ApiClient(Browser.At(node));
+            await Eventually.True("the node remembers 10 s", async () => (await client.Get("coherence", ApiJson.Default.CoherenceFacts)).Samples.Count(sample => sample.Coherence > 0) >= 20);
+            await Watch(browser, node);
+            await Assertions.Expect(browser.Page.Locator("#contributors")).ToHaveTextAsync("1");
+            await Eventually.True("the chart shows what happened before the page was opened", async () =>
+            {
+                var opened = await browser.Page.EvaluateAsync<double>("performance.now() / 1000");
+                return await browser.Paints("chart", Line, 1 - ((opened + 6) / Remembered), 1 - ((opened + 2) / Remembered));
+            });
+            Assert.Equal(390, await browser.Page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
+            await browser.SaveWhen("live-view-phone", async () => await HeightOf(browser) >= FullList, isWhole: false);
+            Assert.Empty(browser.Complaints);
+            reached = await HeightOf(browser);
+        }
 
+        await Assertions.Expect(browser.Page.Locator("#status")).ToHaveAttributeAsync("data-state", "lost");
         await using var again = await HostedNode.Start(settings, node.Ports);
         await Assertions.Expect(browser.Page.Locator("#status")).ToHaveAttributeAsync("data-state", "live");
         await Eventually.True("the page shows the blocks that were mined in the meantime", async () => await HeightOf(browser) > reached);
-    }
-
-    [Fact]
-    public async Task The_page_fits_a_phone_in_dark_mode()
-    {
-        using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(Mining(store));
-        await using var browser = await Browser.Open(390, 844, ColorScheme.Dark);
-        await Watch(browser, node);
-        Assert.Equal(390, await browser.Page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
-        await browser.SaveWhen("live-view-phone", async () => await HeightOf(browser) >= FullList, isWhole: false);
-        Assert.Empty(browser.Complaints);
     }
 
     private static NodeSettings Mining(NodeStore store) => Sharing(new NodeSettings(store, Network: "devnet", RoundsPerSecond: 150));

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using BloomCoin.Api;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Rules;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Verbs;
@@ -42,6 +43,7 @@ public sealed class WalletTests(ExplorerNode explorer)
         await IsFinal(page, "#pay");
         Assert.Equal(150_000_000ul, (await client.Get($"addresses/{friend.Address}", ApiJson.Default.BalanceFacts)).Total);
         await Assertions.Expect(page.Locator(".history tbody tr")).ToHaveCountAsync(2);
+        await Assertions.Expect(page.Locator(".history .final")).ToHaveCountAsync(2);
         await Assertions.Expect(page.Locator(".balance .figure")).ToHaveTextAsync("3.49999804 BLOOM");
 
         await browser.Save("wallet");
@@ -57,13 +59,13 @@ public sealed class WalletTests(ExplorerNode explorer)
         var page = browser.Page;
         await page.GotoAsync(Browser.At(explorer.Node, "/wallet").ToString());
         await page.Locator("#make").ClickAsync();
-        await page.Locator("#to").FillAsync(new string('a', 64));
+        using var friend = ReferenceBalances.Key(1);
+        await page.Locator("#to").FillAsync(friend.Address.ToString());
         await page.Locator("#amount").FillAsync("1.5");
         await page.Keyboard.PressAsync("Enter");
         await Assertions.Expect(page.Locator(".fault")).ToHaveTextAsync("0 BLOOM can be spent now, which is not enough for 1.5 BLOOM and the fee.");
         Assert.Equal(0, await page.Locator("#gift").CountAsync());   // only the devnet has a key that everybody knows
         Assert.Equal(390, await page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
-        await browser.Save("wallet-390-Dark", isForDocs: false);
     }
 
     [Fact]   // browsers have no keys on pages that somebody could change on the way
@@ -83,15 +85,16 @@ public sealed class WalletTests(ExplorerNode explorer)
         await browser.Page.GotoAsync(Browser.At(explorer.Node, "/wallet").ToString());
         using PrivateKey key = ReferenceBalances.Key(0), friend = ReferenceBalances.Key(1);
         var random = new Random(1);
-        var orders = Enumerable.Range(0, Purses).Select(number => Order(random, number)).ToList();
+        var orders = Enumerable.Range(0, Purses).Select(number => Order(random, number)).Select((order, number) => (order.Coins, Payees: (Payee[])
+            [new(friend.Address, order.Amount, number % 3 == 0 ? $"INV-{number}" : null), .. number % 5 == 0 ? new Payee[] { new(friend.Address, 7, new string('x', 100)) } : []])).ToList();
         var built = await browser.Page.EvaluateAsync<JsonElement>(
             """
             async json => {
-              const { seed, to, orders } = JSON.parse(json);
+              const { seed, orders } = JSON.parse(json);
               const { fromSeed } = await import("/keys.js"), { choose, sign } = await import("/payment.js");
               const key = await fromSeed(Uint8Array.fromHex(seed)), results = [];
-              for (const { coins, amount } of orders) {
-                const payment = choose(coins, to, amount, key.address);
+              for (const { coins, outputs } of orders) {
+                const payment = choose(coins, outputs, key.address);
                 results.push(payment ? await sign(payment, key) : "");
               }
               return results;
@@ -100,15 +103,42 @@ public sealed class WalletTests(ExplorerNode explorer)
             JsonSerializer.Serialize(new
             {
                 seed = Convert.ToHexStringLower(SHA256.HashData(Encoding.ASCII.GetBytes("bloom vector key 0"))),
-                to = friend.Address.ToString(),
-                orders = orders.Select(order => new { coins = order.Coins.Select(coin => new { txid = coin.Output.TxId.ToString(), index = coin.Output.Index, amount = coin.Amount }), amount = order.Amount }),
+                orders = orders.Select(order => new
+                {
+                    coins = order.Coins.Select(coin => new { txid = coin.Output.TxId.ToString(), index = coin.Output.Index, amount = coin.Amount }),
+                    outputs = order.Payees.SelectMany(payee => payee.ToOutputs()).Select(output => new { amount = output.Amount, address = output.Address.ToString() }),
+                }),
             }));
 
-        var expected = orders.Select(order => Payment.TryBuild(new Purse(order.Coins), new PaymentOrder(friend.Address, order.Amount, PaymentFee.PerByte(1), key.Address), out var payment, out _)
-            ? Convert.ToHexStringLower(key.Sign(payment.Transaction).Bytes.Span)
-            : "").ToList();
-        Assert.Equal(expected, built.EnumerateArray().Select(hex => hex.GetString()));
-        Assert.InRange(expected.Count(hex => hex.Length == 0), 1, Purses / 2);
+        var (refused, versions) = (0, new HashSet<uint>());
+        foreach (var (order, hex) in orders.Zip(built.EnumerateArray().Select(one => one.GetString()!)))
+        {
+            if (!Payment.TryBuild(new Purse(order.Coins), Payee.Order(order.Payees, PaymentFee.PerByte(1), key.Address), out var payment, out _))
+            {
+                Assert.Empty(hex);
+                refused++;
+                continue;
+            }
+
+            Assert.True(Transaction.TryParse(Convert.FromHexString(hex), out var transaction, out _));
+            Assert.Equal(payment.Transaction.Inputs.Select(input => input.Spends), transaction.Inputs.Select(input => input.Spends));
+            Assert.Equal(payment.Transaction.Outputs, transaction.Outputs);
+            Assert.All(transaction.Inputs, (_, input) => Assert.True(SignatureCheck.Verifies(new SignatureClaim(transaction, input, key.Address))));
+            Assert.True(versions.Add(transaction.Version), "two payments have the same version");
+        }
+
+        Assert.InRange(refused, 1, Purses / 2);
+    }
+
+    [Fact]   // spec/payments 1
+    public async Task The_pages_write_addresses_with_the_letters_of_the_vectors()
+    {
+        await using var browser = await Browser.Open(800, 600);
+        await browser.Page.GotoAsync(Browser.At(explorer.Node, "/wallet").ToString());
+        var valid = JsonDocument.Parse(File.ReadAllText(RepositoryFile.Path("tests", "vectors", "money-vectors.json"))).RootElement.GetProperty("addresses").GetProperty("valid").EnumerateArray().ToList();
+        var written = await browser.Page.EvaluateAsync<string[]>(
+            """async all => { const { format } = await import("/addressText.js"); return all.map(format); }""", valid.Select(one => one.GetProperty("lower").GetString()).ToArray());
+        Assert.Equal(valid.Select(one => one.GetProperty("text").GetString()!), written);
     }
 
     /// <summary>Returns coins and an amount that they pay exactly, nearly, with change, or not at all. Some coins are equal, and some are worth less than their fee.</summary>
@@ -139,11 +169,12 @@ public sealed class WalletTests(ExplorerNode explorer)
         File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         var (key, fault) = KeyFile.Read(path);
         Assert.Null(fault);
-        using (key) Assert.Equal(address, key!.Address.ToString());
+        using (key) Assert.Equal(address, AddressText.Format(key!.Address));
 
         page.Dialog += (_, dialog) => _ = dialog.AcceptAsync();
         await page.Locator("#remove").ClickAsync();
         await page.Locator("#make").WaitForAsync();
+        await File.WriteAllTextAsync(path, (await File.ReadAllTextAsync(path)).ReplaceLineEndings("\r\n"), Encoding.Unicode);   // as an editor may save it
         await page.Locator("#file").SetInputFilesAsync(path);
         await Assertions.Expect(page.Locator("#address")).ToHaveTextAsync(address);
     }

@@ -1,7 +1,7 @@
 using System.Net;
 using BloomCoin.Peering.Addresses;
 using BloomCoin.Peering.Admission;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using CsCheck;
 
 namespace BloomCoin.Peering.Tests.Addresses;

@@ -1,6 +1,6 @@
 using System.Net;
 using BloomCoin.Peering.Addresses;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Peering.Tests.Addresses;

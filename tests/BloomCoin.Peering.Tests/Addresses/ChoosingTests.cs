@@ -1,5 +1,5 @@
 using BloomCoin.Peering.Addresses;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Peering.Tests.Addresses;
 

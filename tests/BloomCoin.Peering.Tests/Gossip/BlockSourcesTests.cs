@@ -1,3 +1,4 @@
+using BloomCoin.Chain;
 using BloomCoin.Peering.Gossip;
 
 namespace BloomCoin.Peering.Tests.Gossip;
@@ -5,46 +6,48 @@ namespace BloomCoin.Peering.Tests.Gossip;
 /// <summary>spec/wire-protocol 5.4: which announcer of a new block is asked for it.</summary>
 public sealed class BlockSourcesTests
 {
-    private readonly BlockSources<int, string> _sources = new(peer => peer.StartsWith("friend", StringComparison.Ordinal), new Random(1));
+    private readonly BlockSources<string> _sources = new(peer => peer.StartsWith("friend", StringComparison.Ordinal), new Random(1));
+
+    private static readonly Hash256 First = Block(1), Second = Block(2);
 
     [Fact]
     public void Only_the_first_of_several_announcers_is_asked()
     {
-        Assert.True(_sources.Add(1, "a"));
-        Assert.False(_sources.Add(1, "b"));
-        Assert.False(_sources.Add(1, "a"));
-        Assert.True(_sources.Add(2, "b"));
-        Assert.True(_sources.Contains(1));
+        Assert.True(_sources.Add(First, "a"));
+        Assert.False(_sources.Add(First, "b"));
+        Assert.False(_sources.Add(First, "a"));
+        Assert.True(_sources.Add(Second, "b"));
+        Assert.True(_sources.Contains(First));
 
-        _sources.Remove(1);
-        Assert.False(_sources.Contains(1));
-        Assert.Null(_sources.Next(1));
+        _sources.Remove(First);
+        Assert.False(_sources.Contains(First));
+        Assert.Null(_sources.Next(First));
     }
 
     [Fact]
     public void After_four_peers_the_sync_takes_over()
     {
-        foreach (var peer in new[] { "a", "b", "c", "e", "f" }) _sources.Add(1, peer);
-        for (var more = 0; more < 3; more++) Assert.NotNull(_sources.Next(1));
-        Assert.Null(_sources.Next(1));
-        Assert.False(_sources.Contains(1));
-        Assert.True(_sources.Add(1, "d"));
+        foreach (var peer in new[] { "a", "b", "c", "e", "f" }) _sources.Add(First, peer);
+        for (var more = 0; more < 3; more++) Assert.NotNull(_sources.Next(First));
+        Assert.Null(_sources.Next(First));
+        Assert.False(_sources.Contains(First));
+        Assert.True(_sources.Add(First, "d"));
     }
 
     [Fact]
     public void A_peer_is_asked_once_however_often_it_announces()
     {
-        _sources.Add(1, "a");
-        for (var time = 0; time < 10; time++) _sources.Add(1, "a");
-        Assert.Null(_sources.Next(1));
+        _sources.Add(First, "a");
+        for (var time = 0; time < 10; time++) _sources.Add(First, "a");
+        Assert.Null(_sources.Next(First));
     }
 
     [Fact]
     public void A_trusted_peer_is_asked_before_the_others()
     {
-        _sources.Add(1, "a");
-        foreach (var other in new[] { "b", "c", "friend", "d" }) _sources.Add(1, other);
-        Assert.Equal("friend", _sources.Next(1));
+        _sources.Add(First, "a");
+        foreach (var other in new[] { "b", "c", "friend", "d" }) _sources.Add(First, other);
+        Assert.Equal("friend", _sources.Next(First));
     }
 
     [Fact]   // otherwise an attacker with many connections would be asked first every time
@@ -53,10 +56,12 @@ public sealed class BlockSourcesTests
         var chosen = new HashSet<string>();
         for (var block = 0; block < 100; block++)
         {
-            foreach (var peer in new[] { "a", "b", "c", "d" }) _sources.Add(block, peer);
-            chosen.Add(_sources.Next(block)!);
+            foreach (var peer in new[] { "a", "b", "c", "d" }) _sources.Add(Block(block), peer);
+            chosen.Add(_sources.Next(Block(block))!);
         }
 
         Assert.Equal(["b", "c", "d"], chosen.Order());
     }
+
+    private static Hash256 Block(int number) => DoubleSha256.Of([(byte)number]);
 }

@@ -23,16 +23,6 @@ public sealed class BlockSpreadTests
         Assert.Equal(Enumerable.Range(0, 7), _announced.Order());
     }
 
-    [Fact]
-    public void A_peer_is_told_of_a_block_once()
-    {
-        var known = new KnownBlocks<int>();
-        Assert.True(known.Add(1));
-        Assert.False(known.Add(1));
-        for (var other = 0; other < KnownBlocks<int>.Remembered; other++) Assert.True(known.Add(other + 2));
-        Assert.True(known.Add(1));
-    }
-
     private void Send(int peers, Func<int, bool> canTake) => new BlockSpread(GossipStrategies.DefaultFanout, new Random(1)).Send(
         [.. Enumerable.Range(0, peers)],
         peer =>

@@ -1,5 +1,5 @@
 using BloomCoin.Peering.Limits;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Peering.Tests.Limits;
 

@@ -135,8 +135,8 @@ public sealed class OutboundPolicyTests
         Assert.Equal(OutboundAction.Ask, Next().Action);   // there is no address to dial
     }
 
-    [Theory, InlineData(420, 35), InlineData(5, 10)]
-    public void A_tip_is_stale_after_five_blocks_time_and_not_before_ten_minutes(int blockSeconds, int minutes) =>
+    [Theory, InlineData(420, 35), InlineData(5, 11)]   // the longest idle time is ten minutes
+    public void A_tip_is_stale_after_five_blocks_time_and_not_while_a_chain_may_pause(int blockSeconds, int minutes) =>
         Assert.Equal(TimeSpan.FromMinutes(minutes), OutboundPace.For(TimeSpan.FromSeconds(blockSeconds)).StaleAfter);
 
     [Fact]   // for any events there is at most one connection above max_peers, and none is closed at max_peers or below

@@ -14,6 +14,35 @@ public abstract partial class ChainStoreRules
         await CoinModel.Check(Coins, TestChain.Reference);
     }
 
+    [Fact]   // spec/networks 1.6
+    public async Task Coins_that_exist_from_the_start_are_spent_in_block_1_and_come_back_when_it_is_undone()
+    {
+        var (owner, payee, genesis) = (new Hash256([1, .. new byte[31]]), new Hash256([2, .. new byte[31]]), TestChain.New(1)[0]);
+        var start = Transaction.Create([new(new OutPoint(genesis.Hash, uint.MaxValue), default)], [new(Constants.MaxAmount, owner), new(5, owner)]);
+        var payment = Transaction.Create([new(new OutPoint(start.Id, 0), default)], [new(100, payee), new(Constants.MaxAmount - 100, owner)]);
+        genesis = genesis with { GenesisTransaction = start };
+        Assert.True(await Store.Append(null, [genesis]));
+        var allocation = new AddressPayment(start.Id, new TransactionPlace(0, 0), Constants.MaxAmount + 5, 0, 0) { Balance = Constants.MaxAmount + 5 };
+        await Check(genesis, 2, allocation);
+
+        var first = TestChain.Pay(genesis, genesis.Hash, payment);
+        Assert.True(await Store.Append(TestChain.Tip(genesis), [first]));
+        await Check(first, 2, new(payment.Id, new TransactionPlace(1, 1), Constants.MaxAmount - 100, Constants.MaxAmount, 0) { Balance = Constants.MaxAmount - 95, Other = payee }, allocation);
+
+        var rival = TestChain.Pay(genesis, payee);
+        Assert.Equal(0, await Store.Reorganise(TestChain.Tip(first), rival.Hash, [rival]));
+        await Check(rival, 2, allocation);
+        Assert.Equal([new StoredCoin(new Coin(Constants.MaxAmount, owner, 0, IsCoinbase: false), null)], await Coins.ReadCoins([new OutPoint(start.Id, 0)]));
+        Assert.True(await Coins.ExtendHistory());
+
+        async Task Check(StoredBlock tip, int outputs, params AddressPayment[] history)
+        {
+            Assert.Equal(new AddressBalance(TestChain.Tip(tip), history[0].Balance!.Value, Immature: 0, outputs), await Coins.ReadBalance(owner));
+            Assert.Equal(history, (await Coins.ReadHistory(owner, null, 10)).Transactions);
+            Assert.Equal((UInt128)Constants.MaxAmount + 5 + (tip.Height == 0 ? 0u : 100u), (await Coins.ReadSupply()).Total);
+        }
+    }
+
     [Fact]
     public async Task Outputs_created_and_spent_in_one_batch_are_stored_as_spent()
     {
@@ -79,7 +108,7 @@ public abstract partial class ChainStoreRules
         chain.Add(TestChain.Pay(chain[^1], chain[1].Hash, split));
         await Fill(chain);
 
-        var listed = new List<UnspentOutput>();
+        var listed = new List<Unspent>();
         for (var last = page; last == page;)
         {
             var next = await Coins.ReadUnspent(owner, listed.Count == 0 ? null : listed[^1].Output, page);
@@ -88,21 +117,31 @@ public abstract partial class ChainStoreRules
         }
 
         var expected = CoinModel.Of(chain).Where(coin => coin.Value.Coin.Address == owner && coin.Value.SpentHeight is null);
-        Assert.Equal(expected.Select(coin => new UnspentOutput(coin.Key, coin.Value.Coin)).ToHashSet(), listed.ToHashSet());
+        Assert.Equal(expected.Select(coin => Listed(coin.Key, coin.Value.Coin)).ToHashSet(), listed.ToHashSet());
         Assert.Equal(9, listed.Count);
         Assert.Equal(listed.OrderBy(coin => coin.Output.TxId.ToString(), StringComparer.Ordinal).ThenBy(coin => coin.Output.Index), listed);
     }
 
-    [Fact]   // an upgrade from schema version 1, which has no table of outputs
-    public async Task Opening_a_store_of_an_older_schema_writes_the_missing_outputs()
+    [Theory, InlineData(1), InlineData(7), InlineData(1000)]
+    public async Task The_largest_unspent_outputs_of_an_address_come_first_and_in_pages_without_gaps(int page)
     {
-        await Fill(TestChain.Reference);
-        await Execute("DELETE FROM coin");
-        Assert.Equal(0, (await Coins.ReadSupply()).Outputs);
+        var chain = TestChain.New(300, seed: 2);
+        await Fill(chain);
+        var unspent = CoinModel.Of(chain).Where(coin => coin.Value.SpentHeight is null).GroupBy(coin => coin.Value.Coin.Address).MaxBy(owner => owner.Count())!;
+        var listed = new List<Unspent>();
+        for (var last = page; last == page;)
+        {
+            var next = await Coins.ReadLargest(unspent.Key, listed.Count == 0 ? null : listed[^1], page);
+            listed.AddRange(next);
+            last = next.Count;
+        }
 
-        await Reopen();
-        await CoinModel.Check(Coins, TestChain.Reference);
+        Assert.True(listed.Count > 10);
+        Assert.Equal(unspent.Select(coin => Listed(coin.Key, coin.Value.Coin)).ToHashSet(), listed.ToHashSet());
+        Assert.Equal(unspent.Select(coin => coin.Value.Coin.Amount).OrderDescending(), listed.Select(coin => coin.Amount));
     }
+
+    private static Unspent Listed(OutPoint output, Coin coin) => new(output, coin.Amount, coin.Height, coin.IsCoinbase);
 
     [Fact]
     public async Task A_branch_is_found_with_the_last_block_that_it_shares_with_the_best_chain()

@@ -5,11 +5,11 @@ namespace BloomCoin.Storage.Tests.Chain;
 public abstract partial class ChainStoreRules
 {
     /// <summary>
-    /// Random steps: the operation, its place, the number of blocks, and whether it expects an old tip. A failure prints the seed that
-    /// repeats it.
+    /// Random steps: the operation, its place, the number of blocks, whether it expects an old tip, and whether a silo of an older version writes. A
+    /// failure prints the seed that repeats it.
     /// </summary>
-    private static readonly Gen<(int What, int Where, int Count, bool Stale)[]> Steps =
-        Gen.Select(Gen.Int[0, 2], Gen.Int[0, 1000], Gen.Int[1, 12], Gen.Bool).Array[5, 40];
+    private static readonly Gen<(int What, int Where, int Count, bool Stale, bool Older)[]> Steps =
+        Gen.Select(Gen.Int[0, 2], Gen.Int[0, 1000], Gen.Int[1, 12], Gen.Bool, Gen.Int[0, 3].Select(one => one == 0)).Array[5, 40];
 
     [Fact]
     public Task Any_sequence_of_writes_leaves_the_same_state_as_a_model_in_memory() => Steps.SampleAsync(async steps =>
@@ -21,6 +21,8 @@ public abstract partial class ChainStoreRules
             await Apply(model, steps[i], seed: i);
 
         Assert.Equal(model.Tip, await Consistency.Check(Store));
+        await CoinModel.Check(Coins, model.Best, others: model.Stored.Except(model.Best));
+        await CompleteHistory();
         await CoinModel.Check(Coins, model.Best, others: model.Stored.Except(model.Best));
         await HistoryModel.Check(Coins, model.Best, others: model.Stored.Except(model.Best));
         Assert.Equal(TestChain.Headers(model.Best), await Store.ReadHeaders(0, int.MaxValue));
@@ -35,11 +37,12 @@ public abstract partial class ChainStoreRules
             model.Stored.Select(block => block.Bytes.ToArray()), await Store.ReadBlocks(TestChain.Hashes(model.Stored), long.MaxValue));
     }, iter: 8, threads: 1);
 
-    private async Task Apply(ChainModel model, (int What, int Where, int Count, bool Stale) step, int seed)
+    private async Task Apply(ChainModel model, (int What, int Where, int Count, bool Stale, bool Older) step, int seed)
     {
         var anywhere = model.Stored.Count == 0 ? null : model.Stored[step.Where % model.Stored.Count];
         var expected = step.Stale && anywhere is not null ? TestChain.Tip(anywhere) : model.Tip;
         var current = expected == model.Tip;
+        var kept = model.Best.Count - 1;   // the height of the last block that the step leaves in its place
         if (step.What == 0 || anywhere is null)
         {
             var blocks = TestChain.Extend(expected, step.Count, seed, current ? CoinModel.Unspent(model.Best) : null);
@@ -57,7 +60,10 @@ public abstract partial class ChainStoreRules
         {
             var target = model.Stored[(step.Where + step.Count) % model.Stored.Count];
             var fork = await Store.Reorganise(expected!, target.Hash, []);
-            Assert.Equal(current ? model.Reorganise(target) : null, fork);
+            if (current) kept = model.Reorganise(target);
+            Assert.Equal(current ? kept : null, fork);
         }
+
+        if (step.Older) await WriteAsOlder(above: kept);
     }
 }

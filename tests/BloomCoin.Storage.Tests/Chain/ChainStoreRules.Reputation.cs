@@ -44,7 +44,7 @@ public abstract partial class ChainStoreRules
     [Fact]
     public async Task Active_bans_are_read_back_latest_expiry_first()
     {
-        var bans = Enumerable.Range(0, 6).Select(i => new StoredBan($"10.0.0.{i}", Noon, Noon.AddHours(i), $"reason {i}", i % 2 == 0)).ToList();
+        var bans = Enumerable.Range(0, 6).Select(i => new AddressBan($"10.0.0.{i}", Noon, Noon.AddHours(i), $"reason {i}", i % 2 == 0)).ToList();
         foreach (var ban in bans) await Reputation.ChangeBans(await Writer(), ban, []);
         await Reopen();
 
@@ -55,7 +55,7 @@ public abstract partial class ChainStoreRules
     [Fact]
     public async Task A_ban_replaces_the_addresss_older_ban_and_removes_the_lifted_ones()
     {
-        var (old, other) = (new StoredBan("10.0.0.1", Noon, Noon.AddHours(1), "score", false), new StoredBan("10.0.0.2", Noon, Noon.AddHours(2), "score", false));
+        var (old, other) = (new AddressBan("10.0.0.1", Noon, Noon.AddHours(1), "score", false), new AddressBan("10.0.0.2", Noon, Noon.AddHours(2), "score", false));
         await Reputation.ChangeBans(await Writer(), old, []);
         await Reputation.ChangeBans(await Writer(), other, []);
         var longer = old with { Until = Noon.AddDays(9), Reason = "by hand", IsManual = true };

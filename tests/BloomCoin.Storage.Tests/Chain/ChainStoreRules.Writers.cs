@@ -20,16 +20,16 @@ public abstract partial class ChainStoreRules
     [Fact]
     public async Task A_write_that_names_an_older_epoch_changes_nothing()
     {
-        var (kept, ban, address) = (Kept(1), new StoredBan("10.0.0.1", Noon, Noon.AddHours(1), "score", false), Known(1));
+        var (kept, ban, address) = (Kept(1), new AddressBan("10.0.0.1", Noon, Noon.AddHours(1), "score", false), Known(1));
         var old = await Writers.TakeOver("a");
         await Mempool.Change(old, new MempoolChange([kept], [], []));
         await Reputation.ChangeBans(old, ban, []);
-        await Addresses.Change(old, new AddressChange([address], []));
+        await Addresses.Change(old, [(address.Address, address)]);
 
         var newest = await Writers.TakeOver("a");
         await Refused(() => Mempool.Change(old, new MempoolChange([Kept(2)], [kept.Id], [])));
         await Refused(() => Reputation.ChangeBans(old, ban with { Address = "10.0.0.2" }, [ban.Address]));
-        await Refused(() => Addresses.Change(old, new AddressChange([Known(2)], [(address.Address, address.Port)])));
+        await Refused(() => Addresses.Change(old, [(Known(2).Address, Known(2)), (address.Address, null)]));
         Assert.Equal(kept.Id, Assert.Single(await Mempool.ReadTransactions(0, 10)).Id);
         Assert.Equal(ban, Assert.Single(await Reputation.ReadBans(Noon, 10)));
         Assert.Equal(Text(address), Text(Assert.Single(await Addresses.ReadAddresses(after: null, 10))));

@@ -40,7 +40,14 @@ internal static class CoinModel
         var unspent = model.Where(coin => coin.Value.SpentHeight is null).ToList();
         var supply = await store.ReadSupply();
         Assert.Equal((unspent.Count, unspent.Sum(coin => (long)coin.Value.Coin.Amount)), ((int)supply.Outputs, (long)supply.Total));
-        Assert.Equal(chain.Count == 0 ? null : TestChain.Tip(chain[^1]), supply.Tip);
+        Assert.Equal(Math.Max(0, chain.Count - 1), supply.Height);
+
+        // TestChain spends coinbases at once, so the immature part is tested separately.
+        foreach (var (address, coins) in unspent.Select(coin => coin.Value.Coin).GroupBy(coin => coin.Address).ToDictionary(owner => owner.Key))
+        {
+            var balance = await store.ReadBalance(address);
+            Assert.Equal((TestChain.Tip(chain[^1]), coins.Count(), coins.Sum(coin => (long)coin.Amount)), (balance.Tip, (int)balance.Outputs, (long)balance.Total));
+        }
 
         var elsewhere = Of(others?.Select(Unlinked) ?? []).Keys.Where(output => !model.ContainsKey(output)).ToList();
         Assert.All(await store.ReadCoins(elsewhere), coin => Assert.Null(coin));

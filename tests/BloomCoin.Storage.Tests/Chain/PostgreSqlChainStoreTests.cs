@@ -1,4 +1,3 @@
-using BloomCoin.Storage.PostgreSql;
 using BloomCoin.Testing;
 using Npgsql;
 
@@ -9,15 +8,42 @@ namespace BloomCoin.Storage.Tests.Chain;
 /// <summary>Runs the rules on PostgreSQL.</summary>
 public sealed class PostgreSqlChainStoreTests(PostgreSqlServer server) : ChainStoreRules
 {
+    /// <summary>An empty database with the schema. Copying it takes less time than to run the scripts again for each test.</summary>
+    private static Task<string>? _schema;
+
     private string _connectionString = "";
 
-    protected override async Task CreateEmpty() => _connectionString = await server.CreateDatabase();
+    protected override async Task CreateEmpty() => _connectionString = await server.CopyDatabase(await (_schema ??= CreateSchema()));
 
     protected override Task<ChainStorage> Open() => ChainStorage.OpenPostgreSql(_connectionString);
 
     protected override (IChainStore Store, IAsyncDisposable Connections) OpenBeside()
     {
-        var source = NpgsqlDataSource.Create(_connectionString);
+        var source = new PostgreSqlHosts(new NpgsqlConnectionStringBuilder(_connectionString));
         return (new PostgreSqlChainStore(source), source);
+    }
+
+    private async Task<string> CreateSchema()
+    {
+        var database = await server.CreateDatabase();
+        await using (await ChainStorage.OpenPostgreSql(database)) return database;
+    }
+
+    /// <remarks>A server process reports its statistics when it is idle, so all statements use the same one.</remarks>
+    protected override async Task<long> CountRead(Func<ICoinStore, Task> question)
+    {
+        await using var source = new PostgreSqlHosts(new NpgsqlConnectionStringBuilder(_connectionString) { MaxPoolSize = 1 });
+        var before = await CountRows(source);
+        await question(new PostgreSqlChainStore(source));
+        return await CountRows(source) - before;
+    }
+
+    private static async Task<long> CountRows(PostgreSqlHosts source)
+    {
+        await using (var flush = source.CreateCommand("SELECT pg_stat_force_next_flush()")) await flush.ExecuteNonQueryAsync();
+        await using var count = source.CreateCommand("""
+            SELECT CAST((SELECT sum(seq_tup_read) FROM pg_stat_user_tables) + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes) AS bigint)
+            """);
+        return (long)(await count.ExecuteScalarAsync())!;
     }
 }

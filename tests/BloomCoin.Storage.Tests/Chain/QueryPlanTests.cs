@@ -1,6 +1,5 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
-using BloomCoin.Storage.Sqlite;
 using BloomCoin.Testing;
 
 namespace BloomCoin.Storage.Tests.Chain;
@@ -11,8 +10,13 @@ namespace BloomCoin.Storage.Tests.Chain;
 /// </summary>
 public sealed partial class QueryPlanTests : IAsyncLifetime
 {
-    /// <summary>Exceptions: a query for operators, one that stops at its first row, and fragments of other statements.</summary>
-    private static readonly string[] Excused = [nameof(ChainSql.SelectSupply), nameof(ChainSql.LacksCoins), "Branch", nameof(ChainSql.Ancestors)];
+    /// <summary>Exceptions: a query for operators, and fragments of other statements.</summary>
+    private static readonly string[] Excused = ["SumSupply", "Branch", "Ancestors", "OtherSide"];
+
+    private static readonly Dictionary<string, string> Statements = new[] { typeof(ChainStore), typeof(SqliteChainStore) }
+        .SelectMany(type => type.GetFields(BindingFlags.Static | BindingFlags.NonPublic))
+        .Where(field => field.IsLiteral && field.FieldType == typeof(string))
+        .ToDictionary(field => field.Name, field => (string)field.GetRawConstantValue()!, StringComparer.Ordinal);
 
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-plans-");
     private SqliteDataSource _source = null!;
@@ -32,10 +36,7 @@ public sealed partial class QueryPlanTests : IAsyncLifetime
     [Fact]
     public void No_statement_reads_a_whole_chain()
     {
-        var statements = new[] { typeof(ChainSql), typeof(ReputationSql), typeof(SqliteChainStore) }
-            .SelectMany(type => type.GetFields(BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic))
-            .Where(field => field.IsLiteral && field.FieldType == typeof(string) && !Excused.Contains(field.Name))
-            .ToDictionary(field => field.Name, field => (string)field.GetRawConstantValue()!, StringComparer.Ordinal);
+        var statements = Statements.Where(one => !Excused.Contains(one.Key)).ToList();
         Assert.True(statements.Count > 40, "statements were not found");
         Assert.Empty(statements.SelectMany(one => ReadWhole(one.Value).Select(step => $"{one.Key}: {step}")));
     }
@@ -44,7 +45,7 @@ public sealed partial class QueryPlanTests : IAsyncLifetime
     public void A_statement_that_does_is_found()
     {
         Assert.NotEmpty(ReadWhole("SELECT h.id FROM undone u JOIN header h ON h.id = u.header_id JOIN body b ON b.header_id = h.id ORDER BY h.height"));
-        Assert.NotEmpty(ReadWhole(ChainSql.SelectSupply));
+        Assert.NotEmpty(ReadWhole(Statements["SumSupply"]));
     }
 
     private IEnumerable<string> ReadWhole(string sql) => Explain(sql)

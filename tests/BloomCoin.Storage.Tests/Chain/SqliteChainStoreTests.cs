@@ -1,5 +1,6 @@
-using BloomCoin.Storage.Sqlite;
 using BloomCoin.Testing;
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
 
 namespace BloomCoin.Storage.Tests.Chain;
 
@@ -22,6 +23,47 @@ public sealed class SqliteChainStoreTests : ChainStoreRules
     {
         var source = SqliteDataSource.ForChain(Path.Combine(_directory, "chain.db"));
         return (new SqliteChainStore(source), source);
+    }
+
+    protected override Task<long> CountRead(Func<ICoinStore, Task> question) => Count(question, () => { });
+
+    /// <summary>Counts the steps of SQLite's program. The pool hands the store the one connection that counts.</summary>
+    private async Task<long> Count(Func<ICoinStore, Task> question, Action onStep)
+    {
+        await using var source = SqliteDataSource.ForChain(Path.Combine(_directory, "chain.db"));
+        using var store = new SqliteChainStore(source);
+        using (var idle = source.OpenConnection()) SqliteConnection.ClearPool(idle);
+        var (steps, isAsking) = (0L, false);
+        using (var connection = source.OpenConnection())
+        {
+            raw.sqlite3_progress_handler(connection.Handle, 1, Step, null);
+        }
+
+        isAsking = true;
+        await question(store);
+        return steps;
+
+        int Step(object _)
+        {
+            if (!isAsking) return 0;
+            steps++;
+            onStep();
+            return 0;
+        }
+    }
+
+    [Theory, InlineData(1), InlineData(1000)]   // before the query, and while it sums all outputs
+    public async Task A_question_ends_when_its_caller_has_given_up(int atStep)
+    {
+        await Fill(TestChain.New(300));
+        await WriteAsOlder(above: -1);
+        using var caller = new CancellationTokenSource();
+        var (step, all) = (0, await CountRead(coins => coins.ReadSupply()));
+        var steps = await Count(coins => Assert.ThrowsAnyAsync<OperationCanceledException>(() => coins.ReadSupply(caller.Token)), () =>
+        {
+            if (++step == atStep) caller.Cancel();
+        });
+        Assert.InRange(steps, atStep, all / 2);
     }
 
     [Fact]

@@ -48,6 +48,10 @@ internal static class TestChain
         return Link(Tip(parent), Block.Create(header, Certificate, [Transaction.CreateCoinbase(parent.Height + 1, 100, address), .. others]));
     }
 
+    /// <summary>Creates a block without transactions.</summary>
+    public static StoredBlock Empty(StoredBlock parent) =>
+        Link(Tip(parent), Block.Create(new BlockHeader(1, parent.Hash, default, 0, 0, 0, 1, 0, 7), Certificate, []));
+
     public static ChainTip Tip(StoredBlock block) => new(block.Hash, block.Height, block.Work);
 
     public static Hash256[] Hashes(IEnumerable<StoredBlock> blocks) => [.. blocks.Select(block => block.Hash)];
@@ -70,7 +74,7 @@ internal static class TestChain
         for (var spending = random.Next(4); spending > 0 && unspent.Count > 0; spending--)
         {
             var inputs = Enumerable.Range(0, Math.Min(unspent.Count, random.Next(1, 3))).Select(_ => Take(unspent, random));
-            var outputs = Enumerable.Range(0, random.Next(1, 4)).Select(_ => new TransactionOutput((ulong)random.Next(1, 500), Owner(random)));
+            var outputs = Enumerable.Range(0, random.Next(1, 4)).Select(_ => new TransactionOutput((ulong)Math.Max(0, random.Next(-50, 500)), Owner(random)));   // 0 as in references
             Add(transactions, Transaction.Create([.. inputs], [.. outputs]), unspent);
         }
 

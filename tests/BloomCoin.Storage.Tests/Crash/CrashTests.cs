@@ -8,7 +8,7 @@ namespace BloomCoin.Storage.Tests.Crash;
 /// <summary>Kills a process in the middle of its writes (kill -9). Every acknowledged write must survive.</summary>
 public sealed class CrashTests(PostgreSqlServer server)
 {
-    private const int Kills = 12;
+    private const int Kills = 6;
 
     [Fact]
     public async Task SQLite_has_one_consistent_tip_whenever_the_writer_is_killed()

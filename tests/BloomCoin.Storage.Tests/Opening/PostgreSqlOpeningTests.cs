@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using BloomCoin.Storage.PostgreSql;
+using BloomCoin.Peering;
 using BloomCoin.Storage.Tests.Chain;
 using BloomCoin.Testing;
 using Npgsql;
@@ -75,6 +75,19 @@ public sealed class PostgreSqlOpeningTests(PostgreSqlServer server)
     [InlineData("53100", false), InlineData("53200", false), InlineData("53300", true), InlineData("57P01", true), InlineData("40P01", true), InlineData("23505", false)]
     public void A_full_disk_is_not_transient_and_a_restart_is(string state, bool transient) =>
         Assert.Equal(transient, PostgreSqlFailure.Wrap(new PostgresException("x", "ERROR", "ERROR", state)).IsTransient);
+
+    [Fact]
+    public void A_failure_names_what_Npgsql_says_only_in_its_inner_exceptions()
+    {
+        var full = new PostgresException("sorry, too many clients already", "FATAL", "FATAL", "53300");
+        var refused = new NpgsqlException("Failed to connect to 10.0.0.5:5432", new SocketException((int)SocketError.ConnectionRefused));
+        var failure = PostgreSqlFailure.Wrap(new NpgsqlException("Unable to connect to a suitable host.", new AggregateException(full, refused)));
+
+        Assert.Equal(
+            "the database does not answer: Unable to connect to a suitable host: sorry, too many clients already; Failed to connect to 10.0.0.5:5432: Connection refused",
+            failure.Message);
+        Assert.Equal(ConditionKind.DatabaseUnavailable, failure.Condition);
+    }
 
     [Fact]
     public async Task Processes_that_start_together_on_a_new_database_can_all_open_it()

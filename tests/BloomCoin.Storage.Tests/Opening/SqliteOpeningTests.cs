@@ -1,4 +1,3 @@
-using BloomCoin.Storage.Sqlite;
 using BloomCoin.Storage.Tests.Chain;
 using Microsoft.Data.Sqlite;
 
@@ -67,9 +66,18 @@ public sealed class SqliteOpeningTests : IDisposable
         await using var storage = await ChainStorage.OpenSqlite(_directory);
     }
 
+    [Fact]
+    public async Task A_store_can_be_disposed_of_twice()
+    {
+        var storage = await ChainStorage.OpenSqlite(_directory);
+        await storage.Chain.Append(null, TestChain.New(1));
+        await storage.DisposeAsync();
+        await storage.DisposeAsync();
+    }
+
     [Theory, InlineData(5, true), InlineData(6, true), InlineData(13, false), InlineData(10, false), InlineData(11, false)]   // sqlite.org/rescode.html
     public void Only_a_held_lock_is_transient(int code, bool transient) =>
-        Assert.Equal(transient, SqliteFailure.Wrap(new SqliteException("x", code)).IsTransient);
+        Assert.Equal(transient, SqliteChainStore.FailureOf(new SqliteException("x", code)).IsTransient);
 
     [Fact]
     public async Task A_full_disk_fails_the_append_and_leaves_the_tip()

@@ -24,7 +24,7 @@ public abstract partial class OrleansTableRules : IAsyncLifetime
         GC.SuppressFinalize(this);
     }
 
-    [Fact]   // a silo does not start without the clustering keys; one of version 0.1 or 0.2 needs the reminder keys too
+    [Fact]   // a silo does not start without the clustering keys; only version 0.1.0 needed the reminder keys
     public void Every_statement_that_Orleans_reads_exists()
     {
         const string Keys = """

@@ -1,5 +1,4 @@
 using System.Data.Common;
-using BloomCoin.Storage.Sqlite;
 
 namespace BloomCoin.Storage.Tests.Schema;
 
@@ -10,7 +9,11 @@ public sealed class SqliteSchemaTests : SchemaRules
 
     private protected override SqlDialect Dialect => SqlDialect.Sqlite;
 
-    public override ValueTask InitializeAsync() => ValueTask.CompletedTask;
+    public override async ValueTask InitializeAsync()
+    {
+        await using var source = (SqliteDataSource)Open();
+        await source.Create(TestContext.Current.CancellationToken);
+    }
 
     public override ValueTask DisposeAsync()
     {

@@ -2,8 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using BloomCoin.Chain;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Testing.Peers;
 

@@ -1,6 +1,5 @@
 using System.Net;
-using BloomCoin.Protocol.Frames;
-using BloomCoin.Protocol.Messages;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Testing.Peers;
 

@@ -12,14 +12,16 @@ public static class SealedBlocks
     /// <param name="parent">The end of the chain that the block extends.</param>
     /// <param name="key">The key that seals the block and receives the reward.</param>
     /// <param name="timestamp">The timestamp, in Unix seconds.</param>
-    public static Block Next(ChainParameters network, ChainEnd parent, PrivateKey key, long timestamp)
+    /// <param name="payments">The transactions after the coinbase.</param>
+    public static Block Next(ChainParameters network, ChainEnd parent, PrivateKey key, long timestamp, params Transaction[] payments)
     {
         var (rules, height) = ((SealedRules)network.Rules, parent.Height + 1);
         var coinbase = Transaction.CreateCoinbase(height, Rewards.At(height), key.Address, version: rules.CoinbaseVersion);
+        List<Transaction> all = [coinbase, .. payments];
         var header = new BlockHeader(
-            1, parent.Hash, coinbase.Id, (uint)timestamp, rules.NextDifficulty(parent.Difficulty, timestamp - parent.Timestamp), 7, 1, 0, Constants.Oscillators);
+            1, parent.Hash, MerkleRoot.Compute([.. all.Select(one => one.Id)], out _), (uint)timestamp, rules.NextDifficulty(parent.Difficulty, timestamp - parent.Timestamp), 7, 1, 0, Constants.Oscillators);
         var certificate = Certificate.Create(0, [1, 1, 1, 1, 1, 1, 1], new float[7], new float[Constants.Oscillators]);
-        return key.Seal(Block.Create(header, certificate, [coinbase]), network.GenesisHash);
+        return key.Seal(Block.Create(header, certificate, all), network.GenesisHash);
     }
 
     /// <summary>The last block of a chain, as far as the next one depends on it.</summary>

@@ -1,5 +1,5 @@
 # KEDA creates a HorizontalPodAutoscaler from this definition. It adds gateways when their processor time or their number of connections grows.
-# While Prometheus does not answer, it removes none.
+# While the number of connections is unknown, it removes none.
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
 metadata:
@@ -20,6 +20,8 @@ spec:
         serverAddress: from-settings
         query: sum(bloom_gateway_connections{job="bloomcoin"})
         threshold: "2500"
+        # Otherwise a missing metric counts as 0 connections.
+        ignoreNullValues: "false"
       authenticationRef:
         name: prometheus
   advanced:

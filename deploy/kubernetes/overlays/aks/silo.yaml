@@ -9,6 +9,15 @@ spec:
       labels:
         azure.workload.identity/use: "true"
     spec:
+      # Not in the base: where nodes have no zone, this constraint puts all silos on one of them.
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app.kubernetes.io/part-of: bloomcoin
+          matchLabelKeys: [app.kubernetes.io/component, pod-template-hash]
       initContainers:
         - name: migrate
           volumeMounts:

@@ -1,0 +1,8 @@
+-- The unspent outputs of the address after the transaction: their sum in units, big-endian without leading zeros because it can exceed
+-- 64 bits, and their number. NULL in rows of older versions, until the node has completed them while it runs.
+ALTER TABLE history ADD COLUMN balance bytea;
+ALTER TABLE history ADD COLUMN outputs bigint;
+
+-- The same of all addresses after the block; only in the rows of the block's last transaction.
+ALTER TABLE history ADD COLUMN supply bytea;
+ALTER TABLE history ADD COLUMN supply_outputs bigint;

@@ -1,0 +1,17 @@
+namespace BloomCoin.Abstractions;
+
+/// <summary>The silos of the node. A stateless worker that answers from the memory of its silo, so it needs no database. Key: 0. Only clients call it.</summary>
+[Alias("silos.v1")]
+public interface ISilosGrain : IGrainWithIntegerKey
+{
+    /// <summary>Returns the active silos.</summary>
+    [Alias("list")]
+    Task<ActiveSilo[]> List();
+}
+
+/// <summary>An active silo.</summary>
+/// <param name="Address">Its address.</param>
+/// <param name="Name">Its name.</param>
+/// <param name="Started">The time at which it started, in whole seconds.</param>
+[GenerateSerializer, Immutable, Alias("silos.silo.v1")]
+public sealed record ActiveSilo([property: Id(0)] SiloAddress Address, [property: Id(1)] string Name, [property: Id(2)] DateTimeOffset Started);

@@ -1,0 +1,254 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace BloomCoin.Chain;
+
+/// <summary>Reads and writes definition files (spec/networks 1) as people edit them, with comments and trailing commas.</summary>
+/// <remarks>All nodes of a network must read the same from a file, so a field may be there only once, and an unknown one is a mistake.</remarks>
+internal static class NetworkFile
+{
+    private const int MaxNameLength = 32, MaxSymbolLength = 8;
+
+    /// <summary>The decimals of a coin, and a number of digits with which an amount in units fits in 64 bits.</summary>
+    private const int UnitDecimals = 8, MaxUnitDigits = 19;
+
+    /// <summary>The number of letters of a wrong value that an error message shows.</summary>
+    private const int MaxShown = 70;
+
+    private static readonly JsonDocumentOptions Lenient = new() { AllowTrailingCommas = true, CommentHandling = JsonCommentHandling.Skip };
+
+    /// <summary>The file that was read last. A node reads its own several times when it starts, and then every few seconds.</summary>
+    private static volatile KnownFile? _last;
+
+    /// <remarks>Returns the same definition for the same file: to check 2 000 allocations takes seconds.</remarks>
+    /// <exception cref="FormatException">The file is not a valid definition. The message names the field, its value and what is accepted.</exception>
+    public static NetworkDefinition Read(ReadOnlySpan<byte> json)
+    {
+        if (_last is { } last && json.SequenceEqual(last.Json)) return last.Definition;
+        var definition = Parse(json);
+        _last = new KnownFile(json.ToArray(), definition);
+        return definition;
+    }
+
+    private static NetworkDefinition Parse(ReadOnlySpan<byte> json)
+    {
+        using var reader = new StreamReader(new MemoryStream(json.ToArray()));   // removes a byte order mark, and decodes UTF-16
+        var text = reader.ReadToEnd();
+        if (string.IsNullOrWhiteSpace(text)) throw new FormatException("the file is empty");
+        try
+        {
+            using var file = JsonDocument.Parse(text, Lenient);
+            return Read(file.RootElement);
+        }
+        catch (JsonException exception)
+        {
+            var reason = exception.Message.Split(" LineNumber:")[0];
+            throw new FormatException(string.Create(CultureInfo.InvariantCulture, $"line {exception.LineNumber + 1} is not valid JSON: {reason}"), exception);
+        }
+    }
+
+    public static string Write(NetworkDefinition definition) => JsonSerializer.Serialize(
+        new WrittenDefinition(
+            definition.Name,
+            definition.GenesisTime,
+            definition.BlockTime,
+            ToText(definition.Sealers),
+            ToCoins(definition.Reward),
+            definition.Allocations.Count == 0 ? null : [.. definition.Allocations.Select(output => new WrittenAllocation(output.Address.ToString(), ToCoins(output.Amount)!.Value))],
+            definition.IdleTime,
+            definition.Symbol == NetworkDefinition.DefaultSymbol ? null : definition.Symbol,
+            definition.Changes.Count == 0 ? null : [.. definition.Changes.Select((change, i) => Written(change, i == 0 ? definition.Sealers : definition.Changes[i - 1].Sealers))],
+            definition.Seeds.Count == 0 ? null : definition.Seeds),
+        WrittenContext.Default.WrittenDefinition) + "\n";
+
+    /// <summary>Returns an entry of <c>changes</c>. One that changes only the reward does not repeat the sealers.</summary>
+    private static WrittenChange Written(SealerChange change, IReadOnlyList<Hash256> before) => new(
+        change.Height, change.Reward is not null && change.Sealers.SequenceEqual(before) ? null : ToText(change.Sealers), ToCoins(change.Reward));
+
+    private static NetworkDefinition Read(JsonElement file)
+    {
+        var fields = new Fields(file, "", ["name", "genesisTime", "blockTime", "sealers"], ["changes", "seeds", "reward", "allocations", "idleTime", "symbol"]);
+        var genesisTime = ReadNumber(fields["genesisTime"], "genesisTime", 0, uint.MaxValue, $"0 to {uint.MaxValue} seconds since 1970, as a whole number");
+        var blockTime = ReadNumber(fields["blockTime"], "blockTime", NetworkDefinition.MinBlockTime, NetworkDefinition.MaxBlockTime, $"{NetworkDefinition.MinBlockTime} to {NetworkDefinition.MaxBlockTime} seconds, as a whole number");
+        var sealers = ReadSealers(fields["sealers"], "sealers");
+        var changes = new List<SealerChange>();
+        foreach (var (entry, field) in ReadList(fields["changes"], "changes"))
+        {
+            var change = new Fields(entry, field + ".", ["height"], ["sealers", "reward"]);
+            var least = changes.Count == 0 ? 2 : changes[^1].Height + 1L;
+            var height = ReadNumber(change["height"], $"{field}.height", least, int.MaxValue, "heights above 1, in ascending order");
+            var changed = change.Has("sealers") ? ReadSealers(change["sealers"], $"{field}.sealers") : changes.Count == 0 ? sealers : changes[^1].Sealers;
+            var newReward = ReadReward(change, field + ".");
+            if (newReward is null && !change.Has("sealers")) throw new FormatException($"{field} changes nothing; accepted: sealers, reward or both");
+            changes.Add(new((int)height, changed) { Reward = newReward });
+        }
+
+        var reward = ReadReward(fields, "");
+        var allocations = ReadAllocations(fields["allocations"]);
+        if (allocations.Count > 0 && reward is null) throw new FormatException("reward is missing: allocations need it; 0 creates no further coins");
+
+        var seeds = ReadList(fields["seeds"], "seeds").Select(entry => ReadText(entry.Value, entry.Field, HostAndPort.IsSeed, HostAndPort.SeedForm)).ToList();
+        var name = ReadText(fields["name"], "name", IsName, $"1 to {MaxNameLength} of a-z, 0-9 and -");
+        if (name is "mainnet" or "devnet") throw Wrong("name", fields["name"], "a name that is not built in");
+        return new NetworkDefinition(name, (uint)genesisTime, (uint)blockTime, sealers, changes, seeds)
+        {
+            Reward = reward,
+            Allocations = allocations,
+            IdleTime = !fields.Has("idleTime") ? null : (uint)ReadNumber(
+                fields["idleTime"], "idleTime", blockTime, NetworkDefinition.MaxIdleTime, $"the blockTime ({blockTime}) to {NetworkDefinition.MaxIdleTime} seconds, as a whole number"),
+            Symbol = fields.Has("symbol") ? ReadText(fields["symbol"], "symbol", IsSymbol, $"1 to {MaxSymbolLength} of A-Z and 0-9, a letter first") : NetworkDefinition.DefaultSymbol,
+        };
+    }
+
+    private static ulong? ReadReward(Fields fields, string path) => fields.Has("reward")
+        ? ReadCoins(fields["reward"], path + "reward", 0, NetworkDefinition.MaxReward, $"0 to {NetworkDefinition.MaxReward / Constants.UnitsPerBloom} coins with up to 8 decimals")
+        : null;
+
+    private static List<TransactionOutput> ReadAllocations(JsonElement list)
+    {
+        var (allocations, sum, known) = (new List<TransactionOutput>(), 0ul, new Dictionary<string, Hash256>(StringComparer.Ordinal));
+        if (list.ValueKind == JsonValueKind.Array && list.GetArrayLength() is > NetworkDefinition.MaxAllocations and var count)
+            throw new FormatException($"allocations = {count} entries; accepted: at most {NetworkDefinition.MaxAllocations}");
+        foreach (var (entry, field) in ReadList(list, "allocations"))
+        {
+            var allocation = new Fields(entry, field + ".", ["address", "amount"], []);
+            var text = ReadText(allocation["address"], $"{field}.address", _ => true, "an address");
+            if (!known.TryGetValue(text, out var address))   // checking an address takes a millisecond
+            {
+                known[text] = address = AddressText.TryParsePayee(text, out var payee, out var fault) ? payee : throw new FormatException($"{field}.address: {Show(text)} {fault}");
+            }
+
+            var amount = ReadCoins(allocation["amount"], $"{field}.amount", 1, Constants.MaxAmount, $"more than 0 and at most {Constants.MaxAmount / Constants.UnitsPerBloom} coins with up to 8 decimals");
+            sum += amount;
+            allocations.Add(new TransactionOutput(amount, address));
+        }
+
+        return sum <= NetworkDefinition.MaxAllocated ? allocations : throw new FormatException(
+            $"allocations = {ToCoins(sum)} coins together; accepted: at most {NetworkDefinition.MaxAllocated / Constants.UnitsPerBloom}");
+    }
+
+    private static Hash256[] ReadSealers(JsonElement keys, string field)
+    {
+        var sealers = ReadList(keys, field).Select(key =>
+            Hash256.Parse(ReadText(key.Value, key.Field, text => AddressText.TryParse(text, out var point, out _) && Ed25519Point.IsKey(point), "an Ed25519 public key in 64 hexadecimal digits"))).ToArray();
+        if (sealers.Length is < 1 or > NetworkDefinition.MaxSealers) throw new FormatException($"{field} = {sealers.Length} keys; accepted: 1 to {NetworkDefinition.MaxSealers} keys");
+        return sealers.GroupBy(sealer => sealer).FirstOrDefault(same => same.Count() > 1) is { Key: var twice }
+            ? throw new FormatException($"{field} = {twice} twice; accepted: distinct keys")
+            : sealers;
+    }
+
+    /// <summary>Reads an amount in units. It is a number or a string, because some programs write long numbers with rounding errors.</summary>
+    private static ulong ReadCoins(JsonElement value, string field, ulong least, ulong most, string accepted)
+    {
+        var text = value.ValueKind == JsonValueKind.Number ? value.GetRawText() : ReadText(value, field, _ => true, accepted);
+        return TryReadUnits(text, out var units) && units >= least && units <= most ? units : throw Wrong(field, value, accepted);
+    }
+
+    /// <summary>Reads a decimal number with an optional exponent, such as 1.5 or 1e6, as units. Computes with digits, because a double would lose units.</summary>
+    private static bool TryReadUnits(string text, out ulong units)
+    {
+        units = 0;
+        var (number, exponent) = (text.Split('e', 'E'), 0);
+        if (number.Length > 2 || (number.Length == 2 && !int.TryParse(number[1], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out exponent))) return false;
+        var parts = number[0].Split('.');
+        if (parts.Length > 2 || !Array.TrueForAll(parts, part => part.Length > 0 && part.All(char.IsAsciiDigit))) return false;
+
+        var digits = string.Concat(parts);
+        var significant = digits.TrimEnd('0');
+        var zeros = (long)exponent + UnitDecimals + parts[0].Length - significant.Length;   // after the significant digits
+        significant = significant.TrimStart('0');
+        if (significant.Length == 0) return true;
+        return zeros >= 0 && significant.Length + zeros < MaxUnitDigits && ulong.TryParse(significant + new string('0', (int)zeros), CultureInfo.InvariantCulture, out units);
+    }
+
+    private static bool IsSymbol(string symbol) => symbol.Length is >= 1 and <= MaxSymbolLength && char.IsAsciiLetterUpper(symbol[0])
+        && symbol.All(letter => char.IsAsciiLetterUpper(letter) || char.IsAsciiDigit(letter));
+
+    private static bool IsName(string name) =>
+        name.Length is >= 1 and <= MaxNameLength && name.All(letter => char.IsAsciiLetterLower(letter) || char.IsAsciiDigit(letter) || letter == '-');
+
+    private static long ReadNumber(JsonElement value, string field, long least, long most, string accepted) =>
+        value.ValueKind == JsonValueKind.Number && value.TryGetInt64(out var number) && number >= least && number <= most
+            ? number
+            : throw Wrong(field, value, accepted);
+
+    private static string ReadText(JsonElement value, string field, Predicate<string> isValid, string accepted) =>
+        value.ValueKind == JsonValueKind.String && value.GetString()!.Trim() is var text && isValid(text) ? text : throw Wrong(field, value, accepted);
+
+    /// <summary>Returns the entries of a list with their names. A missing list is empty.</summary>
+    private static IEnumerable<(JsonElement Value, string Field)> ReadList(JsonElement list, string field) => list.ValueKind switch
+    {
+        JsonValueKind.Array => list.EnumerateArray().Select((value, i) => (value, string.Create(CultureInfo.InvariantCulture, $"{field}[{i}]"))),
+        JsonValueKind.Undefined or JsonValueKind.Null => [],
+        _ => throw Wrong(field, list, "a list in [ ]"),
+    };
+
+    private static FormatException Wrong(string field, JsonElement value, string accepted) => new($"{field} = {Show(value)}; accepted: {accepted}");
+
+    private static string Show(JsonElement value) => value.ValueKind switch
+    {
+        JsonValueKind.Array => "a list",
+        JsonValueKind.Object => "an object",
+        JsonValueKind.String => $"\"{Show(value.GetString()!)}\"",
+        _ => Show(value.GetRawText()),
+    };
+
+    /// <summary>Returns the beginning of a text, with control characters as escape codes, because a terminal would obey them.</summary>
+    private static string Show(string text)
+    {
+        var shown = new StringBuilder();
+        foreach (var letter in text.Take(MaxShown))
+        {
+            if (char.IsControl(letter) || char.GetUnicodeCategory(letter) == UnicodeCategory.Format) shown.Append(CultureInfo.InvariantCulture, $"\\u{(int)letter:x4}");
+            else shown.Append(letter);
+        }
+
+        return text.Length <= MaxShown ? shown.ToString() : shown.Append(CultureInfo.InvariantCulture, $"... ({text.Length} characters)").ToString();
+    }
+
+    private static decimal? ToCoins(ulong? units) => units / (decimal)Constants.UnitsPerBloom;
+
+    private static string[] ToText(IEnumerable<Hash256> sealers) => [.. sealers.Select(sealer => sealer.ToString())];
+
+    private sealed record KnownFile(byte[] Json, NetworkDefinition Definition);
+
+    /// <summary>The fields of a JSON object. An optional field that is missing is undefined.</summary>
+    private sealed class Fields
+    {
+        private readonly Dictionary<string, JsonElement> _values = new(StringComparer.Ordinal);
+
+        public Fields(JsonElement value, string path, string[] required, string[] optional)
+        {
+            var accepted = string.Join(", ", required.Concat(optional));
+            if (value.ValueKind != JsonValueKind.Object) throw new FormatException($"{(path.Length == 0 ? "the file" : path[..^1])} = {Show(value)}; accepted: an object in {{ }} with {accepted}");
+            foreach (var field in value.EnumerateObject())
+            {
+                if (!required.Contains(field.Name) && !optional.Contains(field.Name)) throw new FormatException($"{path}{Show(field.Name)} is not a field; accepted: {accepted}");
+                if (!_values.TryAdd(field.Name, field.Value)) throw new FormatException($"{path}{field.Name} is there twice; accepted: one value");
+            }
+
+            if (required.FirstOrDefault(name => !_values.ContainsKey(name)) is { } missing) throw new FormatException($"{path}{missing} is missing");
+        }
+
+        public JsonElement this[string name] => _values.GetValueOrDefault(name);
+
+        public bool Has(string name) => _values.ContainsKey(name);
+    }
+}
+
+/// <summary>The definition file as it is written.</summary>
+internal sealed record WrittenDefinition(
+    string Name, uint GenesisTime, uint BlockTime, string[] Sealers, decimal? Reward, WrittenAllocation[]? Allocations, uint? IdleTime, string? Symbol,
+    WrittenChange[]? Changes, IReadOnlyList<string>? Seeds);
+
+/// <summary>An entry of <c>allocations</c> in the definition file.</summary>
+internal sealed record WrittenAllocation(string Address, decimal Amount);
+
+/// <summary>An entry of <c>changes</c> in the definition file.</summary>
+internal sealed record WrittenChange(int Height, string[]? Sealers, decimal? Reward);
+
+[JsonSerializable(typeof(WrittenDefinition))]
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, WriteIndented = true)]
+internal sealed partial class WrittenContext : JsonSerializerContext;

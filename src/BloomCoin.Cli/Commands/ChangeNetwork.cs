@@ -1,0 +1,114 @@
+using System.CommandLine;
+using System.Text;
+using BloomCoin.Chain;
+using BloomCoin.Cli.Http;
+using BloomCoin.Cli.Terminal;
+using BloomCoin.Client.Facts;
+using static System.FormattableString;
+
+namespace BloomCoin.Cli.Commands;
+
+/// <summary>bloom network change FILE: adds the next entry of <c>changes</c> to a definition, for a height that the running network has not reached.</summary>
+internal static class ChangeNetwork
+{
+    private const string Description = """
+        Changes the sealers or the reward of a running network from a height on, and says who needs the new file by when. A node of the network says how high
+        its chain is. The command rewrites the definition without comments.
+        """;
+
+    private const string Example = "bloom network change shop/network.json --reward 0";
+
+    private static readonly TimeSpan UsualNotice = TimeSpan.FromHours(1);
+
+    public static Verb Create(CommandContext context, NodeOption node)
+    {
+        var file = new Argument<string>("FILE") { Description = "The network definition." };
+        var added = new Option<string[]>("--add") { Description = "The key of a new sealer: the address that bloom keygen prints. Repeat the option to name several.", HelpName = "KEY" };
+        var removed = new Option<string[]>("--remove") { Description = "The key of a sealer that was lost or stolen.", HelpName = "KEY" };
+        var reward = NetworkCommand.AmountOption("--reward", "The coins that each block creates for its sealer.");
+        var notice = new Option<TimeSpan?>("--after")
+        {
+            Description = "The time that everybody has to replace the file. When no block can be added any more, choose 1s, for the next block. [default: 1h]",
+            HelpName = "TIME",
+            CustomParser = DurationParser.Parse,
+        };
+        var command = new Verb("change", Description, Example) { file, added, removed, reward, notice };
+        command.Validators.Add(result =>
+        {
+            if (result.GetResult(added) is null && result.GetResult(removed) is null && result.GetResult(reward) is null)
+                result.AddError("say what changes, with --add, --remove or --reward");
+        });
+        command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
+        {
+            var path = parsed.GetRequiredValue(file);
+            var (before, fault) = File.Exists(path) ? NetworkName.Read(path) : (null, "there is no such file");
+            if (before is null) return context.End(ExitCode.Unusable, $"cannot use {path}: {fault}");
+            var network = await api.Get("network", ApiJson.Default.NetworkFacts, cancellation);
+            if (network.Genesis != before.GenesisHash.ToString())
+                return context.End(ExitCode.Refused, $"the node is on another network, {network.Name}: name a node of {before.Name} with --node");
+
+            var definition = before.Definition!;
+            var (sealers, wrong) = Replace(definition.SealersAt(int.MaxValue), parsed.GetValue(removed) ?? [], parsed.GetValue(added) ?? []);
+            if (wrong is not null) return context.End(ExitCode.Unusable, wrong);
+
+            var sync = await api.Get("sync", ApiJson.Default.SyncFacts, cancellation);
+            var (tip, blocks) = (Math.Max(sync.Height, sync.HeaderHeight), (int)Math.Ceiling((parsed.GetValue(notice) ?? UsualNotice) / before.BlockTime));
+            var height = Math.Max(tip + blocks, definition.Changes is [.., var last] ? last.Height + 1 : 2);
+            var change = new SealerChange(height, sealers) { Reward = parsed.GetValue(reward) };
+            return Write(context, path, definition with { Changes = [.. definition.Changes, change] }, blocks: height - tip);
+        }, cancellation));
+        return command;
+    }
+
+    private static (List<Hash256> Sealers, string? Fault) Replace(IReadOnlyList<Hash256> before, string[] removed, string[] added)
+    {
+        var sealers = before.ToList();
+        foreach (var key in removed)
+        {
+            if (!AddressText.TryParse(key, out var sealer, out var fault) || !sealers.Remove(sealer)) return (sealers, $"--remove {key} {fault ?? "is not a sealer"}");
+        }
+
+        foreach (var key in added)
+        {
+            if (!AddressText.TryParse(key, out var sealer, out var fault)) return (sealers, $"--add {key} {fault}");
+            sealers.Add(sealer);
+        }
+
+        return (sealers, null);
+    }
+
+    /// <summary>Replaces the file at once, because nodes read it while they run. The last change is a number of blocks ahead.</summary>
+    private static int Write(CommandContext context, string path, NetworkDefinition definition, int blocks)
+    {
+        try
+        {
+            var json = Encoding.UTF8.GetBytes(definition.ToJson());
+            var facts = NetworkFacts.Of(ChainParameters.Sealed(NetworkDefinition.Parse(json)));   // fails if a value is not valid
+            File.WriteAllBytes(path + ".new", json);
+            File.Move(path + ".new", path, overwrite: true);
+            return context.Report($"changed {path}", sheet =>
+            {
+                var change = facts.Changes[^1];
+                sheet.Add("change", $"at height {change.Height}");
+                change.WriteTo(sheet);
+                if (change.Reward is { } reward) sheet.Add("reward", $"{sheet.Coins(reward)} a block");
+                var now = context.Time.GetUtcNow();
+                var idle = definition.IdleTime is { } pause ? Invariant($" While nobody pays, it can come as late as {now.AddSeconds((double)blocks * pause):yyyy-MM-dd HH:mm} UTC.") : "";
+                sheet.AddLine($"""
+
+                    Everybody who runs a node of {facts.Name} needs {path} before block {change.Height}.
+                    This block comes at {now.AddSeconds((double)blocks * definition.BlockTime):yyyy-MM-dd HH:mm} UTC at the earliest.{idle}
+                    Nodes read it without a restart. One that has the old file then refuses the blocks of others or loses its own, until it gets the new one.
+                    """);
+            });
+        }
+        catch (FormatException e)
+        {
+            return context.End(ExitCode.Unusable, Invariant($"cannot change the network: {e.Message}"));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return context.End(ExitCode.Unusable, BlockFile.Describe("write", path, e));
+        }
+    }
+}

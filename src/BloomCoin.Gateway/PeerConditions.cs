@@ -1,0 +1,92 @@
+using System.Net;
+using BloomCoin.Gateway.Blocks;
+using BloomCoin.Gateway.Listening;
+using BloomCoin.Gateway.Outbound;
+using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
+
+namespace BloomCoin.Gateway;
+
+/// <summary>Reports what this gateway learns from its peers and an operator must know.</summary>
+internal sealed class PeerConditions(
+    GatewayContext context, SessionRegistry sessions, Admission admission, BlockRelay blocks, ConfiguredPeers configured, OutboundPeers outbound,
+    SiloConditions conditions)
+{
+    /// <summary>The time for which a peer may be missing. A restart takes less, and a configured peer is dialled every 15 s.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    /// <summary>The largest harmless difference between clocks on a network whose rules allow more, as in Bitcoin Core.</summary>
+    private static readonly TimeSpan MaxClockDifference = TimeSpan.FromMinutes(10);
+
+    /// <summary>The time for which a block by an unknown sealer counts. On a quiet network, each of many sealers seals a block in hours.</summary>
+    private static readonly TimeSpan SealersCount = TimeSpan.FromHours(3);
+
+    /// <summary>The timestamp since which the cluster has had no peer.</summary>
+    private long _alone = context.Time.GetTimestamp();
+
+    /// <summary>Updates the conditions. Called once a second.</summary>
+    public void Beat()
+    {
+        if (admission.Others > 0 || sessions.AllEstablished.Any()) _alone = context.Time.GetTimestamp();
+        conditions.Report(ConditionKind.ClockDiffers, DescribeClock());
+        conditions.Report(ConditionKind.DefinitionOutdated, DescribeDefinition());
+        conditions.Report(ConditionKind.PeerUnreachable, DescribeMissing());
+    }
+
+    private string? DescribeClock()
+    {
+        var isSealed = context.Network.Definition is not null;
+        var allowed = isSealed ? TimeSpan.FromSeconds(context.Network.Rules.MaxSecondsAhead) : MaxClockDifference;
+        if (ClockDifference.Judge(sessions.Nodes.Select(session => session.Clock?.Lead).OfType<TimeSpan>(), allowed) is not { } difference) return null;
+        var isAhead = difference.Lead < TimeSpan.Zero;
+        var effect = !isSealed ? "" : isAhead ? ", which refuse its blocks" : ", whose blocks it refuses";
+        return $"the clock of this machine is {InWords(difference.Lead.Duration())} {(isAhead ? "ahead of" : "behind")} {difference.Agreeing} of {difference.Peers} peers{effect}: set the clock (NTP)";
+    }
+
+    /// <summary>
+    /// Names the sealers that peers know and this node's definition does not, whatever the height. A stranger can seal blocks with keys of its own, so one
+    /// trusted peer must have sent such a block, or two that this node dialled.
+    /// </summary>
+    private string? DescribeDefinition()
+    {
+        if (context.Network.Definition is not { } definition) return null;
+        var unknown =
+            (from session in sessions.AllEstablished
+             let sealer = blocks.Peers.Find(session)?.UnknownSealer
+             where sealer is not null && !definition.MaySeal(sealer.Key) && context.Time.GetElapsedTime(sealer.At) < SealersCount
+             group (session, sealer) by sealer.Key into same
+             where same.Any(one => one.session.IsTrusted) || same.DistinctBy(one => one.session.Account).Count() > 1
+             select (Key: $"{same.Key}"[..8] + "...", Height: same.Min(one => one.sealer.Height))).OrderBy(one => one.Height).ToList();
+        if (unknown.Count == 0) return null;
+        var file = context.Network.File is { } path ? $"definition {path}" : "definition";
+        return $"blocks of other nodes are sealed by {string.Join(" and ", unknown.Select(one => one.Key))}, which {(unknown.Count == 1 ? "is no sealer" : "are no sealers")} "
+            + $"at height {unknown[0].Height} in this node's {file}: get the new file";
+    }
+
+    private string? DescribeMissing()
+    {
+        var missing = configured.Missing.Select(peer => Describe("configured peer", peer));
+        if (context.Time.GetElapsedTime(_alone) >= Patience)
+            missing = missing.Concat(outbound.Seeds.Missing.Select(seed => Describe("seed", seed with { Since = Math.Max(seed.Since, _alone) })));
+        return string.Join("; ", missing.OfType<string>()) is { Length: > 0 } text ? text : null;
+    }
+
+    private string? Describe(string what, MissingPeer peer)
+    {
+        var (name, time) = (NameOf(peer.Name), context.Time.GetElapsedTime(peer.Since));
+        return peer.Cause.Reason == DisconnectReason.OtherNetwork ? $"{what} {name} belongs to another network: {peer.Cause.Detail}"
+            : time < Patience ? null
+            : $"{what} {name} cannot be reached for {InWords(time)}: {char.ToLowerInvariant(peer.Cause.Detail[0])}{peer.Cause.Detail[1..]}";
+    }
+
+    private static string NameOf(DnsEndPoint peer) => peer.Host.Contains(':', StringComparison.Ordinal) ? $"[{peer.Host}]:{peer.Port}" : $"{peer.Host}:{peer.Port}";
+
+    /// <summary>Returns a duration in the unit in which it has two digits or one, rounded down except for seconds.</summary>
+    private static string InWords(TimeSpan time) => time switch
+    {
+        { TotalSeconds: < 120 } => $"{time.TotalSeconds:0} s",
+        { TotalMinutes: < 120 } => $"{(int)time.TotalMinutes} minutes",
+        { TotalHours: < 48 } => $"{(int)time.TotalHours} hours",
+        _ => $"{(int)time.TotalDays} days",
+    };
+}

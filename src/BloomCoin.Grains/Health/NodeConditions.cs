@@ -1,0 +1,150 @@
+using System.Diagnostics.Metrics;
+using BloomCoin.Abstractions;
+using BloomCoin.Peering;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace BloomCoin.Grains.Health;
+
+/// <summary>The conditions of all silos of the node, in the memory of each. Logs those of this silo, and shows all as a metric.</summary>
+/// <remarks>
+/// Every two seconds the silos exchange their conditions through <see cref="IConditionsGrain"/>. While it cannot be reached, the last answer stays valid. During
+/// an upgrade the compute silos may not have this grain yet. A silo then knows only its own conditions.
+/// </remarks>
+public sealed class NodeConditions : BackgroundService
+{
+    /// <summary>The time between two exchanges.</summary>
+    public static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
+
+    private readonly SiloConditions _own;
+    private readonly ILocalSiloDetails _silo;
+    private readonly ISiloStatusOracle _silos;
+    private readonly IGrainFactory _grains;
+    private readonly TimeProvider _time;
+    private readonly ILogger<NodeConditions> _log;
+
+    /// <summary>The conditions of this silo that the log has as begun.</summary>
+    private IReadOnlyList<SiloCondition> _logged = [];
+
+    private volatile SiloReport[] _others = [];
+
+    public NodeConditions(
+        SiloConditions own, ILocalSiloDetails silo, ISiloStatusOracle silos, IGrainFactory grains, IMeterFactory meters, TimeProvider time, ILogger<NodeConditions> log)
+    {
+        (_own, _silo, _silos, _grains, _time, _log) = (own, silo, silos, grains, time, log);
+        meters.CreateBloomMeter().CreateObservableGauge(
+            "bloom.node.condition",
+            () =>
+            {
+                var active = Active.Select(condition => condition.Kind).ToHashSet();
+                return Enum.GetValues<ConditionKind>().Select(
+                    kind => new Measurement<int>(active.Contains(kind) ? 1 : 0, new KeyValuePair<string, object?>("condition", kind.ToString())));
+            },
+            "{node}",
+            "1 while a condition that needs an operator holds on any silo, otherwise 0.");
+    }
+
+    /// <summary>The conditions that hold now, the most serious first.</summary>
+    public IReadOnlyList<NodeCondition> Active => NodeCondition.Merge(Report(), _others);
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        using var timer = new PeriodicTimer(Period, _time);
+        while (await timer.WaitForNextTickAsync(stoppingToken))
+        {
+            LogChanges();
+            await Exchange(stoppingToken);
+        }
+    }
+
+    private void LogChanges()
+    {
+        var active = _own.Active;
+        foreach (var condition in active.ExceptBy(_logged.Select(Identify), Identify)) _log.ConditionBegan(condition.Kind, condition.Text);
+        foreach (var condition in _logged.ExceptBy(active.Select(Identify), Identify)) _log.ConditionEnded(condition.Kind);
+        _logged = active;
+    }
+
+    private static (ConditionKind Kind, DateTimeOffset Since) Identify(SiloCondition condition) => (condition.Kind, condition.Since);
+
+    private async Task Exchange(CancellationToken stopping)
+    {
+        if (_silos.GetApproximateSiloStatuses(onlyActive: true).Count < 2)
+        {
+            _others = [];   // a node of one silo has nobody to ask
+            return;
+        }
+
+        try
+        {
+            var node = await _grains.GetGrain<IConditionsGrain>(IConditionsGrain.Key).Report(Report()).WaitAsync(Period, _time, stopping);
+            var others = node.Silos.Where(silo => !silo.Silo.Equals(_silo.SiloAddress));
+            _others = [.. node.IsSettled ? others : others.UnionBy(_others, silo => silo.Silo)];
+        }
+        catch (Exception exception)
+        {
+            _log.ConditionsNotExchanged(exception);
+        }
+    }
+
+    private SiloReport Report() =>
+        new(_silo.SiloAddress, _silo.Name, [.. _own.Active.Select(condition => new ReportedCondition((int)condition.Kind, condition.Text))]);
+}
+
+/// <summary>A condition that holds on one or more silos of the node.</summary>
+/// <param name="Kind">The kind.</param>
+/// <param name="Text">The cause and what to do, in one line. Begins with the names of the silos if the condition concerns only some of them.</param>
+/// <param name="IsHere">Whether it holds on this silo.</param>
+public sealed record NodeCondition(ConditionKind Kind, string Text, bool IsHere)
+{
+    /// <summary>The text for everybody, without the addresses of peers.</summary>
+    public string PublicText => Kind == ConditionKind.PeerUnreachable ? "a configured peer cannot be reached; bloom status names it with the node's token" : Text;
+
+    /// <summary>Joins what several silos report in the same words, so that all silos show the same.</summary>
+    /// <param name="here">The conditions of this silo.</param>
+    /// <param name="others">Those of the others.</param>
+    public static IReadOnlyList<NodeCondition> Merge(SiloReport here, IReadOnlyList<SiloReport> others) =>
+    [
+        .. from silo in others.Prepend(here)
+           from condition in silo.Conditions
+           group silo by ((ConditionKind)condition.Kind, condition.Text) into same
+           let kind = same.Key.Item1
+           let isOfAll = kind.ConcernsNode() || same.Count() > others.Count
+           let text = isOfAll ? same.Key.Text : $"{string.Join(", ", same.Select(silo => silo.Name).Order(StringComparer.Ordinal))}: {same.Key.Text}"
+           orderby kind, text
+           select new NodeCondition(kind, text, same.Contains(here)),
+    ];
+}
+
+/// <inheritdoc cref="IConditionsGrain"/>
+[OnCompute]
+internal sealed class ConditionsGrain(ISiloStatusOracle silos, TimeProvider time) : Grain, IConditionsGrain
+{
+    private readonly LiveReports _live = new(silo => silos.GetApproximateSiloStatus(silo) == SiloStatus.Dead, time);
+
+    public Task<NodeReport> Report(SiloReport silo) => Task.FromResult(_live.Take(silo));
+}
+
+/// <summary>The last report of each live silo. Not thread-safe.</summary>
+/// <param name="isDead">Returns whether a silo is known to be dead.</param>
+/// <param name="time">The clock.</param>
+internal sealed class LiveReports(Func<SiloAddress, bool> isDead, TimeProvider time)
+{
+    /// <summary>A silo is removed if it has not reported for this long, which is five regular reports.</summary>
+    public static readonly TimeSpan Forgotten = TimeSpan.FromSeconds(10);
+
+    private readonly Dictionary<SiloAddress, (SiloReport Report, long Heard)> _silos = [];
+    private readonly long _born = time.GetTimestamp();
+
+    /// <summary>Stores a report, removes silos that are dead or have stopped reporting, and returns the others.</summary>
+    public NodeReport Take(SiloReport report)
+    {
+        _silos[report.Silo] = (report, time.GetTimestamp());
+        foreach (var (silo, (_, heard)) in _silos)
+        {
+            if (time.GetElapsedTime(heard) >= Forgotten || isDead(silo)) _silos.Remove(silo);
+        }
+
+        return new NodeReport([.. _silos.Values.Select(one => one.Report)], time.GetElapsedTime(_born) >= Forgotten);
+    }
+}

@@ -1,0 +1,123 @@
+using System.Data.Common;
+using BloomCoin.Peering;
+using Microsoft.Data.Sqlite;
+
+namespace BloomCoin.Grains.Storage;
+
+/// <summary>The data source of one SQLite file. Its pooled connections all get the same pragmas.</summary>
+public sealed class SqliteDataSource : DbDataSource
+{
+    /// <summary>Seconds that a command waits for a lock before it fails with SQLITE_BUSY.</summary>
+    private const int LockTimeout = 5;
+
+    private readonly string _file;
+    private readonly string _pragmas;
+
+    /// <summary>Stays true until the process ends, because its connections keep the old file open.</summary>
+    private volatile bool _isLost;
+
+    private SqliteDataSource(string file, string pragmas)
+    {
+        (_file, _pragmas) = (file, pragmas);
+        ConnectionString = new SqliteConnectionStringBuilder
+        {
+            DataSource = file,
+            Mode = SqliteOpenMode.ReadWrite,   // a deleted file must not be replaced by an empty one while the node runs
+            Pooling = true,
+            ForeignKeys = true,
+            DefaultTimeout = LockTimeout,
+        }.ToString();
+    }
+
+    public override string ConnectionString { get; }
+
+    /// <summary>Creates the data source of the chain. A commit is on the disk when it returns (synchronous=FULL).</summary>
+    /// <remarks>
+    /// Blocks are indexed by hash, so each append changes random pages. They are copied from the write-ahead log into the database when the log has 32 MB
+    /// instead of 4, and a page that many appends changed is then copied once.
+    /// </remarks>
+    public static SqliteDataSource ForChain(string file) => new(file, "PRAGMA busy_timeout=5000; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=8000;");
+
+    /// <summary>
+    /// Creates the data source of Orleans' tables. A commit survives a crash of the process; a power failure may roll back the last
+    /// commits, but never leaves half of one (synchronous=NORMAL). This allows several thousand grain writes a second, because they need no
+    /// fsync each.
+    /// </summary>
+    public static SqliteDataSource ForOrleans(string file) => new(file, "PRAGMA busy_timeout=5000; PRAGMA synchronous=NORMAL;");
+
+    /// <summary>Creates a data source with other pragmas, for tests that make a file fail.</summary>
+    internal static SqliteDataSource WithPragmas(string file, string pragmas) => new(file, pragmas);
+
+    /// <summary>
+    /// Creates the file if it does not exist, and switches it to a write-ahead log, so that readers and the writer do not block each other. The setting is stored in
+    /// the file.
+    /// </summary>
+    public async Task Create(CancellationToken cancellation)
+    {
+        await using var connection = new SqliteConnection(new SqliteConnectionStringBuilder(ConnectionString) { Mode = SqliteOpenMode.ReadWriteCreate, Pooling = false }.ToString());
+        await connection.OpenAsync(cancellation);
+        await using var command = connection.CreateCommand();
+        command.CommandText = "PRAGMA journal_mode=WAL";
+        await command.ExecuteNonQueryAsync(cancellation);
+    }
+
+    /// <summary>
+    /// Must be called before a write. Open connections could still write to a file that was deleted or replaced, and their data would be lost at the end of the process.
+    /// </summary>
+    /// <param name="isSame">False if the file at this path is known to be another one now.</param>
+    /// <exception cref="ChainStoreException">The file was deleted or replaced since it was opened.</exception>
+    public void RequireFile(bool isSame = true)
+    {
+        _isLost |= !isSame || !File.Exists(_file);
+        if (!_isLost) return;
+        throw new ChainStoreException(
+            "the database was deleted or replaced while the node runs: stop the node, restore a backup if there is one, and start the node again", isTransient: false, null)
+        {
+            Condition = ConditionKind.DatabaseDeleted,
+        };
+    }
+
+    /// <summary>Opens the file that is at the path now, unlike a pooled connection, which may have another one open.</summary>
+    public SqliteConnection OpenAgain()
+    {
+        var connection = new Connection(new SqliteConnectionStringBuilder(ConnectionString) { Pooling = false }.ToString(), _pragmas);
+        connection.Open();
+        return connection;
+    }
+
+    /// <inheritdoc cref="DbDataSource.OpenConnection"/>
+    public new SqliteConnection OpenConnection() => (SqliteConnection)base.OpenConnection();
+
+    protected override DbConnection CreateDbConnection() => new Connection(ConnectionString, _pragmas);
+
+    protected override void Dispose(bool disposing)
+    {
+        if (disposing)
+        {
+            using var connection = new SqliteConnection(ConnectionString);
+            SqliteConnection.ClearPool(connection);
+        }
+
+        base.Dispose(disposing);
+    }
+
+    protected override async ValueTask DisposeAsyncCore()
+    {
+        Dispose(disposing: true);
+        await base.DisposeAsyncCore();
+    }
+
+    /// <summary>Runs the pragmas whenever it opens, because SQLite keeps them per connection and not in the file.</summary>
+    private sealed class Connection(string connectionString, string pragmas) : SqliteConnection(connectionString)
+    {
+        public override void Open()
+        {
+            base.Open();
+            using var command = CreateCommand();
+#pragma warning disable CA2100 // The text is a constant of this class or of a test.
+            command.CommandText = pragmas;
+#pragma warning restore CA2100
+            command.ExecuteNonQuery();
+        }
+    }
+}

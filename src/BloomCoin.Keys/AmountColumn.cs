@@ -1,0 +1,65 @@
+using System.Text.RegularExpressions;
+using BloomCoin.Chain;
+
+namespace BloomCoin.Keys;
+
+/// <summary>Reads the amounts of a table as spreadsheets write them: with a decimal point or comma, and with groups of three digits.</summary>
+/// <remarks>1.234 can be a number with decimals or with thousands. It is accepted only if the other amounts show which of the two it is.</remarks>
+internal sealed partial class AmountColumn
+{
+    /// <summary>The decimal mark of the column; null if its amounts show none, or both.</summary>
+    private readonly char? _mark;
+
+    public AmountColumn(IEnumerable<string> cells)
+    {
+        var marks = cells.Select(cell => Number().Match(Clean(cell))).Where(number => number.Success && !IsAmbiguous(number)).Select(MarkOf).Where(mark => mark is not null).Distinct().ToList();
+        _mark = marks.Count == 1 ? marks[0] : null;
+    }
+
+    /// <summary>Reads an amount in units.</summary>
+    /// <returns>What is wrong with it, or null.</returns>
+    public string? Read(string cell, out ulong units)
+    {
+        units = 0;
+        var text = Clean(cell);
+        if (Scientific().IsMatch(text)) return $"{cell} may have been rounded: let the spreadsheet show the amount with 8 decimals";
+        var number = Number().Match(text);
+        if (!number.Success) return $"{cell} is not {Amount.Form}";
+
+        var (whole, fraction) = (string.Concat(number.Groups["whole"].Value.Where(char.IsAsciiDigit)), number.Groups["fraction"].Value);
+        if (IsAmbiguous(number))
+        {
+            if (_mark is null) return $"{cell} can be {whole}{fraction} or {whole}.{fraction}: write {whole}{fraction} or {whole}.{fraction}0";
+            if (_mark != MarkOf(number)) (whole, fraction) = (whole + fraction, "");
+        }
+
+        return Amount.TryParse(fraction.Length == 0 ? whole : $"{whole}.{fraction}", out units) ? null : $"{cell} is not {Amount.Form}";
+    }
+
+    /// <summary>Returns the decimal mark that a number has, or that it must have because the other one separates its thousands.</summary>
+    private static char? MarkOf(Match number) => number.Groups["mark"] is { Success: true } mark ? mark.ValueSpan[0]
+        : number.Groups["group"] is { Success: true, Value: "." } ? ','
+        : number.Groups["group"] is { Success: true, Value: "," } ? '.'
+        : null;
+
+    private static bool IsAmbiguous(Match number) =>
+        !number.Groups["group"].Success && number.Groups["fraction"].Length == 3 && number.Groups["whole"].Value is [not '0'] or [not '0', _] or [not '0', _, _];
+
+    /// <summary>Removes blanks around an amount, and the name of the coin.</summary>
+    private static string Clean(string cell) => Coin().Replace(cell.Trim(), "");
+
+    /// <summary>Digits, or groups of three with one separator, and decimals after another one. A point or comma separates groups only if it occurs twice or before decimals.</summary>
+    [GeneratedRegex(
+        @"^((?<whole>[0-9]{1,3}(?<group>[ '’\u00a0\u2009\u202f])[0-9]{3}(\k<group>[0-9]{3})*)((?<mark>[.,])(?<fraction>[0-9]+))?"
+        + @"|(?<whole>[0-9]{1,3}(?<group>[.,])[0-9]{3}(\k<group>[0-9]{3})+)"
+        + @"|(?<whole>[0-9]{1,3}(?<group>[.,])[0-9]{3}(\k<group>[0-9]{3})*)(?!\k<group>)(?<mark>[.,])(?<fraction>[0-9]+)"
+        + @"|(?<whole>[0-9]+)((?<mark>[.,])(?<fraction>[0-9]+))?)$",
+        RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex Number();
+
+    [GeneratedRegex(@"^[0-9]+([.,][0-9]+)?[eE][+-]?[0-9]+$", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex Scientific();
+
+    [GeneratedRegex(@"\s*BLOOM$", RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase, 1000)]
+    private static partial Regex Coin();
+}

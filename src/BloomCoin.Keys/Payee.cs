@@ -1,0 +1,75 @@
+using System.Diagnostics.CodeAnalysis;
+using BloomCoin.Chain;
+
+namespace BloomCoin.Keys;
+
+/// <summary>Who gets how much, and what for.</summary>
+/// <param name="Address">The address to pay.</param>
+/// <param name="Amount">The amount in units.</param>
+/// <param name="Reference">What the payment is for (spec/payments 2); null for no reference.</param>
+public sealed record Payee(Hash256 Address, ulong Amount, string? Reference = null)
+{
+    /// <summary>The first 8 digits of the genesis hash of the network on which the payee wants the money; null if that was not said.</summary>
+    public string? Network { get; init; }
+
+    /// <summary>Returns the outputs with which a transaction pays the payee: the amount, and the reference if there is one.</summary>
+    /// <exception cref="InvalidOperationException">Readers would not show the reference.</exception>
+    public TransactionOutput[] ToOutputs()
+    {
+        if (Reference is null) return [new(Amount, Address)];
+        if (!PaymentReference.TryWrite(Reference, out var text, out var fault)) throw new InvalidOperationException($"the reference {fault}");
+        return [new(Amount, Address), .. text];
+    }
+
+    /// <summary>Returns why one of the payees, who wants the money on another network, cannot be paid; null if all can.</summary>
+    /// <param name="payees">The payees.</param>
+    /// <param name="name">The name of the payer's network.</param>
+    /// <param name="genesis">The genesis hash of the payer's network.</param>
+    public static string? RefuseNetwork(IEnumerable<Payee> payees, string name, string genesis) =>
+        payees.Select(payee => PaymentRequest.RefuseNetwork(payee.Network, name, genesis)).FirstOrDefault(fault => fault is not null);
+
+    /// <summary>Returns the order that pays all payees in one transaction.</summary>
+    public static PaymentOrder Order(IReadOnlyList<Payee> payees, PaymentFee fee, Hash256 change) =>
+        new(payees[0].Address, payees[0].Amount, fee, change) { More = [.. payees.SelectMany(payee => payee.ToOutputs()).Skip(1)] };
+
+    /// <summary>Creates a transaction that pays the first payees, as many as it has room for.</summary>
+    /// <param name="purse">The coins.</param>
+    /// <param name="payees">The payees, at least one.</param>
+    /// <param name="fee">The miner's fee.</param>
+    /// <param name="change">The address that receives the change.</param>
+    /// <param name="payment">The transaction.</param>
+    /// <param name="count">The number of payees that it pays.</param>
+    /// <param name="refusal">Why the first payees cannot be paid.</param>
+    public static bool TryPay(
+        Purse purse, IReadOnlyList<Payee> payees, PaymentFee fee, Hash256 change,
+        [NotNullWhen(true)] out Payment? payment, out int count, [NotNullWhen(false)] out PaymentRefusal? refusal)
+    {
+        var length = Payment.LengthOf(inputs: 1, outputs: 1);
+        for (count = 0; count < payees.Count; count++)
+        {
+            length += payees[count].ToOutputs().Length * TransactionOutput.Length;
+            if (length > Payment.MaxLength) break;
+        }
+
+        // More coins need more room, and leave less for payees.
+        for (; ; count -= (count + 7) / 8)
+        {
+            if (Payment.TryBuild(purse, Order([.. payees.Take(count)], fee, change), out payment, out refusal)) return true;
+            if (refusal.Fault != PaymentFault.TooManyInputs || count == 1) return false;
+        }
+    }
+
+    /// <summary>Computes the fee for paying all payees, if no other payment is made meanwhile.</summary>
+    public static bool TryEstimate(
+        Purse purse, IReadOnlyList<Payee> payees, PaymentFee fee, Hash256 change, out UInt128 whole, [NotNullWhen(false)] out PaymentRefusal? refusal)
+    {
+        (whole, refusal) = (0, null);
+        for (var paid = 0; paid < payees.Count;)
+        {
+            if (!TryPay(purse, [.. payees.Skip(paid)], fee, change, out var payment, out var count, out refusal)) return false;
+            (paid, whole, purse) = (paid + count, whole + payment.Fee, purse.After(payment));
+        }
+
+        return true;
+    }
+}

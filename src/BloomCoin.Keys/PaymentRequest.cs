@@ -1,0 +1,118 @@
+using System.Diagnostics.CodeAnalysis;
+using BloomCoin.Chain;
+
+namespace BloomCoin.Keys;
+
+/// <summary>
+/// Whom to pay, as people type or copy it: an address, or a link such as bloom:ADDRESS?amount=12.5&amp;reference=INV-42 (spec/payments 3), which can also say how
+/// much and what for.
+/// </summary>
+/// <param name="Address">The address to pay.</param>
+public sealed record PaymentRequest(Hash256 Address)
+{
+    private const string Scheme = "bloom:", Required = "req-";
+
+    /// <summary>The requested amount in units; null if the payer chooses it.</summary>
+    public ulong? Amount { get; init; }
+
+    /// <summary>What the payment is for; null if the payer says it.</summary>
+    public string? Reference { get; init; }
+
+    /// <summary>The first 8 digits of the genesis hash of the network; null if any network will do.</summary>
+    public string? Network { get; init; }
+
+    /// <summary>Returns the digits that name a network in a link.</summary>
+    public static string NetworkOf(Hash256 genesis) => genesis.ToString()[..8];
+
+    /// <summary>Returns why somebody who wants the money on one network cannot be paid on another; null if it is the same, or if any will do.</summary>
+    /// <param name="wanted">The digits that name the payee's network.</param>
+    /// <param name="name">The name of the payer's network.</param>
+    /// <param name="genesis">The genesis hash of the payer's network.</param>
+    public static string? RefuseNetwork(string? wanted, string name, string genesis) => wanted is null || genesis.StartsWith(wanted, StringComparison.Ordinal)
+        ? null
+        : $"the payment link is for the network {wanted}, and this node is on {name}, {genesis[..8]}";
+
+    /// <summary>Reads an address, a link, or the address of a wallet page that opens a link.</summary>
+    /// <param name="text">The text.</param>
+    /// <param name="request">The request.</param>
+    /// <param name="fault">What is wrong, as the end of a sentence that begins with the text.</param>
+    public static bool TryParse(string text, [NotNullWhen(true)] out PaymentRequest? request, [NotNullWhen(false)] out string? fault)
+    {
+        request = null;
+        if (text.StartsWith("http", StringComparison.OrdinalIgnoreCase) && text.IndexOf('#', StringComparison.Ordinal) is > 0 and var end) text = text[(end + 1)..];
+        var isLink = text.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase);
+        var parts = (isLink ? text[Scheme.Length..] : text).Split('?', isLink ? 2 : 1);
+        if (!AddressText.TryParsePayee(parts[0], out var address, out fault))
+        {
+            if (isLink) fault = $"names nobody to pay: {parts[0]} {fault}";
+            return false;
+        }
+
+        var read = new PaymentRequest(address);
+        var names = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var parameter in parts.Length < 2 ? [] : parts[1].Split('&', StringSplitOptions.RemoveEmptyEntries))
+        {
+            var (name, value) = parameter.Split('=', 2) is [var first, var second] ? (Uri.UnescapeDataString(first), Uri.UnescapeDataString(second)) : (Uri.UnescapeDataString(parameter), "");
+            fault = !names.Add(name) ? $"has {name} twice" : Read(ref read, name, value);
+            if (fault is not null) return false;
+        }
+
+        request = read;
+        return true;
+    }
+
+    /// <summary>Combines the request with what the payer says.</summary>
+    /// <param name="amount">The amount in units; null if the payer says none.</param>
+    /// <param name="reference">The reference; null if the payer says none.</param>
+    /// <param name="payee">Whom to pay.</param>
+    /// <param name="fault">What is missing or contradicts the request.</param>
+    public bool TryComplete(ulong? amount, string? reference, [NotNullWhen(true)] out Payee? payee, [NotNullWhen(false)] out string? fault)
+    {
+        payee = null;
+        fault = (amount ?? Amount) is null ? "the amount is missing"
+            : amount is not null && Amount is not null && amount != Amount ? $"the link asks for {Keys.Amount.Format(Amount.Value)} coins, not for {Keys.Amount.Format(amount.Value)}"
+            : reference is not null && Reference is not null && reference != Reference ? $"the link has another reference: {Reference}"
+            : (this with { Amount = null, Reference = reference ?? Reference }).FindFault();
+        if (fault is not null) return false;
+        payee = new Payee(Address, (amount ?? Amount)!.Value, reference ?? Reference) { Network = Network };
+        return true;
+    }
+
+    /// <summary>Returns why nobody can pay as requested; null if that is possible.</summary>
+    public string? FindFault() =>
+        Reference is not null && !PaymentReference.TryWrite(Reference, out _, out var fault) ? $"the reference {fault}"
+        : Amount is { } amount ? Payment.CheckAmount(amount)?.Reason
+        : null;
+
+    /// <summary>Returns the link.</summary>
+    public override string ToString()
+    {
+        var parameters = new List<string>();
+        if (Amount is { } amount) parameters.Add($"amount={Keys.Amount.Format(amount).TrimEnd('0').TrimEnd('.')}");
+        if (Reference is not null) parameters.Add($"reference={Uri.EscapeDataString(Reference)}");
+        if (Network is not null) parameters.Add($"network={Network}");
+        return $"{Scheme}{AddressText.Format(Address)}{(parameters.Count > 0 ? "?" : "")}{string.Join('&', parameters)}";
+    }
+
+    /// <summary>Reads a parameter of a link, and returns what is wrong with it.</summary>
+    private static string? Read(ref PaymentRequest request, string name, string value)
+    {
+        switch (name)
+        {
+            case "amount":
+                if (!Keys.Amount.TryParse(value, out var amount)) return $"has the amount {value}, which is not {Keys.Amount.Form}";
+                request = request with { Amount = amount };
+                return null;
+            case "reference":
+                if (!PaymentReference.TryWrite(value, out _, out var fault)) return $"cannot be used: its reference {fault}";
+                request = request with { Reference = value };
+                return null;
+            case "network":
+                if (value.Length != 8 || !value.All(char.IsAsciiHexDigit)) return $"has the network {value}, which is not 8 hexadecimal digits";
+                request = request with { Network = value.ToLowerInvariant() };
+                return null;
+            default:
+                return name.StartsWith(Required, StringComparison.Ordinal) ? $"requires {name}, which this program does not know" : null;
+        }
+    }
+}

@@ -1,0 +1,69 @@
+namespace BloomCoin.Peering;
+
+/// <summary>What a peer shows of its clock: the time in its VERSION, and the timestamps of the blocks that it announces.</summary>
+/// <remarks>
+/// Each is kept with the monotonic time at which it arrived, so the difference follows at once when this machine's clock is set. A peer announces only blocks
+/// that are not too far ahead of its own clock. So a block tells that this machine's clock has fallen behind since the handshake, or that it is no longer ahead:
+/// a paused virtual machine, for example, loses time on both of its clocks. Written by one thread.
+/// </remarks>
+/// <param name="time">The clock.</param>
+public sealed class PeerClock(TimeProvider time)
+{
+    /// <summary>The time for which a block counts. The longest pause between two blocks of a sealed network is ten minutes.</summary>
+    public static readonly TimeSpan BlocksCount = TimeSpan.FromMinutes(15);
+
+    private Reading? _version, _block;
+
+    /// <summary>How far the peer's clock is ahead of this machine's; negative if it is behind, and null if the peer does not tell the time.</summary>
+    public TimeSpan? Lead
+    {
+        get
+        {
+            if (Volatile.Read(ref _version) is not { } version) return null;
+            var lead = LeadOf(version);
+            return Volatile.Read(ref _block) is { } block && IsRecent(block) && LeadOf(block) is var later && later > lead ? later : lead;
+        }
+    }
+
+    /// <summary>Records the timestamp of the peer's VERSION, in Unix seconds. A peer without a clock sends 0.</summary>
+    public void Told(ulong timestamp)
+    {
+        if (timestamp != 0) Volatile.Write(ref _version, Read((uint)Math.Min(timestamp, uint.MaxValue)));
+    }
+
+    /// <summary>Records the timestamp of a block that the peer announces on a sealed network, in Unix seconds.</summary>
+    public void Announced(uint timestamp)
+    {
+        var next = Read(timestamp);
+        if (_block is not { } known || !IsRecent(known) || next.Shown > known.Shown + time.GetElapsedTime(known.At, next.At)) Volatile.Write(ref _block, next);
+    }
+
+    private Reading Read(uint timestamp) => new(DateTimeOffset.FromUnixTimeSeconds(timestamp), time.GetTimestamp());
+
+    private TimeSpan LeadOf(Reading reading) => reading.Shown + time.GetElapsedTime(reading.At) - time.GetUtcNow();
+
+    private bool IsRecent(Reading block) => time.GetElapsedTime(block.At) < BlocksCount;
+
+    private sealed record Reading(DateTimeOffset Shown, long At);
+}
+
+/// <summary>The difference between this machine's clock and those of its peers.</summary>
+/// <param name="Lead">How far the peers' clocks are ahead; negative if they are behind.</param>
+/// <param name="Agreeing">The number of peers whose clocks differ in this direction by more than is allowed.</param>
+/// <param name="Peers">The number of peers that were compared.</param>
+public sealed record ClockDifference(TimeSpan Lead, int Agreeing, int Peers)
+{
+    /// <summary>Judges this machine's clock by the median, as Bitcoin Core does. The clock is never adjusted by it.</summary>
+    /// <param name="leads">The <see cref="PeerClock.Lead"/> of each trusted or outbound peer. Strangers can connect in any number, so they do not count.</param>
+    /// <param name="allowed">The difference that does no harm.</param>
+    /// <returns>Null while the clock is right, or not more than one peer says that it is wrong.</returns>
+    public static ClockDifference? Judge(IEnumerable<TimeSpan> leads, TimeSpan allowed)
+    {
+        var sorted = leads.Order().ToList();
+        if (sorted.Count < 2) return null;
+        var (low, high) = (sorted[(sorted.Count - 1) / 2], sorted[sorted.Count / 2]);   // the two middle values, or one twice
+        return low > allowed ? new ClockDifference(low, sorted.Count(lead => lead > allowed), sorted.Count)
+            : high < -allowed ? new ClockDifference(high, sorted.Count(lead => lead < -allowed), sorted.Count)
+            : null;
+    }
+}

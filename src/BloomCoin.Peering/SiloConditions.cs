@@ -1,0 +1,90 @@
+using System.Collections.Concurrent;
+
+namespace BloomCoin.Peering;
+
+/// <summary>
+/// What an operator must know about a silo: conditions that hold now, in words that name the cause and what to do. The parts of the silo report them here, and
+/// status, pages, log, metrics, alerts and /health/ready all show them from here, on all silos of the node.
+/// </summary>
+/// <param name="time">The clock.</param>
+public sealed class SiloConditions(TimeProvider time)
+{
+    /// <summary>The longest text. A message of a database or of a peer can be part of it.</summary>
+    public const int MaxLength = 1000;
+
+    private readonly ConcurrentDictionary<ConditionKind, SiloCondition> _active = new();
+
+    /// <summary>The conditions that hold now, the most serious first.</summary>
+    public IReadOnlyList<SiloCondition> Active => [.. _active.Values.OrderBy(condition => condition.Kind)];
+
+    /// <summary>Reports whether a condition holds. Call it as often as convenient: only a change has an effect.</summary>
+    /// <param name="kind">The condition.</param>
+    /// <param name="text">
+    /// One sentence without secrets that names the cause and what to do; null if the condition does not hold. Everybody who reaches the HTTP port can read it, except
+    /// that of <see cref="ConditionKind.PeerUnreachable"/>, which contains addresses.
+    /// </param>
+    public void Report(ConditionKind kind, string? text)
+    {
+        if (text is null) _active.TryRemove(kind, out _);
+        else _active.AddOrUpdate(kind, _ => new SiloCondition(kind, Line(text), time.GetUtcNow()), (_, before) => before with { Text = Line(text) });
+    }
+
+    private static string Line(string text) => new string([.. text.Take(MaxLength).Select(letter => char.IsControl(letter) ? ' ' : letter)]).Trim();
+}
+
+/// <summary>A condition that holds.</summary>
+/// <param name="Kind">The kind, which is also the label of the metric.</param>
+/// <param name="Text">The cause and what to do, in one sentence.</param>
+/// <param name="Since">When it began.</param>
+public sealed record SiloCondition(ConditionKind Kind, string Text, DateTimeOffset Since);
+
+/// <summary>The conditions, the most serious first. Silos exchange the numbers, so a number never gets another meaning.</summary>
+public enum ConditionKind
+{
+    /// <summary>The files of the database were deleted while the node runs.</summary>
+    DatabaseDeleted = 0,
+
+    /// <summary>The database does not answer.</summary>
+    DatabaseUnavailable = 1,
+
+    /// <summary>The database answers but cannot take a block, for example because its disk is full.</summary>
+    DatabaseReadOnly = 2,
+
+    /// <summary>Something holds the row of the tip, or a commit waits for a missing synchronous standby. The chain stands still.</summary>
+    TipHeld = 3,
+
+    /// <summary>The clock of this machine differs from those of the peers.</summary>
+    ClockDiffers = 10,
+
+    /// <summary>The chain stands still until more sealers run.</summary>
+    TooFewSealers = 11,
+
+    /// <summary>The database has lost blocks that it had acknowledged.</summary>
+    BlocksLost = 12,
+
+    /// <summary>A block was undone that enough sealers had confirmed.</summary>
+    ConfirmedBlockUndone = 13,
+
+    /// <summary>Two nodes seal with the same key.</summary>
+    SealerKeyTwice = 14,
+
+    /// <summary>The network's definition on this node is older than that of other nodes.</summary>
+    DefinitionOutdated = 15,
+
+    /// <summary>A configured peer cannot be reached.</summary>
+    PeerUnreachable = 16,
+
+    /// <summary>The chain goes on without this node's sealer.</summary>
+    NotSealing = 17,
+}
+
+/// <summary>What follows from a condition.</summary>
+public static class ConditionKinds
+{
+    /// <summary>Returns whether a silo cannot serve peers and requests meanwhile, so that it is not ready. With the other conditions it works, with a limitation.</summary>
+    public static bool PreventsWork(this ConditionKind kind) => kind < ConditionKind.ClockDiffers;
+
+    /// <summary>Returns whether a condition concerns the whole node, whichever silo has noticed it. The others concern the silo and its machine.</summary>
+    public static bool ConcernsNode(this ConditionKind kind) => kind
+        is ConditionKind.TooFewSealers or ConditionKind.BlocksLost or ConditionKind.ConfirmedBlockUndone or ConditionKind.SealerKeyTwice or ConditionKind.NotSealing;
+}

@@ -1,0 +1,92 @@
+using System.Text;
+using BloomCoin.Keys;
+
+namespace BloomCoin.Chain.Tests.Keys.Payments;
+
+public sealed class PayeeFileTests
+{
+    private const string Alice = "f8ec1bcac79f0864e618e456fc0937a99840fcf7f0ab9335e312ae888c1c2d20", Bob = "76a9dd4a16766a9e7aa89625800b2779199ac0dad51afd9e8ad6998fe0d10511";
+
+    private static readonly Payee[] Both = [new(Hash256.Parse(Alice), 1_250_000_000, "Miete, Müller"), new(Hash256.Parse(Bob), 100_000_000)];
+
+    public static TheoryData<string, byte[]> Saved => new()
+    {
+        { "commas", Utf8($"address,amount,reference\n{Alice},12.5,\"Miete, Müller\"\n{Bob},1,\n") },
+        { "semicolons, decimal comma, CRLF", Utf8($"address;amount;reference\r\n{Alice};12,5;Miete, Müller\r\n{Bob};1;\r\n") },
+        { "tabs in UTF-16", [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes($"Address\tAmount\tReference\r\n{Alice}\t12,50\tMiete, Müller\r\n{Bob}\t1,00\t\r\n")] },
+        { "a byte order mark, and another order", Utf8($"\ufeffreference;name;amount;address\nMiete, Müller;x;12.50000000;{Alice}\n;y;1;{Bob}") },
+        { "a title, empty rows and quotation marks", Utf8($"\"Payments, \"\"March\"\"\",,\n,,\n\"address\",\"amount\",\"reference\"\n\n\"{Alice}\",\"12,5\",\"Miete, Müller\"\n,,\n{Bob},\"1,0\",\n,,\n") },
+        { "links and the name of the coin", Utf8($"address;amount;reference\nbloom:{Alice}?amount=12.5;;Miete, Müller\n{Bob};1 BLOOM;\n") },
+    };
+
+    [Theory, MemberData(nameof(Saved))]
+    public void A_table_is_read_as_spreadsheets_save_it(string how, byte[] content)
+    {
+        var file = PayeeFile.Read(content);
+        Assert.True(file.Faults.Count == 0, $"{how}: {string.Join('\n', file.Faults)}");
+        Assert.Equal(Both, file.Payees);
+    }
+
+    [Theory]
+    [InlineData("12", 1_200_000_000), InlineData("12.5", 1_250_000_000), InlineData("12,5", 1_250_000_000), InlineData("0.125", 12_500_000), InlineData("0.00000001", 1)]
+    [InlineData("1.234,50", 123_450_000_000), InlineData("1,234.50", 123_450_000_000), InlineData("1'234.50", 123_450_000_000), InlineData("1 234,567", 123_456_700_000)]
+    [InlineData("1\u00a0234,5", 123_450_000_000), InlineData("1.234.567", 123_456_700_000_000), InlineData("1234.567", 123_456_700_000)]
+    public void An_amount_is_read_as_spreadsheets_write_it(string amount, ulong units)
+    {
+        var file = Read(amount);
+        Assert.Empty(file.Faults);
+        Assert.Equal(units, Assert.Single(file.Payees).Amount);
+    }
+
+    [Theory]
+    [InlineData("1.234", "line 2: 1.234 can be 1234 or 1.234: write 1234 or 1.2340")]
+    [InlineData("1,234", "line 2: 1,234 can be 1234 or 1.234: write 1234 or 1.2340")]
+    [InlineData("1E-05", "line 2: 1E-05 may have been rounded: let the spreadsheet show the amount with 8 decimals")]
+    [InlineData("-5", "line 2: -5 is not an amount in coins with up to 8 decimals, as in 1.5")]
+    [InlineData("1 2", "line 2: 1 2 is not an amount in coins with up to 8 decimals, as in 1.5")]
+    [InlineData("12.34,5", "line 2: 12.34,5 is not an amount in coins with up to 8 decimals, as in 1.5")]
+    [InlineData("0", "line 2: the amount is zero")]
+    [InlineData("", "line 2: the amount is missing")]
+    public void An_amount_that_is_ambiguous_or_none_is_refused_with_its_line(string amount, string fault) => Assert.Equal([fault], Read(amount).Faults);
+
+    [Theory]   // all amounts of a table have the same decimal mark
+    [InlineData("1.234", "2.5", 123_400_000), InlineData("1.234", "2,5", 123_400_000_000), InlineData("1,234", "2.000,5", 123_400_000)]
+    public void The_other_amounts_show_what_an_ambiguous_one_means(string amount, string other, ulong units)
+    {
+        var file = Read(amount, other);
+        Assert.Empty(file.Faults);
+        Assert.Equal(units, file.Payees[0].Amount);
+    }
+
+    [Fact]
+    public void Amounts_with_both_decimal_marks_leave_an_ambiguous_one_ambiguous() => Assert.Single(Read("1.234", "2.5", "2,5").Faults);
+
+    [Fact]
+    public void Every_faulty_line_is_named()
+    {
+        var file = PayeeFile.Read(Utf8($"address,amount\n{Alice},1\nTotal,1\n,1\n{Alice},12,50\n{Alice},1\n"));
+        Assert.Equal(
+            [
+                "line 3: Total is not an address of 64 hexadecimal digits", "line 4: the address is missing",
+                "line 5: it has 3 cells, and the row with the names 2",   // a decimal comma without quotation marks
+            ],
+            file.Faults);
+        Assert.Equal(["line 6 repeats line 2"], file.Repeated);
+    }
+
+    [Theory]
+    [InlineData("", "no row names the columns address and amount")]
+    [InlineData("address,amount\n", "it names nobody to pay")]
+    [InlineData("address,amount,amount\n", "line 1 names the column amount twice")]
+    [InlineData("address,amount\n\"x,1\n", "a quotation mark is not closed")]
+    [InlineData("PK\u0003\u0004", "it is a workbook: save the table as CSV")]
+    public void A_file_that_is_no_table_of_payees_is_refused(string text, string fault) => Assert.Equal([fault], PayeeFile.Read(Utf8(text)).Faults);
+
+    [Fact]   // they could be letters of any alphabet
+    public void Letters_in_an_older_encoding_are_refused() => Assert.Equal(
+        ["its letters are not in UTF-8: save it as \"CSV UTF-8\""], PayeeFile.Read(Encoding.Latin1.GetBytes($"address;amount;reference\n{Alice};1;Müller")).Faults);
+
+    private static PayeeFile Read(params string[] amounts) => PayeeFile.Read(Utf8("address;amount;reference\n" + string.Concat(amounts.Select((amount, i) => $"{Alice};{amount};{i}\n"))));
+
+    private static byte[] Utf8(string text) => Encoding.UTF8.GetBytes(text);
+}

@@ -1,0 +1,73 @@
+using BloomCoin.Chain;
+using BloomCoin.Cli.Tests.Fakes;
+
+namespace BloomCoin.Cli.Tests.Commands;
+
+/// <summary>bloom network change, with a node whose chain has height 9 and a block every five seconds.</summary>
+public sealed class ChangeNetworkTests : IDisposable
+{
+    private static readonly Hash256[] Keys = [.. Enumerable.Range(0, 4).Select(n => TestBlocks.VectorKey(n).Address)];
+
+    private static readonly NetworkDefinition Definition = new("shop", 1_735_689_600, 5, Keys[..3], [], []) { IdleTime = 300, Symbol = "SHOP" };
+
+    private readonly TestApp _app = new(new FakeNode([.. TestBlocks.Chain(10).Select(block => block.Bytes.ToArray())])) { Network = ChainParameters.Sealed(Definition) };
+
+    private readonly string _file;
+
+    public ChangeNetworkTests() => _file = _app.FileWith(System.Text.Encoding.UTF8.GetBytes(Definition.ToJson()));
+
+    public void Dispose() => _app.Dispose();
+
+    [Fact]
+    public async Task The_next_entry_is_for_a_height_that_leaves_everybody_time()
+    {
+        Assert.Equal(0, await _app.Run("network", "change", _file, "--remove", $"{Keys[1]}", "--add", $"{Keys[3]}"));
+        var change = Assert.Single(Read().Changes);
+        Assert.Equal((9 + 720, null), (change.Height, change.Reward));
+        Assert.Equal([Keys[0], Keys[2], Keys[3]], change.Sealers);
+        Assert.Contains(
+            $"""
+            Everybody who runs a node of shop needs {_file} before block 729.
+            This block comes at 2025-01-01 01:04 UTC at the earliest. While nobody pays, it can come as late as 2025-01-03 12:04 UTC.
+
+            """.ReplaceLineEndings(), _app.Output.ReplaceLineEndings(), StringComparison.Ordinal);
+
+        Assert.Equal(0, await _app.Run("network", "change", _file, "--reward", "1.5", "--after", "1s"));   // after the first change, on which it builds
+        Assert.Equal((730, 150_000_000ul), (Read().Changes[1].Height, Read().RewardAt(730)));
+        Assert.Equal(change.Sealers, Read().SealersAt(730));
+        Assert.Equal("1.50000000 SHOP a block", _app.Fact("reward"));
+        Assert.Equal(Definition.ComputeIdentity(), Read().ComputeIdentity());
+    }
+
+    [Theory]
+    [InlineData(2, "say what changes, with --add, --remove or --reward")]
+    [InlineData(2, "--remove KEY3 is not a sealer", "--remove", "KEY3")]
+    [InlineData(2, "--add key is not an address of 64 hexadecimal digits", "--add", "key")]
+    [InlineData(2, "cannot change the network: changes[0].sealers = KEY0 twice; accepted: distinct keys", "--add", "KEY0")]
+    [InlineData(2, "cannot change the network: changes[0].reward = 1001; accepted: 0 to 1000 coins", "--reward", "1001")]
+    public async Task A_change_that_is_not_possible_leaves_the_file_as_it_is(int code, string error, params string[] options)
+    {
+        Assert.Equal(code, await _app.Run(["network", "change", _file, .. options.Select(Named)]));
+        Assert.Contains(Named(error), _app.Error, StringComparison.Ordinal);
+        Assert.Equal(Definition.ToJson(), await File.ReadAllTextAsync(_file, TestContext.Current.CancellationToken));
+
+        static string Named(string text) => text.Replace("KEY0", $"{Keys[0]}", StringComparison.Ordinal).Replace("KEY3", $"{Keys[3]}", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_node_must_be_on_the_network()
+    {
+        await File.WriteAllTextAsync(_file, (Definition with { BlockTime = 6 }).ToJson(), TestContext.Current.CancellationToken);
+        Assert.Equal(1, await _app.Run("network", "change", _file, "--reward", "0"));
+        Assert.Contains("the node is on another network, shop: name a node of shop with --node", _app.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Amounts_have_the_symbol_of_the_network()
+    {
+        Assert.Equal(0, await _app.Run("balance", $"{Keys[0]}"));
+        Assert.Equal("0.00000000 SHOP", _app.Fact("total"));
+    }
+
+    private NetworkDefinition Read() => NetworkDefinition.Parse(File.ReadAllBytes(_file));
+}

@@ -1,0 +1,147 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Cli.Tests.Fakes;
+using BloomCoin.Keys;
+
+namespace BloomCoin.Cli.Tests.Commands;
+
+/// <summary>bloom pay KEY --file PAYEES</summary>
+public sealed class PayeesTests : IDisposable
+{
+    private const ulong Bloom = 100_000_000;
+
+    private static readonly Block[] Chain = TestBlocks.Chain(10);
+
+    private readonly FakeNode _node = new([.. Chain.Select(block => block.Bytes.ToArray())]);
+    private readonly PrivateKey _key = TestBlocks.VectorKey(0);
+    private readonly TestApp _app;
+
+    public PayeesTests()
+    {
+        _app = new(_node);
+        KeyFile.Create(_app.PathOf("my.key"), _key);
+        Save(("1.5", "INV-42"), ("2.5", ""));
+    }
+
+    private string Table => _app.PathOf("payees.csv");
+
+    private string Journal => Table + ".paid";
+
+    private int Payments => _node.Submitted.Select(sent => sent.Id).Distinct().Count();
+
+    public void Dispose()
+    {
+        _key.Dispose();
+        _app.Dispose();
+    }
+
+    [Fact]
+    public async Task Everybody_in_a_table_is_paid_by_one_transaction_and_nobody_twice()
+    {
+        _node.Own(_key.Address, 5 * Bloom);
+        Assert.Equal(0, await Pay("--yes"));
+        Assert.Equal(("2", "4.00000000 BLOOM", "0.00000276 BLOOM"), (_app.Fact("payees"), _app.Fact("amount"), _app.Fact("fee")));
+        var outputs = Assert.Single(_node.Waiting).Outputs;
+        Assert.Equal([150_000_000, 0, 250_000_000, 99_999_724], outputs.Select(output => output.Amount));
+        Assert.Equal(["INV-42", null, null, null], PaymentReference.ReadAll(outputs));
+
+        Assert.Equal(0, await Pay("--yes"));
+        Assert.Equal(1, Payments);
+        Assert.Contains($"paid before: to pay everybody again, delete {Journal}", _app.Output, StringComparison.Ordinal);
+    }
+
+    [Theory, InlineData("y", 0), InlineData("n", 1), InlineData("", 1)]
+    public async Task The_command_asks_before_it_pays(string answer, int code)
+    {
+        _node.Own(_key.Address, 5 * Bloom);
+        _app.Input = new StringReader(answer);
+        Assert.Equal(code, await Pay());
+        Assert.Equal(code == 0, Payments == 1);
+        Assert.Equal(code == 0, File.Exists(Journal));
+    }
+
+    [Fact]
+    public async Task After_a_lost_answer_the_same_command_sends_the_same_transaction()
+    {
+        _node.Own(_key.Address, 5 * Bloom);
+        _node.Own(_key.Address, 5 * Bloom);
+        _node.JudgeTransaction = _ => throw new TimeoutException("late");
+        Assert.Equal(2, await Pay("--yes"));
+        Assert.EndsWith("no answer from the node: repeat the command, which pays nobody twice", _app.Error.TrimEnd(), StringComparison.Ordinal);
+
+        await File.AppendAllTextAsync(Journal, "2 1 0100");   // as a crash can leave it
+        _node.JudgeTransaction = _ => null;
+        Assert.Equal(0, await Pay("--yes"));
+        Assert.Equal((1, 1), (Payments, _node.Waiting.Count));
+    }
+
+    [Fact]   // for example because the fee was too low
+    public async Task A_rejected_transaction_is_not_kept()
+    {
+        _node.Own(_key.Address, 5 * Bloom);
+        _node.JudgeTransaction = transaction => new(transaction.Id, SubmitOutcome.FeeTooLow, 0, "it is 0");
+        Assert.Equal(1, await Pay("--yes", "--fee-rate", "0"));
+        Assert.False(File.Exists(Journal));
+        _node.JudgeTransaction = _ => null;
+        Assert.Equal(0, await Pay("--yes"));
+        Assert.Single(_node.Waiting);
+    }
+
+    [Fact]
+    public async Task Payees_whose_transaction_is_lost_for_good_are_paid_by_another()
+    {
+        var coin = _node.Own(_key.Address, 5 * Bloom);
+        _node.Confirm = _ => new Confirmations(2, 3);
+        Hash256? lost = null;
+        _node.JudgeTransaction = transaction =>
+        {
+            lost ??= transaction.Id;
+            if (transaction.Id != lost) return null;
+            if (_node.Submitted.Count == 1) throw new TimeoutException("late");   // another payment of the coin is in block 9 meanwhile
+            _node.Owned[_key.Address].RemoveAll(one => one.Output == coin);
+            if (_node.Owned[_key.Address].Count == 0) _node.Own(_key.Address, 6 * Bloom);
+            return new(transaction.Id, SubmitOutcome.Invalid, 6, "its coin is spent") { RivalHeight = 9 };
+        };
+        Assert.Equal(0, await Pay("--yes"));
+        Assert.Equal(2, Payments);
+        Assert.NotEqual(lost, Assert.Single(_node.Waiting).Id);
+        Assert.Contains($"bloom: block 9 has another payment of the same coins instead of {lost}: paying again", _app.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_table_that_has_changed_since_it_was_paid_is_refused()
+    {
+        _node.Own(_key.Address, 50 * Bloom);
+        Assert.Equal(0, await Pay("--yes"));
+        Save(("1.5", "INV-42"), ("2.5", ""), ("3.5", "new"));
+        Assert.Equal(1, await Pay("--yes"));
+        Assert.Equal(
+            $"bloom: {Table} was paid before with other payees, and nobody may be paid twice: put new payments into a new file, or delete {Journal} to pay all of this one",
+            _app.Error.TrimEnd().Split(Environment.NewLine)[^1]);
+        Assert.Equal(1, Payments);
+    }
+
+    [Fact]
+    public async Task Nobody_is_paid_while_a_line_has_a_fault()
+    {
+        _node.Own(_key.Address, 50 * Bloom);
+        Save(("1.5", ""), ("-1", ""), ("x", ""));
+        Assert.Equal(2, await Pay("--yes"));
+        Assert.Equal([$"bloom: {Table}: line 3: -1 is not {Amount.Form}", $"bloom: {Table}: line 4: x is not {Amount.Form}"], _app.Error.TrimEnd().Split(Environment.NewLine));
+        Assert.Empty(_node.Submitted);
+    }
+
+    [Fact]
+    public async Task Who_has_too_little_for_everybody_pays_nobody()
+    {
+        _node.Own(_key.Address, 3 * Bloom);
+        Assert.Equal(1, await Pay("--yes"));
+        Assert.Equal("bloom: 1 spendable output holds 3.00000000 coins, and 4.00000236 are needed, the fee included", _app.Error.TrimEnd());
+        Assert.False(File.Exists(Journal));
+    }
+
+    private void Save(params (string Amount, string Reference)[] payees) => File.WriteAllText(
+        Table, "address,amount,reference\n" + string.Concat(payees.Select(payee => $"{TestBlocks.Bob},{payee.Amount},{payee.Reference}\n")));
+
+    private Task<int> Pay(params string[] options) => _app.RunInTime(["pay", _app.PathOf("my.key"), "--file", Table, .. options]);
+}

@@ -1,0 +1,177 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Client.Tests.Connection;
+using BloomCoin.Client.Tests.Fakes;
+
+namespace BloomCoin.Client.Tests.Payments;
+
+public sealed class PaymentFollowerTests
+{
+    private static readonly Hash256 Shop = TestBlocks.Bob;
+
+    private readonly PaidChain _chain = new(Shop);
+
+    [Fact]
+    public async Task A_payment_is_pending_then_in_a_block_and_then_final()
+    {
+        await using var news = Follow(after: null);
+        var payment = PaidChain.Pay(1, (Shop, 500, "INV-1"));
+        _chain.Node.Waiting.Add(payment);
+        Assert.Equal("Pending 500 INV-1", await Next(news));
+        _chain.Add(payment);
+        Assert.Equal("InBlock 500 INV-1 at 3", await Next(news));
+        _chain.Add();
+        Assert.Equal("Final 500 INV-1 at 3", await Next(news));
+    }
+
+    [Fact]   // of one transaction, of which the payer gets change
+    public async Task Each_output_is_a_payment_with_its_own_reference()
+    {
+        await using var news = Follow(PaymentPosition.At(0));
+        _chain.Add(PaidChain.Pay(1, (Shop, 500, "INV-1"), (TestBlocks.Alice, 9, "for somebody else"), (Shop, 700, "INV-2"), (Shop, 1, null)));
+        Assert.Equal(["InBlock 500 INV-1 at 3", "InBlock 700 INV-2 at 3", "InBlock 1  at 3"], [await Next(news), await Next(news), await Next(news)]);
+    }
+
+    [Fact]
+    public async Task A_payment_whose_block_loses_is_undone_and_waits_again()
+    {
+        await using var news = Follow(after: null);
+        var payment = PaidChain.Pay(1, (Shop, 500, "INV-1"));
+        _chain.Add(payment);
+        Assert.Equal("InBlock 500 INV-1 at 3", await Next(news));
+        _chain.Undo(1);
+        _chain.Add();
+        _chain.Add();
+        Assert.Equal("Undone 500 INV-1", await Next(news));
+        _chain.Node.Waiting.Add(payment);
+        Assert.Equal("Pending 500 INV-1", await Next(news));
+        _chain.Add(payment);
+        Assert.Equal("InBlock 500 INV-1 at 5", await Next(news));
+    }
+
+    [Fact]   // another payment has spent its coins
+    public async Task A_pending_payment_that_vanishes_is_undone()
+    {
+        await using var news = Follow(after: null);
+        _chain.Node.Waiting.Add(PaidChain.Pay(1, (Shop, 500, "INV-1")));
+        Assert.Equal("Pending 500 INV-1", await Next(news));
+        _chain.Node.Waiting.Clear();
+        Assert.Equal("Undone 500 INV-1", await Next(news));
+    }
+
+    [Fact]
+    public async Task Reading_continues_after_a_position_also_when_the_chain_was_reorganised_meanwhile()
+    {
+        PaymentPosition last;
+        await using (var news = Follow(PaymentPosition.At(0)))
+        {
+            _chain.Add(PaidChain.Pay(1, (Shop, 500, "INV-1")));
+            await Next(news);
+            _chain.Add(PaidChain.Pay(2, (Shop, 600, "INV-2")));
+            Assert.Equal("Final 500 INV-1 at 3", await Next(news));
+            Assert.Equal("InBlock 600 INV-2 at 4", await Next(news));
+            Assert.True(PaymentPosition.TryParse(news.Current.Position.ToString(), out last));
+        }
+
+        _chain.Undo(1);
+        _chain.Add(PaidChain.Pay(3, (Shop, 700, "INV-3")));
+        _chain.Add();
+        await using var later = Follow(last);
+        Assert.Equal(["Undone 600 INV-2", "Final 700 INV-3 at 4"], [await Next(later), await Next(later)]);
+    }
+
+    [Fact]   // the node lists payments newest first, and at most 1000 at a time
+    public async Task A_shop_that_was_closed_for_long_gets_all_payments_in_their_order()
+    {
+        var expected = new List<string>();
+        for (var height = 3; height < 9; height++)
+        {
+            var payments = Enumerable.Range(0, 400).Select(i => PaidChain.Pay((height * 1000) + i, (Shop, (ulong)((height * 1000) + i), null))).ToArray();
+            _chain.Add(payments);
+            expected.AddRange(payments.Select(payment => FormattableString.Invariant($"Final {payment.Outputs[0].Amount}  at {height}")));
+        }
+
+        _chain.Add();
+        await using var news = Follow(PaymentPosition.At(0));
+        var found = new List<string>();
+        while (found.Count < expected.Count) found.Add(await Next(news));
+        Assert.Equal(expected, found);
+    }
+
+    [Theory]
+    [InlineData("0", true)]
+    [InlineData("12", true)]
+    [InlineData("", false), InlineData("-1", false), InlineData("1-2", false), InlineData("1-2-3", false), InlineData("99999999999", false)]
+    public void A_position_is_a_height_or_what_the_news_said(string text, bool isValid)
+    {
+        Assert.Equal(isValid, PaymentPosition.TryParse(text, out var position));
+        if (isValid) Assert.Equal(text, position.ToString());
+    }
+
+    private IAsyncEnumerator<PaymentNews> Follow(PaymentPosition? after) =>
+        new PaymentFollower(_chain.Node, Shop, new PauseSkippingTime(TimeSpan.FromMinutes(1))).Read(after, TestContext.Current.CancellationToken).GetAsyncEnumerator(TestContext.Current.CancellationToken);
+
+    private static async Task<string> Next(IAsyncEnumerator<PaymentNews> news)
+    {
+        Assert.True(await news.MoveNextAsync());
+        var (state, _, amount, reference, height, _) = news.Current;
+        return FormattableString.Invariant($"{state} {amount} {reference}{(height is null ? "" : $" at {height}")}");
+    }
+}
+
+/// <summary>A node whose blocks have payments. Three sealers take turns, so a block is final when there is one after it.</summary>
+internal sealed class PaidChain
+{
+    private readonly Hash256 _address;
+    private readonly List<Block> _blocks = [.. TestBlocks.Chain(3)];
+    private uint _nonce = 100;
+
+    public PaidChain(Hash256 address)
+    {
+        _address = address;
+        Node = new FakeNode([.. _blocks.Select(block => block.Bytes.ToArray())]) { Confirm = height => new Confirmations(Math.Min(3, Node!.Best.Count - height), 3) };
+    }
+
+    public FakeNode Node { get; }
+
+    /// <summary>Creates a payment from somebody.</summary>
+    public static Transaction Pay(int number, params (Hash256 To, ulong Amount, string? Reference)[] payees) => Transaction.Create(
+        [new(new OutPoint(DoubleSha256.Of(BitConverter.GetBytes(number)), 0), new byte[64])],
+        [.. payees.SelectMany(payee => new Keys.Payee(payee.To, payee.Amount, payee.Reference).ToOutputs())]);
+
+    /// <summary>Adds a block with transactions, which are then no longer pending.</summary>
+    public void Add(params Transaction[] transactions)
+    {
+        var block = TestBlocks.On(_blocks[^1], _nonce++, [Transaction.CreateCoinbase(_blocks.Count, 685_410_196, TestBlocks.Alice), .. transactions]);
+        _blocks.Add(block);
+        Node.Waiting.RemoveAll(transactions.Contains);
+        Describe();
+        Node.Add(block.Bytes.ToArray());
+    }
+
+    /// <summary>Lets the next blocks replace the last ones.</summary>
+    public void Undo(int count) => _blocks.RemoveRange(_blocks.Count - count, count);
+
+    private void Describe()
+    {
+        var all = _blocks.Index().SelectMany(block => block.Item.Transactions.Index().Select(one => (Place: new TransactionPlace(block.Index, one.Index), Transaction: one.Item))).ToList();
+        Node.Owned.Clear();
+        foreach (var (place, transaction) in all)
+        {
+            foreach (var (index, output) in transaction.Outputs.Index())
+            {
+                if (!Node.Owned.TryGetValue(output.Address, out var owned)) Node.Owned[output.Address] = owned = [];
+                owned.Add(new Unspent(new OutPoint(transaction.Id, (uint)index), output.Amount, place.Height, place.Position == 0));
+            }
+        }
+
+        Node.History[_address] =
+        [
+            .. from one in all
+               let received = one.Transaction.Outputs.Where(output => output.Address == _address).Aggregate(0ul, (sum, output) => sum + output.Amount)
+               where received > 0
+               orderby one.Place.Height descending, one.Place.Position descending
+               select new AddressPayment(one.Transaction.Id, one.Place, received, 0, 0),
+        ];
+    }
+}

@@ -1,0 +1,51 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Keys;
+using BloomCoin.Peering;
+using BloomCoin.Testing.Peers;
+
+namespace BloomCoin.Gateway.Tests.Cluster;
+
+/// <summary>spec/networks 1.5, with two nodes, of which only one has the new definition.</summary>
+public sealed class OutdatedDefinitionTests
+{
+    [Fact]
+    public async Task A_node_with_an_outdated_definition_says_so_keeps_its_peer_and_goes_on_with_the_new_one()
+    {
+        using PrivateKey old = PrivateKey.Generate(), successor = PrivateKey.Generate();
+        var before = new NetworkDefinition("changed", GenesisTime: 1_735_689_600, BlockTime: 5, [old.Address], Changes: [], Seeds: []);
+        var after = before with { Changes = [new SealerChange(3, [successor.Address])] };
+        var outdated = ChainParameters.Sealed(before);
+        outdated.File = "network.json";
+        await using var newer = await Start(ChainParameters.Sealed(after));
+        await using var node = await Start(outdated, newer.EndPoint.ToString());
+
+        var end = new SealedBlocks.ChainEnd(outdated.GenesisHash, 0, outdated.Genesis.Header.Timestamp, outdated.Genesis.Header.Difficulty);
+        for (var height = 1; height <= 5; height++)
+        {
+            var block = SealedBlocks.Next(outdated, end, height < 3 ? old : successor, end.Timestamp + 5);
+            end = end.After(block);
+            var batch = new BlockBatchBuilder();
+            batch.Add(block.Bytes.Span);
+            Assert.Null((await newer.Chain.Append(batch.Build())).Refusal);
+        }
+
+        var conditions = node.Gateways[0].Conditions;
+        await GatewayCluster.Until(
+            () => Task.FromResult(conditions.Active is [{ Kind: ConditionKind.DefinitionOutdated, Text: var text }]
+                && text.StartsWith($"blocks of other nodes are sealed by {$"{successor.Address}"[..8]}..., which is no sealer at height ", StringComparison.Ordinal)
+                && text.EndsWith(" in this node's definition network.json: get the new file", StringComparison.Ordinal)),
+            "the node does not notice that its definition is outdated");
+        await GatewayCluster.Until(async () => (await node.Chain.GetTip()).Height == 2, "the node does not have the blocks that it can check");
+        Assert.Empty(node.Events.Ends);
+
+        outdated.Redefine(after);
+        await GatewayCluster.Until(async () => (await node.Chain.GetTip()).Hash == end.Hash, "the node does not go on", seconds: 40);
+        await GatewayCluster.Until(() => Task.FromResult(conditions.Active.Count == 0), "the node still reports an outdated definition");
+        Assert.Empty(node.Events.Ends);
+        Assert.True((await node.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf("127.0.0.1")).GetReputation()).Score >= 1);
+    }
+
+    private static Task<GatewayCluster> Start(ChainParameters network, params string[] connect) =>
+        GatewayCluster.Start(network, new GatewayOptions { Listen = "127.0.0.1:0", Connect = connect, MaxPeers = 0 }, new GossipOptions());
+}

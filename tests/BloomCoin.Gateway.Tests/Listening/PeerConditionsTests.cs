@@ -1,0 +1,194 @@
+using System.Net;
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Gateway.Listening;
+using BloomCoin.Gateway.Outbound;
+using BloomCoin.Gateway.Tests.Cluster;
+using BloomCoin.Gateway.Tests.Scripted;
+using BloomCoin.Keys;
+using BloomCoin.Peering;
+using BloomCoin.Peering.Protocol;
+using BloomCoin.Testing.Peers;
+using Microsoft.Extensions.Options;
+
+namespace BloomCoin.Gateway.Tests.Listening;
+
+/// <summary>What a gateway tells the operator about its peers. The operator trusts 127.1.0.0/16; other addresses are strangers.</summary>
+public sealed class PeerConditionsTests : IAsyncDisposable
+{
+    private readonly SessionContext _gateway = new(ChainParameters.Devnet, trusted: TrustedNetworks.Parse("127.1.0.0/16"));
+    private readonly SiloConditions _conditions;
+    private readonly CancellationTokenSource _stopping = new();
+    private readonly List<SessionPair> _peers = [];
+    private ConfiguredPeers _configured = null!;
+    private OutboundPeers _outbound = null!;
+    private Task _dialling = Task.CompletedTask;
+
+    public PeerConditionsTests() => _conditions = new SiloConditions(_gateway.Time);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        foreach (var session in _gateway.Sessions.All) session.Connection.Close(DisconnectReason.ShuttingDown, "the test ends");
+        await _dialling;
+        foreach (var peer in _peers) await peer.DisposeAsync();
+        _stopping.Dispose();
+        _gateway.Dispose();
+    }
+
+    [Theory]
+    [InlineData(60, "the clock of this machine is 60 s behind 3 of 3 peers, whose blocks it refuses: set the clock (NTP)")]
+    [InlineData(-7200, "the clock of this machine is 2 hours ahead of 3 of 3 peers, which refuse its blocks: set the clock (NTP)")]
+    [InlineData(15, null)]   // such blocks are accepted
+    public async Task A_clock_that_differs_from_those_of_the_peers_is_reported(int lead, string? expected)
+    {
+        var conditions = Make();
+        for (var peer = 1; peer <= 3; peer++) await Connect($"127.1.0.{peer}", lead);
+        conditions.Beat();
+        Assert.Equal(expected, TextOf(ConditionKind.ClockDiffers));
+    }
+
+    [Fact]
+    public async Task Strangers_cannot_cast_doubt_on_the_clock()
+    {
+        var conditions = Make();
+        for (var peer = 1; peer <= 5; peer++) await Connect($"127.{peer + 1}.0.1", lead: 60);
+        conditions.Beat();
+        Assert.Empty(_conditions.Active);
+        await Connect("127.1.0.1", lead: 60);
+        conditions.Beat();
+        Assert.Empty(_conditions.Active);
+        await Connect("127.1.0.2", lead: 60);
+        conditions.Beat();
+        Assert.StartsWith("the clock of this machine is 60 s behind 2 of 2 peers", TextOf(ConditionKind.ClockDiffers), StringComparison.Ordinal);
+    }
+
+    [Fact]   // the connections were made before the clock fell behind
+    public async Task Blocks_from_the_future_are_a_sign_too()
+    {
+        var conditions = Make();
+        for (var peer = 1; peer <= 2; peer++) await Connect($"127.1.0.{peer}", lead: 0);
+        conditions.Beat();
+        Assert.Empty(_conditions.Active);
+
+        var header = ChainParameters.Devnet.Genesis.Header with { Timestamp = (uint)_gateway.Time.GetUtcNow().ToUnixTimeSeconds() + 40 };
+        var bytes = new byte[BlockHeader.Length];
+        header.Write(bytes);
+        foreach (var peer in _peers)
+        {
+            await peer.Peer.Send(Wire.Headers(1, bytes));
+            await peer.Peer.ExpectAnswerAmongOthers();
+        }
+
+        conditions.Beat();
+        Assert.StartsWith("the clock of this machine is 40 s behind 2 of 2 peers", TextOf(ConditionKind.ClockDiffers), StringComparison.Ordinal);
+    }
+
+    [Theory]   // anybody can seal blocks with a key of its own
+    [InlineData("127.1.0.1", null, false, true)]
+    [InlineData("127.2.0.1", null, true, false)]
+    [InlineData("127.2.0.1", "127.3.0.1", true, true)]
+    [InlineData("127.2.0.1", "127.3.0.1", false, false)]
+    public async Task One_trusted_or_two_outbound_peers_can_tell_that_the_definition_is_outdated(string first, string? second, bool outbound, bool isTold)
+    {
+        var conditions = Make();
+        using var sealer = PrivateKey.Generate();
+        var (network, genesis) = (ChainParameters.Devnet, ChainParameters.Devnet.Genesis.Header);
+        var block = SealedBlocks.Next(network, new(network.GenesisHash, 899, genesis.Timestamp, genesis.Difficulty), sealer, genesis.Timestamp + 5);
+        _gateway.Chain.Judge = _ => Task.FromResult<RefusalKind?>(RefusalKind.UnknownSealer);
+        foreach (var address in (string?[])[first, second])
+        {
+            if (address is null) continue;
+            var peer = await SessionPair.Establish(_gateway, from: address, outbound: outbound);
+            _peers.Add(peer);
+            await peer.Peer.Send(Wire.Block(block.Bytes.Span));
+            if (peer.Session.IsChosen) await peer.Peer.ExpectAnswerAmongOthers();
+            else Assert.Equal(DisconnectReason.InvalidBlock, (await peer.Ended).Reason);
+        }
+
+        conditions.Beat();
+        Assert.Equal(
+            isTold ? $"blocks of other nodes are sealed by {$"{sealer.Address}"[..8]}..., which is no sealer at height 900 in this node's definition: get the new file" : null,
+            TextOf(ConditionKind.DefinitionOutdated));
+        Assert.Equal(_peers.Any(peer => peer.Session.IsChosen), _gateway.Peers.Notes.IsEmpty);
+    }
+
+    [Fact]
+    public async Task A_configured_peer_is_reported_until_it_is_connected()
+    {
+        var port = PortReservation.FreeEndPoint();
+        var conditions = Make(new GatewayOptions { Connect = [port] });
+        await GatewayCluster.Until(() => Task.FromResult(_configured.Missing.Any()), "the peer was not dialled");
+        conditions.Beat();
+        Assert.Empty(_conditions.Active);   // it may just be restarting
+        _gateway.Time.Advance(TimeSpan.FromMinutes(2));
+        conditions.Beat();
+        Assert.Equal($"configured peer {port} cannot be reached for 2 minutes: connection refused", TextOf(ConditionKind.PeerUnreachable));
+
+        using var listener = new ScriptedListener(port);
+        var accepted = listener.AcceptAndEstablish();
+        await GatewayCluster.Until(
+            () =>
+            {
+                _gateway.Time.Advance(TimeSpan.FromSeconds(1));
+                return Task.FromResult(!_configured.Missing.Any());
+            },
+            "the peer is not connected");
+        conditions.Beat();
+        Assert.Empty(_conditions.Active);
+
+        (await accepted).Dispose();
+        await GatewayCluster.Until(() => Task.FromResult(_configured.Missing.Any()), "the end of the connection went unnoticed");
+        _gateway.Time.Advance(TimeSpan.FromSeconds(30));
+        conditions.Beat();
+        Assert.StartsWith($"configured peer {port} cannot be reached for 30 s: ", TextOf(ConditionKind.PeerUnreachable), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_configured_peer_of_another_network_is_reported_at_once()
+    {
+        using var listener = new ScriptedListener();
+        var conditions = Make(new GatewayOptions { Connect = [listener.EndPoint] });
+        using var peer = await listener.Accept();
+        await peer.Expect(MessageType.Version);
+        await peer.Send(Wire.Version(genesisHash: ChainParameters.Mainnet.GenesisHash.ToArray()));
+        await GatewayCluster.Until(() => Task.FromResult(_configured.Missing.Any()), "the peer was accepted");
+        conditions.Beat();
+        Assert.Equal(
+            $"configured peer {listener.EndPoint} belongs to another network: this node is on devnet with the genesis hash {ChainParameters.Devnet.GenesisHash}, "
+            + $"the peer on a network with {ChainParameters.Mainnet.GenesisHash}",
+            TextOf(ConditionKind.PeerUnreachable));
+    }
+
+    [Fact]
+    public async Task Seeds_are_reported_while_the_node_has_no_peer()
+    {
+        var port = PortReservation.FreeEndPoint();
+        _gateway.Book.Choose = query => _gateway.Book.Heard.IsEmpty || query.Excluded.Length > 0 ? [] : [IPEndPoint.Parse(port)];
+        var conditions = Make(new GatewayOptions { Seeds = [port] });
+        await GatewayCluster.Until(() => Task.FromResult(_outbound.Seeds.Missing.Any()), "the seed was not dialled");
+        _gateway.Time.Advance(TimeSpan.FromMinutes(2));
+        conditions.Beat();
+        Assert.Equal($"seed {port} cannot be reached for 2 minutes: connection refused", TextOf(ConditionKind.PeerUnreachable));
+        await Connect("127.9.0.1", lead: 0);
+        conditions.Beat();
+        Assert.Empty(_conditions.Active);
+    }
+
+    private async Task Connect(string from, int lead) =>
+        _peers.Add(await SessionPair.Establish(_gateway, from: from, time: _gateway.Time.GetUtcNow() + TimeSpan.FromSeconds(lead)));
+
+    /// <summary>Starts to dial, and creates the conditions of the gateway.</summary>
+    private PeerConditions Make(GatewayOptions? options = null)
+    {
+        var settings = Options.Create(options ?? new GatewayOptions());
+        var host = new SessionHost(_gateway.Context, _gateway.Sessions, _gateway.Messages, _gateway.Admission);
+        _configured = new ConfiguredPeers(_gateway.Context, host, settings);
+        _outbound = new OutboundPeers(
+            _gateway.Context, _gateway.Sessions, host, _gateway.Admission, _gateway.Bans, _gateway.Addresses, settings, ChainParameters.Devnet, new OutboundSettings());
+        if (options is not null) _dialling = Task.WhenAll(_configured.Run(_stopping.Token), _outbound.Run(_stopping.Token));
+        return new PeerConditions(_gateway.Context, _gateway.Sessions, _gateway.Admission, _gateway.Blocks, _configured, _outbound, _conditions);
+    }
+
+    private string? TextOf(ConditionKind kind) => _conditions.Active.SingleOrDefault(condition => condition.Kind == kind)?.Text;
+}

@@ -1,0 +1,79 @@
+using System.Reflection;
+using System.Threading.Channels;
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Grains.Chain;
+using BloomCoin.Grains.Storage;
+using BloomCoin.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.TestingHost;
+
+namespace BloomCoin.Grains.Tests.Chain;
+
+/// <summary>What becomes of questions about the ledger while the store answers one of them slowly.</summary>
+public sealed class LedgerQuestionTests
+{
+    private readonly ICoinStore _coins = DispatchProxy.Create<ICoinStore, SlowStore>();
+
+    [Fact]
+    public async Task A_question_ends_in_the_store_when_its_caller_has_given_up()
+    {
+        var ledger = new LedgerGrain(null!, _coins, ChainParameters.Mainnet, new HastyTime());
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(ledger.GetSupply);
+    }
+
+    [Fact]
+    public async Task Slow_questions_do_not_delay_the_others()
+    {
+        var builder = new InProcessTestClusterBuilder(1);
+        builder.ConfigureSilo((_, silo) => silo.Services
+            .AddSingleton(_coins).AddSingleton(DispatchProxy.Create<IChainStore, SlowStore>()).AddSingleton(ChainParameters.Mainnet).AddSingleton<TimeProvider>(new ShiftedTime()));
+        await using var cluster = builder.Build();
+        await cluster.DeployAsync();
+        var ledger = cluster.Client.GetGrain<ILedgerGrain>(0);
+
+        var slow = Enumerable.Range(0, 4 * Environment.ProcessorCount).Select(_ => ledger.GetSupply()).ToList();
+        await ((SlowStore)_coins).Asked(slow.Count);
+        Assert.Equal(5ul, (await ledger.GetBalance(default)).Total);
+        Assert.DoesNotContain(slow, question => question.IsCompleted);
+
+        ((SlowStore)_coins).Answer();
+        await Task.WhenAll(slow);
+    }
+
+    /// <summary>Ten seconds pass at once.</summary>
+    private sealed class HastyTime : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, dueTime / 10_000, period);
+    }
+}
+
+/// <summary>A store that answers questions for a balance at once, and those for the supply when the test says so.</summary>
+public class SlowStore : DispatchProxy
+{
+    private readonly TaskCompletionSource _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Channel<bool> _asked = Channel.CreateUnbounded<bool>();
+
+    public void Answer() => _answer.SetResult();
+
+    /// <summary>Completes when the supply was asked for a number of times.</summary>
+    public async Task Asked(int times)
+    {
+        for (; times > 0; times--) await _asked.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20));
+    }
+
+    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Name switch
+    {
+        nameof(ICoinStore.ReadBalance) => Task.FromResult(new AddressBalance(null, 5, 0, 1)),
+        nameof(ICoinStore.ReadSupply) => ReadSupply((CancellationToken)args![0]!),
+        _ => throw new NotSupportedException(targetMethod.Name),
+    };
+
+    private async Task<Supply> ReadSupply(CancellationToken cancellation)
+    {
+        _asked.Writer.TryWrite(true);
+        await _answer.Task.WaitAsync(cancellation);
+        return new Supply(0, 5, 1);
+    }
+}

@@ -1,0 +1,34 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Grains.Mining;
+using BloomCoin.Grains.Tests.Support;
+
+namespace BloomCoin.Grains.Tests.Mining;
+
+/// <summary>spec/networks 2.9: when the next block is due, on a network of three sealers with an idle time of 60 s.</summary>
+public sealed class BlockDemandTests
+{
+    private const uint IdleTime = 60;
+
+    private static readonly NetworkDefinition Network = Owner.NetworkOf(new Owner("a"), new Owner("b"), new Owner("c")).Definition!;
+
+    [Theory]
+    [InlineData(10, null, false, 50)]
+    [InlineData(60, null, false, 0)]     // the idle time has passed
+    [InlineData(10, null, true, 0)]      // a payment waits
+    [InlineData(10, 0, false, 0)]        // one of two sealers has confirmed the last payment
+    [InlineData(10, 1, false, 50)]       // both have
+    [InlineData(-5, null, false, 65)]    // another sealer's clock is ahead
+    public void A_block_is_due_when_there_is_something_to_confirm(int age, int? sincePayment, bool hasPayments, int left) =>
+        Assert.Equal(TimeSpan.FromSeconds(left), UntilDue(IdleTime, age, sincePayment, hasPayments));
+
+    [Fact]
+    public void Without_an_idle_time_a_block_is_always_due() => Assert.Equal(TimeSpan.Zero, UntilDue(idleTime: null, age: -5, sincePayment: null, hasPayments: false));
+
+    private static TimeSpan UntilDue(uint? idleTime, int age, int? sincePayment, bool hasPayments)
+    {
+        const uint Last = 1_800_000_000;
+        var end = new ChainEnd(new ChainTip(default, 9, default), Last, 0, []) { BlocksSincePayment = sincePayment };
+        return BlockDemand.UntilDue(Network with { IdleTime = idleTime }, end, hasPayments, DateTimeOffset.FromUnixTimeSeconds(Last + age));
+    }
+}

@@ -1,0 +1,88 @@
+using System.Runtime.Versioning;
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Client;
+using BloomCoin.Keys;
+using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Node.Tests.Verbs;
+
+namespace BloomCoin.Node.Tests.Cluster;
+
+/// <summary>
+/// An upgrade as docs/operations.md describes it: silos of an earlier build and of this one form one cluster, and each new silo is ready before an old one
+/// stops.
+/// </summary>
+[Collection(SiloCluster.OneAtATime), UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
+{
+    private const ulong Price = 10_000_000;
+
+    private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-upgrade-");
+    private readonly PrivateKey _miner = PrivateKey.OfDevnet(), _customer = PrivateKey.Generate(), _shop = PrivateKey.Generate();
+    private int _payments;
+
+    private string MinerKey => Path.Combine(_folder.FullName, "miner.key");
+
+    [Fact]
+    public async Task Payments_are_confirmed_while_a_cluster_is_upgraded_silo_by_silo()
+    {
+        KeyFile.Create(MinerKey, _miner);
+        using var released = new ReleasedBuild();
+        var database = await server.CreateDatabase();
+        await using var cluster = await SiloCluster.Start(database, store => Settings(store) with { Program = released.Program }, compute: 1, gateways: 1);
+        var (oldCompute, oldGateway) = (cluster["compute-1"].Node, cluster["gateway-1"].Node);
+        await using (var application = await Bloom.Connect(oldGateway))
+        {
+            var node = application.Node;
+            await Eventually.True("there are mature coins", async () => (await node.Chain.GetTip()).Height > Constants.CoinbaseMaturity + 1, TimeSpan.FromMinutes(1));
+            await Pay(node, _miner, _customer.Address, 100 * Price);
+
+            // The new silos update the schema while the old ones are running. The grains are still on the old compute silo.
+            await cluster.Add(new ClusterSilo("compute-2", database, Settings), new ClusterSilo("gateway-2", database, Settings));
+            await Task.WhenAll(PayTheShop(node), PayTheShop(cluster["gateway-2"].Node), Stop(oldCompute));
+            await PayTheShop(node);
+        }
+
+        await Task.WhenAll(PayTheShop(cluster["gateway-2"].Node), Stop(oldGateway));
+        await using var connection = await Bloom.Connect(cluster["gateway-2"].Node);
+        Assert.Equal((ulong)_payments * Price, (await connection.Node.Ledger.GetBalance(_shop.Address)).Total);
+    }
+
+    public void Dispose()
+    {
+        foreach (var key in new[] { _miner, _customer, _shop }) key.Dispose();
+        _folder.Delete(recursive: true);
+    }
+
+    private static NodeSettings Settings(NodeStore store) => new(store, Network: "devnet", RoundsPerSecond: 1000) { More = ["--Bloom:Gateway:MaxPeers=0"] };
+
+    private static async Task Stop(NodeProcess silo)
+    {
+        await silo.Process.Terminate();
+        Assert.Equal(0, await silo.Process.Exit());
+    }
+
+    /// <summary>Pays with bloom through a new silo.</summary>
+    private async Task PayTheShop(NodeProcess silo)
+    {
+        Interlocked.Increment(ref _payments);
+        await VerbOutput.Facts(silo, "pay", MinerKey, _shop.Address.ToString(), Amount.Format(Price), "--wait");
+    }
+
+    /// <summary>Pays through an old silo.</summary>
+    private Task PayTheShop(IBloomClient node)
+    {
+        Interlocked.Increment(ref _payments);
+        return Pay(node, _customer, _shop.Address, Price);
+    }
+
+    /// <summary>Pays as an application does that was written for the earlier build.</summary>
+    private static async Task Pay(IBloomClient node, PrivateKey key, Hash256 recipient, ulong amount)
+    {
+        var funds = await Holdings.Read(node, key.Address, await WaitingSpends.Read(node));
+        Assert.True(Payment.TryBuild(funds.Spendable, new PaymentOrder(recipient, amount, PaymentFee.PerByte(1), key.Address), out var payment, out var refusal), refusal?.Reason);
+        var signed = key.Sign(payment.Transaction);
+        Assert.Equal(SubmitOutcome.Accepted, (await node.Transactions.Submit(TransactionBatch.Of([signed.Bytes]))).Verdicts[0].Outcome);
+        await Eventually.True("the payment is in a block", async () => await node.Chain.FindBlockOf(signed.Id) is not null);
+    }
+}

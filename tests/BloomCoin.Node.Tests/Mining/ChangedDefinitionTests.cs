@@ -1,0 +1,90 @@
+using System.Net;
+using System.Runtime.Versioning;
+using BloomCoin.Chain;
+using BloomCoin.Client;
+using BloomCoin.Keys;
+using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Testing.Peers;
+
+namespace BloomCoin.Node.Tests.Mining;
+
+/// <summary>docs/own-network.md, "When a key is lost or stolen": the definition file changes while the nodes run.</summary>
+[UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+public sealed class ChangedDefinitionTests
+{
+    [Fact]
+    public async Task A_new_sealer_takes_over_at_its_height_without_a_restart()
+    {
+        using OwnNetwork network = new(sealers: 1), others = new(sealers: 1);
+        using NodeStore a = NodeStore.Sqlite(), b = NodeStore.Sqlite();
+        await using var first = await HostedNode.Start(network.Sealer(0, a));
+        await using var second = await HostedNode.Start(
+            new NodeSettings(b, network.Network, first.Ports.GatewayAddress, 100) { More = [$"--Bloom:Mining:KeyFile={others.KeyPath(0)}"] });
+        await using var one = await Bloom.Connect(first);
+        await using var two = await Bloom.Connect(second);
+
+        var change = new SealerChange((await one.Node.Chain.GetTip(CancellationToken.None)).Height + 15, [others.Keys[0].Address]);
+        await Write(network, network.Definition with { Changes = [change] });
+
+        foreach (var node in (IBloomClient[])[one.Node, two.Node])
+            await Eventually.True("the new sealer extends the chain", async () => (await node.Chain.GetTip(CancellationToken.None)).Height > change.Height);
+    }
+
+    [Fact]
+    public async Task A_definition_that_cannot_be_used_or_comes_too_late_is_reported_and_the_chain_goes_on()
+    {
+        using OwnNetwork network = new(sealers: 1), others = new(sealers: 1);
+        using var store = NodeStore.Sqlite();
+        await using var node = await NodeProcess.Start(network.Sealer(0, store));
+        await using var client = await Bloom.Connect(node);
+        await Extend(client.Node, 2);
+
+        await Write(network, others.Definition);
+        await node.Process.Line("has changed but is not used: it defines another network");
+        await Extend(client.Node, 1);
+
+        await GetBanned(network.Definition, others.Keys[0], node);
+        await Eventually.True("the stranger is banned", async () => (await client.Node.Reputation.GetBans(0, 10)).Length == 1);
+
+        SealerChange late = new(1 + 1, [others.Keys[0].Address]) { Reward = 0 }, fixedUp = new(1_000_000, late.Sealers);
+        await Write(network, network.Definition with { Changes = [late] });
+        await node.Process.Line("lowers the reward from block 2 on");
+        await node.Process.Line($"came too late for block 2, whose sealer {network.Keys[0].Address} it does not allow");
+        await Write(network, network.Definition with { Changes = [fixedUp] });
+        await Extend(client.Node, 2);
+        await Eventually.True("the stranger is no longer banned", async () => (await client.Node.Reputation.GetBans(0, 10)).Length == 0);
+    }
+
+    /// <summary>Replaces the definition at once, as Kubernetes does. Nodes read it within five seconds.</summary>
+    private static async Task Write(OwnNetwork network, NetworkDefinition definition)
+    {
+        await File.WriteAllTextAsync(network.Network + ".new", definition.ToJson(), TestContext.Current.CancellationToken);
+        File.Move(network.Network + ".new", network.Network, overwrite: true);
+    }
+
+    /// <summary>Serves a chain of a sealer that the node does not know, from an address that it does not trust, until the address is banned.</summary>
+    private static async Task GetBanned(NetworkDefinition definition, PrivateKey sealer, NodeProcess node)
+    {
+        var network = ChainParameters.Sealed(definition);
+        var end = new SealedBlocks.ChainEnd(network.GenesisHash, 0, network.Genesis.Header.Timestamp, network.Genesis.Header.Difficulty);
+        var blocks = new List<Block> { network.Genesis };
+        for (var height = 1; height <= 200; height++)
+        {
+            blocks.Add(SealedBlocks.Next(network, end, sealer, end.Timestamp + 1));
+            end = end.After(blocks[^1]);
+        }
+
+        var script = new PeerScript(IPAddress.Parse("127.9.0.1"), new ServedChain(blocks.Select(block => block.Bytes.ToArray())) { Parameters = network });
+        for (var visit = 0; visit < 4; visit++)   // each costs 0.3 of the score
+        {
+            await using var peer = await ChainPeer.Connect(script, node.Ports.Gateway);
+            await peer.Ended.WaitAsync(Eventually.Limit);
+        }
+    }
+
+    private static async Task Extend(IBloomClient node, int blocks)
+    {
+        var from = (await node.Chain.GetTip(CancellationToken.None)).Height;
+        await Eventually.True("the chain goes on", async () => (await node.Chain.GetTip(CancellationToken.None)).Height >= from + blocks);
+    }
+}

@@ -1,0 +1,32 @@
+using BloomCoin.Grains.Health;
+using BloomCoin.Node.Hosting;
+using BloomCoin.Peering;
+using BloomCoin.Web.Api;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace BloomCoin.Node.Tests.Observability;
+
+public sealed class ConditionsCheckTests
+{
+    [Theory]
+    [InlineData(ConditionKind.TooFewSealers, true, HealthStatus.Degraded)]
+    [InlineData(ConditionKind.DatabaseUnavailable, true, HealthStatus.Unhealthy)]
+    [InlineData(ConditionKind.DatabaseUnavailable, false, HealthStatus.Degraded)]   // another silo's fault must not take this one from a load balancer
+    public void A_silo_is_unready_only_if_a_condition_prevents_its_own_work(ConditionKind kind, bool isHere, HealthStatus expected) =>
+        Assert.Equal(expected, ConditionsCheck.Judge([new NodeCondition(kind, "why", isHere)]).Status);
+
+    [Fact]
+    public void Each_condition_is_a_reason() =>
+        Assert.Equal("one\ntwo", ConditionsCheck.Judge([new NodeCondition(ConditionKind.ClockDiffers, "one", true), new NodeCondition(ConditionKind.TooFewSealers, "two", true)]).Description);
+
+    [Fact]   // the live view and /health/ready are for everybody
+    public void Only_operators_see_the_addresses_of_peers()
+    {
+        var result = ConditionsCheck.Judge([new NodeCondition(ConditionKind.PeerUnreachable, "peer 203.0.113.5:8333 cannot be reached", true)]);
+        Assert.DoesNotContain("203", result.Description, StringComparison.Ordinal);
+        Assert.Equal("peer 203.0.113.5:8333 cannot be reached", result.Data[NodeHealth.ForOperators]);
+    }
+
+    [Fact]
+    public void Without_conditions_a_silo_is_healthy() => Assert.Equal(HealthStatus.Healthy, ConditionsCheck.Judge([]).Status);
+}

@@ -1,0 +1,80 @@
+using System.Runtime.Versioning;
+using BloomCoin.Api;
+using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Node.Tests.Web;
+using Microsoft.Playwright;
+
+namespace BloomCoin.Node.Tests.Observability;
+
+/// <summary>A network of three sealers goes on without one of them, and stops without two (spec/networks 2). Everybody can see what is wrong with its sealers.</summary>
+[UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+public sealed class SealerFaultTests
+{
+    private const string Waits = "because the chain waits for another sealer: 2 of 3 must run", Twice = "Another node seals with this node's key";
+
+    [Fact]
+    public async Task One_of_three_sealers_may_fail_and_when_two_have_everything_says_so_until_one_is_back()
+    {
+        using var network = new OwnNetwork(sealers: 3);
+        using NodeStore first = NodeStore.Sqlite(), second = NodeStore.Sqlite(), third = NodeStore.Sqlite();
+        await using var node = await HostedNode.Start(network.Sealer(0, first));
+        await using (await HostedNode.Start(network.Sealer(1, second, node.Ports.GatewayAddress)))
+        {
+            await using (await HostedNode.Start(network.Sealer(2, third, node.Ports.GatewayAddress)))
+            {
+                await Grows(node);
+                Assert.Equal("Healthy", await Read(node, "/health/ready"));
+            }
+
+            await Grows(node);
+        }
+
+        await Eventually.True("the node names the cause", async () => (await Read(node, "/health/ready")).Contains(Waits, StringComparison.Ordinal));   // with status 200
+        var why = Assert.Single((await Status(node)).Health!.Reasons);
+        Assert.Contains(network.Keys[1].Address.ToString()[..12], why, StringComparison.Ordinal);
+        Assert.Equal(why, await Read(node, "/health/ready"));
+        Assert.Contains($"health           Degraded; {why}", (await Bloom.Run(node, "status")).Line, StringComparison.Ordinal);
+        Assert.Contains((await Read(node, "/metrics")).Split('\n'), line => line.StartsWith("bloom_node_condition", StringComparison.Ordinal)
+            && line.Contains("TooFewSealers", StringComparison.Ordinal) && line.Split(' ')[1] == "1");
+        await using var browser = await Browser.Open(1000, 800);
+        await browser.Page.GotoAsync(Browser.At(node).ToString());
+        await Assertions.Expect(browser.Page.Locator("#attention li")).ToHaveTextAsync(why);
+
+        await using var back = await HostedNode.Start(network.Sealer(1, second, node.Ports.GatewayAddress));
+        await Eventually.True("the node is healthy again", async () => await Read(node, "/health/ready") == "Healthy");
+        await Grows(node);
+        await Assertions.Expect(browser.Page.Locator("#attention")).ToBeHiddenAsync();
+        Assert.Empty(browser.Complaints);
+    }
+
+    [Fact]
+    public async Task Two_nodes_with_one_key_both_say_so()
+    {
+        using var network = new OwnNetwork(sealers: 3);
+        using NodeStore first = NodeStore.Sqlite(), second = NodeStore.Sqlite(), third = NodeStore.Sqlite();
+        await using var node = await HostedNode.Start(network.Sealer(0, first));
+        await using var twin = await HostedNode.Start(network.Sealer(0, second, node.Ports.GatewayAddress));
+        await using var other = await HostedNode.Start(network.Sealer(1, third, node.Ports.GatewayAddress));
+        foreach (var one in (TestNode[])[node, twin])
+            await Eventually.True("the node warns", async () => (await Read(one, "/health/ready")).Contains(Twice, StringComparison.Ordinal));
+    }
+
+    /// <summary>Waits for two more blocks, because one may have been under way.</summary>
+    private static async Task Grows(TestNode node)
+    {
+        var height = (await Status(node)).Height;
+        await Eventually.True("the chain grows", async () => (await Status(node)).Height >= height + 2);
+    }
+
+    private static async Task<StatusFacts> Status(TestNode node)
+    {
+        using var client = new ApiClient(Browser.At(node));
+        return await client.Get("status", ApiJson.Default.StatusFacts);
+    }
+
+    private static async Task<string> Read(TestNode node, string path)
+    {
+        using var http = new HttpClient();
+        return await http.GetStringAsync(Browser.At(node, path), TestContext.Current.CancellationToken);
+    }
+}

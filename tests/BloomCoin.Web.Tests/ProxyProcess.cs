@@ -1,0 +1,104 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using BloomCoin.Testing;
+using BloomCoin.Testing.Processes;
+
+namespace BloomCoin.Web.Tests;
+
+/// <summary>nginx or Caddy with HTTPS in front of a node, and a client whose requests go through it.</summary>
+internal sealed class ProxyProcess : IAsyncDisposable
+{
+    private const string HostName = "node.example.org";
+
+    private readonly string _folder;
+    private readonly int _port;
+    private ChildProcess? _process;
+
+    private ProxyProcess()
+    {
+        _folder = Directory.CreateTempSubdirectory("bloom-proxy-").FullName;
+        _port = NodePorts.Free().Http;
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        using var certificate = new CertificateRequest($"CN={HostName}", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(TimeProvider.System.GetUtcNow().AddDays(-1), TimeProvider.System.GetUtcNow().AddDays(1));
+        File.WriteAllText(In("certificate.pem"), certificate.ExportCertificatePem());
+        File.WriteAllText(In("key.pem"), key.ExportPkcs8PrivateKeyPem());
+        var hash = certificate.GetCertHashString(HashAlgorithmName.SHA256);
+        Client = new HttpClient(new SocketsHttpHandler
+        {
+            SslOptions = new SslClientAuthenticationOptions
+            {
+                TargetHost = HostName,
+                RemoteCertificateValidationCallback = (_, shown, _, _) => shown?.GetCertHashString(HashAlgorithmName.SHA256) == hash,
+            },
+        })
+        { BaseAddress = new Uri($"https://127.0.0.1:{_port}"), DefaultRequestHeaders = { Host = HostName } };
+    }
+
+    public HttpClient Client { get; }
+
+    /// <summary>Starts nginx.</summary>
+    /// <param name="node">The address of the node.</param>
+    /// <param name="site">The configuration of the site, which is for a node on port 8080; by default the example in deploy/.</param>
+    /// <param name="isOwnUser">Whether nginx runs under the user of the tests, who may be root, and not as nobody.</param>
+    public static async Task<ProxyProcess> Nginx(Uri node, string? site = null, bool isOwnUser = false)
+    {
+        var proxy = new ProxyProcess();
+        var letsEncrypt = $"/etc/letsencrypt/live/{HostName}";
+        site = (site ?? await File.ReadAllTextAsync(RepositoryFile.Path("deploy", "proxy", "nginx.conf")))
+            .Replace("listen 443 ssl", $"listen 127.0.0.1:{proxy._port} ssl", StringComparison.Ordinal)
+            .Replace($"{letsEncrypt}/fullchain.pem", proxy.In("certificate.pem"), StringComparison.Ordinal)
+            .Replace($"{letsEncrypt}/privkey.pem", proxy.In("key.pem"), StringComparison.Ordinal)
+            .Replace("127.0.0.1:8080", node.Authority, StringComparison.Ordinal);
+        var user = Environment.UserName == "root" ? $"user {(isOwnUser ? "root" : "nobody")} {(isOwnUser ? "root" : "nogroup")};" : "";
+        var temporary = string.Concat(((string[])["client_body", "proxy", "fastcgi", "uwsgi", "scgi"]).Select(kind => $"{kind}_temp_path {proxy._folder}; "));
+        await File.WriteAllTextAsync(proxy.In("nginx.conf"), $"daemon off; {user} pid {proxy.In("pid")}; error_log stderr; events {{ }} http {{ access_log off; {temporary}\n{site} }}");
+        return await proxy.Run("nginx", "/usr/sbin/nginx", "-e", "stderr", "-c", proxy.In("nginx.conf"));
+    }
+
+    /// <summary>Starts Caddy with the example in deploy/.</summary>
+    public static async Task<ProxyProcess> Caddy(Uri node)
+    {
+        var proxy = new ProxyProcess();
+        var site = (await File.ReadAllTextAsync(RepositoryFile.Path("deploy", "proxy", "Caddyfile")))
+            .Replace($"{HostName} {{", $"https://{HostName}:{proxy._port} {{\n\tbind 127.0.0.1\n\ttls {proxy.In("certificate.pem")} {proxy.In("key.pem")}", StringComparison.Ordinal)
+            .Replace("127.0.0.1:8080", node.Authority, StringComparison.Ordinal);
+        await File.WriteAllTextAsync(proxy.In("Caddyfile"), $"{{\n\tadmin off\n\tauto_https disable_redirects\n}}\n{site}");
+        return await proxy.Run("caddy", "/usr/bin/caddy", "run", "--adapter", "caddyfile", "--config", proxy.In("Caddyfile"));
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        Client.Dispose();
+        if (_process is not null) await _process.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private async Task<ProxyProcess> Run(string name, string usual, params string[] arguments)
+    {
+        var variable = $"BLOOM_TEST_{name.ToUpperInvariant()}";
+        var program = Environment.GetEnvironmentVariable(variable) is { Length: > 0 } named ? named : usual;
+        if (!File.Exists(program)) throw new InvalidOperationException($"these tests need {name}: install it (apt-get install {name}) or set {variable} to the path of the program");
+        _process = ChildProcess.StartCommand(name, [program, .. arguments], _folder, [("HOME", _folder)]);
+        await Eventually.True($"{name} listens", async () =>
+        {
+            if (_process.HasExited) throw new InvalidOperationException(_process.Everything);
+            using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+            try
+            {
+                await socket.ConnectAsync(IPAddress.Loopback, _port);
+                return true;
+            }
+            catch (SocketException)
+            {
+                return false;
+            }
+        });
+        return this;
+    }
+
+    private string In(string name) => Path.Combine(_folder, name);
+}

@@ -1,0 +1,55 @@
+using System.Net;
+using System.Text.Json.Nodes;
+
+namespace BloomCoin.Web.Tests;
+
+/// <summary>What works, and what does not, through real reverse proxies.</summary>
+public sealed class ProxyTests
+{
+    private const string Token = "a token for this test", Restricted = "/api/v1/peers/203.0.113.5";
+
+    private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData("", false)]
+    [InlineData("proxy_http_version 1.1; proxy_set_header Connection \"\";", false)]   // the defaults since nginx 1.29.7: no trace of a proxy in the request
+    [InlineData("proxy_http_version 1.1; proxy_set_header Connection \"\";", true)]
+    public async Task A_proxy_that_hides_itself_does_not_have_the_rights_of_this_machine(string more, bool isOwnUser)
+    {
+        using var web = await WebServer.Start();
+        await using var proxy = await ProxyProcess.Nginx(web.Address, $$"""
+            server {
+                listen 443 ssl;
+                ssl_certificate /etc/letsencrypt/live/node.example.org/fullchain.pem;
+                ssl_certificate_key /etc/letsencrypt/live/node.example.org/privkey.pem;
+                location / { proxy_pass http://127.0.0.1:8080; {{more}} }
+            }
+            """, isOwnUser);
+        Assert.Equal(HttpStatusCode.OK, (await web.Get(Restricted)).StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, (await proxy.Client.GetAsync(Restricted, Cancellation)).StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, (await proxy.Client.GetAsync("/dashboard/", Cancellation)).StatusCode);
+        Assert.Contains("\"hidden\"", await proxy.Client.GetStringAsync("/api/v1/peers", Cancellation), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public Task The_example_for_nginx_serves_a_node_with_HTTPS() => ServesANode(node => ProxyProcess.Nginx(node));
+
+    [Fact]
+    public Task The_example_for_Caddy_serves_a_node_with_HTTPS() => ServesANode(ProxyProcess.Caddy);
+
+    private static async Task ServesANode(Func<Uri, Task<ProxyProcess>> start)
+    {
+        using var web = await WebServer.Start(Token, ["127.0.0.1/32"]);
+        await using var proxy = await start(web.Address);
+        Assert.Contains("BloomCoin", await proxy.Client.GetStringAsync("/", Cancellation), StringComparison.Ordinal);
+        Assert.NotNull(JsonNode.Parse(await proxy.Client.GetStringAsync("/api/v1/peers", Cancellation)));
+        using (var head = await proxy.Client.SendAsync(new HttpRequestMessage(HttpMethod.Head, "/style.css"), Cancellation)) Assert.True(head.Content.Headers.ContentLength > 0);
+        Assert.Equal(HttpStatusCode.Forbidden, (await proxy.Client.GetAsync(Restricted, Cancellation)).StatusCode);
+        using var operators = new HttpRequestMessage(HttpMethod.Get, Restricted) { Headers = { Authorization = new("Bearer", Token) } };
+        Assert.Equal(HttpStatusCode.OK, (await proxy.Client.SendAsync(operators, Cancellation)).StatusCode);
+
+        // The first event arrives while the answer goes on.
+        using var live = new StreamReader(await proxy.Client.GetStreamAsync("/live", Cancellation));
+        Assert.Equal("event: hello", await live.ReadLineAsync(Cancellation));
+    }
+}
