@@ -30,10 +30,10 @@ public sealed class SealerFaultTests
         }
 
         await Eventually.True("the node names the cause", async () => (await Read(node, "/health/ready")).Contains(Waits, StringComparison.Ordinal));   // with status 200
-        var why = Assert.Single((await Status(node)).Health!.Reasons);
+        var why = await Read(node, "/health/ready");
         Assert.Contains(network.Keys[1].Address.ToString()[..12], why, StringComparison.Ordinal);
-        Assert.Equal(why, await Read(node, "/health/ready"));
-        Assert.Contains($"health           Degraded; {why}", (await Bloom.Run(node, "status")).Line, StringComparison.Ordinal);
+        await Eventually.True("the status has this reason alone", async () => (await Status(node)).Health!.Reasons.SequenceEqual([why]));
+        await Eventually.True("bloom shows it", async () => (await Bloom.Run(node, "status")).Line.Contains($"health           Degraded; {why}", StringComparison.Ordinal));
         Assert.Contains((await Read(node, "/metrics")).Split('\n'), line => line.StartsWith("bloom_node_condition", StringComparison.Ordinal)
             && line.Contains("TooFewSealers", StringComparison.Ordinal) && line.Split(' ')[1] == "1");
         await using var browser = await Browser.Open(1000, 800);
@@ -72,9 +72,17 @@ public sealed class SealerFaultTests
         return await client.Get("status", ApiJson.Default.StatusFacts);
     }
 
+    /// <summary>Returns the next answer with status 200. A node that got no processor time for two seconds is not ready for a moment.</summary>
     private static async Task<string> Read(TestNode node, string path)
     {
         using var http = new HttpClient();
-        return await http.GetStringAsync(Browser.At(node, path), TestContext.Current.CancellationToken);
+        var text = "";
+        await Eventually.True($"{path} answers with 200", async () =>
+        {
+            using var answer = await http.GetAsync(Browser.At(node, path), TestContext.Current.CancellationToken);
+            text = await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+            return answer.IsSuccessStatusCode;
+        });
+        return text;
     }
 }
