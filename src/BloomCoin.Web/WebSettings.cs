@@ -8,4 +8,8 @@ namespace BloomCoin.Web;
 /// <param name="TrustedProxies">Reverse proxies whose X-Forwarded-For header identifies the client.</param>
 /// <param name="HasDashboard">Whether to serve the Orleans dashboard.</param>
 /// <param name="RequestsPerSecond">The API requests per second of one address. Up to five seconds of unused requests are saved.</param>
-public sealed record WebSettings(bool IsLoopback, string? Token, IReadOnlyList<IPNetwork> TrustedProxies, bool HasDashboard, int RequestsPerSecond);
+public sealed record WebSettings(bool IsLoopback, string? Token, IReadOnlyList<IPNetwork> TrustedProxies, bool HasDashboard, int RequestsPerSecond)
+{
+    /// <summary>Returns a consistent copy of the database and the height of its tip; null if the database has a server, which makes its backups.</summary>
+    public Func<(Stream Database, int Height)>? CopyDatabase { get; init; }
+}

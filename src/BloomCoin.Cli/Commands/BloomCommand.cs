@@ -13,7 +13,7 @@ public static class BloomCommand
         Wallet:   keygen, balance, history, pay, request, send
         Monitor:  watch, top, events
         Peers:    peers, peer, connect, disconnect, bans, ban, unban
-        Blocks:   import, export
+        Blocks:   import, export, backup
         Networks: network
         Shell:    completion
 
@@ -59,6 +59,7 @@ public static class BloomCommand
             SendCommand.Create(context, node),
             ImportCommand.Create(context, node),
             ExportCommand.Create(context, node),
+            BackupCommand.Create(context, node),
             NetworkCommand.Create(context, node),
             CompletionCommand.Create(context),
         };

@@ -98,9 +98,12 @@ public sealed class NodeApi : IDisposable
     }
 
     /// <summary>Returns the body of an answer with bytes. Disposing it closes the connection.</summary>
-    public async Task<Stream> Open(string path, CancellationToken cancellation)
+    public Task<Stream> Open(string path, CancellationToken cancellation) => Open(path, Patience, cancellation);
+
+    /// <summary>Returns the body of an answer that may take a while to begin.</summary>
+    public async Task<Stream> Open(string path, TimeSpan patience, CancellationToken cancellation)
     {
-        var answer = await Send(HttpMethod.Get, path, null, Patience, cancellation);
+        var answer = await Send(HttpMethod.Get, path, null, patience, cancellation);
         return await answer.Content.ReadAsStreamAsync(cancellation);
     }
 

@@ -20,7 +20,7 @@ public sealed class ChainStorage : IAsyncDisposable
     private const string ApplicationName = "bloomcoin";
 
     /// <summary>The file of the chain in a data folder.</summary>
-    private const string ChainFile = "chain.db";
+    internal const string ChainFile = "chain.db";
 
     /// <summary>Statements that a connection keeps prepared. The node's and Orleans' own are about forty.</summary>
     private const int PreparedStatements = 64;
@@ -51,6 +51,9 @@ public sealed class ChainStorage : IAsyncDisposable
 
     /// <summary>The name of this kind of database in the configuration of Orleans' ADO.NET providers.</summary>
     public string OrleansInvariant { get; }
+
+    /// <summary>The folder of the SQLite files; null on PostgreSQL.</summary>
+    public string? DataDirectory { get; private init; }
 
     /// <summary>Opens a PostgreSQL database, which several silos can share. It holds the chain and Orleans' tables.</summary>
     /// <param name="connectionString">
@@ -124,7 +127,7 @@ public sealed class ChainStorage : IAsyncDisposable
             throw;
         }
 
-        return new ChainStorage(store, orleans, SqliteInvariant, store, chain, orleans, owner);
+        return new ChainStorage(store, orleans, SqliteInvariant, store, chain, orleans, owner) { DataDirectory = directory };
     }
 
     /// <summary>Returns the hash of the genesis block in a data folder, also while a node uses the folder; null if there is none.</summary>

@@ -18,11 +18,15 @@ internal static class MaintenanceCommands
     /// <summary>Updates the schema of the store and exits, before new silos are started.</summary>
     public const string Migrate = "--migrate";
 
+    /// <summary>Replaces the chain of a stopped node by a backup.</summary>
+    public const string Restore = "--restore";
+
     private const string Help = """
         BloomCoin.Node [--KEY=VALUE...]            run a node until SIGTERM or Ctrl+C
         BloomCoin.Node --health [--KEY=VALUE...]   print whether the node with this configuration is ready, or why not
         BloomCoin.Node --migrate [--KEY=VALUE...]  update the schema of the store and exit; waits up to a minute
                                                      for a database that cannot be reached yet
+        BloomCoin.Node --restore FILE [--KEY=...]  replace the data of a stopped node by a file of bloom backup
         BloomCoin.Node --version                   print the version
         BloomCoin.Node --help                      print this help
 
@@ -47,6 +51,13 @@ internal static class MaintenanceCommands
         if (args is ["--help" or "-h" or "--version", ..])
         {
             Print(args[0] == "--version" ? typeof(MaintenanceCommands).Assembly.GetName().Version!.ToString(3) : Help);
+            return 0;
+        }
+
+        if (args is [Restore, ..])
+        {
+            if (args is not [_, [not '-', ..] file, ..]) throw new StartupException([$"{Restore} needs the file of a backup"]);
+            Print(await NodeStorage.Restore(NodeConfiguration.ReadChecked(args[2..], out var own), own, file));
             return 0;
         }
 

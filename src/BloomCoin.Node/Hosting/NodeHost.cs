@@ -107,7 +107,10 @@ internal sealed class NodeHost : IAsyncDisposable
         builder.Services.AddBloomCoinSiloClient();
         builder.Services.AddBloomCoinWeb(new WebSettings(
             IPAddress.IsLoopback(EndpointAttribute.Parse(http.Listen).Address), http.Token,
-            [.. http.TrustedProxies.Select(proxy => NetworkListAttribute.Parse(proxy))], http.Dashboard, http.RequestsPerSecond));
+            [.. http.TrustedProxies.Select(proxy => NetworkListAttribute.Parse(proxy))], http.Dashboard, http.RequestsPerSecond)
+        {
+            CopyDatabase = storage.DataDirectory is { } folder ? () => SqliteBackup.Copy(folder) : null,
+        });
         builder.Services.AddSingleton(mining).AddSingleton(mining.Settings);
         if (roles.HasFlag(SiloRoles.Compute)) builder.Services.AddHostedService<MinerHost>();
         if (parameters != ChainParameters.Mainnet && parameters != ChainParameters.Devnet)

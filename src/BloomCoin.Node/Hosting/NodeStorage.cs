@@ -1,4 +1,5 @@
 using System.Data.Common;
+using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Chain;
 using BloomCoin.Grains.Storage;
@@ -18,7 +19,7 @@ internal static class NodeStorage
         try
         {
             storage = options.Provider == StorageProvider.Sqlite
-                ? await ChainStorage.OpenSqlite(node.DataDirectory == new NodeOptions().DataDirectory ? await FolderOf(parameters, node.DataDirectory, cancellation) : node.DataDirectory, Check, cancellation)
+                ? await ChainStorage.OpenSqlite(await FolderOf(parameters, node, cancellation), Check, cancellation)
                 : await ChainStorage.OpenPostgreSql(options.ConnectionString!, Check, cancellation);
             await GenesisBlock.Plant(storage.Chain, parameters, cancellation);
             if (options.Provider == StorageProvider.Sqlite)
@@ -33,6 +34,34 @@ internal static class NodeStorage
 
         void Check(Hash256 stored) => GenesisBlock.Check(stored, parameters);
     }
+
+    /// <summary>Replaces the chain in the data folder by a file of <c>bloom backup</c>, and returns a line that says what was done.</summary>
+    /// <exception cref="StartupException">The file is damaged or belongs to another network, or a node uses the folder. Nothing was changed.</exception>
+    public static async Task<string> Restore(IConfiguration configuration, ChainParameters network, string path)
+    {
+        if (configuration.Bind<StorageOptions>(StorageOptions.Section).Provider != StorageProvider.Sqlite)
+            throw new StartupException(["this node keeps its data in PostgreSQL: restore it with deploy/postgresql/restore"]);
+        try
+        {
+            await using var backup = File.OpenRead(path);
+            if (!backup.CanSeek) throw new InvalidDataException("it is a pipe; save it as a file first");
+            var (folder, height) = (await FolderOf(network, configuration.Bind<NodeOptions>(NodeOptions.Section), CancellationToken.None), 0);
+            var former = await SqliteBackup.Restore(folder, async database =>
+            {
+                (var genesis, height) = await BackupLabel.Read(backup, database);
+                if (genesis != network.GenesisHash.ToString())
+                    throw new InvalidDataException($"it belongs to another network: its genesis block is {genesis}, that of {network.Name} is {network.GenesisHash}");
+            });
+            return $"restored {network.Name} at height {height} in {folder}{(former is null ? "" : $"; the former database is {former}")}";
+        }
+        catch (Exception exception) when (exception is StorageException or InvalidDataException or IOException or UnauthorizedAccessException)
+        {
+            throw new StartupException($"cannot restore {path}: {exception.Message}", exception);
+        }
+    }
+
+    private static async Task<string> FolderOf(ChainParameters network, NodeOptions node, CancellationToken cancellation) =>
+        node.DataDirectory == new NodeOptions().DataDirectory ? await FolderOf(network, node.DataDirectory, cancellation) : node.DataDirectory;
 
     /// <summary>
     /// Returns the folder of a network while none is configured. The default folder belongs to the first network that used it. Each other one has a folder of its

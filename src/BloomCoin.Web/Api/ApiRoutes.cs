@@ -36,5 +36,6 @@ internal static class ApiRoutes
         PhaseRoutes.Map(api);
         PeerRoutes.Map(api);
         BanRoutes.Map(api);
+        BackupRoute.Map(api);
     }
 }

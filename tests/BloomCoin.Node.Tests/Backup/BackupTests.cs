@@ -1,3 +1,6 @@
+using BloomCoin.Api;
+using BloomCoin.Chain;
+using BloomCoin.Node.Configuration;
 using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Verbs;
@@ -5,33 +8,36 @@ using Npgsql;
 
 namespace BloomCoin.Node.Tests.Backup;
 
-/// <summary>
-/// The backup scripts in deploy/postgresql: a dump of a running node's database, and a node that continues from it (docs/operations.md).
-/// </summary>
+/// <summary>Backups of a running node on both databases, and a node that continues from them (docs/operations.md).</summary>
 public sealed class BackupTests(PostgreSqlServer server) : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-backup-");
 
     private string DumpFile => Path.Combine(_folder.FullName, "bloomcoin.dump");
 
-    [Fact]
-    public async Task A_node_continues_from_a_dump_that_was_made_while_it_ran()
+    [Theory, InlineData(StorageProvider.Sqlite), InlineData(StorageProvider.PostgreSql)]
+    public async Task A_node_continues_from_a_backup_that_was_made_while_it_ran_but_not_from_a_damaged_or_foreign_one(StorageProvider provider)
     {
-        var (before, after) = (await server.CreateDatabase(), await server.CreateDatabase());
         string payment;
-        using (var store = NodeStore.PostgreSql(before))
+        using (var store = await NodeStore.Create(provider, server))
         {
             await using var node = await HostedNode.Start(new NodeSettings(store));
             Assert.Equal(0, (await Bloom.Run(node, "import", ReferenceChain.Path)).Code);
             payment = (await new Payer(node, Path.Combine(_folder.FullName, "my.key")).Pay("1.5"))["txid"];
             Assert.Equal(0, (await Bloom.Run(node, "ban", "203.0.113.7", "--for", "1h")).Code);
-            var (code, line) = await Run("backup", before, DumpFile);
+            var (code, line) = await (store.Database is { } database ? Run("backup", database, DumpFile) : Bloom.Run(node, "backup", DumpFile));
             Assert.True(code == 0, line);
             Assert.Equal(0, (await Bloom.Run(node, "ban", "203.0.113.8", "--for", "1h")).Code);
         }
 
-        Assert.Equal((0, $"restore: done; tip at height {ReferenceChain.TipHeight}"), await Run("restore", after, DumpFile));
-        using var restored = NodeStore.PostgreSql(after);
+        var whole = await File.ReadAllBytesAsync(DumpFile);
+        Assert.Equal(new BackupLabel(ChainParameters.Mainnet.GenesisHash.ToString(), ReferenceChain.TipHeight), await BackupLabel.Read(new MemoryStream(whole), Stream.Null));
+
+        using var restored = await NodeStore.Create(provider, server);
+        Assert.Contains("belongs to another network", await Restore(restored, ChainParameters.Devnet, whole), StringComparison.Ordinal);
+        Assert.Contains("is damaged", await Restore(restored, ChainParameters.Mainnet, [.. whole[..9000], (byte)~whole[9000], .. whole[9001..]]), StringComparison.Ordinal);
+        Assert.Matches("its end is missing|it is incomplete", await Restore(restored, ChainParameters.Mainnet, whole[..^1000]));
+        Assert.Matches($"^(restore: done; tip|restored mainnet) at height {ReferenceChain.TipHeight}", await Restore(restored, ChainParameters.Mainnet, whole));
         await using var again = await HostedNode.Start(new NodeSettings(restored));
         Assert.Equal(ReferenceChain.Hashes[ReferenceChain.TipHeight].ToString(), (await VerbOutput.Json(again, "tip")).GetProperty("hash").GetString());
         Assert.Equal(["203.0.113.7"], (await VerbOutput.Json(again, "bans")).GetProperty("bans").EnumerateArray().Select(ban => ban.GetProperty("address").GetString()));
@@ -55,17 +61,49 @@ public sealed class BackupTests(PostgreSqlServer server) : IDisposable
         Assert.Equal([DumpFile], _folder.GetFiles().Select(file => file.FullName));
     }
 
+    [Fact]
+    public async Task Neither_a_backup_nor_a_restore_on_SQLite_destroys_anything()
+    {
+        using var store = NodeStore.Sqlite();
+        await using (var node = await HostedNode.Start(new NodeSettings(store)))
+        {
+            await File.WriteAllTextAsync(DumpFile, "a key");
+            Assert.Equal((1, "a key"), ((await Bloom.Run(node, "backup", DumpFile)).Code, await File.ReadAllTextAsync(DumpFile)));
+            File.Delete(DumpFile);
+            Assert.Equal((0, $"saved mainnet at height 0 in {DumpFile}"), await Bloom.Run(node, "backup", DumpFile));
+            await Eventually.True("the next backup replaces it", async () => (await Bloom.Run(node, "backup", DumpFile)).Code == 0);
+            Assert.Contains("in use by another node", await Restore(store, ChainParameters.Mainnet, await File.ReadAllBytesAsync(DumpFile)), StringComparison.Ordinal);
+        }
+
+        var (chain, former) = (Path.Combine(store.Directory, "chain.db"), Path.Combine(store.Directory, "chain.db.replaced-1"));
+        await File.WriteAllTextAsync(chain, "damaged");
+        Assert.EndsWith($"the former database is {former}", await Restore(store, ChainParameters.Mainnet, await File.ReadAllBytesAsync(DumpFile)), StringComparison.Ordinal);
+        Assert.Equal("damaged", await File.ReadAllTextAsync(former));
+        Assert.Equal([chain, former], Directory.GetFiles(store.Directory, "chain.*").Order(StringComparer.Ordinal));
+    }
+
     public void Dispose() => _folder.Delete(recursive: true);
+
+    /// <summary>Restores a backup for a network, and returns what the program has printed.</summary>
+    private async Task<string> Restore(NodeStore store, ChainParameters network, byte[] backup)
+    {
+        await File.WriteAllBytesAsync(DumpFile, backup);
+        var (code, lines) = await (store.Database is { } database
+            ? Run("restore", database, DumpFile, network.GenesisHash.ToString())
+            : ChildProcess.Run("BloomCoin.Node", ["--restore", DumpFile, $"--Bloom:Network={network.Name}", .. store.Arguments]));
+        Assert.True(lines.Contains(" at height ", StringComparison.Ordinal) == (code == 0), lines);
+        return lines;
+    }
 
     private static string[] Migration(string database) =>
         ["--migrate", "--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={database}"];
 
-    /// <summary>Runs a script of deploy/postgresql with a database and a file.</summary>
-    internal static async Task<(int Code, string Lines)> Run(string script, string database, string file)
+    /// <summary>Runs a script of deploy/postgresql with a database.</summary>
+    internal static async Task<(int Code, string Lines)> Run(string script, string database, params string[] arguments)
     {
         var parts = new NpgsqlConnectionStringBuilder(database);
         var url = $"postgresql://{parts.Username}@{parts.Host}:{parts.Port}/{parts.Database}";
-        await using var process = ChildProcess.StartCommand(script, ["bash", RepositoryFile.Path("deploy", "postgresql", script), url, file]);
+        await using var process = ChildProcess.StartCommand(script, ["bash", RepositoryFile.Path("deploy", "postgresql", script), url, .. arguments]);
         return await process.ExitAndLines();
     }
 }

@@ -79,7 +79,8 @@ public sealed class EveryVerbTests
             new("connect", [$"{closed}"], 1) { IsRestricted = true }, new("disconnect", [Stranger], 1) { IsRestricted = true },
             new("watch", ["--for", "2s"]) { HasJson = true }, new("top", ["--count", "2"]) { HasJson = true }, new("events", ["--count", "1"]) { HasJson = true },
             new("keygen", [key]), new("pay", [key, Address, "1", "--dry-run"], 1), new("request", [Address, "1"]), new("send", ["00"], 1),
-            new("export", [blocks]), new("import", [blocks]), new("completion", ["bash"]), new("network", ["show"]) { HasJson = true },
+            new("export", [blocks]), new("import", [blocks]), new("backup", [blocks + ".backup"], 1) { IsRestricted = true },
+            new("completion", ["bash"]), new("network", ["show"]) { HasJson = true },
         ];
         Assert.Equal(Verbs().Order(StringComparer.Ordinal), steps.Select(step => step.Verb).Order(StringComparer.Ordinal));   // every command is covered
         foreach (var step in steps)

@@ -1,0 +1,80 @@
+using System.CommandLine;
+using BloomCoin.Cli.Http;
+
+namespace BloomCoin.Cli.Commands;
+
+/// <summary>bloom backup FILE</summary>
+public static class BackupCommand
+{
+    private const string Description = """
+        Saves the chain, pending payments, bans and addresses of a running node on SQLite, with its network, its height and a checksum. Keys are not included.
+        An earlier backup in the file is replaced when the new one is complete and verified. The node's own program restores it: bloomcoin --restore FILE.
+        """;
+
+    private const string Example = "bloom backup shop.backup";
+
+    /// <summary>How long the node may take to copy its database.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromHours(1);
+
+    public static Command Create(CommandContext context, NodeOption node)
+    {
+        var file = new Argument<string>("FILE") { Description = "The file to write." };
+        var command = new Verb("backup", Description, Example) { file };
+        command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, api => Run(context, api, parsed.GetRequiredValue(file), cancellation), cancellation));
+        return command;
+    }
+
+    private static async Task<int> Run(CommandContext context, NodeApi node, string path, CancellationToken cancellation)
+    {
+        if (BlockFile.IsOutput(path)) return context.End(ExitCode.Unusable, "a backup needs a file, because it is read again to verify it");
+        try
+        {
+            var network = await node.Get("network", ApiJson.Default.NetworkFacts, cancellation);
+            if (Path.Exists(path) && await FindNetwork(path, cancellation) != network.Genesis)
+                return context.End(ExitCode.Refused, $"{path} exists and is no intact backup of {network.Name}: choose another name, or delete it");
+            var label = await Save(node, path, cancellation);
+            return context.End(ExitCode.Done, $"saved {network.Name} at height {label.Height} in {path}");
+        }
+        catch (Exception failure) when (failure is InvalidDataException or HttpIOException)
+        {
+            return context.End(ExitCode.Unusable, $"the backup did not arrive whole: {failure.Message}");
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            return context.End(ExitCode.Unusable, BlockFile.Describe("write", path, failure));
+        }
+    }
+
+    /// <summary>Returns the genesis hash in a backup; null for any other file. A mistyped name must not cost a key.</summary>
+    private static async Task<string?> FindNetwork(string path, CancellationToken cancellation)
+    {
+        if (new FileInfo(path) is not { Exists: true, Length: > 0 }) return null;   // a folder, a pipe or a device
+        try
+        {
+            await using var file = File.OpenRead(path);
+            return (await BackupLabel.Read(file, Stream.Null, cancellation)).Genesis;
+        }
+        catch (InvalidDataException)
+        {
+            return null;
+        }
+    }
+
+    private static async Task<BackupLabel> Save(NodeApi node, string path, CancellationToken cancellation)
+    {
+        await using var file = new FileStream(path + ".partial", FileMode.Create, FileAccess.ReadWrite, FileShare.None);
+        try
+        {
+            await using (var backup = await node.Open("backup", Patience, cancellation)) await backup.CopyToAsync(file, cancellation);
+            file.Flush(flushToDisk: true);
+            var label = await BackupLabel.Read(file, Stream.Null, cancellation);
+            file.Close();
+            File.Move(file.Name, path, overwrite: true);
+            return label;
+        }
+        finally
+        {
+            File.Delete(file.Name);
+        }
+    }
+}

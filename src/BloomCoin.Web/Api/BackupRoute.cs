@@ -1,0 +1,34 @@
+using BloomCoin.Chain;
+using Microsoft.AspNetCore.Mvc;
+using Microsoft.Extensions.Hosting;
+
+namespace BloomCoin.Web.Api;
+
+/// <summary>GET /backup</summary>
+internal sealed class BackupRoute
+{
+    private readonly OpenStreams _backups = new(total: 1, perCaller: 1);
+
+    public static void Map(IEndpointRouteBuilder api) => api.MapGet("/backup", new BackupRoute().Get).ForOperators()
+        .WithName("getBackup").WithSummary("Returns a backup of a node on SQLite").WithTags("Node")
+        .WithDescription("Contains the chain, pending transactions, bans and addresses of nodes. Its last line has the network, the height and a checksum.")
+        .Produces(StatusCodes.Status200OK, contentType: BlockTransfer.Binary).ProducesProblem(StatusCodes.Status404NotFound).DisableRequestTimeout();
+
+    private async Task<IResult> Get([FromServices] WebSettings settings, [FromServices] ChainParameters network, IHostApplicationLifetime node, HttpContext context)
+    {
+        if (settings.CopyDatabase is not { } copy) return Problem.Missing("this node keeps its data in PostgreSQL: make the backup with deploy/postgresql/backup");
+        if (HeadRequest.Is(context)) return TypedResults.Bytes([], BlockTransfer.Binary);
+        if (_backups.Enter(context) is { } refusal) return refusal;
+        try
+        {
+            var (database, height) = await Task.Factory.StartNew(copy, context.RequestAborted, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            context.Response.RegisterForDispose(database);
+            context.Response.RegisterForDispose(node.ApplicationStopping.Register(context.Abort));
+            return TypedResults.Stream(body => new BackupLabel(network.GenesisHash.ToString(), height).Write(database, body, context.RequestAborted), BlockTransfer.Binary);
+        }
+        catch (IOException failure)
+        {
+            return TypedResults.Problem($"the node cannot make a backup: {failure.Message}", statusCode: StatusCodes.Status503ServiceUnavailable);
+        }
+    }
+}
