@@ -37,10 +37,7 @@ internal static partial class NodeLog
     [LoggerMessage(1011, LogLevel.Warning, "The definition {File} has changed but is not used: {Fault}")]
     public static partial void DefinitionRefused(this ILogger log, string file, string fault);
 
-    [LoggerMessage(1012, LogLevel.Warning, "The definition {File} came too late for block {Height}, whose sealer {Sealer} it does not allow. This node keeps the block, but nodes that sync from the start will refuse it: choose a height above {Tip}")]
-    public static partial void DefinitionTooLate(this ILogger log, string file, int height, Hash256 sealer, int tip);
-
-    [LoggerMessage(1013, LogLevel.Warning, "The stored blocks and the bans could not be compared with the changed definition")]
+    [LoggerMessage(1013, LogLevel.Warning, "The stored blocks and the bans could not be compared with the definition")]
     public static partial void DefinitionNotCompared(this ILogger log, Exception exception);
 
     [LoggerMessage(1014, LogLevel.Warning, "The definition {File} lowers the reward from block {Height} on, which is stored with the old one. This node keeps the blocks, but nodes that sync from the start will refuse them: choose a height above {Tip}")]

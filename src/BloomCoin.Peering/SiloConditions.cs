@@ -76,6 +76,9 @@ public enum ConditionKind
 
     /// <summary>The chain goes on without this node's sealer.</summary>
     NotSealing = 17,
+
+    /// <summary>The network's definition does not allow a block that this node had stored before it got the definition.</summary>
+    DefinitionTooLate = 18,
 }
 
 /// <summary>What follows from a condition.</summary>
@@ -86,5 +89,6 @@ public static class ConditionKinds
 
     /// <summary>Returns whether a condition concerns the whole node, whichever silo has noticed it. The others concern the silo and its machine.</summary>
     public static bool ConcernsNode(this ConditionKind kind) => kind
-        is ConditionKind.TooFewSealers or ConditionKind.BlocksLost or ConditionKind.ConfirmedBlockUndone or ConditionKind.SealerKeyTwice or ConditionKind.NotSealing;
+        is ConditionKind.TooFewSealers or ConditionKind.BlocksLost or ConditionKind.ConfirmedBlockUndone or ConditionKind.SealerKeyTwice or ConditionKind.NotSealing
+        or ConditionKind.DefinitionTooLate;
 }

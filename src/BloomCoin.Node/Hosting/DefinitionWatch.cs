@@ -1,42 +1,55 @@
 using System.Text.Json;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Rules;
 using BloomCoin.Grains.Storage;
+using BloomCoin.Peering;
 
 namespace BloomCoin.Node.Hosting;
 
 /// <summary>Reads the definition file of the network every few seconds, so that new sealers and seeds need no restart (spec/networks 1.5).</summary>
 /// <remarks>It compares contents, because Kubernetes replaces a file by exchanging a link to its folder.</remarks>
 internal sealed class DefinitionWatch(
-    string path, ChainParameters parameters, IChainStore store, IGrainFactory grains, TimeProvider time, ILogger<DefinitionWatch> log) : BackgroundService
+    string path, ChainParameters parameters, IChainStore store, IGrainFactory grains, SiloConditions conditions, TimeProvider time, ILogger<DefinitionWatch> log)
+    : BackgroundService
 {
     /// <summary>The time between two readings.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
-    /// <summary>The number of blocks or bans that one call reads.</summary>
+    /// <summary>The number of bans that one call reads.</summary>
     private const int Page = 1000;
 
     private string? _fault;
+
+    /// <summary>The last definition that allowed the stored blocks.</summary>
+    private NetworkDefinition? _fitting;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         parameters.File = path;
         using var timer = new PeriodicTimer(Interval, time);
-        while (await timer.WaitForNextTickAsync(stoppingToken))
+        do
         {
-            if (Read() is not { } definition || parameters.Definition is not { } before || definition.ToJson() == before.ToJson()) continue;
-            parameters.Redefine(definition);
-            log.DefinitionChanged(path, Compare(before, definition));
             try
             {
-                await CheckBlocks(before, definition, stoppingToken);
-                await LiftBans();
+                await FollowFile(stoppingToken);
+                await CheckSealers(parameters.Definition!, stoppingToken);
             }
             catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
             {
                 log.DefinitionNotCompared(exception);
             }
         }
+        while (await timer.WaitForNextTickAsync(stoppingToken));
+    }
+
+    private async Task FollowFile(CancellationToken cancellation)
+    {
+        if (Read() is not { } definition || parameters.Definition is not { } before || definition.ToJson() == before.ToJson()) return;
+        parameters.Redefine(definition);
+        log.DefinitionChanged(path, Compare(before, definition));
+        await CheckReward(before, definition, cancellation);
+        await LiftBans();
     }
 
     /// <summary>Returns the definition in the file; null while there is none of this network, which is logged once.</summary>
@@ -63,33 +76,46 @@ internal sealed class DefinitionWatch(
             definition.RootElement.TryGetProperty(name, out var value) ? JsonSerializer.Serialize(value) : "none";
     }
 
-    /// <summary>
-    /// Warns if a stored block has a reward or a sealer that the new definition does not allow. The block stays, because this node and its peers have built on it,
-    /// but a node that syncs from the start refuses it.
-    /// </summary>
-    private async Task CheckBlocks(NetworkDefinition before, NetworkDefinition after, CancellationToken cancellation)
+    /// <summary>Warns if stored blocks have a higher reward than the new definition allows.</summary>
+    private async Task CheckReward(NetworkDefinition before, NetworkDefinition after, CancellationToken cancellation)
     {
         var tip = (await store.ReadTip(cancellation))!.Height;
         var cut = before.Changes.Concat(after.Changes).Select(change => change.Height).Where(height => height <= tip).Order().Cast<int?>()
             .FirstOrDefault(height => (after.RewardAt(height!.Value) ?? Rewards.At(height.Value)) < (before.RewardAt(height.Value) ?? Rewards.At(height.Value)));
         if (cut is not null) log.RewardTooLate(path, cut.Value, tip);
+    }
 
-        var changed = before.Changes.Concat(after.Changes).Select(change => change.Height).Order().Cast<int?>()
-            .FirstOrDefault(height => !before.SealersAt(height!.Value).ToHashSet().SetEquals(after.SealersAt(height.Value)));
-        if (changed is not { } height) return;
-        while (await store.ReadOutlines(height, Page, cancellation) is { Count: > 0 } blocks)
+    /// <summary>
+    /// Reports a stored block whose sealer the definition does not allow there, until the definition or the chain changes. The block stays, because this node has
+    /// built on it.
+    /// </summary>
+    private async Task CheckSealers(NetworkDefinition definition, CancellationToken cancellation)
+    {
+        if (ReferenceEquals(definition, _fitting)) return;
+        var tip = (await store.ReadTip(cancellation))!.Height;
+        var refused = await FindRefused(definition, tip, cancellation);
+        if (refused is null) _fitting = definition;
+        conditions.Report(ConditionKind.DefinitionTooLate, refused is not var (height, sealer) ? null
+            : $"The definition came too late for block {height}, whose sealer {sealer} it does not allow there. Nodes that had it in time refuse this chain. "
+                + "Move the change to a height above the tips of all nodes (bloom tip), and give that file to all of them");
+    }
+
+    /// <summary>Reads the blocks after each change and before the tip. Sealers take turns, so one that must not seal appears among them.</summary>
+    private async Task<(int Height, Hash256 Sealer)?> FindRefused(NetworkDefinition definition, int tip, CancellationToken cancellation)
+    {
+        foreach (var around in definition.Changes.Select(change => change.Height).Where(height => height < tip).Append(tip))
         {
-            foreach (var block in blocks)
+            var (height, before) = (Math.Max(1, around - SealerHistory.Length), new SealerHistory());
+            foreach (var block in await store.ReadOutlines(height, 2 * SealerHistory.Length, cancellation))
             {
-                if (!after.SealersAt(height).Contains(block.Sealer))
-                {
-                    log.DefinitionTooLate(path, height, block.Sealer, tip);
-                    return;
-                }
-
+                var sealers = definition.SealersAt(height);
+                if (!sealers.Contains(block.Sealer) || before.BlocksSince(block.Sealer) < SealedRules.OthersBetween(sealers.Count)) return (height, block.Sealer);
+                before.Add(block.Sealer);
                 height++;
             }
         }
+
+        return null;
     }
 
     /// <summary>Lifts the bans for invalid blocks and headers. They may have hit peers whose blocks are valid by the new definition.</summary>

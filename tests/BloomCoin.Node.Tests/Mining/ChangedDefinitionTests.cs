@@ -4,6 +4,7 @@ using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Node.Tests.Verbs;
 using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Node.Tests.Mining;
@@ -53,6 +54,36 @@ public sealed class ChangedDefinitionTests
         await Write(network, network.Definition with { Changes = [fixedUp] });
         await Extend(client.Node, 2);
         await Eventually.True("the stranger is no longer banned", async () => (await client.Node.Reputation.GetBans(0, 10)).Length == 0);
+    }
+
+    [Fact]
+    public async Task A_node_that_starts_with_a_late_change_says_so_and_a_height_above_both_tips_joins_the_network_again()
+    {
+        using OwnNetwork network = new(sealers: 1), others = new(sealers: 1);
+        using NodeStore a = NodeStore.Sqlite(), b = NodeStore.Sqlite();
+        await using (var alone = await HostedNode.Start(network.Sealer(0, a))) await Reach(alone, 4);
+
+        var change = new SealerChange(2, [network.Keys[0].Address, others.Keys[0].Address]);
+        await Write(network, network.Definition with { Changes = [change] });
+        await using var first = await HostedNode.Start(network.Sealer(0, a));
+        await using var second = await HostedNode.Start(
+            new NodeSettings(b, network.Network, first.Ports.GatewayAddress, 100) { More = [$"--Bloom:Mining:KeyFile={others.KeyPath(0)}"] });
+        await Eventually.True("the first node names the block", () => IsLate(first));
+        await Reach(second, 2);   // with a block of its own
+
+        var above = await HeightOf(first) + 2;
+        await Write(network, network.Definition with { Changes = [change with { Height = above }] });
+        foreach (var node in (TestNode[])[first, second])
+        {
+            await Reach(node, above + 1);   // which needs both sealers
+            await Eventually.True("the warning ends", async () => !await IsLate(node));
+        }
+
+        static async Task<bool> IsLate(TestNode node) => (await Bloom.Run(node, "status")).Line.Contains("came too late for block 2", StringComparison.Ordinal);
+
+        static async Task<int> HeightOf(TestNode node) => (await VerbOutput.Json(node, "tip")).GetProperty("height").GetInt32();
+
+        static Task Reach(TestNode node, int height) => Eventually.True($"the chain reaches block {height}", async () => await HeightOf(node) >= height);
     }
 
     /// <summary>Replaces the definition at once, as Kubernetes does. Nodes read it within five seconds.</summary>
