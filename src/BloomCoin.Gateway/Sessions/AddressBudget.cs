@@ -163,6 +163,9 @@ internal sealed class AddressBudget(string account, AddressBudgets all)
             }
 
             foreach (var (type, count) in leased ?? []) lease[MessageRates.IndexOf((MessageType)type)]?.Renew(count);
+
+            // The messages that did not wait for a late lease may have used it up, although the address has more.
+            if (leased?.Any(one => one.Count > 0 && lease[MessageRates.IndexOf((MessageType)one.Type)] is { IsEmpty: true }) == true) RenewAndWait(lease);
         }
     }
 

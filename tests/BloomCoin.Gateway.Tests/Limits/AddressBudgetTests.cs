@@ -37,6 +37,19 @@ public sealed class AddressBudgetTests : IDisposable
         Assert.Equal(75, Taken());
     }
 
+    [Fact]   // regression: the next block of an honest peer was dropped
+    public async Task A_late_lease_that_is_used_up_when_it_arrives_is_renewed_at_once()
+    {
+        Pass(0.25);
+        await _budget.Ready.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        Assert.True(_budget.TryTake(MessageType.Ping));
+
+        Answer(1);
+        Assert.False(_budget.Ready.IsCompleted);
+        Answer(3);
+        Assert.Equal(3, Taken());
+    }
+
     [Fact]   // regression: the first message of a second connection was dropped
     public void Every_connection_waits_for_the_first_lease()
     {
