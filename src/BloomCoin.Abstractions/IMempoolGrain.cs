@@ -168,7 +168,12 @@ public sealed record PendingFunds(
 /// <param name="Transactions">The transactions, highest fee rate first, each after those on which it depends.</param>
 [GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("mempool.selection.v1")]
 public sealed record BlockSelection(
-    [property: Id(0)] Hash256 Tip, [property: Id(1)] ulong Fees, [property: Id(2)] TransactionBatch Transactions);
+    [property: Id(0)] Hash256 Tip, [property: Id(1)] ulong Fees, [property: Id(2)] TransactionBatch Transactions)
+{
+    /// <summary>The span of the first traced payment among them, as a W3C traceparent; null if there is none. The block continues its trace.</summary>
+    [Id(3)]
+    public string? Trace { get; init; }
+}
 
 /// <summary>The state of the mempool, for display.</summary>
 /// <param name="Count">The number of transactions.</param>

@@ -5,10 +5,13 @@ using BloomCoin.Node.Hosting;
 try
 {
     if (await MaintenanceCommands.Run(args) is { } code) return code;
+    await Standby.WaitForNetwork(args);
     await using var node = await NodeHost.Start(args);
     var application = node.Application;
-    application.Logger.Ready(
-        typeof(NodeHost).Assembly.GetName().Version!.ToString(3), application.Services.GetRequiredService<ChainParameters>().Name, PageOf(application.Urls.First()));
+    var (network, page) = (application.Services.GetRequiredService<ChainParameters>().Name, PageOf(application.Urls.First()));
+    application.Logger.Ready(typeof(NodeHost).Assembly.GetName().Version!.ToString(3), network, page);
+    Systemd.ReportReady($"follows {network}; watch it at {page}");
+    application.Lifetime.ApplicationStopping.Register(Systemd.ReportStopping);
     await application.WaitForShutdownAsync();
     application.Logger.Stopped();
     return 0;

@@ -12,7 +12,7 @@ public sealed partial class PagesTests
         .EnumerateFiles("*Tests.cs", SearchOption.AllDirectories)
         .Select(file => Path.GetFileNameWithoutExtension(file.Name))];
 
-    [Theory, InlineData("limits.md", 30), InlineData("scenarios.md", Scenarios)]
+    [Theory, InlineData("limits.md", 30), InlineData("scenarios.md", Scenarios), InlineData("operations.md", 10)]
     public void Every_test_that_a_page_names_is_there(string page, int atLeast)
     {
         var named = TestsIn(Read(page));

@@ -5,23 +5,13 @@ using BloomCoin.Testing;
 
 namespace BloomCoin.Cli.Tests;
 
-/// <summary>Installs bloom in both ways, as a .NET tool and as a native file, and runs it.</summary>
+/// <summary>Installs bloom as a native file and runs it.</summary>
 [Trait("Builds", "Programs")]
-public sealed class ToolPackageTests : IDisposable
+public sealed class NativeFileTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-tool-");
 
     public void Dispose() => _folder.Delete(recursive: true);
-
-    [Fact]
-    public async Task The_installed_tool_runs_and_can_use_keys()
-    {
-        var (packages, tools) = (Path.Combine(_folder.FullName, "packages"), Path.Combine(_folder.FullName, "tools"));
-        await DotNet.Run(Repository.Root, "pack", "src/BloomCoin.Cli", "-c", Repository.Configuration, "--no-build", "-o", packages, "-v", "quiet");
-        await File.WriteAllTextAsync(Path.Combine(_folder.FullName, "nuget.config"), $"""<configuration><packageSources><clear /><add key="packed" value="{packages}" /></packageSources></configuration>""");
-        await DotNet.Run(_folder.FullName, "tool", "install", "BloomCoin.Cli", "--tool-path", tools);
-        Assert.StartsWith("address  ", await DotNet.RunProgram(Path.Combine(tools, "bloom"), _folder.FullName, "keygen", "my.key"), StringComparison.Ordinal);
-    }
 
     [Fact]   // compiled code can lack what a command finds only at run time
     public async Task The_native_file_can_use_keys_and_query_a_node()

@@ -64,12 +64,25 @@ public static class NetworkCommand
             CustomParser = result => DurationParser.Parse(result, TimeSpan.FromSeconds(NetworkDefinition.MinBlockTime), TimeSpan.FromSeconds(NetworkDefinition.MaxIdleTime)),
         };
         var symbol = new Option<string?>("--symbol") { Description = "What people read after amounts, such as SHOP. [default: BLOOM]", HelpName = "SYMBOL" };
+        var keys = new Option<string[]>("--key")
+        {
+            Description = "The address of a sealer that has made its own key with bloom keygen. Repeat the option to name several. Keys are created for the remaining sealers.",
+            HelpName = "ADDRESS",
+        };
+        keys.Validators.Add(result =>
+        {
+            foreach (var token in result.Tokens)
+            {
+                if (!AddressText.TryParse(token.Value, out _, out var fault)) result.AddError($"--key {token.Value} {fault}");
+            }
+        });
         var command = new Verb("new", NewDescription, "bloom network new shop --sealers 3 --coins 1000000 --seed 203.0.113.7:8333")
         {
-            name, sealers, blockTime, seeds, coins, allocate, reward, idleTime, symbol,
+            name, sealers, keys, blockTime, seeds, coins, allocate, reward, idleTime, symbol,
         };
         command.SetAction(parsed => ReadAllocations(context, parsed.GetValue(allocate) ?? []) is not { } allocations ? ExitCode.Unusable : NewNetwork.Create(
-            context, parsed.GetRequiredValue(name), parsed.GetValue(sealers), parsed.GetValue(blockTime) ?? NewNetwork.DefaultBlockTime, parsed.GetValue(seeds) ?? [],
+            context, parsed.GetRequiredValue(name), parsed.GetValue(sealers), [.. (parsed.GetValue(keys) ?? []).Select(key => Hash256.Parse(key))],
+            parsed.GetValue(blockTime) ?? NewNetwork.DefaultBlockTime, parsed.GetValue(seeds) ?? [],
             new NewCoins(parsed.GetValue(coins) ?? 0, allocations, parsed.GetValue(reward), parsed.GetValue(idleTime), parsed.GetValue(symbol) ?? NetworkDefinition.DefaultSymbol)));
         return command;
     }

@@ -48,31 +48,32 @@ internal static class NewNetwork
 
     private static readonly string[] ExampleNames = [".example", ".example.com", ".example.net", ".example.org"];
 
-    /// <summary>Creates the folder, which must not exist, and prints what to do next.</summary>
+    /// <summary>Creates the folder, which must not exist, and prints what to do next. The <paramref name="given"/> sealers have their keys already.</summary>
     /// <returns>The exit code.</returns>
-    public static int Create(CommandContext context, string folder, int sealers, TimeSpan blockTime, IReadOnlyList<string> seeds, NewCoins coins)
+    public static int Create(CommandContext context, string folder, int sealers, IReadOnlyList<Hash256> given, TimeSpan blockTime, IReadOnlyList<string> seeds, NewCoins coins)
     {
         if (Path.Exists(folder)) return context.End(ExitCode.Unusable, $"cannot write {folder}: it exists, and networks are never overwritten");
+        if (given.Count > sealers) return context.End(ExitCode.Unusable, $"--key names {given.Count} sealers, but --sealers is {sealers}");
 
-        var keys = Enumerable.Range(0, sealers).Select(_ => PrivateKey.Generate()).ToList();
+        var keys = Enumerable.Range(0, sealers - given.Count).Select(_ => PrivateKey.Generate()).ToList();
         using var treasury = PrivateKey.Generate();
         try
         {
             var name = Path.GetFileName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)));
             var definition = new NetworkDefinition(
-                name, (uint)context.Time.GetUtcNow().ToUnixTimeSeconds(), (uint)blockTime.TotalSeconds, [.. keys.Select(key => key.Address)], Changes: [], seeds);
+                name, (uint)context.Time.GetUtcNow().ToUnixTimeSeconds(), (uint)blockTime.TotalSeconds, [.. keys.Select(key => key.Address), .. given], Changes: [], seeds);
             var json = Encoding.UTF8.GetBytes(coins.AddTo(definition, treasury.Address).ToJson());
             var network = ChainParameters.Sealed(NetworkDefinition.Parse(json));   // fails if a value is not valid
 
             Directory.CreateDirectory(folder);
-            for (var i = 0; i < sealers; i++) KeyFile.Create(KeyPath(folder, i + 1), keys[i]);
+            for (var i = 0; i < keys.Count; i++) KeyFile.Create(KeyPath(folder, i + 1), keys[i]);
             if (coins.Treasury > 0) KeyFile.Create(Path.Combine(folder, TreasuryName), treasury);
             using (var file = new FileStream(Path.Combine(folder, FileName), FileMode.CreateNew)) file.Write(json);
 
             return context.Report($"created {folder} with the network definition and the keys of its sealers", sheet =>
             {
                 NetworkFacts.Of(network).WriteTo(sheet);
-                context.Output.WriteLine(Explain(folder, sealers, seeds, hasTreasury: coins.Treasury > 0));
+                context.Output.WriteLine(Explain(folder, sealers, keys.Count, seeds, hasTreasury: coins.Treasury > 0));
             });
         }
         catch (FormatException e)
@@ -91,14 +92,14 @@ internal static class NewNetwork
 
     private static string KeyPath(string folder, int number) => Path.Combine(folder, FormattableString.Invariant($"sealer-{number}.key"));
 
-    private static string Explain(string folder, int sealers, IReadOnlyList<string> seeds, bool hasTreasury)
+    private static string Explain(string folder, int sealers, int created, IReadOnlyList<string> seeds, bool hasTreasury)
     {
         var definition = Path.Combine(folder, FileName);
         var text = new StringBuilder().AppendLine();
         if (sealers == 2) text.AppendLine("Warning: both sealers must run. When one fails, no block is added. Use one sealer, or three or more.").AppendLine();
         foreach (var seed in seeds.Where(IsExample))
             text.AppendLine($"Warning: {seed} is an address for examples, which no machine has. Replace it in {definition} and in the commands below.").AppendLine();
-        text.AppendLine($"""
+        text.AppendLine(created < sealers ? $"Start each node on a machine of its own, with its own key:{Environment.NewLine}" : $"""
             Start all nodes on this machine, to try the network:
 
               ./dev network {folder}
@@ -107,7 +108,11 @@ internal static class NewNetwork
 
             """);
         for (var number = 1; number <= sealers; number++)
-            text.AppendLine($"  ./dev run --Bloom:Network={definition} --Bloom:Mining:KeyFile={KeyPath(folder, number)}{(number <= seeds.Count ? $" {ListenAt(seeds[number - 1])}" : "")}");
+        {
+            var (key, listen) = (number <= created ? KeyPath(folder, number) : "KEYFILE", number <= seeds.Count ? $" {ListenAt(seeds[number - 1])}" : "");
+            text.AppendLine($"  ./dev run --Bloom:Network={definition} --Bloom:Mining:KeyFile={key}{listen}");
+        }
+
         if (hasTreasury)
         {
             text.AppendLine($"""

@@ -1,6 +1,8 @@
+using System.Diagnostics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Transactions;
 
@@ -55,6 +57,8 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
     /// <summary>Announces transactions to the peers.</summary>
     public void OnNews(TransactionNews news)
     {
+        using var span = Instrumentation.Source.StartActivity("bloom.transactions.announce", ActivityKind.Producer);
+        span?.SetTag("bloom.transactions", news.Txids.Length / Hash256.Length);
         if (news.Rivals is { } rivals) Rivals.Add(rivals);
         Announcer.Add(news);
     }

@@ -97,7 +97,11 @@ internal sealed partial class MempoolGrain
         var removed = new List<Hash256>();
         await foreach (var block in _connected.Read(blocks))
         {
-            foreach (var transaction in block.Transactions.Where(one => !one.IsCoinbase)) Confirm(transaction, removed);
+            foreach (var transaction in block.Transactions.Where(one => !one.IsCoinbase))
+            {
+                Confirm(transaction, removed);
+                _traces.Confirmed(transaction.Id, block.Hash);
+            }
         }
 
         await Delete(removed);

@@ -51,6 +51,7 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain, IDisposable
     private readonly Rebroadcast _rebroadcast;
     private readonly RefusedTransactions _refused = new();
     private readonly OrphanTransactions _orphans = new();
+    private readonly PaymentTraces _traces = new();
     private readonly SubmitQueue _waiting;
     private readonly SemaphoreSlim _turn = new(1, 1);
 
@@ -159,7 +160,7 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain, IDisposable
         var tip = await CatchUp();
         var chosen = _pool.SelectForBlock(maxBytes).ToList();
         var fees = chosen.Aggregate(0UL, (sum, one) => sum + one.Fee);
-        return new BlockSelection(tip.Hash, fees, TransactionBatch.Of(chosen.Select(one => one.Transaction.Bytes)));
+        return new BlockSelection(tip.Hash, fees, TransactionBatch.Of(chosen.Select(one => one.Transaction.Bytes))) { Trace = _traces.OfBlock(chosen) };
     });
 
     public async Task<PendingFunds> GetFunds(Hash256 address, OutPoint[] outputs)
@@ -211,7 +212,7 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain, IDisposable
         var calls = _waiting.TakeNext();
         if (calls.Count == 0) return 0;
         var source = calls[0].Source;
-        Activity.Current = calls[0].Trace;   // of its caller, not of the one that has started this loop
+        Activity.Current = (calls.FirstOrDefault(call => call.Trace is { Recorded: true }) ?? calls[0]).Trace;   // of a caller, not of the one that has started this loop
         try
         {
             var tip = await CatchUp();
@@ -222,8 +223,14 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain, IDisposable
             AnnounceRivals(candidates, source);
             foreach (var candidate in candidates) _metrics.Judged(candidate.Verdict!.Outcome);
 
-            var verdicts = new Queue<SubmitVerdict>(candidates.Select(candidate => candidate.Verdict!));
-            foreach (var call in calls) call.Report.SetResult(new SubmitReport([.. call.Transactions.Select(_ => verdicts.Dequeue())]));
+            var next = 0;
+            foreach (var call in calls)
+            {
+                var judged = candidates.GetRange(next, call.Transactions.Count);
+                next += judged.Count;
+                _traces.Judged(call, judged);
+                call.Report.SetResult(new SubmitReport([.. judged.Select(candidate => candidate.Verdict!)]));
+            }
         }
         catch (Exception exception)
         {

@@ -153,7 +153,7 @@ internal sealed class MinerLoop(
         var payments = await Select(parent);
         if (payments is not null && (payments.Tip != parent || !run.Template.IsDue(payments.Transactions.Blob.Length > 0, time.GetUtcNow()))) return;   // the mempool was not at this tip
 
-        using var span = Instrumentation.StartTrace("bloom.miner.seal");
+        using var span = Instrumentation.Source.StartActivity("bloom.miner.seal", ActivityKind.Internal, payments?.Trace);
         span?.SetTag("bloom.height", run.Template.Height);
         var block = run.Seal(payments, time.GetUtcNow());
         var batch = new BlockBatchBuilder();

@@ -5,7 +5,7 @@ using BloomCoin.Node.Hosting;
 namespace BloomCoin.Node.Configuration;
 
 /// <summary>
-/// Reads the configuration from the files in appsettings/, the environment and the command line. Later sources override earlier ones.
+/// Reads the configuration from the files in appsettings/, the operator's file, the environment and the command line. Later sources override earlier ones.
 /// </summary>
 internal static class NodeConfiguration
 {
@@ -18,6 +18,9 @@ internal static class NodeConfiguration
 
     /// <summary>The environment, which selects the second appsettings file: the value of DOTNET_ENVIRONMENT, or Production.</summary>
     public static string Environment => System.Environment.GetEnvironmentVariable(EnvironmentVariable)?.Trim() is { Length: > 0 } chosen ? chosen : Environments.Production;
+
+    /// <summary>The operator's own file, which an upgrade does not replace: the value of BLOOM_SETTINGS; null if there is none.</summary>
+    public static string? SettingsFile => System.Environment.GetEnvironmentVariable("BLOOM_SETTINGS")?.Trim() is { Length: > 0 } path ? Path.GetFullPath(path) : null;
 
     /// <summary>Reads and checks the configuration.</summary>
     /// <param name="args">The command line.</param>
@@ -50,6 +53,7 @@ internal static class NodeConfiguration
     {
         var sources = new ConfigurationBuilder().AddJsonFile(first, optional: false);
         if (FileOf(environment) is { } file) sources.AddJsonFile(file, optional: false);
+        if (SettingsFile is { } own) sources.AddJsonFile(own, optional: false);
         try
         {
             return WrittenSettings.Normalize(sources.AddEnvironmentVariables().AddCommandLine([.. args.Where(argument => !IsShort(argument))]).Build());

@@ -173,12 +173,12 @@ public sealed class HttpOptions
     public int RequestsPerSecond { get; init; } = 20;
 }
 
-/// <summary>The export of metrics and traces. /metrics is available without it. Section <c>Bloom:Telemetry</c>.</summary>
+/// <summary>The export of metrics, traces and the log. /metrics is available without it. Section <c>Bloom:Telemetry</c>.</summary>
 public sealed class TelemetryOptions
 {
     public const string Section = "Bloom:Telemetry";
 
-    /// <summary>The address of an OpenTelemetry collector, which receives metrics and traces. Without it, no traces are recorded.</summary>
+    /// <summary>The address of an OpenTelemetry collector, which receives metrics, traces and the log. Without it, no traces are recorded.</summary>
     /// <value>An http or https URL; none by default.</value>
     [HttpUrl, Description("a URL, such as http://collector:4317")]
     public string? Otlp { get; init; }
@@ -200,7 +200,7 @@ public enum OtlpProtocol
     /// <summary>gRPC over HTTP/2.</summary>
     Grpc,
 
-    /// <summary>POST requests to /v1/traces and /v1/metrics.</summary>
+    /// <summary>POST requests to /v1/traces, /v1/metrics and /v1/logs.</summary>
     HttpProtobuf,
 }
 

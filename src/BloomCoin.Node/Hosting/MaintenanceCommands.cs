@@ -30,8 +30,8 @@ internal static class MaintenanceCommands
         BloomCoin.Node --version                   print the version
         BloomCoin.Node --help                      print this help
 
-        Settings come from appsettings/*.json, environment variables (Bloom__Network=mainnet) and the command line
-        (--Bloom:Network=mainnet). Later ones override earlier ones. docs/configuration.md lists all keys.
+        Settings come from appsettings/*.json, the file that BLOOM_SETTINGS names, environment variables (Bloom__Network=mainnet)
+        and the command line (--Bloom:Network=mainnet). Later ones override earlier ones. docs/configuration.md lists all keys.
 
         Exit codes: 0 success or ready, 1 not ready, 2 invalid configuration or unusable store
         """;
@@ -56,9 +56,15 @@ internal static class MaintenanceCommands
 
         if (args is [Restore, ..])
         {
-            if (args is not [_, [not '-', ..] file, ..]) throw new StartupException([$"{Restore} needs the file of a backup"]);
+            if (args is not [_, [not '-', ..] file, ..]) throw new StartupException($"{Restore} needs the file of a backup");
             Print(await NodeStorage.Restore(NodeConfiguration.ReadChecked(args[2..], out var own), own, file));
             return 0;
+        }
+
+        if (args is [Health, .. var settings] && Standby.Holds(settings))
+        {
+            Print($"not ready: {Standby.Reason}");
+            return 1;
         }
 
         if (args is not [Health or Migrate, ..]) return null;

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using BloomCoin.Chain;
 using BloomCoin.Grains;
@@ -6,26 +7,31 @@ using BloomCoin.Peering;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
+using OpenTelemetry.Logs;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 using OpenTelemetry.Trace;
 
 namespace BloomCoin.Node.Hosting;
 
-/// <summary>Serves metrics at /metrics, and sends metrics and traces to a collector if one is configured.</summary>
+/// <summary>Serves metrics at /metrics, and sends metrics, traces and the log to a collector if one is configured.</summary>
 internal static class Telemetry
 {
+    /// <summary>The most time series of one instrument. OpenTelemetry reserves memory for all of them, by default 150 KB for each instrument.</summary>
+    private const int MaxSeries = 250;
+
     /// <summary>The meters of the node, of Orleans and of the .NET runtime.</summary>
     private static readonly string[] Meters = [Instrumentation.Name, "Microsoft.Orleans", "System.Runtime"];
 
     /// <summary>The activity sources of the node and of Orleans' grain calls.</summary>
     private static readonly string[] Sources = [Instrumentation.Name, "Microsoft.Orleans.*"];
 
-    public static void AddBloomTelemetry(this WebApplicationBuilder builder, TelemetryOptions options, ChainParameters parameters, SiloRoles roles)
+    public static void AddBloomTelemetry(this WebApplicationBuilder builder, TelemetryOptions options, ChainParameters parameters, SiloRoles roles, string? silo)
     {
         var telemetry = builder.Services.AddOpenTelemetry()
-            .ConfigureResource(resource => resource.AddService("bloomcoin", serviceVersion: typeof(Telemetry).Assembly.GetName().Version!.ToString(3)))
+            .ConfigureResource(resource => resource.AddService("bloomcoin", serviceVersion: typeof(Telemetry).Assembly.GetName().Version!.ToString(3), serviceInstanceId: silo))
             .WithMetrics(metrics => metrics.AddMeter(Meters).AddPrometheusExporter());
+        builder.Services.ConfigureOpenTelemetryMeterProvider((services, metrics) => AddLimits(metrics, services.GetRequiredService<IMeterFactory>()));
         if (options.Otlp is not null) builder.AddOtlp(telemetry, options);
 
         builder.Services.AddSingleton(services => new NodeMetrics(services.GetRequiredService<IMeterFactory>(), parameters, roles));
@@ -40,16 +46,25 @@ internal static class Telemetry
         ProcessMetrics.Add(application.Services.GetRequiredService<IMeterFactory>());
     }
 
+    /// <summary>Bounds each instrument, and leaves out those of other hosts in this process, whose meters have the same names.</summary>
+    private static void AddLimits(MeterProviderBuilder metrics, IMeterFactory own) => metrics.AddView(instrument =>
+        instrument.Meter.Scope is null || instrument.Meter.Scope == own ? new MetricStreamConfiguration { CardinalityLimit = MaxSeries } : MetricStreamConfiguration.Drop);
+
     private static void AddOtlp(this WebApplicationBuilder builder, OpenTelemetryBuilder telemetry, TelemetryOptions options)
     {
         telemetry
             .WithMetrics(metrics => metrics.AddOtlpExporter(exporter => Configure(exporter, options, "v1/metrics")))
+            .WithLogging(logs => logs.AddOtlpExporter(exporter => Configure(exporter, options, "v1/logs")), logs => logs.IncludeFormattedMessage = true)
             .WithTracing(tracing => tracing
                 .AddSource(Sources)
-                .SetSampler(new ParentBasedSampler(new TraceIdRatioBasedSampler(options.SampleRatio)))
+                .AddAspNetCoreInstrumentation(http => http.Filter = IsTraced)
+                .SetSampler(new ParentBasedSampler(new WorkSampler(options.SampleRatio)))
                 .AddOtlpExporter(exporter => Configure(exporter, options, "v1/traces")));
         builder.UseOrleans(silo => silo.AddActivityPropagation());
     }
+
+    /// <summary>Returns true for requests that change something. Probes, pages and streams of events would bury them.</summary>
+    private static bool IsTraced(HttpContext context) => HttpMethods.IsPost(context.Request.Method) || HttpMethods.IsDelete(context.Request.Method);
 
     /// <summary>
     /// Configures the exporter. The path must be part of the address, because the exporter appends it only to an address from the environment.
@@ -59,6 +74,20 @@ internal static class Telemetry
         var address = new Uri(options.Otlp!);
         exporter.Protocol = options.Protocol == OtlpProtocol.Grpc ? OtlpExportProtocol.Grpc : OtlpExportProtocol.HttpProtobuf;
         exporter.Endpoint = options.Protocol == OtlpProtocol.Grpc ? address : new Uri($"{address.AbsoluteUri.TrimEnd('/')}/{path}");
+    }
+
+    /// <summary>
+    /// Decides which new traces are recorded: a part of the requests and of the node's own operations. A silo also calls grains and the store from timers,
+    /// dozens of times a second, which is not worth a trace.
+    /// </summary>
+    private sealed class WorkSampler(double ratio) : Sampler
+    {
+        private readonly TraceIdRatioBasedSampler _part = new(ratio);
+
+        public override SamplingResult ShouldSample(in SamplingParameters samplingParameters) =>
+            samplingParameters.Kind == ActivityKind.Server || IsOperation(samplingParameters.Name) ? _part.ShouldSample(samplingParameters) : new(SamplingDecision.Drop);
+
+        private static bool IsOperation(string span) => span.StartsWith("bloom.", StringComparison.Ordinal) && !span.StartsWith("bloom.store ", StringComparison.Ordinal);
     }
 }
 
@@ -74,6 +103,10 @@ internal static class ConsoleLog
         {
             logging.Configure(factory => factory.ActivityTrackingOptions = ActivityTrackingOptions.TraceId | ActivityTrackingOptions.SpanId);
             logging.AddJsonConsole(console => (console.TimestampFormat, console.UseUtcTimestamp, console.IncludeScopes) = (TimestampFormat, true, true));
+        }
+        else if (Systemd.IsWatching)
+        {
+            logging.AddSystemdConsole();   // the journal adds the time, and reads the level from the start of the line
         }
         else
         {

@@ -1,11 +1,13 @@
 using System.IO.Compression;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Client.Tests.Packages;
 
 /// <summary>
 /// Packs the libraries and uses them outside of this repository: in the example of the README with the other files of the sample, and in the sample as
-/// version 0.1.0 had it.
+/// version 0.1.0 had it. The node and bloom are installed as .NET tools.
 /// </summary>
+[Trait("Builds", "Programs")]
 public sealed class PackageTests : IDisposable
 {
     private static readonly string[] Libraries = ["Api", "Chain", "Phases", "Keys", "Abstractions", "Client"];
@@ -15,7 +17,7 @@ public sealed class PackageTests : IDisposable
     private string Packages => PathOf("packages");
 
     [Fact]
-    public async Task Applications_of_this_version_and_of_0_1_0_compile_with_the_packages_alone()
+    public async Task Applications_of_this_version_and_of_0_1_0_compile_with_the_packages_alone_and_work_with_the_tools()
     {
         await DotNet.Run(Repository.Root, "pack", "-c", Repository.Configuration, "--no-build", "-o", Packages, "-v", "quiet");
         foreach (var library in Libraries) HasWhatAPackageNeeds(library);
@@ -27,6 +29,16 @@ public sealed class PackageTests : IDisposable
         await File.WriteAllTextAsync(PathOf("both.slnx"), "<Solution><Project Path=\"app/app.csproj\" /><Project Path=\"older/older.csproj\" /></Solution>");
         await DotNet.Run(_folder.FullName, "build", "both.slnx", "-c", "Release", "-v", "quiet", "--packages", PathOf("restored"));
         Assert.All(["app", "older"], name => Assert.True(File.Exists(PathOf(name, $"bin/Release/net10.0/{name}.dll")), $"{name} was not built"));
+
+        foreach (var tool in (string[])["BloomCoin.Node", "BloomCoin.Cli"]) await DotNet.Run(_folder.FullName, "tool", "install", tool, "--tool-path", "tools", "--source", Packages);
+        var (ports, empty) = (NodePorts.Free(), _folder.CreateSubdirectory("empty").FullName);
+        await using var node = ChildProcess.StartCommand("bloomcoin", [PathOf("tools", "bloomcoin"), .. ports.Arguments], empty);
+        await node.Line("is ready on devnet");
+        await using var app = ChildProcess.StartCommand(
+            "app", [PathOf("app", "bin/Release/net10.0/app"), $"--Bloom:Client:Gateways:0={ports.ClientAddress}", "--Bloom:Client:ConnectTimeout=00:02:00"], empty);
+        await app.Line(line => line.StartsWith("block ", StringComparison.Ordinal), "block");
+        Assert.StartsWith("address  ", await DotNet.RunProgram(PathOf("tools", "bloom"), empty, "keygen", "my.key"), StringComparison.Ordinal);
+        Assert.Contains("devnet", await DotNet.RunProgram(PathOf("tools", "bloom"), empty, "tip", "--json", "--node", ports.HttpEndpoint), StringComparison.Ordinal);
     }
 
     public void Dispose() => _folder.Delete(recursive: true);

@@ -8,7 +8,7 @@ namespace BloomCoin.Node.Tests.Cluster;
 /// <summary>The cluster that <c>./dev cluster</c> starts: PostgreSQL, compute-1, compute-2, gateway-1 and gateway-2.</summary>
 internal sealed class LocalCluster : IAsyncDisposable
 {
-    private const int Ports = 17;
+    private const int Ports = 19;
 
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-local-");
     private readonly int _port = FreePorts();
@@ -41,6 +41,9 @@ internal sealed class LocalCluster : IAsyncDisposable
 
     /// <summary>Returns the address of PostgreSQL.</summary>
     public string DatabaseAddress => Columns("postgres")[^1];
+
+    /// <summary>The address that opens the dashboard.</summary>
+    public Uri DashboardLogin => new(Columns("Logs,")[^1]);
 
     /// <summary>Runs another command of the script and returns the lines of its output.</summary>
     public async Task<IReadOnlyCollection<string>> Do(params string[] command)

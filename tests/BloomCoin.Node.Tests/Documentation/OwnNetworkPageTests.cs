@@ -3,17 +3,19 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using System.Text;
 using BloomCoin.Keys;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Verbs;
+using Microsoft.Extensions.Configuration;
 
 namespace BloomCoin.Node.Tests.Documentation;
 
 /// <summary>Runs the commands of docs/own-network.md in a folder of their own.</summary>
 public sealed class OwnNetworkPageTests : IDisposable
 {
-    private const string OneMachine = "\n## On one machine\n", ThreeMachines = "\n## On three machines\n", FirstMachine = "203.0.113.1", Machines = "203.0.113.";
+    private const string OneMachine = "\n## On one machine\n", Machines = "203.0.113.";
 
     private static readonly string Page = File.ReadAllText(RepositoryFile.Path("docs", "own-network.md"));
 
@@ -47,12 +49,16 @@ public sealed class OwnNetworkPageTests : IDisposable
 
     /// <summary>Runs the three machines as addresses of the loopback network, which differ in each run.</summary>
     [Fact]
-    public async Task The_same_commands_with_other_addresses_run_it_on_three_machines()
+    public async Task Three_organisations_with_keys_of_their_own_run_it_on_three_machines()
     {
         Assert.SkipUnless(OperatingSystem.IsLinux(), "only Linux has a whole network of loopback addresses");
-        var commands = CommandTests.CommandsOf(Page[Page.IndexOf(ThreeMachines, StringComparison.Ordinal)..]).ToList();
         var machines = $"127.{RandomNumberGenerator.GetInt32(1, 255)}.{RandomNumberGenerator.GetInt32(1, 255)}.";
-        await Bloom(CommandTests.WordsOf(commands[0].Replace(Machines, machines, StringComparison.Ordinal))[2..]);
+        var page = Page.Replace(Machines, machines, StringComparison.Ordinal).Replace("\\\n", " ", StringComparison.Ordinal);
+        var create = CommandTests.WordsOf(page.Split('\n').Single(line => line.StartsWith("bloom network new", StringComparison.Ordinal)));
+        string[] owners = ["FIRST", "SECOND", "THIRD"];
+        foreach (var owner in owners) create[Array.IndexOf(create, owner)] = CommandTests.WordsOf(await Bloom(["keygen", owner]))[1];
+        await Bloom(create[1..]);
+        Assert.Equal(["network.json", "treasury.key"], _folder.GetFiles("shop/*").Select(file => file.Name).Order(StringComparer.Ordinal));
 
         var nodes = new List<(NodeHost Host, NodePorts Ports)>();
         try
@@ -60,13 +66,15 @@ public sealed class OwnNetworkPageTests : IDisposable
             for (var number = 1; number <= 3; number++)
             {
                 var ports = NodePorts.Free();
-                var command = commands[1]
-                    .Replace($"ExternalAddress={FirstMachine}", $"ExternalAddress={Machines}{number}", StringComparison.Ordinal)
-                    .Replace("sealer-1.key", $"sealer-{number}.key", StringComparison.Ordinal)
+                var file = page.Split("```json")[1].Split("```")[0]
+                    .Replace($"{machines}1:", $"{machines}{number}:", StringComparison.Ordinal)
                     .Replace("0.0.0.0", $"{machines}{number}", StringComparison.Ordinal)
-                    .Replace(Machines, machines, StringComparison.Ordinal)
-                    .Replace("=shop/", $"={_folder.FullName}/shop/", StringComparison.Ordinal);
-                string[] arguments = [.. ports.Arguments, .. CommandTests.WordsOf(command)[2..], $"--Bloom:DataDirectory={_folder.FullName}/{number}"];
+                    .Replace("Trusted\": \"", "Trusted\": \"127.0.0.1,", StringComparison.Ordinal)   // from which all connections on this machine come
+                    .Replace("/etc/bloomcoin/sealer.key", $"{_folder}/{owners[number - 1]}", StringComparison.Ordinal)
+                    .Replace("/etc/bloomcoin", $"{_folder}/shop", StringComparison.Ordinal)
+                    .Replace("/var/lib/bloomcoin", $"{_folder}/{number}", StringComparison.Ordinal);
+                var settings = new ConfigurationBuilder().AddJsonStream(new MemoryStream(Encoding.UTF8.GetBytes(file))).Build().AsEnumerable();
+                string[] arguments = [.. ports.Arguments, .. settings.Where(setting => setting.Value is not null).Select(setting => $"--{setting.Key}={setting.Value}")];
                 nodes.Add((await Task.Run(() => NodeHost.Start(arguments)), ports));
             }
 
@@ -91,11 +99,12 @@ public sealed class OwnNetworkPageTests : IDisposable
             await Eventually.True($"{node} has the payment", async () => (await VerbOutput.JsonAt(node, "balance", $"{payee.Address}")).GetProperty("total").GetInt64() == 150_000_000);
     }
 
-    private async Task Bloom(string[] arguments)
+    private async Task<string> Bloom(string[] arguments)
     {
         await using var bloom = ChildProcess.Start("cli/bloom", arguments, _folder.FullName);
         var (code, output) = await bloom.ExitAndLines();
         Assert.True(code == 0, output);
+        return output;
     }
 
     /// <summary>Returns a number that can be added to all default ports, because the results are free, and also those 100 higher.</summary>

@@ -12,11 +12,13 @@ internal sealed class OwnNetwork : IDisposable
 
     /// <param name="sealers">The number of sealers.</param>
     /// <param name="blockTime">The mean time between blocks, in seconds.</param>
-    public OwnNetwork(int sealers, uint blockTime = 2)
+    /// <param name="allocation">The units that the first sealer owns from the start.</param>
+    public OwnNetwork(int sealers, uint blockTime = 2, ulong allocation = 0)
     {
         var genesisTime = (uint)TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
         Keys = [.. Enumerable.Range(0, sealers).Select(_ => PrivateKey.Generate())];
         Definition = new NetworkDefinition("own", genesisTime, blockTime, [.. Keys.Select(key => key.Address)], Changes: [], Seeds: []);
+        if (allocation > 0) Definition = Definition with { Reward = 0, Allocations = [new(allocation, Keys[0].Address)] };
         File.WriteAllText(Network, Definition.ToJson());
         for (var i = 0; i < sealers; i++) KeyFile.Create(KeyPath(i), Keys[i]);
     }

@@ -1,8 +1,13 @@
+using System.Diagnostics;
 using System.Net;
+using System.Net.Http.Json;
+using System.Runtime.Versioning;
 using System.Text.Json;
+using BloomCoin.Chain;
 using BloomCoin.Cli.Commands;
 using BloomCoin.Cli.Terminal;
 using BloomCoin.Node.Tests.Cluster;
+using BloomCoin.Node.Tests.Observability;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Web;
 using Npgsql;
@@ -10,6 +15,7 @@ using Npgsql;
 namespace BloomCoin.Node.Tests.Verbs;
 
 /// <summary>Runs every command of <c>bloom</c> against a cluster, also through a reverse proxy and without the token, and checks exit codes and JSON.</summary>
+[UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Collection(SiloCluster.OneAtATime)]
 public sealed class EveryVerbTests
 {
@@ -18,7 +24,10 @@ public sealed class EveryVerbTests
     [Fact]
     public async Task With_a_gateway_of_the_cluster_that_dev_starts()
     {
-        await using var cluster = await LocalCluster.Start($"--Bloom:Http:Token={NodeProcess.Token}", "--Bloom:Network=devnet", "--Bloom:Mining:RoundsPerSecond=300", Gossip);
+        using var network = new OwnNetwork(sealers: 1, allocation: 1_000_000);
+        await using var cluster = await LocalCluster.Start(
+            "--dashboard", $"--Bloom:Http:Token={NodeProcess.Token}", $"--Bloom:Network={network.Network}", $"--Bloom:Mining:KeyFile={network.KeyPath(0)}",
+            "--Bloom:Mining:RoundsPerSecond=300", Gossip);
         var files = StoreFolder.Create("bloom-verbs-");
         await RunAll(arguments => Bloom.RunAt(cluster.HttpAddress("gateway-1"), NodeProcess.Token, arguments), files.FullName, isOperator: true);
         File.Delete(Path.Combine(files.FullName, "verbs.key"));
@@ -26,6 +35,7 @@ public sealed class EveryVerbTests
             await RunAll(arguments => Bloom.RunAt(new Uri(proxy.Address, "bloom/node").ToString(), token: null, arguments), files.FullName, isOperator: false);
         files.Delete(recursive: true);
         Assert.Equal((4, 2), await Seen());
+        await OnePaymentIsOneTrace(cluster, network);
 
         await cluster.Do("kill", "gateway-1");
         Assert.Contains(await cluster.Do("status"), line => line.StartsWith("gateway-1 ", StringComparison.Ordinal) && line.Contains("stopped", StringComparison.Ordinal));
@@ -47,6 +57,32 @@ public sealed class EveryVerbTests
             Assert.Subset(silos, gateways);
             return (silos.Count, gateways.Count);
         }
+    }
+
+    /// <summary>Pays as a backend does that has a trace of its own, and reads this trace from the dashboard.</summary>
+    private static async Task OnePaymentIsOneTrace(LocalCluster cluster, OwnNetwork network)
+    {
+        var (key, trace) = (network.Keys[0], ActivityTraceId.CreateRandom().ToString());
+        var coin = new OutPoint(ChainParameters.Sealed(network.Definition).GenesisTransaction!.Id, 0);
+        var hex = Convert.ToHexString(key.Sign(Transaction.Create([new(coin, default)], [new(1_000, key.Address)])).Bytes.Span);
+        using var http = new HttpClient { DefaultRequestHeaders = { { "traceparent", $"00-{trace}-{ActivitySpanId.CreateRandom()}-01" }, { "Authorization", $"Bearer {NodeProcess.Token}" } } };
+        using var answer = await http.PostAsJsonAsync($"http://{cluster.HttpAddress("gateway-1")}/api/v1/transactions", new { hex });
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+
+        using var dashboard = new AspireDashboard(cluster.DashboardLogin);
+        (string Silo, string Name)[] steps =
+        [
+            ("gateway-1", "POST /api/v1/transactions"), ("compute", "bloom.payment.store"), ("compute", "bloom.store Mempool.Change"),
+            ("gateway-1", "bloom.transactions.announce"), ("gateway-2", "bloom.transactions.announce"), ("compute", "bloom.miner.seal"),
+            ("compute", "bloom.store Chain.Append"), ("gateway-1", "bloom.tip.announce"), ("gateway-2", "bloom.tip.announce"), ("compute", "bloom.payment.confirm"),
+        ];
+        foreach (var (silo, name) in steps)
+        {
+            await Eventually.True($"the trace has {name} of {silo}", async () =>
+                (await dashboard.SpansOf(trace)).Exists(span => span.Name == name && span.Silo.StartsWith(silo, StringComparison.Ordinal)));
+        }
+
+        await Eventually.True("the trace has its line of the log", async () => (await dashboard.LogOf(trace)).Contains("sealed block", StringComparison.Ordinal));
     }
 
     /// <summary>Any user of the machine can connect to the port.</summary>

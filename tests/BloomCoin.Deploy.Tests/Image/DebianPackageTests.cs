@@ -1,0 +1,109 @@
+using System.Globalization;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using System.Text;
+using BloomCoin.Testing;
+using BloomCoin.Testing.Processes;
+
+namespace BloomCoin.Deploy.Tests.Image;
+
+/// <summary>Installs the package into a new Debian system without .NET. No systemd runs there, so the test starts the node as the unit says.</summary>
+[Trait("Builds", "Programs")]
+public sealed class DebianPackageTests(Published published) : IDisposable
+{
+    private const string Unit = "/usr/lib/systemd/system/bloomcoin.service", Settings = "/etc/bloomcoin/settings.json", Notifications = "/run/notify";
+
+    private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("bloom-debian-");
+    private readonly Socket _systemd = new(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+
+    [Fact]
+    public async Task The_node_waits_for_its_network_and_keeps_its_data_through_an_upgrade_and_a_removal()
+    {
+        var debian = Environment.GetEnvironmentVariable("BLOOM_TEST_DEBIAN");
+        Assert.SkipUnless(Confined.Missing is null && Directory.Exists(debian), "needs root, and the Debian system that ./dev test installs");
+        await Install(debian!);
+        Assert.Equal("enabled", await Run($"systemd-analyze verify {Unit} && systemctl is-enabled bloomcoin"));
+        var exposure = await Run($"systemd-analyze security --offline=true {Unit} | sed -n 's/.*exposure level.*: \\([0-9.]*\\).*/\\1/p'");
+        Assert.InRange(double.Parse(exposure, CultureInfo.InvariantCulture), 0, 2.4);
+        Assert.Contains("_bloom_complete", await Run(". /usr/share/bash-completion/completions/bloom && complete -p bloom"), StringComparison.Ordinal);
+
+        await using (var node = StartService())
+        {
+            Assert.StartsWith("READY=1\nSTATUS=this node follows nothing", await Notification(), StringComparison.Ordinal);
+            Assert.Equal("bloomcoin", await Run($"ls -A /var/lib/bloomcoin; stat -c %U /proc/{node.Id}"));
+
+            await Run($"""
+                bloom network new shop --sealers 1 --coins 100
+                install -g bloomcoin -m 640 shop/sealer-1.key /etc/bloomcoin/sealer.key
+                install -m 644 shop/network.json /etc/bloomcoin
+                sed -i 's|: "none"|: "/etc/bloomcoin/network.json"|; s|// "Mining"|"Mining"|' {Settings}
+                """);
+            Assert.StartsWith("READY=1\nSTATUS=follows shop", await Notification(), StringComparison.Ordinal);
+            await Run("bloom keygen my.key | awk '/^address/ { print $2 }' >address; bloom pay shop/treasury.key $(cat address) 1.5 --wait; bloom backup shop.backup", node);
+            Assert.True(node.Says("<6>BloomCoin"), "the journal cannot read the level");
+            await node.Terminate();
+            Assert.Equal(("STOPPING=1", 0), (await Notification(), await node.Exit()));
+        }
+
+        await Run("sha256sum /etc/bloomcoin/* /var/lib/bloomcoin/* >sums; dpkg --install bloomcoin_*.deb; apt-get remove --yes bloomcoin; test ! -e /usr/bin/bloom; sha256sum --check sums");
+
+        await Run("tar --extract --file bloomcoin-*.tar.gz --directory /usr/local --strip-components 1; /usr/local/lib/bloomcoin/setup; sha256sum --check sums");
+        await using var again = StartService();
+        Assert.StartsWith("READY=1\nSTATUS=follows shop", await Notification(), StringComparison.Ordinal);
+        Assert.Contains("\"total\": 150000000", await Run("bloom balance $(cat address) --json", again), StringComparison.Ordinal);
+    }
+
+    public void Dispose()
+    {
+        _systemd.Dispose();
+        _root.Delete(recursive: true);
+    }
+
+    private static async Task<string> Finish(ChildProcess process)
+    {
+        await using (process)
+        {
+            var (code, lines) = await process.ExitAndLines();
+            Assert.True(code == 0, lines);
+            return lines;
+        }
+    }
+
+    private async Task Install(string debian)
+    {
+        var architecture = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "arm64" : "x64";
+        await Finish(ChildProcess.StartCommand("cp", ["cp", "--archive", $"{debian}/.", _root.FullName]));
+        await Finish(ChildProcess.StartCommand(
+            "build", ["bash", RepositoryFile.Path("deploy", "package", "build"), await published.Folder, architecture, $"{_root}/root"], environment: [("BLOOM_PACKAGE_LEVEL", "1")]));
+        _systemd.Bind(new UnixDomainSocketEndPoint($"{_root}{Notifications}"));
+        await Run($"chmod 666 {Notifications}; apt-get install --yes --no-install-recommends ./bloomcoin_*.deb");
+    }
+
+    /// <summary>Starts the node in a network of its own, where the default ports are free.</summary>
+    private ChildProcess StartService()
+    {
+        var unit = File.ReadLines(RepositoryFile.Path("deploy", "package", "bloomcoin.service")).Select(line => line.Split('=', 2)).ToLookup(parts => parts[0], parts => parts[^1]);
+        var user = unit["User"].Single();
+        return Start(["unshare", "--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "-"], $"""
+            cd {unit["WorkingDirectory"].Single()}
+            umask {unit["UMask"].Single()}
+            export HOME=~{user} NOTIFY_SOCKET={Notifications}
+            exec setpriv --reuid={user} --regid={user} --init-groups --bounding-set=-all --no-new-privs {unit["ExecStart"].Single()}
+            """);
+    }
+
+    /// <summary>Runs commands as root, in the network of a node if there is one, and returns their output.</summary>
+    private Task<string> Run(string script, ChildProcess? node = null) => Finish(Start(node is null ? [] : ["nsenter", "--net", $"--target={node.Id}"], script));
+
+    private ChildProcess Start(string[] network, string script) => ChildProcess.StartCommand("debian",
+    [
+        .. network, "unshare", $"--root={_root}", "--mount-proc", "--wd=/root",
+        "env", "--ignore-environment", "HOME=/root", "PATH=/usr/local/bin:/usr/sbin:/usr/bin", "bash", "-e", "-c", script,
+    ]);
+
+    private async Task<string> Notification()
+    {
+        var message = new byte[1000];
+        return Encoding.UTF8.GetString(message, 0, await _systemd.ReceiveAsync(message).WaitAsync(Eventually.Limit));
+    }
+}
