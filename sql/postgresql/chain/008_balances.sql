@@ -6,3 +6,6 @@ ALTER TABLE history ADD COLUMN outputs bigint;
 -- The same of all addresses after the block; only in the rows of the block's last transaction.
 ALTER TABLE history ADD COLUMN supply bytea;
 ALTER TABLE history ADD COLUMN supply_outputs bigint;
+
+-- What an address owns, in the order in which a payment spends it.
+CREATE INDEX coin_amount ON coin (address, amount, txid, position) WHERE spent_height IS NULL;

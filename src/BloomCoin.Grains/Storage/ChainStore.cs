@@ -67,7 +67,7 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
         """;
 
     /// <summary>Whole blocks of the best chain, from a given height on.</summary>
-    private const string SelectBestBlocks = """
+    protected const string SelectBestBlocks = """
         SELECT h.bytes, b.bytes FROM best_chain c JOIN header h ON h.id = c.header_id JOIN body b ON b.header_id = h.id
         WHERE c.height >= @start ORDER BY c.height LIMIT @count
         """;
@@ -87,15 +87,6 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
 
     /// <summary>Removes from the undone blocks those that a reorganisation put back on the best chain.</summary>
     private const string CrossOffBest = "DELETE FROM undone WHERE header_id IN (SELECT header_id FROM best_chain WHERE height > @height)";
-
-    /// <summary>
-    /// Marks outputs that were spent above a height as unspent. With <see cref="DeleteMade"/> it restores the outputs as they were at that
-    /// height.
-    /// </summary>
-    private const string ClearSpent = "UPDATE coin SET spent_height = NULL WHERE spent_height > @height";
-
-    /// <summary>Deletes outputs that were created above a height.</summary>
-    private const string DeleteMade = "DELETE FROM coin WHERE height > @height";
 
     /// <summary>
     /// Declares the history complete up to the new tip, if it was complete up to the old one. The new blocks are then added in the same transaction.
@@ -137,9 +128,7 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
         ORDER BY txid, position LIMIT @count
         """;
 
-    /// <summary>
-    /// One page of an address's unspent outputs, largest first. The index coin_amount lists them in this order; without it, the database sorts all of them.
-    /// </summary>
+    /// <summary>One page of an address's unspent outputs, largest first.</summary>
     private const string SelectLargest = """
         SELECT txid, position, amount, height, is_coinbase FROM coin
         WHERE address = @address AND spent_height IS NULL AND (amount, txid, position) < (@amount, @txid, @position)
@@ -331,6 +320,9 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
 
     protected abstract Task WriteCoins(StoreSession db, CoinChanges changes);
 
+    /// <summary>Restores the outputs as they were at a height. The blocks above it are still on the best chain.</summary>
+    protected abstract Task UndoCoins(StoreSession db, int height);
+
     /// <summary>Adds rows to the history, or balances to rows of an older version.</summary>
     protected abstract Task WriteHistory(StoreSession db, HistoryChanges changes);
 
@@ -353,8 +345,7 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
     {
         var fork = await ForkOf(db, tip.Hash);
         await db.Execute(NoteUndone, ("@height", fork));
-        await db.Execute(ClearSpent, ("@height", fork));
-        await db.Execute(DeleteMade, ("@height", fork));
+        await UndoCoins(db, fork);
         await db.Execute(ReplaceBest, ("@hash", tip.Hash.ToArray()));
         await db.Execute(CutBest, ("@height", tip.Height));
         await db.Execute(CrossOffBest, ("@height", fork));

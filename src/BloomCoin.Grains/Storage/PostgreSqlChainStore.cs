@@ -235,6 +235,9 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
         await WriteCoins(batch, changes, history: [], db.Cancellation);
     }
 
+    protected override Task UndoCoins(StoreSession db, int height) =>
+        db.Execute("UPDATE coin SET spent_height = NULL WHERE spent_height > @height; DELETE FROM coin WHERE height > @height", ("@height", height));
+
     protected override async Task WriteHistory(StoreSession db, HistoryChanges changes)
     {
         await using var batch = BatchOf(db);

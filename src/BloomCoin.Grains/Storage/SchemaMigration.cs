@@ -93,7 +93,9 @@ internal sealed class SchemaMigration
     {
         try
         {
-            await Execute(transaction, script.Text, cancellation);
+            await using var change = Command(transaction, script.Text);
+            change.CommandTimeout = 0;   // an index of a long chain takes minutes
+            await change.ExecuteNonQueryAsync(cancellation);
         }
         catch (DbException e)
         {

@@ -47,6 +47,10 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
     private const string SpendCoin =
         "UPDATE coin SET spent_height = @height WHERE txid = @txid AND position = @position AND spent_height IS NULL";
 
+    private const string UnspendCoin = "UPDATE coin SET spent_height = NULL WHERE txid = @txid AND position = @position AND spent_height > @height";
+
+    private const string DeleteCoins = "DELETE FROM coin WHERE txid = @txid AND height > @height";
+
     private const string SelectCoin =
         "SELECT amount, address, height, is_coinbase, spent_height FROM coin WHERE txid = @txid AND position = @position";
 
@@ -209,6 +213,16 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
         return found == changes.Spent.Count ? Task.CompletedTask : throw CoinChanges.NotUnspent(changes.Spent.Count, found);
     }
 
+    protected override async Task UndoCoins(StoreSession db, int height)
+    {
+        await foreach (var block in db.Rows(SelectBestBlocks, BlockOf, ("@start", height + 1), ("@count", int.MaxValue)))
+        {
+            Change(db, block.Transactions.SelectMany(transaction => transaction.Inputs).Select(input =>
+                new Statement(UnspendCoin, ("@txid", input.Spends.TxId.ToArray()), ("@position", (long)input.Spends.Index), ("@height", height))));
+            Change(db, block.Transactions.Select(transaction => new Statement(DeleteCoins, ("@txid", transaction.Id.ToArray()), ("@height", height))));
+        }
+    }
+
     protected override async Task WriteHistory(StoreSession db, HistoryChanges changes) => Change(db, changes.Rows(await ReadBefore(db, changes)).Select(row =>
         new Statement(UpsertHistory,
             ("@height", row.Place.Height), ("@position", row.Place.Position), ("@address", row.Address.ToArray()), ("@txid", row.TxId.ToArray()),
@@ -290,8 +304,9 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
     private bool TouchFile()
     {
         using var connection = source.OpenConnection();
+        var patience = Execute(connection, "PRAGMA busy_timeout");
         connection.DefaultTimeout = (int)UsualWrite.TotalSeconds;
-        Execute(connection, "PRAGMA busy_timeout = 0");   // until the connection is opened again
+        Execute(connection, "PRAGMA busy_timeout = 0");
         try
         {
             Execute(connection, $"PRAGMA user_version = {++_probes}");
@@ -299,6 +314,10 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
         catch (SqliteException e) when (IsLock(e))
         {
             throw new ChainStoreException("another program holds the lock on the database: close it", isTransient: true, e) { Condition = ConditionKind.TipHeld };
+        }
+        finally
+        {
+            Execute(connection, $"PRAGMA busy_timeout = {patience}");   // the connection returns to the pool
         }
 
         using (var again = source.OpenAgain()) source.RequireFile(isSame: Execute(again, "PRAGMA user_version") is long probe && probe == _probes);

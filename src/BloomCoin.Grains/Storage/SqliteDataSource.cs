@@ -1,6 +1,8 @@
 using System.Data.Common;
+using System.Runtime.CompilerServices;
 using BloomCoin.Peering;
 using Microsoft.Data.Sqlite;
+using SQLitePCL;
 
 namespace BloomCoin.Grains.Storage;
 
@@ -107,17 +109,21 @@ public sealed class SqliteDataSource : DbDataSource
         await base.DisposeAsyncCore();
     }
 
-    /// <summary>Runs the pragmas whenever it opens, because SQLite keeps them per connection and not in the file.</summary>
+    /// <summary>Runs the pragmas when the pool gives it a new connection, because SQLite keeps them per connection and not in the file.</summary>
     private sealed class Connection(string connectionString, string pragmas) : SqliteConnection(connectionString)
     {
+        private static readonly ConditionalWeakTable<sqlite3, string> Configured = [];
+
         public override void Open()
         {
             base.Open();
+            if (Configured.TryGetValue(Handle!, out var applied) && applied == pragmas) return;
             using var command = CreateCommand();
 #pragma warning disable CA2100 // The text is a constant of this class or of a test.
             command.CommandText = pragmas;
 #pragma warning restore CA2100
             command.ExecuteNonQuery();
+            Configured.AddOrUpdate(Handle!, pragmas);
         }
     }
 }

@@ -48,6 +48,10 @@ public sealed partial class QueryPlanTests : IAsyncLifetime
         Assert.NotEmpty(ReadWhole(Statements["SumSupply"]));
     }
 
+    [Theory, InlineData("SelectLargest"), InlineData("SelectUnspent"), InlineData("SelectHistory"), InlineData("SelectBalance")]
+    public void No_question_sorts_all_rows_of_an_address(string statement) =>
+        Assert.DoesNotContain(Explain(Statements[statement]), step => step.Contains("TEMP B-TREE", StringComparison.Ordinal));
+
     private IEnumerable<string> ReadWhole(string sql) => Explain(sql)
         .Where(step => Whole().IsMatch(step))
         .Where(step => !(sql.Contains("RECURSIVE", StringComparison.Ordinal) && step == "SCAN b"));   // b is the recursion's own result
