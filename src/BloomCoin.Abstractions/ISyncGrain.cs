@@ -53,6 +53,10 @@ public sealed record SyncPeer(
     /// <summary>Whether the operator trusts the peer or this node has dialled it. Strangers cannot bring this about.</summary>
     [Id(6)]
     public bool IsChosen { get; init; }
+
+    /// <summary>Whether the peer accepts requests at the rate of a fast sync (spec/networks 5).</summary>
+    [Id(7)]
+    public bool OffersFastSync { get; init; }
 }
 
 /// <summary>The progress of the sync.</summary>
@@ -69,4 +73,9 @@ public sealed record SyncStatus(
     [property: Id(2)] int Height,
     [property: Id(3)] int HeaderHeight,
     [property: Id(4)] int Peers,
-    [property: Id(5)] string? StoreFault = null);
+    [property: Id(5)] string? StoreFault = null)
+{
+    /// <summary>Whether the store is idle at this moment, because the peers have not delivered the next blocks.</summary>
+    [Id(6)]
+    public bool WaitsForPeers { get; init; }
+}

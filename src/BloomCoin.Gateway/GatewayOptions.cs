@@ -30,8 +30,8 @@ public sealed class GatewayOptions
     public IReadOnlyList<string> Connect { get; init; } = [];
 
     /// <summary>
-    /// The maximum number of inbound connections. A further connection replaces the least useful one or is refused. An idle connection costs up
-    /// to 20 KB.
+    /// The maximum number of inbound connections. A further connection replaces the least useful one or is refused. An idle connection costs
+    /// 6 KB.
     /// </summary>
     /// <value>1 to 100000; 125 by default (spec/wire-protocol 6.1, max_connections).</value>
     [Range(1, 100_000), Description("1 to 100000 connections")]
@@ -50,6 +50,11 @@ public sealed class GatewayOptions
     [Range(0, 100_000), Description("0 to 100000 connections")]
     public int MaxPeers { get; init; } = 8;
 
+    /// <summary>The most connections that the node opens in addition while its peers limit a sync. None if <see cref="MaxPeers"/> is 0.</summary>
+    /// <value>0 to 50; 50 by default (connection_pool_size).</value>
+    [Range(0, 50), Description("0 to 50 connections")]
+    public int PoolSize { get; init; } = 50;
+
     /// <summary>
     /// Nodes from which a new node gets its first addresses, in addition to the seeds in the network's definition. A name can resolve to many of them.
     /// </summary>
@@ -61,9 +66,9 @@ public sealed class GatewayOptions
     /// The maximum number of bytes that this gateway sends to all peers in a second. Messages over the limit wait and are not dropped. Blocks and
     /// headers have precedence; PONG and requests never wait.
     /// </summary>
-    /// <value>At least 1000 B/s, or 0 for unlimited; 1000000 by default (spec/wire-protocol 6).</value>
+    /// <value>At least 1000 B/s, or 0 for unlimited; by default 1000000 on mainnet (spec/wire-protocol 6) and 20000000 on other networks.</value>
     [Bandwidth, Description("0 for unlimited, else at least 1000 B/s")]
-    public long BandwidthLimit { get; init; } = 1_000_000;
+    public long? BandwidthLimit { get; init; }
 
     /// <summary>
     /// The messages of each type that one peer may send in a minute, and that all peers of one address may send together. Messages over the limit
@@ -81,6 +86,9 @@ public sealed class GatewayOptions
     /// <value>IP addresses, or networks in CIDR form, separated by commas; loopback by default; an empty value trusts nobody.</value>
     [Networks, Description("IP addresses and networks, separated by commas, such as 127.0.0.0/8,::1; empty for none")]
     public string Trusted { get; init; } = TrustedNetworks.LoopbackText;
+
+    /// <summary>Returns the bandwidth limit, or the default of a network.</summary>
+    public long BandwidthOn(ChainParameters network) => BandwidthLimit ?? (network.Definition is null ? 1_000_000 : 20_000_000);
 }
 
 /// <summary>Configures how phases and new blocks are sent to peers. Section <c>Bloom:Gossip</c>.</summary>

@@ -41,7 +41,7 @@ public sealed class RateLimitsAttribute : ValidationAttribute
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class BandwidthAttribute : ValidationAttribute
 {
-    public override bool IsValid(object? value) => value is long rate and (0 or >= 1000);
+    public override bool IsValid(object? value) => value is null or (long and (0 or >= 1000));
 }
 
 /// <summary>Validates a host name or IP address with an optional port, or a list of them.</summary>

@@ -59,7 +59,7 @@ public enum DisconnectReason
     /// <summary>The connection only tested whether a node answers at the address, and one did. No penalty.</summary>
     Feeler,
 
-    /// <summary>The connection only asked for addresses, and the peer has answered or the time is over. No penalty.</summary>
+    /// <summary>The connection was opened to ask for addresses, or for a sync, and is not needed any more. No penalty.</summary>
     ExchangeOver,
 
     /// <summary>

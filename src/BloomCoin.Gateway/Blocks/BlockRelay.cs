@@ -298,6 +298,7 @@ internal sealed class SyncHeartbeat(GatewayContext context, SessionRegistry sess
         {
             Node = session.IsTrusted ? session.Node : null,
             IsChosen = session.IsChosen,
+            OffersFastSync = session.OffersFastSync,
         };
     }
 }

@@ -170,7 +170,7 @@ internal sealed class BlockRequests(PeerSession session)
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(90);
 
     /// <summary>The GET_BLOCKS that the peer accepts; further requests wait before they are sent (spec/wire-protocol 5 and 6).</summary>
-    private readonly TokenBucket _pace = new(session.Context.PeerRates.PerMinute(MessageType.GetBlocks), session.Context.Time);
+    private readonly TokenBucket _pace = new(MessageRates.OfSync(MessageType.GetBlocks, session.OffersFastSync), session.Context.Time);
 
     private readonly Lock _lock = new();
     private readonly List<PendingBlocks> _pending = [];

@@ -45,6 +45,7 @@ internal sealed class OutboundPeers
     private readonly AddressRelay _addresses;
     private readonly OutboundSettings _settings;
     private readonly OutboundPolicy _policy;
+    private readonly ConnectionPool _pool;
     private readonly DialBackoffs _backoffs;
     private readonly IPEndPoint[] _configured;
     private readonly ConcurrentDictionary<NetworkAddress, OutboundDial> _dials = new();
@@ -58,6 +59,7 @@ internal sealed class OutboundPeers
         (_context, _sessions, _host, _admission, _bans, _addresses, _settings) = (context, sessions, host, admission, bans, addresses, settings);
         Seeds = new Seeds(() => [.. options.Value.Seeds.Union(chain.Definition?.Seeds ?? []).Select(SeedAttribute.Parse)], context, addresses, Dns.GetHostAddressesAsync);
         _policy = new OutboundPolicy(options.Value.MaxPeers, settings.Pace ?? OutboundPace.For(chain.BlockTime), context.Time, context.Random);
+        _pool = new ConnectionPool(options.Value.MaxPeers == 0 ? 0 : options.Value.PoolSize);
         _backoffs = new DialBackoffs(context.Time, context.Random);
         _configured = [.. options.Value.Connect.Select(target => IPEndPoint.TryParse(target, out var endpoint) ? endpoint : null).OfType<IPEndPoint>()];
     }
@@ -89,6 +91,7 @@ internal sealed class OutboundPeers
         try
         {
             await Beat(stopping);
+            await BeatPool(stopping);
         }
         catch (Exception exception) when (exception is not OperationCanceledException || !stopping.IsCancellationRequested)
         {
@@ -114,6 +117,18 @@ internal sealed class OutboundPeers
             if (step.Action == OutboundAction.Ask) await AskOne(stopping);
             if (step.Action == OutboundAction.Drop) Drop(step.Connection!.Address);
             if (step.Action != OutboundAction.Dial) return;
+        }
+    }
+
+    /// <summary>Opens and closes the connections for a sync. Calls no grain while the node is near the tip.</summary>
+    private async Task BeatPool(CancellationToken stopping)
+    {
+        if (_context.Tip.HeaderHeight - _context.Tip.Height < ConnectionPool.FarBehind && !_dials.Values.Any(dial => dial.Kind == OutboundKind.Pooled)) return;
+        var sync = await _context.Grains.GetGrain<ISyncGrain>(0).GetStatus();
+        foreach (var step in _pool.Next(View(), isSyncing: sync.Source is not null, sync.WaitsForPeers))
+        {
+            if (step.Connection is { } unused) _dials.GetValueOrDefault(unused.Address)?.Close(DisconnectReason.ExchangeOver, "the sync does not need it any more");
+            else foreach (var address in await _addresses.Book.Select(Query(isKept: false))) Begin(address, OutboundKind.Pooled, stopping);
         }
     }
 
@@ -376,5 +391,6 @@ internal sealed class OutboundDial(IPEndPoint endpoint, OutboundKind kind)
         Address,
         Kind,
         Session?.EstablishedAt is { } established ? time.GetElapsedTime(established) : null,
-        Session?.Merits.LastAnnouncement is { } announced and not 0 ? time.GetElapsedTime(announced) : null);
+        Session?.Merits.LastAnnouncement is { } announced and not 0 ? time.GetElapsedTime(announced) : null,
+        Session?.Merits.LastBlock is { } delivered and not 0 ? time.GetElapsedTime(delivered) : null);
 }

@@ -33,7 +33,7 @@ internal sealed class GatewayContext : IDisposable
         PeerRates = network.Definition is null ? MessageRates.Mainnet : MessageRates.OfSealed(network.BlockTime);
         Rates = PeerRates.With(RateLimitsAttribute.Parse(options.Value.RateLimits));
         Budgets = new AddressBudgets(grains, silo, Rates, time, Log);
-        Bandwidth = new BandwidthPacer(options.Value.BandwidthLimit, time);
+        Bandwidth = new BandwidthPacer(options.Value.BandwidthOn(network), time);
         LogFailedAnswer = new OncePerMinute(time);
         IsOurs = nonce => nonce == Nonce || Cluster.Holds(nonce);
         if (options.Value.ExternalAddress is { } external) ExternalAddress = NetworkAddress.From(EndpointAttribute.Parse(external));

@@ -61,6 +61,9 @@ internal sealed class PeerSession : IFrameSink
     /// </summary>
     public bool IsChosen => Outbound || IsTrusted;
 
+    /// <summary>Whether the peer's VERSION has <see cref="NodeServices.FastSync"/>.</summary>
+    public bool OffersFastSync => Peer?.Services.HasFlag(NodeServices.FastSync) == true;
+
     /// <summary>The peer's clock, with which that of this machine is compared; null unless the peer is chosen.</summary>
     public PeerClock? Clock { get; }
 
@@ -243,7 +246,7 @@ internal sealed class PeerSession : IFrameSink
     private void SendVersion() => Send(new VersionMessage
     {
         Version = VersionMessage.CurrentVersion,
-        Services = OwnServices,
+        Services = OwnServices | (Context.Rates.AllowFastSync ? NodeServices.FastSync : NodeServices.None),
         Timestamp = (ulong)Context.Time.GetUtcNow().ToUnixTimeSeconds(),
         Receiver = NetworkAddress.From(Connection.Remote),
         Sender = Context.ExternalAddress,

@@ -33,6 +33,9 @@ internal sealed class BranchDownload(
     /// <summary>The number of requests in flight.</summary>
     public int Requests => _requests.Count;
 
+    /// <summary>Whether the chain has blocks of this download to judge or to store.</summary>
+    public bool IsAppending => _appends.Count > 0;
+
     /// <summary>The peers that were asked for blocks.</summary>
     public IReadOnlyCollection<PeerLoad> Used => _used.Keys;
 

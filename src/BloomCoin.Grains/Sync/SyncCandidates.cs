@@ -118,13 +118,13 @@ internal sealed class SyncCandidate(SyncPeer peer, RemotePeer remote, long arriv
     public long Arrival => arrival;
 
     /// <summary>The blocks requested from it.</summary>
-    public PeerLoad Load { get; } = new(peer.Key, time) { Height = HeightOf(peer) };
+    public PeerLoad Load { get; } = new(peer.Key, time, peer.OffersFastSync) { Height = HeightOf(peer) };
 
     /// <summary>The deadline of the next request for headers.</summary>
     public DoublingDeadline HeaderDeadline { get; } = DoublingDeadline.OfHeaders();
 
     /// <summary>Limits our GET_HEADERS to it. Checked before a request is sent, so that its deadline does not include the wait.</summary>
-    public TokenBucket HeaderPace { get; } = new(MessageRates.Mainnet.PerMinute(MessageType.GetHeaders), time);
+    public TokenBucket HeaderPace { get; } = new(MessageRates.OfSync(MessageType.GetHeaders, peer.OffersFastSync), time);
 
     /// <summary>The most work of a chain of valid headers that it has delivered.</summary>
     public ChainWork Proven { get; private set; }

@@ -70,7 +70,10 @@ internal sealed class SyncCoordinator
         _round is { } round ? round.Source.Candidate.Remote.Address : null,
         _height,
         Math.Max(_height, _round?.Source.Branch.Height ?? 0),
-        _candidates.Count);
+        _candidates.Count)
+    {
+        WaitsForPeers = _round is { Download.IsAppending: false },
+    };
 
     /// <summary>Reads the tip from the chain, because imported and unsolicited blocks do not pass through the sync.</summary>
     public async Task ReadTip() => _height = (await _chain.GetTip()).Height;

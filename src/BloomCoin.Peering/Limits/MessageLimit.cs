@@ -80,6 +80,9 @@ public sealed class MessageRates
         _ => 100,
     });
 
+    /// <summary>The limits that <see cref="NodeServices.FastSync"/> promises: 10 000 blocks and 20 000 headers a second, more than a store takes.</summary>
+    private static readonly MessageRates FastSync = Mainnet.With(new Dictionary<MessageType, int> { [MessageType.GetBlocks] = 1200, [MessageType.GetHeaders] = 600 });
+
     private readonly int[] _perMinute;
 
     private MessageRates(Func<MessageType, int> perMinute) => _perMinute = [.. Types.Select(perMinute)];
@@ -87,14 +90,20 @@ public sealed class MessageRates
     /// <summary>The types with a limit, in the order of <see cref="IndexOf"/>.</summary>
     public static IReadOnlyList<MessageType> LimitedTypes => Types;
 
+    /// <summary>Whether a node with these limits may offer <see cref="NodeServices.FastSync"/>.</summary>
+    public bool AllowFastSync => Array.TrueForAll([MessageType.GetBlocks, MessageType.GetHeaders], type => PerMinute(type) == 0 || PerMinute(type) >= FastSync.PerMinute(type));
+
+    /// <summary>Returns the GET_BLOCKS or GET_HEADERS that a peer accepts in a minute. A peer that offers no fast sync disconnects a node that sends more.</summary>
+    public static int OfSync(MessageType request, bool offersFastSync) => (offersFastSync ? FastSync : Mainnet).PerMinute(request);
+
     /// <summary>Returns the index of a type in <see cref="LimitedTypes"/>; -1 if it has no limit.</summary>
     public static int IndexOf(MessageType type) => Indexes[(byte)type];
 
     /// <summary>
-    /// Returns the limits on a sealed network (spec/networks 5): three times as many blocks as it makes on average, and phases every second.
+    /// Returns the limits on a sealed network (spec/networks 5): three times as many blocks as it makes on average, phases every second, and a fast sync.
     /// </summary>
     /// <param name="blockTime">The mean time between two blocks.</param>
-    public static MessageRates OfSealed(TimeSpan blockTime) => Mainnet.With(new Dictionary<MessageType, int>
+    public static MessageRates OfSealed(TimeSpan blockTime) => FastSync.With(new Dictionary<MessageType, int>
     {
         [MessageType.Block] = Math.Max(MainnetBlocks, (int)(TimeSpan.FromMinutes(3) / blockTime)),
         [MessageType.Phase] = 120,

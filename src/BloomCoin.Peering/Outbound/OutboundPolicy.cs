@@ -126,7 +126,8 @@ public enum OutboundAction
 /// <param name="Kind">The purpose of the connection.</param>
 /// <param name="Established">The time since its handshake was completed; null before that.</param>
 /// <param name="SinceBlockNews">The time since the peer last announced a block; null if it never did.</param>
-public sealed record OutboundConnection(NetworkAddress Address, OutboundKind Kind, TimeSpan? Established, TimeSpan? SinceBlockNews);
+/// <param name="SinceBlock">The time since the peer last delivered a block; null if it never did.</param>
+public sealed record OutboundConnection(NetworkAddress Address, OutboundKind Kind, TimeSpan? Established, TimeSpan? SinceBlockNews, TimeSpan? SinceBlock = null);
 
 /// <summary>The purpose of an outbound connection.</summary>
 public enum OutboundKind
@@ -139,6 +140,9 @@ public enum OutboundKind
 
     /// <summary>A short connection that only tests whether a node answers.</summary>
     Feeler,
+
+    /// <summary>A connection for the time of a sync (<see cref="ConnectionPool"/>).</summary>
+    Pooled,
 }
 
 /// <summary>

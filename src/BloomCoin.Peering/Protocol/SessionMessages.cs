@@ -179,6 +179,9 @@ public enum NodeServices : ulong
 
     /// <summary>Bit 2: serves a mempool.</summary>
     Mempool = 1 << 2,
+
+    /// <summary>Bit 3: accepts as many GET_BLOCKS and GET_HEADERS as a sync at full speed sends (spec/networks 5).</summary>
+    FastSync = 1 << 3,
 }
 
 /// <summary>PING (0x42): tests whether the peer answers. Answered with a PONG of the same nonce; a peer that sends nothing for 90 s after it is disconnected.</summary>

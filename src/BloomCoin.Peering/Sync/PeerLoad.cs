@@ -6,13 +6,13 @@ namespace BloomCoin.Peering.Sync;
 /// <summary>
 /// The block requests to one peer, and how fast it answers. It lives as long as the connection, across several downloads.
 /// </summary>
-public sealed class PeerLoad(string peer, TimeProvider time)
+public sealed class PeerLoad(string peer, TimeProvider time, bool offersFastSync = false)
 {
     /// <summary>The most block requests in flight to one peer (spec/wire-protocol 5.3).</summary>
     public const int MaxInFlight = 2;
 
     /// <summary>The GET_BLOCKS that the peer accepts. They are counted here and not when they are sent, so that no deadline runs while a request waits.</summary>
-    private readonly TokenBucket _pace = new(MessageRates.Mainnet.PerMinute(MessageType.GetBlocks), time);
+    private readonly TokenBucket _pace = new(MessageRates.OfSync(MessageType.GetBlocks, offersFastSync), time);
 
     private readonly List<BlockAsk> _asks = [];
 

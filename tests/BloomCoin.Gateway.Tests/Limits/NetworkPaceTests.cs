@@ -18,6 +18,15 @@ public sealed class NetworkPaceTests
         Assert.Equal(TimeSpan.FromSeconds(3), new GossipOptions { Interval = TimeSpan.FromSeconds(3) }.IntervalOn(ChainParameters.Devnet));
     }
 
+    [Fact]
+    public void A_fast_sync_is_offered_on_all_networks_but_mainnet_unless_a_limit_is_lower()
+    {
+        using SessionContext mainnet = new(ChainParameters.Mainnet), own = new(Slow);
+        var lowered = own.Context.Rates.With(new Dictionary<MessageType, int> { [MessageType.GetBlocks] = 100 });
+        Assert.Equal((false, true, false), (mainnet.Context.Rates.AllowFastSync, own.Context.Rates.AllowFastSync, lowered.AllowFastSync));
+        Assert.Equal((1_000_000, 20_000_000), (new GatewayOptions().BandwidthOn(ChainParameters.Mainnet), new GatewayOptions().BandwidthOn(Slow)));
+    }
+
     [Fact]   // T = 5 s: 36 blocks a minute, of which this node uses 35
     public async Task A_peer_may_push_three_times_as_many_blocks_as_the_network_makes()
     {

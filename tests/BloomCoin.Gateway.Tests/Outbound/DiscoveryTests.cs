@@ -8,6 +8,8 @@ using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Outbound;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Testing;
+using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Outbound;
 
@@ -38,6 +40,29 @@ public sealed class DiscoveryTests
         using var one = await first.AcceptAndEstablish();
         using var other = await second.AcceptAndEstablish();
         await GatewayCluster.Until(async () => (await gateway.Book.GetStatistics()).Tried == 3, "not all three peers are in the table of tried addresses");
+    }
+
+    [Fact]
+    public async Task A_sync_that_its_peer_limits_gets_its_blocks_over_another_connection_and_closes_it()
+    {
+        using var seed = new ScriptedListener();
+        await using var source = await GatewayCluster.Start(height: 500);
+        await using var node = await Start(new GatewayOptions { Listen = "127.0.0.1:0", AllowPrivateAddresses = true, MaxPeers = 1, Seeds = [seed.EndPoint] });
+        using var chosen = await seed.AcceptAndEstablish();
+        await chosen.Send(Wire.Addr(Now, $"{source.EndPoint}"));
+
+        var chain = new ServedChain(Enumerable.Range(0, 501).Select(height => ReferenceChain.Batch(height, 1).Split()[0].ToArray()));
+        var synced = new TaskCompletionSource();
+        await using var slow = await ChainPeer.Connect(new PeerScript(IPAddress.Parse("127.5.0.1"), chain) { BeforeBlock = _ => synced.Task }, node.EndPoint.Port);
+        try
+        {
+            await Eventually.True("the node has all blocks", async () => (await node.Chain.GetTip()).Height == 500);
+            await Eventually.True("it keeps no connection of the pool", () => !source.Sessions.All.Any());
+        }
+        finally
+        {
+            synced.SetResult();
+        }
     }
 
     [Fact]   // spec/networks 1.1
