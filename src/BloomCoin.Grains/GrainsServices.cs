@@ -10,12 +10,18 @@ using BloomCoin.Grains.Sync;
 using BloomCoin.Peering;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Orleans.Configuration;
 
 namespace BloomCoin.Grains;
 
 /// <summary>Registers the grains with a silo.</summary>
 public static class GrainsServices
 {
+    /// <summary>
+    /// The size of the grain location cache: about 300 B per entry. Orleans' default of a million entries would let remote peers fill more memory.
+    /// </summary>
+    private const int LocationCacheSize = 100_000;
+
     private static readonly Type[] ComputeMetrics =
     [
         typeof(ChainMetrics), typeof(MempoolMetrics), typeof(SyncMetrics), typeof(AddressBookMetrics), typeof(ReputationMetrics), typeof(PhaseMetrics), typeof(MinerMetrics),
@@ -29,6 +35,7 @@ public static class GrainsServices
     public static ISiloBuilder AddBloomCoinGrains(this ISiloBuilder silo, SiloRoles roles = SiloRoles.All)
     {
         silo.UseRoles(roles);
+        silo.Configure<GrainDirectoryOptions>(options => options.CacheSize = LocationCacheSize);
         silo.AddIncomingGrainCallFilter<StoreFailures>();
         var services = silo.Services;
         SteadyClock.Use(services);
@@ -43,6 +50,7 @@ public static class GrainsServices
             .AddSingleton<GatewayClient>()
             .AddSingleton<EventPublisher>()
             .AddSingleton<ChainNews>()
+            .AddSingleton<VerifiedTransactions>()
             .AddTransient<WriterFence>()
             .AddTransient<ChainWatch>()
             .AddSingleton<ClusterMetrics>()

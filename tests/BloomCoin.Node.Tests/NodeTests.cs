@@ -21,6 +21,8 @@ public sealed class NodeTests
         await using (first)
         {
             Assert.Equal(HttpStatusCode.OK, await first.Health("live"));
+            if (OperatingSystem.IsLinux())   // a watch on the working directory would cost an event for each write of the database
+                Assert.DoesNotContain(new DirectoryInfo($"/proc/{first.Process.Id}/fd").GetFiles(), file => file.LinkTarget == "anon_inode:inotify");
             using (var peer = await RawPeer.Connect(first.Ports.Gateway))
             {
                 Assert.Equal(0u, peer.Node.Height);

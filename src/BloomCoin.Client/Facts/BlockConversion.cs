@@ -154,16 +154,14 @@ public static class TipConversion
         public static async Task<TipFacts> Read(IBloomClient node, bool withSupply = false, CancellationToken cancellation = default)
         {
             var identity = await node.Chain.GetIdentity(cancellation);
-            var (tip, timestamp, _, _) = await node.Chain.GetEnd(cancellation);
+            var facts = TipFacts.Of(await node.Chain.GetEnd(cancellation), identity.Network);
             var supply = withSupply ? await node.Ledger.GetSupply(cancellation) : null;
-            return new(
-                tip.Height,
-                tip.Hash.ToString(),
-                UtcTime.Format(timestamp),
-                tip.Work.ToString(),
-                identity.Network,
-                supply is null ? null : new(supply.Height, supply.Outputs, supply.Total));
+            return supply is null ? facts : facts with { Supply = new(supply.Height, supply.Outputs, supply.Total) };
         }
+
+        /// <summary>Describes the end of a network's chain, without the supply.</summary>
+        public static TipFacts Of(ChainEnd end, string network) =>
+            new(end.Tip.Height, end.Tip.Hash.ToString(), UtcTime.Format(end.Timestamp), end.Tip.Work.ToString(), network, null);
     }
 }
 

@@ -77,11 +77,13 @@ internal sealed class CandidateBlock
         }
 
         /// <summary>
-        /// Verifies all signatures and records the result in each block, up to the first with an invalid one. Returns whether all are valid.
+        /// Verifies the new signatures and records the result in each block, up to the first with an invalid one. Returns whether all are valid.
         /// </summary>
-        public async Task<bool> Verify()
+        public async Task<bool> Verify(VerifiedTransactions verified)
         {
-            var invalid = await SignatureCheck.FindInvalid(_claims);
+            var known = _claims.Select(claim => claim.Transaction).Distinct().Where(verified.Contains).ToHashSet();
+            var open = _claims.FindAll(claim => !known.Contains(claim.Transaction));
+            var invalid = await SignatureCheck.FindInvalid(open) is >= 0 and var index ? _claims.IndexOf(open[index]) : -1;
             foreach (var (block, end) in _blocks)
             {
                 if (invalid >= 0 && invalid < end)

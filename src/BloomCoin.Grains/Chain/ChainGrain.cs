@@ -18,7 +18,7 @@ namespace BloomCoin.Grains.Chain;
 /// </remarks>
 [OnCompute, KeepAlive, Reentrant]
 internal sealed class ChainGrain(
-    IChainStore store, ICoinStore coins, ChainParameters parameters, ChainNews news, ChainMetrics metrics, ChainWatch watch,
+    IChainStore store, ICoinStore coins, ChainParameters parameters, ChainNews news, ChainMetrics metrics, ChainWatch watch, VerifiedTransactions verified,
     [FromKeyedServices(GrainStorage.Name)] IGrainStorage storage, TimeProvider time, ILogger<ChainGrain> log)
     : Grain, IChainGrain, IDisposable
 {
@@ -32,7 +32,8 @@ internal sealed class ChainGrain(
     {
         watch.Take(change);
         return news.Publish(change);
-    });
+    })
+    { Verified = verified };
 
     /// <summary>Runs after a failed write, until a check succeeds.</summary>
     private IGrainTimer? _recheck;

@@ -79,6 +79,9 @@ internal sealed partial class ChainWriter(
     /// </summary>
     public bool IsTipUncertain { get; private set; }
 
+    /// <summary>The transactions whose signatures need no second check.</summary>
+    public VerifiedTransactions Verified { get; init; } = new();
+
     public ChainTip Tip => _best.Tip;
 
     /// <summary>The tip's own timestamp, in Unix seconds.</summary>
@@ -204,7 +207,7 @@ internal sealed partial class ChainWriter(
         bool isValid;
         try
         {
-            isValid = await run.Signatures.Verify();
+            isValid = await run.Signatures.Verify(Verified);
         }
         finally
         {
@@ -295,7 +298,7 @@ internal sealed partial class ChainWriter(
     private async Task<BranchRun?> JudgeAhead(Branch branch, CandidateBlock[] candidates)
     {
         var run = await branch.Extend(candidates, parameters, time.GetUtcNow());
-        return await run.Signatures.Verify() ? run : null;
+        return await run.Signatures.Verify(Verified) ? run : null;
     }
 
     /// <summary>Returns the judgement of a whole batch that was made ahead; null if there is none, or if it is outdated.</summary>

@@ -19,7 +19,7 @@ namespace BloomCoin.Grains.Mempool;
 /// <item>Marks the transactions of the pool that conflict with a refused one, because either can be in a block.</item>
 /// </list>
 /// </remarks>
-internal sealed class Admission(ICoinStore store)
+internal sealed class Admission(ICoinStore store, VerifiedTransactions verified)
 {
     /// <summary>The transactions that blocks have made invalid.</summary>
     public LostTransactions Lost { get; } = new();
@@ -46,6 +46,7 @@ internal sealed class Admission(ICoinStore store)
         foreach (var orphan in open.Where(one => one.IsOrphan)) ClaimConflicts(orphan, pool, coins);
         await Task.Run(() => VerifySignatures(open));
         var evicted = AddToPool(pool, [.. open], coins);
+        foreach (var accepted in open.Where(one => one.IsAccepted)) verified.Add(accepted.Transaction!);
         foreach (var refused in open.Where(one => one.IsOrphan || one.Verdict!.Outcome == SubmitOutcome.Conflict)) refused.Contest(pool);
         return evicted;
     }
@@ -120,17 +121,17 @@ internal sealed class Admission(ICoinStore store)
     private static void ClaimConflicts(CandidateTransaction orphan, TransactionPool pool, BatchCoins coins)
     {
         orphan.Claims.Clear();
-        var verified = new HashSet<(Hash256, Hash256, Hash256)>();   // all inputs of one owner have the same signature
+        var claimed = new HashSet<(Hash256, Hash256, Hash256)>();   // all inputs of one owner have the same signature
         for (var i = 0; i < orphan.Transaction!.Inputs.Count; i++)
         {
             var input = orphan.Transaction.Inputs[i];
             if (pool.FindSpender(input.Spends) is not { IsContested: false } || coins.Find(input.Spends) is not { Status: not CoinStatus.Missing, Coin.Address: var owner }) continue;
-            if (verified.Add((owner, new Hash256(input.Signature.Span), new Hash256(input.Signature.Span[Hash256.Length..])))) orphan.Claims.Add(new SignatureClaim(orphan.Transaction, i, owner));
+            if (claimed.Add((owner, new Hash256(input.Signature.Span), new Hash256(input.Signature.Span[Hash256.Length..])))) orphan.Claims.Add(new SignatureClaim(orphan.Transaction, i, owner));
         }
     }
 
-    private static void VerifySignatures(List<CandidateTransaction> open) => Parallel.ForEach(
-        open.Where(one => (one.IsOpen || one.IsOrphan) && !one.IsVerified), candidate =>
+    private void VerifySignatures(List<CandidateTransaction> open) => Parallel.ForEach(
+        open.Where(one => (one.IsOpen || one.IsOrphan) && !one.IsVerified && !verified.Contains(one.Transaction!)), candidate =>
         {
             foreach (var claim in candidate.Claims)
             {

@@ -69,11 +69,11 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain, IDisposable
     private IDisposable? _shown;
 
     public MempoolGrain(
-        IMempoolStore store, WriterFence fence, ICoinStore coins, IChainStore chain, GatewayClient gateways, EventPublisher events,
+        IMempoolStore store, WriterFence fence, ICoinStore coins, IChainStore chain, GatewayClient gateways, EventPublisher events, VerifiedTransactions verified,
         MempoolLimits limits, MempoolMetrics metrics, TimeProvider time, Random random, ILogger<MempoolGrain> log)
     {
         (_store, _fence, _gateways, _events, _limits, _metrics, _time, _log, _chain) = (store, fence, gateways, events, limits, metrics, time, log, chain);
-        _admission = new Admission(coins);
+        _admission = new Admission(coins, verified);
         _recovery = new Recovery(store, fence, _admission, limits, time);
         _connected = new ConnectedBlocks(chain);
         _rebroadcast = new Rebroadcast(limits.AnnounceAgain, time, random);

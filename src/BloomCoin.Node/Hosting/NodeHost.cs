@@ -85,7 +85,14 @@ internal sealed class NodeHost : IAsyncDisposable
         IConfiguration configuration, SiloRoles roles, ClusterOptions cluster, int previousGeneration, TlsIdentity? tls, GatewayOptions gateway, HttpOptions http,
         ChainParameters parameters, ChainStorage storage, MiningPlan mining)
     {
-        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions { EnvironmentName = NodeConfiguration.Environment });
+        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions
+        {
+            EnvironmentName = NodeConfiguration.Environment,
+
+            // By default the host reads settings in the working directory, and watches every folder below it for changes, the database included.
+            ContentRootPath = AppContext.BaseDirectory,
+            Args = ["--hostBuilder:reloadConfigOnChange=false"],
+        });
         builder.Configuration.Sources.Clear();
         builder.Configuration.AddConfiguration(configuration);
         builder.Logging.AddBloomConsole(configuration.Bind<LoggingOptions>(LoggingOptions.Section));

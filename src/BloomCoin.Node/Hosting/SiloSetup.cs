@@ -12,11 +12,6 @@ namespace BloomCoin.Node.Hosting;
 /// <summary>Configures the Orleans silo: endpoints, TLS, membership, grain storage, and the grains and gateway that the roles require.</summary>
 internal static class SiloSetup
 {
-    /// <summary>
-    /// The size of the grain location cache: about 300 B per entry. Orleans' default of a million entries would let remote peers fill more memory.
-    /// </summary>
-    private const int LocationCacheSize = 100_000;
-
     public static void Configure(
         ISiloBuilder silo, SiloRoles roles, ClusterOptions cluster, int previousGeneration, TlsIdentity? tls, ChainParameters parameters, ChainStorage storage)
     {
@@ -29,7 +24,6 @@ internal static class SiloSetup
         silo.ConfigureEndpoints(SiloMembership.AddressOf(cluster), cluster.SiloPort, cluster.ClientPort, listenOnAnyHostAddress: cluster.AdvertisedAddress is not null);
         if (tls is not null) silo.UseTls(options => TlsPolicy.Apply(options, tls, SiloMembership.ConnectTimeout));
         SiloMembership.Configure(silo, previousGeneration);
-        silo.Configure<GrainDirectoryOptions>(options => options.CacheSize = LocationCacheSize);
 
         silo.UseAdoNetClustering(options => (options.Invariant, options.DataSource) = (storage.OrleansInvariant, storage.Orleans));
         silo.AddAdoNetGrainStorage(GrainStorage.Name, options => (options.Invariant, options.DataSource) = (storage.OrleansInvariant, storage.Orleans));

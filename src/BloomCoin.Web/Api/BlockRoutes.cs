@@ -5,6 +5,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Client.Facts;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.Net.Http.Headers;
 
 namespace BloomCoin.Web.Api;
@@ -113,9 +114,9 @@ internal static class TipRoute
             .WithDescription("Requires the node's token.");
     }
 
-    private static async Task<Results<Ok<TipFacts>, StatusCodeHttpResult>> Get(IBloomClient node, HttpContext context, CancellationToken cancellation)
+    private static async Task<Results<Ok<TipFacts>, StatusCodeHttpResult>> Get(IBloomClient node, [FromServices] ChainParameters network, HttpContext context, CancellationToken cancellation)
     {
-        var facts = await TipFacts.Read(node, cancellation: cancellation);
+        var facts = TipFacts.Of(await node.Chain.GetEnd(cancellation), network.Name);
         return Unchanged.IsKnown(context, facts.Hash, isImmutable: false) ? TypedResults.StatusCode(304) : TypedResults.Ok(facts);
     }
 

@@ -80,6 +80,17 @@ public sealed class JudgementCostTests : IAsyncLifetime
         Assert.Equal((11, 11, 12, 6, RefusalKind.Invalid), (report.Accepted, report.Tip.Height, report.Refusal!.Height, report.Refusal.Rule, report.Refusal.Kind));
     }
 
+    [Fact]
+    public async Task What_the_mempool_has_verified_is_not_verified_again_unlike_a_forgery_with_its_txid()
+    {
+        var branch = PayingBranch.FromGenesis(_alice).Extend(10);
+        var (vouched, genuine) = (Owner.Forge(_alice.Pay(branch.Coinbase(1), 1)), _alice.Pay(branch.Coinbase(2), 1));   // a check of the first would fail
+        _scene.Writer.Verified.Add(vouched);
+        _scene.Writer.Verified.Add(genuine);
+        var report = await _scene.Writer.Append(branch.Mine(1, vouched).Mine(1, Owner.Forge(genuine)).Batch(1));
+        Assert.Equal((11, 12, RefusalKind.Invalid), (report.Accepted, report.Refusal!.Height, report.Refusal.Kind));
+    }
+
     [Fact]   // spec/networks 6: no hash covers a certificate, so any relaying peer can make it longer
     public async Task A_block_is_stored_and_published_with_seven_rounds_even_if_it_arrived_with_more()
     {
