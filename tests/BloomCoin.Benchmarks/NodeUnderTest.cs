@@ -2,7 +2,9 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using BloomCoin.Chain;
 using BloomCoin.Client;
+using BloomCoin.Keys;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 
@@ -12,6 +14,10 @@ namespace BloomCoin.Benchmarks;
 internal sealed class NodeUnderTest : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
+
+    /// <summary>The node of this build, or the program that BLOOM_BENCH_NODE names, such as that of a package.</summary>
+    private static readonly string[] Program =
+        Environment.GetEnvironmentVariable("BLOOM_BENCH_NODE") is { Length: > 0 } other ? [other] : ["dotnet", Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.dll")];
 
     private readonly Process _process;
 
@@ -64,6 +70,30 @@ internal sealed class NodeUnderTest : IDisposable
         throw new InvalidOperationException("the node ended: " + await node._process.StandardError.ReadToEndAsync(limit.Token));
     }
 
+    /// <summary>Starts a node for each key, connected to all others.</summary>
+    public static async Task<List<NodeUnderTest>> Sealers(ChainParameters network, PrivateKey[] keys, DirectoryInfo folder, params string[] more)
+    {
+        var (file, nodes) = (Path.Combine(folder.FullName, "network.json"), new List<NodeUnderTest>());
+        await File.WriteAllTextAsync(file, network.Definition!.ToJson());
+        foreach (var (number, key) in keys.Index())
+        {
+            var data = Path.Combine(folder.FullName, $"{number}");
+            KeyFile.Create($"{data}.key", key);
+            nodes.Add(await Ready(
+            [
+                $"--Bloom:Network={file}", "--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={data}.key", $"--Bloom:DataDirectory={data}", .. ConnectTo(nodes), .. more,
+            ]));
+        }
+
+        return nodes;
+    }
+
+    /// <summary>Returns the arguments of a node that connects to others.</summary>
+    public static IEnumerable<string> ConnectTo(IEnumerable<NodeUnderTest> nodes) => nodes.Select((node, i) => $"--Bloom:Gateway:Connect:{i}=127.0.0.1:{node.PeerPort}");
+
+    /// <summary>Returns the address of a route of the API.</summary>
+    public Uri Api(string route) => new($"http://127.0.0.1:{HttpPort}/api/v1/{route}");
+
     /// <summary>Starts a client app that is connected to the node.</summary>
     public async Task<IHost> Client()
     {
@@ -110,9 +140,9 @@ internal sealed class NodeUnderTest : IDisposable
     private static NodeUnderTest Start(IReadOnlyList<string> arguments)
     {
         var (clientPort, peerPort, httpPort) = (FreePort(), FreePort(), FreePort());
-        var start = new ProcessStartInfo("dotnet",
+        var start = new ProcessStartInfo(Program[0],
         [
-            Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.dll"),
+            .. Program[1..],
             "--Bloom:Network=mainnet", "--Bloom:Mining:Enabled=false",
             $"--Bloom:Gateway:Listen=127.0.0.1:{peerPort}", $"--Bloom:Http:Listen=127.0.0.1:{httpPort}",
             $"--Bloom:Cluster:SiloPort={FreePort()}", $"--Bloom:Cluster:ClientPort={clientPort}",

@@ -61,7 +61,9 @@ var benchmarks = new Dictionary<string, Func<Task>>(StringComparer.Ordinal)
     ["accept"] = AcceptBenchmark.Run,
     ["cluster"] = ClusterBenchmark.Run,
     ["relay"] = RelayBenchmark.Run,
-    ["payments"] = PaymentBenchmark.Run,
+    ["finality"] = FinalityBenchmark.Run,
+    ["payments"] = PaymentRateBenchmark.Run,
+    ["join"] = JoinBenchmark.Run,
 };
 
 // --quick runs only the benchmarks that take seconds, with fewer repetitions. Do not use its figures in docs/performance.md.

@@ -12,7 +12,7 @@ namespace BloomCoin.Benchmarks.Cluster;
 /// Measures how long payments take on networks whose sealers are separate processes on this machine: from the submission until the node has a block with the
 /// payment, and until it is final. The chain pauses while there is nothing to confirm.
 /// </summary>
-internal static class PaymentBenchmark
+internal static class FinalityBenchmark
 {
     private const int BlockTime = 5, Warmup = 20, Single = 6, PerSecond = 5, Steady = 40 * PerSecond;
 
@@ -105,21 +105,7 @@ internal static class PaymentBenchmark
         {
             PrivateKey[] keys = [.. Enumerable.Range(0, sealers).Select(_ => PrivateKey.Generate())];
             var network = new Network(keys);
-            var file = Path.Combine(network._folder.FullName, "network.json");
-            await File.WriteAllTextAsync(file, network._parameters.Definition!.ToJson());
-            foreach (var (number, key) in keys.Index())
-            {
-                var keyFile = Path.Combine(network._folder.FullName, $"{number}.key");
-                KeyFile.Create(keyFile, key);
-                key.Dispose();
-                network._nodes.Add(await NodeUnderTest.Ready(
-                [
-                    $"--Bloom:Network={file}", "--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={keyFile}",
-                    $"--Bloom:DataDirectory={Path.Combine(network._folder.FullName, $"{number}")}",
-                    .. network._nodes.Select((node, i) => $"--Bloom:Gateway:Connect:{i}=127.0.0.1:{node.PeerPort}"),
-                ]));
-            }
-
+            network._nodes.AddRange(await NodeUnderTest.Sealers(network._parameters, keys, network._folder));
             network._app = await network._nodes[0].Client();
             return network;
         }

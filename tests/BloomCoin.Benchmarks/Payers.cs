@@ -1,0 +1,56 @@
+using BloomCoin.Chain;
+using BloomCoin.Keys;
+
+namespace BloomCoin.Benchmarks;
+
+/// <summary>A thousand owners who pay each other. Each payment has one input, a payee and change.</summary>
+internal sealed class Payers : IDisposable
+{
+    private const int Count = 1000;
+
+    private const ulong Fee = 400;
+
+    private readonly PrivateKey[] _keys = [.. Enumerable.Range(0, Count).Select(_ => PrivateKey.Generate())];
+
+    /// <summary>The outputs that can be spent, oldest first.</summary>
+    private readonly Queue<(OutPoint Output, ulong Amount, int Owner)> _coins = new();
+
+    private int _paid;
+
+    /// <summary>Defines a network whose coins belong to the first owner.</summary>
+    public Payers(IEnumerable<PrivateKey> sealers, DateTimeOffset since, uint blockTime = 5)
+    {
+        Network = ChainParameters.Sealed(new NetworkDefinition("bench", (uint)since.ToUnixTimeSeconds(), blockTime, [.. sealers.Select(key => key.Address)], [], [])
+        {
+            Reward = Rewards.At(1),
+            Allocations = [.. Enumerable.Repeat(new TransactionOutput(Constants.MaxAmount / 100, _keys[0].Address), 100)],
+            IdleTime = NetworkDefinition.MaxIdleTime,
+        });
+    }
+
+    public ChainParameters Network { get; }
+
+    /// <summary>The address of one owner.</summary>
+    public Hash256 Address => _keys[0].Address;
+
+    /// <summary>Returns the transactions that divide the coins of the start into at least this many outputs, up to 100 000. Call it once, first.</summary>
+    public Transaction[] Divide(int outputs) => [.. Enumerable.Range(0, (outputs + Count - 1) / Count).Select(index =>
+    {
+        var amount = (Network.GenesisTransaction!.Outputs[index].Amount / Count) - Fee;
+        var divided = _keys[0].Sign(Transaction.Create([new(new(Network.GenesisTransaction.Id, (uint)index), default)], [.. _keys.Select(key => new TransactionOutput(amount, key.Address))]));
+        for (var owner = 0; owner < Count; owner++) _coins.Enqueue((new(divided.Id, (uint)owner), amount, owner));
+        return divided;
+    })];
+
+    /// <summary>Returns the next payment. Its change is spent when all older outputs are.</summary>
+    public Transaction Pay()
+    {
+        var (output, amount, owner) = _coins.Dequeue();
+        var (payee, price) = ((owner + 1 + (_paid % (Count - 1))) % Count, 1000 + (ulong)(_paid++ % 9973));
+        var payment = _keys[owner].Sign(Transaction.Create([new(output, default)], [new(price, _keys[payee].Address), new(amount - price - Fee, _keys[owner].Address)]));
+        _coins.Enqueue((new(payment.Id, 1), amount - price - Fee, owner));
+        return payment;
+    }
+
+    public void Dispose() => Array.ForEach(_keys, key => key.Dispose());
+}
