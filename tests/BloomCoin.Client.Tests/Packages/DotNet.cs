@@ -21,7 +21,6 @@ internal static class DotNet
         };
         // A build server that outlives the command would keep its output open.
         (start.Environment["MSBUILDDISABLENODEREUSE"], start.Environment["DOTNET_CLI_USE_MSBUILD_SERVER"]) = ("1", "0");
-        start.Environment["UseSharedCompilation"] = "false";
         using var process = Process.Start(start)!;
         var (output, errors) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
         await process.WaitForExitAsync();

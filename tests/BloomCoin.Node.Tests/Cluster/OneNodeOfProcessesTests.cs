@@ -47,6 +47,8 @@ public sealed class OneNodeOfProcessesTests(PostgreSqlServer server)
     {
         var senders = await Join(one, 1, (ReferenceChain.TipHeight - Imported) / PerSender);
         using var observer = await ClusterPeer.Join(20, other);
+        await observer.Send(Frames.Around(MessageType.Ping, new byte[sizeof(ulong)]));
+        await observer.Receive(MessageType.Pong);   // the gateway has completed the handshake too
         var times = new List<double>();
         for (var height = Imported + 1; height <= ReferenceChain.TipHeight; height++)
         {

@@ -12,11 +12,10 @@ internal sealed class HostedNode : TestNode
 {
     private readonly NodeHost _host;
 
-    /// <summary>Gives the nodes together as many threads as they would have as processes, and removes variables that would change their configuration.</summary>
+    /// <summary>Removes variables that would change the configuration of the nodes.</summary>
     [ModuleInitializer]
     internal static void Prepare()
     {
-        ThreadPool.SetMinThreads(64, 64);
         foreach (var name in Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(name => name.StartsWith("Bloom__", StringComparison.OrdinalIgnoreCase)).ToList())
             Environment.SetEnvironmentVariable(name, null);
     }
