@@ -35,6 +35,20 @@ public sealed class SendCommandTests : IDisposable
         Assert.EndsWith($"already pending{Environment.NewLine}", _app.Output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task More_transactions_than_fit_a_request_are_all_sent_unless_one_cannot_be_read()
+    {
+        Transaction[] all = [.. Enumerable.Range(0, 1001).Select(index => TestBlocks.Spend(new OutPoint(Payment.Id, (uint)index), 5, TestBlocks.Alice))];
+        string[] command = ["send", .. all.Select(one => Convert.ToHexString(one.Bytes.Span))];
+        Assert.Equal(1, await _app.Run([.. command, "00"]));
+        Assert.StartsWith("bloom: transaction 1002: invalid transaction", _app.Error, StringComparison.Ordinal);
+        Assert.Empty(_node.Submitted);
+
+        Assert.Equal(0, await _app.Run(command));
+        Assert.Equal(all.Select(one => one.Id), _node.Submitted.Select(one => one.Id));
+        Assert.EndsWith($"{all[^1].Id} pending{Environment.NewLine}", _app.Output, StringComparison.Ordinal);
+    }
+
     public static TheoryData<string, string> Written => new()
     {
         { "utf-8", Hex }, { "utf-16", Hex + "\r\n" }, { "latin1", $"# to Alice\n0x{Hex}" }, { "latin1", $"\"{Hex}\"," }, { "latin1", $" {Hex} " },
