@@ -36,7 +36,7 @@ public static class WebExtensions
             Timeout = RequestTimeout,
             WriteTimeoutResponse = _ => throw new TimeoutException($"no answer within {RequestTimeout.TotalSeconds} s"),   // lets NodeProblems log and explain it
         });
-        services.AddRateLimiter(limiter => ApiRate.Configure(limiter, settings.RequestsPerSecond));
+        services.AddSingleton<ApiRate>();
         services.AddProblemDetails(problems => problems.CustomizeProblemDetails = NodeProblems.AddDetail);
         services.AddExceptionHandler<NodeProblems>();
         services.AddValidation();
@@ -81,9 +81,9 @@ public static class WebExtensions
         application.UseApiPage();
         application.UseRouting();   // after the method of HEAD was changed
         application.UseRequestTimeouts();
-        application.UseRateLimiter();
+        application.UseMiddleware<ApiRate>();
         // The first document of a process can take longer than the time limit on a busy machine.
-        application.MapOpenApi("/openapi/{documentName}.json").RequireRateLimiting(ApiRate.Policy).DisableRequestTimeout();
+        application.MapOpenApi("/openapi/{documentName}.json").WithMetadata(ApiRate.Limited).DisableRequestTimeout();
         application.MapApi();
         application.MapLive();
         application.MapPage();

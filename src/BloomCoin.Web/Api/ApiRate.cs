@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Threading.RateLimiting;
-using Microsoft.AspNetCore.RateLimiting;
 using Microsoft.Net.Http.Headers;
 
 namespace BloomCoin.Web.Api;
@@ -11,33 +10,37 @@ namespace BloomCoin.Web.Api;
 /// </summary>
 /// <remarks>
 /// An address is removed when its tokens are full again, so remote clients can only use memory for the addresses of the last seconds.
+/// ASP.NET's own middleware never disposes its limiter, whose timer would keep a stopped host in memory.
 /// </remarks>
-internal static class ApiRate
+internal sealed class ApiRate(WebSettings settings) : IMiddleware, IDisposable
 {
-    public const string Policy = "api";
+    /// <summary>The metadata of the routes that are limited.</summary>
+    public static readonly object Limited = new();
 
     /// <summary>The number of seconds for which unused requests are saved.</summary>
     private const int Burst = 5;
 
-    public static void Configure(RateLimiterOptions limiter, int requestsPerSecond)
+    private readonly PartitionedRateLimiter<CallerAccount> _limiter = PartitionedRateLimiter.Create((CallerAccount caller) =>
+        RateLimitPartition.GetTokenBucketLimiter(caller, _ => new TokenBucketRateLimiterOptions
+        {
+            TokenLimit = Burst * settings.RequestsPerSecond,
+            TokensPerPeriod = settings.RequestsPerSecond,
+            ReplenishmentPeriod = TimeSpan.FromSeconds(1),
+        }));
+
+    public Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
-        limiter.RejectionStatusCode = StatusCodes.Status429TooManyRequests;
-        limiter.OnRejected = (rejected, cancellation) => Refuse(rejected.HttpContext, requestsPerSecond);
-        limiter.AddPolicy(Policy, context => Caller.Of(context) is { HasToken: false } stranger
-            ? RateLimitPartition.GetTokenBucketLimiter<CallerAccount?>(stranger.Account, _ => new TokenBucketRateLimiterOptions
-            {
-                TokenLimit = Burst * requestsPerSecond,
-                TokensPerPeriod = requestsPerSecond,
-                ReplenishmentPeriod = TimeSpan.FromSeconds(1),
-                QueueLimit = 0,
-            })
-            : RateLimitPartition.GetNoLimiter<CallerAccount?>(null));
+        if (context.GetEndpoint()?.Metadata.Contains(Limited) != true || Caller.Of(context) is not { HasToken: false } stranger || TryTake(stranger.Account)) return next(context);
+        context.Response.Headers[HeaderNames.RetryAfter] = "1";
+        return TypedResults.Problem(string.Create(CultureInfo.InvariantCulture, $"more than {settings.RequestsPerSecond} requests per second from one address"), statusCode: 429)
+            .ExecuteAsync(context);
     }
 
-    private static async ValueTask Refuse(HttpContext context, int requestsPerSecond)
+    public void Dispose() => _limiter.Dispose();
+
+    private bool TryTake(CallerAccount caller)
     {
-        context.Response.Headers[HeaderNames.RetryAfter] = "1";
-        await TypedResults.Problem(string.Create(CultureInfo.InvariantCulture, $"more than {requestsPerSecond} requests per second from one address"), statusCode: 429)
-            .ExecuteAsync(context);
+        using var lease = _limiter.AttemptAcquire(caller);
+        return lease.IsAcquired;
     }
 }

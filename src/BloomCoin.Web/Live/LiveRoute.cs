@@ -19,7 +19,7 @@ internal static class LiveRoute
     private static readonly TimeSpan Again = TimeSpan.FromSeconds(1);
 
     public static void MapLive(this IEndpointRouteBuilder application) => application.MapGet(Path, Get)
-        .RequireRateLimiting(ApiRate.Policy).DisableRequestTimeout().ExcludeFromDescription();
+        .WithMetadata(ApiRate.Limited).DisableRequestTimeout().ExcludeFromDescription();
 
     private static IResult Get(LiveFeed feed, TimeProvider time, IOptions<JsonOptions> json, IHostApplicationLifetime lifetime, HttpContext context)
     {
