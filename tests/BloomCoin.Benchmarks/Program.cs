@@ -54,6 +54,7 @@ var benchmarks = new Dictionary<string, Func<Task>>(StringComparer.Ordinal)
     ["history"] = HistoryBenchmark.Run,
     ["startup"] = StartupBenchmark.Run,
     ["bloom"] = BloomBenchmark.Run,
+    ["tip"] = TipBenchmark.Run,
     ["serving"] = ServingBenchmark.Run,
     ["cold-serving"] = ColdServingBenchmark.Run,
     ["receive"] = () => ReceiveBenchmark.Run(isQuick),

@@ -7,7 +7,7 @@ namespace BloomCoin.Cli.Tests.Commands;
 public sealed class CompletionCommandTests
 {
     [Theory]
-    [InlineData("bloom ba", "balance\nban\nbans\nunban")]
+    [InlineData("bloom ba", "backup\nbalance\nban\nbans\nunban")]
     [InlineData("bloom tip --su", "--supply")]
     [InlineData("bloom completion ", "bash\nfish\nzsh")]
     [InlineData("bloom nothing", "")]

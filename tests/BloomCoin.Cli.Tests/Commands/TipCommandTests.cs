@@ -11,7 +11,7 @@ public sealed class TipCommandTests : IDisposable
     private readonly FakeNode _node = new([.. Chain.Select(block => block.Bytes.ToArray())]);
     private readonly TestApp _app;
 
-    public TipCommandTests() => _app = new(_node);
+    public TipCommandTests() => _app = new(_node) { Network = ChainParameters.Sealed(NetworkDefinition.Devnet with { Name = _node.Network }) };
 
     public void Dispose() => _app.Dispose();
 

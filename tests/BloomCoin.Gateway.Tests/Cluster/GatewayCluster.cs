@@ -150,7 +150,7 @@ internal sealed class GatewayCluster : IAsyncDisposable
             silo.AddBloomCoinGrains();
             silo.AddBloomCoinGateway();
         });
-        var silos = builder.Build();
+        var silos = new InProcessTestCluster(builder.Options, new MemoryPorts());
         await silos.DeployAsync();
         var started = silos.Silos.Select(silo => new ClusterGateway(silo.ServiceProvider, silo.SiloAddress));
         return new GatewayCluster(folder, silos, storage, events, calls, time, [.. started.OrderBy(gateway => Array.IndexOf(gateways, gateway.Options))]);

@@ -96,7 +96,7 @@ internal sealed class AddressBookCluster : IAsyncDisposable
             silo.Services.AddSingleton<Random>(new Random(1));
             silo.AddBloomCoinGrains();
         });
-        _silos = builder.Build();
+        _silos = new InProcessTestCluster(builder.Options, new MemoryPorts());
         await _silos.DeployAsync();
     }
 }

@@ -28,7 +28,7 @@ public sealed class LedgerQuestionTests
         var builder = new InProcessTestClusterBuilder(1);
         builder.ConfigureSilo((_, silo) => silo.Services
             .AddSingleton(_coins).AddSingleton(DispatchProxy.Create<IChainStore, SlowStore>()).AddSingleton(ChainParameters.Mainnet).AddSingleton<TimeProvider>(new ShiftedTime()));
-        await using var cluster = builder.Build();
+        await using var cluster = new InProcessTestCluster(builder.Options, new MemoryPorts());
         await cluster.DeployAsync();
         var ledger = cluster.Client.GetGrain<ILedgerGrain>(0);
 

@@ -178,7 +178,7 @@ internal sealed class MempoolCluster : IAsyncDisposable
             silo.Services.AddSingleton(Mining);
             silo.AddBloomCoinGrains();
         });
-        _silos = builder.Build();
+        _silos = new InProcessTestCluster(builder.Options, new MemoryPorts());
         await _silos.DeployAsync();
     }
 }

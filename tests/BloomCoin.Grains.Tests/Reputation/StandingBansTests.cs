@@ -17,7 +17,7 @@ public sealed class StandingBansTests
     public void With_no_room_the_ban_of_a_score_that_ends_first_goes_and_one_by_hand_never()
     {
         Add("by hand", hours: 0.5, isManual: true);
-        for (var i = 1; i < IBanListGrain.Limit; i++) Add(Name(i), hours: 1 + (i / 1000.0));
+        for (var i = 1; i < IBanListGrain.Limit; i++) _bans.Set(Ban(Name(i), hours: 1 + (i / 1000.0)));
         Assert.Empty(_bans.RoomFor(Ban(Name(5), 48)));   // the address is already in the list
 
         for (var more = 0; more < 100; more++)
@@ -33,7 +33,7 @@ public sealed class StandingBansTests
     [Fact]
     public void Bans_that_have_ended_make_room_first()
     {
-        for (var i = 0; i < IBanListGrain.Limit; i++) Add(Name(i), hours: i < 10 ? 1 : 24);
+        for (var i = 0; i < IBanListGrain.Limit; i++) _bans.Set(Ban(Name(i), hours: i < 10 ? 1 : 24));
         _time.Advance(TimeSpan.FromHours(2));
         Assert.Equal(IBanListGrain.Limit - 10, _bans.All.Count());
         Assert.Equal(Enumerable.Range(0, 10).Select(Name), _bans.RoomFor(Ban("another", 24)));

@@ -82,7 +82,7 @@ internal sealed class ChainCluster : IAsyncDisposable
                 return context.Invoke();
             });
         });
-        var silos = builder.Build();
+        var silos = new InProcessTestCluster(builder.Options, new MemoryPorts());
         await silos.DeployAsync();
         return new ChainCluster(folder, silos, storage, peers, time);
     }

@@ -35,9 +35,13 @@ public sealed class MessageRatesTests
     {
         var rates = MessageRates.OfSealed(TimeSpan.FromSeconds(blockSeconds));
         Assert.Equal(
-            (blocks, 120, 20, 100),
+            (blocks, 120, 1200, 100),
             (rates.PerMinute(MessageType.Block), rates.PerMinute(MessageType.Phase), rates.PerMinute(MessageType.GetBlocks), rates.PerMinute(MessageType.Tx)));
     }
+
+    [Theory, InlineData(false, 20, 100), InlineData(true, 1200, 600)]   // a peer of an earlier version would take more for a flood
+    public void A_peer_gets_more_requests_only_if_it_offers_a_fast_sync(bool offers, int blocks, int headers) =>
+        Assert.Equal((blocks, headers), (MessageRates.OfSync(MessageType.GetBlocks, offers), MessageRates.OfSync(MessageType.GetHeaders, offers)));
 
     [Fact]
     public void A_configured_limit_replaces_that_of_the_network()

@@ -6,8 +6,10 @@ namespace BloomCoin.Storage.Tests.Chain;
 public abstract partial class ChainStoreRules
 {
     /// <summary>Restores schema version 6, which has no history.</summary>
-    private const string Downgrade =
-        "DROP TABLE history; ALTER TABLE tip DROP COLUMN indexed; DELETE FROM schema_version WHERE component = 'chain' AND version >= 7";
+    private const string Downgrade = """
+        CREATE INDEX IF NOT EXISTS coin_height ON coin (height); CREATE INDEX IF NOT EXISTS coin_spent ON coin (spent_height); DROP INDEX coin_amount;
+        DROP TABLE history; ALTER TABLE tip DROP COLUMN indexed; DELETE FROM schema_version WHERE component = 'chain' AND version >= 7
+        """;
 
     /// <summary>Removes what version 7 of the schema did not have from the rows above a height, as if a silo of that version had written them.</summary>
     protected Task WriteAsOlder(int above) => Execute(string.Create(CultureInfo.InvariantCulture,
