@@ -39,7 +39,7 @@ public sealed class DebianPackageTests(Published published) : IDisposable
                 sed -i 's|: "none"|: "/etc/bloomcoin/network.json"|; s|// "Mining"|"Mining"|' {Settings}
                 """);
             Assert.StartsWith("READY=1\nSTATUS=follows shop", await Notification(), StringComparison.Ordinal);
-            await Run("bloom keygen my.key | awk '/^address/ { print $2 }' >address; bloom pay shop/treasury.key $(cat address) 1.5 --wait; bloom backup shop.backup", node);
+            await Run("bloom keygen my.key | awk '/^address/ { print $2 }' >address; bloom pay shop/treasury.key $(cat address) 1.5 --wait; bloom backup /var/backups/shop", node);
             Assert.True(node.Says("<6>BloomCoin"), "the journal cannot read the level");
             await node.Terminate();
             Assert.Equal(("STOPPING=1", 0), (await Notification(), await node.Exit()));
@@ -48,6 +48,7 @@ public sealed class DebianPackageTests(Published published) : IDisposable
         await Run("sha256sum /etc/bloomcoin/* /var/lib/bloomcoin/* >sums; dpkg --install bloomcoin_*.deb; apt-get remove --yes bloomcoin; test ! -e /usr/bin/bloom; sha256sum --check sums");
 
         await Run("tar --extract --file bloomcoin-*.tar.gz --directory /usr/local --strip-components 1; /usr/local/lib/bloomcoin/setup; sha256sum --check sums");
+        Assert.EndsWith("\nbloomcoin", await Run("bloomcoin --restore /var/backups/shop; stat -c %U /var/lib/bloomcoin/chain.db"), StringComparison.Ordinal);
         await using var again = StartService();
         Assert.StartsWith("READY=1\nSTATUS=follows shop", await Notification(), StringComparison.Ordinal);
         Assert.Contains("\"total\": 150000000", await Run("bloom balance $(cat address) --json", again), StringComparison.Ordinal);
