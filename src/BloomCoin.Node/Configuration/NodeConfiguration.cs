@@ -1,6 +1,8 @@
 using System.Text.Json;
 using BloomCoin.Chain;
 using BloomCoin.Node.Hosting;
+using Microsoft.Extensions.FileProviders;
+using Microsoft.Extensions.FileProviders.Physical;
 
 namespace BloomCoin.Node.Configuration;
 
@@ -53,7 +55,8 @@ internal static class NodeConfiguration
     {
         var sources = new ConfigurationBuilder().AddJsonFile(first, optional: false);
         if (FileOf(environment) is { } file) sources.AddJsonFile(file, optional: false);
-        if (SettingsFile is { } own) sources.AddJsonFile(own, optional: false);
+        if (SettingsFile is { } own && Path.GetPathRoot(own) is { } root)   // the usual provider does not find a name that begins with a dot
+            sources.AddJsonFile(new PhysicalFileProvider(root, ExclusionFilters.None), own[root.Length..], optional: false, reloadOnChange: false);
         try
         {
             return WrittenSettings.Normalize(sources.AddEnvironmentVariables().AddCommandLine([.. args.Where(argument => !IsShort(argument))]).Build());
