@@ -65,9 +65,8 @@ public sealed class ChangedDefinitionTests
 
         var change = new SealerChange(2, [network.Keys[0].Address, others.Keys[0].Address]);
         await Write(network, network.Definition with { Changes = [change] });
-        await using var first = await HostedNode.Start(network.Sealer(0, a));
-        await using var second = await HostedNode.Start(
-            new NodeSettings(b, network.Network, first.Ports.GatewayAddress, 100) { More = [$"--Bloom:Mining:KeyFile={others.KeyPath(0)}"] });
+        await using var first = await Start(a, network.KeyPath(0), connect: null);
+        await using var second = await Start(b, others.KeyPath(0), first.Ports.GatewayAddress);
         await Eventually.True("the first node names the block", () => IsLate(first));
         await Reach(second, 2);   // with a block of its own
 
@@ -78,6 +77,10 @@ public sealed class ChangedDefinitionTests
             await Reach(node, above + 1);   // which needs both sealers
             await Eventually.True("the warning ends", async () => !await IsLate(node));
         }
+
+        // Sealers trust each other, as in the guide. A stranger is banned for a branch that the definition does not allow.
+        Task<HostedNode> Start(NodeStore store, string key, string? connect) => HostedNode.Start(
+            new NodeSettings(store, network.Network, connect, 100) { Trust = "Trusted=127.0.0.1", More = [$"--Bloom:Mining:KeyFile={key}"] });
 
         static async Task<bool> IsLate(TestNode node) => (await Bloom.Run(node, "status")).Line.Contains("came too late for block 2", StringComparison.Ordinal);
 
