@@ -49,7 +49,8 @@ internal static class CoinModel
             Assert.Equal((TestChain.Tip(chain[^1]), coins.Count(), coins.Sum(coin => (long)coin.Amount)), (balance.Tip, (int)balance.Outputs, (long)balance.Total));
         }
 
-        var elsewhere = Of(others?.Select(Unlinked) ?? []).Keys.Where(output => !model.ContainsKey(output)).ToList();
+        // Block by block, because two branches may contain the same transaction.
+        var elsewhere = (others ?? []).SelectMany(block => Of([Unlinked(block)]).Keys).Except(model.Keys).ToList();
         Assert.All(await store.ReadCoins(elsewhere), coin => Assert.Null(coin));
     }
 
