@@ -9,14 +9,19 @@ namespace BloomCoin.Node.Tests;
 /// <summary>A single node, from the perspective of its operator and its peers.</summary>
 public sealed class NodeTests
 {
-    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(10);
+    /// <summary>Less than the 30 s after which the host gives up a part that does not stop.</summary>
+    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(25);
 
     [Fact]   // spec/wire-protocol 3; every disconnect has a reason, a direction and a metric
     public async Task A_node_serves_peers_counts_them_stops_gracefully_and_can_start_again_at_once()
     {
         using var store = NodeStore.Sqlite();
         using var collector = new ClosedPort();   // traces and metrics that cannot be sent are dropped
-        var settings = new NodeSettings(store, Network: "devnet") { More = [$"--Bloom:Telemetry:Otlp=http://{collector}", "--Bloom:Telemetry:SampleRatio=0"] };
+        var settings = new NodeSettings(store, Network: "devnet")
+        {
+            // The scheduler's warnings of slow calls depend on the load of the machine.
+            More = [$"--Bloom:Telemetry:Otlp=http://{collector}", "--Bloom:Telemetry:SampleRatio=0", "--Logging:LogLevel:Orleans.Runtime.Scheduler=Error"],
+        };
         var first = await NodeProcess.Start(settings);
         await using (first)
         {

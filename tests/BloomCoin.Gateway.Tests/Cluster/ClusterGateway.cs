@@ -18,6 +18,8 @@ internal sealed class ClusterGateway(IServiceProvider services, SiloAddress silo
 
     public SiloAddress Silo => silo;
 
+    public IGrainFactory Grains { get; } = services.GetRequiredService<IGrainFactory>();
+
     public GatewayOptions Options => services.GetRequiredService<IOptions<GatewayOptions>>().Value;
 
     public BlockRelay Blocks => services.GetRequiredService<BlockRelay>();

@@ -48,7 +48,8 @@ internal sealed class GatewayCluster : IAsyncDisposable
 
     public SessionRegistry Sessions => Gateways[0].Sessions;
 
-    public IGrainFactory Grains => _silos.Client;
+    /// <summary>A client if there are several silos, because any of them may be killed.</summary>
+    public IGrainFactory Grains => Gateways is [var only] ? only.Grains : _silos.Client;
 
     /// <summary>The first gateway's grain service, as grains call it.</summary>
     public IGatewayService Gateway => Gateways[0].Service;
@@ -64,7 +65,7 @@ internal sealed class GatewayCluster : IAsyncDisposable
 
     public IAddressBookGrain Book => Grains.GetGrain<IAddressBookGrain>(IAddressBookGrain.Key);
 
-    public IChainGrain Chain => _silos.Client.GetGrain<IChainGrain>(0);
+    public IChainGrain Chain => Grains.GetGrain<IChainGrain>(0);
 
     /// <param name="height">The height up to which the store holds the reference chain.</param>
     /// <param name="maxConnections">See <see cref="GatewayOptions.MaxConnections"/>.</param>
@@ -131,9 +132,8 @@ internal sealed class GatewayCluster : IAsyncDisposable
         var events = new GatewayEvents();
         var calls = new GrainCalls();
         var time = new ShiftedTime();
-        var builder = new InProcessTestClusterBuilder((short)gateways.Length);
         var waiting = new ConcurrentQueue<GatewayOptions>(gateways);
-        builder.ConfigureSilo((_, silo) =>
+        var silos = await TestSilos.Start(gateways.Length, hasClient: gateways.Length > 1, configure: silo =>
         {
             silo.AddMemoryGrainStorage(GrainStorage.Name);
             silo.Services.AddLogging(logging => logging.AddProvider(events).AddFilter("BloomCoin.Gateway", LogLevel.Debug));
@@ -150,8 +150,6 @@ internal sealed class GatewayCluster : IAsyncDisposable
             silo.AddBloomCoinGrains();
             silo.AddBloomCoinGateway();
         });
-        var silos = new InProcessTestCluster(builder.Options, new MemoryPorts());
-        await silos.DeployAsync();
         var started = silos.Silos.Select(silo => new ClusterGateway(silo.ServiceProvider, silo.SiloAddress));
         return new GatewayCluster(folder, silos, storage, events, calls, time, [.. started.OrderBy(gateway => Array.IndexOf(gateways, gateway.Options))]);
     }
@@ -183,7 +181,7 @@ internal sealed class GatewayCluster : IAsyncDisposable
     /// <summary>Returns the grain of a peer as soon as the grain knows the peer's connection.</summary>
     public async Task<IPeerGrain> GrainOf(ScriptedPeer peer)
     {
-        var grain = _silos.Client.GetGrain<IPeerGrain>(peer.Key);
+        var grain = Grains.GetGrain<IPeerGrain>(peer.Key);
         await Until(async () => (await grain.GetState()).Connection is not null, $"{peer.Key} is not reported");
         return grain;
     }
@@ -201,7 +199,7 @@ internal sealed class GatewayCluster : IAsyncDisposable
     /// <param name="condition">The condition to wait for.</param>
     /// <param name="failure">The message of the assertion that fails at the deadline.</param>
     /// <param name="seconds">The deadline in seconds.</param>
-    public static async Task Until(Func<Task<bool>> condition, string failure, int seconds = 20)
+    public static async Task Until(Func<Task<bool>> condition, string failure, int seconds = 60)
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
         using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(10));

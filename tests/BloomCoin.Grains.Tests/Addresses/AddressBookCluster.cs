@@ -78,8 +78,7 @@ internal sealed class AddressBookCluster : IAsyncDisposable
     private async Task StartSilo()
     {
         _storage = await ChainStorage.OpenSqlite(_folder);
-        var builder = new InProcessTestClusterBuilder(1);
-        builder.ConfigureSilo((_, silo) =>
+        _silos = await TestSilos.Start(1, silo =>
         {
             silo.AddGrainService<ScriptedGateway>();
             silo.AddMemoryGrainStorage(GrainStorage.Name);
@@ -96,7 +95,5 @@ internal sealed class AddressBookCluster : IAsyncDisposable
             silo.Services.AddSingleton<Random>(new Random(1));
             silo.AddBloomCoinGrains();
         });
-        _silos = new InProcessTestCluster(builder.Options, new MemoryPorts());
-        await _silos.DeployAsync();
     }
 }

@@ -6,7 +6,6 @@ using BloomCoin.Grains.Chain;
 using BloomCoin.Grains.Storage;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Orleans.TestingHost;
 
 namespace BloomCoin.Grains.Tests.Chain;
 
@@ -25,11 +24,8 @@ public sealed class LedgerQuestionTests
     [Fact]
     public async Task Slow_questions_do_not_delay_the_others()
     {
-        var builder = new InProcessTestClusterBuilder(1);
-        builder.ConfigureSilo((_, silo) => silo.Services
+        await using var cluster = await TestSilos.Start(1, checksSerializers: true, configure: silo => silo.Services
             .AddSingleton(_coins).AddSingleton(DispatchProxy.Create<IChainStore, SlowStore>()).AddSingleton(ChainParameters.Mainnet).AddSingleton<TimeProvider>(new ShiftedTime()));
-        await using var cluster = new InProcessTestCluster(builder.Options, new MemoryPorts());
-        await cluster.DeployAsync();
         var ledger = cluster.Client.GetGrain<ILedgerGrain>(0);
 
         var slow = Enumerable.Range(0, 4 * Environment.ProcessorCount).Select(_ => ledger.GetSupply()).ToList();

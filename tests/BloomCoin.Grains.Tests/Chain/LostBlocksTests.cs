@@ -27,7 +27,7 @@ public sealed class LostBlocksTests : IAsyncLifetime
     [Fact]
     public async Task Blocks_that_the_writer_has_in_memory_are_stored_again_and_the_chain_continues()
     {
-        _scene.Calls.Standby = _standby.Store;
+        _scene.Calls.Standby = [_standby.Store];
         await _scene.Writer.CheckTip();
         Assert.Equal(_branch.Blocks[10].Hash, (await _standby.Store.ReadTip())!.Hash);
         Assert.Contains(_scene.Log, line => line.Text.StartsWith("Stored 4 blocks again", StringComparison.Ordinal));
@@ -39,7 +39,7 @@ public sealed class LostBlocksTests : IAsyncLifetime
     public async Task If_the_blocks_are_not_in_memory_the_chain_continues_from_what_is_left()
     {
         await _scene.Restart();
-        _scene.Calls.Standby = _standby.Store;
+        _scene.Calls.Standby = [_standby.Store];
         await _scene.Writer.CheckTip();
         Assert.Equal((6, _branch.Blocks[6].Hash), (_scene.Writer.Tip.Height, _scene.Published.Last().Hash));
     }

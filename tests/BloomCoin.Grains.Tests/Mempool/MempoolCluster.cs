@@ -82,7 +82,7 @@ internal sealed class MempoolCluster : IAsyncDisposable
     public async Task Replicate()
     {
         var copy = Directory.CreateDirectory(Path.Combine(_folder, "standby")).FullName;
-        foreach (var file in Directory.GetFiles(_folder, "chain.db*")) File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        foreach (var file in Directory.GetFiles(_folder, "*.db*")) File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
         _standby = await ChainStorage.OpenSqlite(copy);
     }
 
@@ -90,7 +90,7 @@ internal sealed class MempoolCluster : IAsyncDisposable
     public void FailOver()
     {
         (_storage, _standby) = (_standby!, _storage);
-        _store.Standby = _storage.Chain;
+        _store.Standby = [_storage.Mempool, _storage.Chain];
     }
 
     public async Task Append(PayingBranch branch, int from)
@@ -117,7 +117,7 @@ internal sealed class MempoolCluster : IAsyncDisposable
     /// <summary>Completes when exactly these transactions are in the mempool and in the store.</summary>
     public Task AwaitHeld(params Hash256[] ids) => Until(
         async () => ids.ToHashSet().SetEquals(await Held()) && ids.ToHashSet().SetEquals(await KeptIds()),
-        async () => $"the mempool has {string.Join(", ", await Held())}, not {string.Join(", ", ids)}");
+        async () => $"the mempool has {string.Join(", ", await Held())}, and the store {string.Join(", ", await KeptIds())}, not {string.Join(", ", ids)}");
 
     /// <summary>Returns the next announcement that contains a transaction.</summary>
     public async Task<TransactionNews> AwaitNews(Hash256 id, Func<TransactionNews, bool>? which = null)
@@ -159,8 +159,7 @@ internal sealed class MempoolCluster : IAsyncDisposable
         _storage = await ChainStorage.OpenSqlite(_folder);
         Failing.Around(_store.Around(_storage.Mempool), _store.Around(_storage.Writers));
         Peers = new ScriptedPeers();
-        var builder = new InProcessTestClusterBuilder(1);
-        builder.ConfigureSilo((_, silo) =>
+        _silos = await TestSilos.Start(1, silo =>
         {
             silo.AddGrainService<ScriptedGateway>();
             silo.AddMemoryGrainStorage(GrainStorage.Name);
@@ -178,7 +177,5 @@ internal sealed class MempoolCluster : IAsyncDisposable
             silo.Services.AddSingleton(Mining);
             silo.AddBloomCoinGrains();
         });
-        _silos = new InProcessTestCluster(builder.Options, new MemoryPorts());
-        await _silos.DeployAsync();
     }
 }

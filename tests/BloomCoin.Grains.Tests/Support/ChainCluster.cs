@@ -52,8 +52,7 @@ internal sealed class ChainCluster : IAsyncDisposable
         var storage = await ChainStorage.OpenSqlite(folder);
         var peers = new ScriptedPeers();
         var time = new ShiftedTime();
-        var builder = new InProcessTestClusterBuilder(count);
-        builder.ConfigureSilo((_, silo) =>
+        var silos = await TestSilos.Start(count, silo =>
         {
             silo.AddGrainService<ScriptedGateway>();
             silo.AddMemoryGrainStorage(GrainStorage.Name);
@@ -82,8 +81,6 @@ internal sealed class ChainCluster : IAsyncDisposable
                 return context.Invoke();
             });
         });
-        var silos = new InProcessTestCluster(builder.Options, new MemoryPorts());
-        await silos.DeployAsync();
         return new ChainCluster(folder, silos, storage, peers, time);
     }
 

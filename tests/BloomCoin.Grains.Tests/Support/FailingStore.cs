@@ -19,8 +19,8 @@ public class FailingStore : DispatchProxy
     /// <summary>Writes begin when this task has completed.</summary>
     public Task Held { get; set; } = Task.CompletedTask;
 
-    /// <summary>The store that has taken over after a failover; null before it.</summary>
-    public IChainStore? Standby { get; set; }
+    /// <summary>The stores that have taken over after a failover; none before it.</summary>
+    public IReadOnlyList<object> Standby { get; set; } = [];
 
     /// <summary>The names of the called methods.</summary>
     public ConcurrentQueue<string> Calls { get; } = new();
@@ -41,7 +41,7 @@ public class FailingStore : DispatchProxy
         var isWrite = targetMethod.Name is nameof(IChainStore.Append) or nameof(IChainStore.StoreBranch) or nameof(IChainStore.Reorganise);
         if (isWrite && _switch.IsBroken) throw WentAway();
         if (targetMethod.Name == nameof(IChainStore.Append) && !_switch.Held.IsCompleted) return Hold(targetMethod, args);
-        var result = targetMethod.Invoke(_switch.Standby ?? _store, args);
+        var result = targetMethod.Invoke(StoreOf(targetMethod), args);
         return !isWrite || !_switch.LosesAnswers ? result : result switch
         {
             Task<bool> append => Lose(append),
@@ -50,10 +50,12 @@ public class FailingStore : DispatchProxy
         };
     }
 
+    private object? StoreOf(MethodInfo method) => _switch!.Standby.FirstOrDefault(method.DeclaringType!.IsInstanceOfType) ?? _store;
+
     private async Task<bool> Hold(MethodInfo append, object?[]? args)
     {
         await _switch!.Held;
-        return await (Task<bool>)append.Invoke(_switch.Standby ?? _store, args)!;
+        return await (Task<bool>)append.Invoke(StoreOf(append), args)!;
     }
 
     private static async Task<T> Lose<T>(Task<T> write)

@@ -1,0 +1,39 @@
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Serialization.Configuration;
+using Orleans.TestingHost;
+
+namespace BloomCoin.Testing;
+
+/// <summary>Starts silos inside the test process, which talk to each other in memory.</summary>
+internal static class TestSilos
+{
+    /// <param name="count">The number of silos.</param>
+    /// <param name="configure">Runs once for each silo.</param>
+    /// <param name="hasClient">False saves a quarter of the start. Calls must then come from a silo, and are not serialized.</param>
+    /// <param name="checksSerializers">Whether Orleans looks for a serializer for each parameter of each grain. One test is enough for that.</param>
+    public static async Task<InProcessTestCluster> Start(int count, Action<ISiloBuilder> configure, bool hasClient = true, bool checksSerializers = false)
+    {
+        var builder = new InProcessTestClusterBuilder((short)count) { Options = { ConfigureFileLogging = false, InitializeClientOnDeploy = hasClient } };
+        builder.ConfigureHost(host => host.Services.Configure<TypeManifestOptions>(options => options.EnableConfigurationAnalysis = checksSerializers));
+        builder.ConfigureSilo((_, silo) => configure(silo));
+        var silos = new InProcessTestCluster(builder.Options, new MemoryPorts());
+        await silos.DeployAsync();
+        return silos;
+    }
+
+    /// <summary>Numbers the ports. Orleans' own allocator reads all sockets of the machine for each silo.</summary>
+    private sealed class MemoryPorts : ITestClusterPortAllocator
+    {
+        private static int _used;
+
+        public (int, int) AllocateConsecutivePortPairs(int numPorts)
+        {
+            var first = 1024 + Interlocked.Add(ref _used, 2 * numPorts);
+            return (first, first + numPorts);
+        }
+
+        public void Dispose()
+        {
+        }
+    }
+}
