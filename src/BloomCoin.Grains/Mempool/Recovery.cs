@@ -8,7 +8,7 @@ namespace BloomCoin.Grains.Mempool;
 
 /// <summary>Rebuilds the pool from the store: after a start, after a reorganisation, and when many blocks were added at once.</summary>
 /// <remarks>
-/// First the transactions of undone blocks are stored without judgement, in the database transaction that removes their block from the list of undone
+/// First the transactions of undone blocks are stored without judgement, and their block is removed from the list of undone
 /// blocks. Then all stored transactions are judged at the tip, and the invalid ones are deleted. If the process dies at any point, the next run
 /// starts again and loses nothing.
 /// <para>

@@ -85,10 +85,10 @@ internal readonly record struct PlacedBlock(StoredBlock Block, long Id, long? Pa
 /// </summary>
 internal sealed class CoinChanges
 {
-    private readonly Dictionary<OutPoint, StoredCoin> _made = [];
+    private readonly OrderedDictionary<OutPoint, StoredCoin> _made = [];
     private readonly List<(OutPoint Output, int Height)> _spent = [];
 
-    /// <summary>Outputs that the blocks create.</summary>
+    /// <summary>Outputs that the blocks create, in their order.</summary>
     public IReadOnlyDictionary<OutPoint, StoredCoin> Made => _made;
 
     /// <summary>Outputs of earlier blocks that these blocks spend, with the height of the spending block.</summary>
@@ -267,6 +267,14 @@ internal readonly record struct UnspentSum(UInt128 Amount, long Outputs)
         Span<byte> bytes = stackalloc byte[16];
         BinaryPrimitives.WriteUInt128BigEndian(bytes, Amount);
         return bytes.TrimStart((byte)0).ToArray();
+    }
+
+    /// <summary>Decodes the result of <see cref="ToBytes"/>.</summary>
+    public static UInt128 AmountOf(ReadOnlySpan<byte> bytes)
+    {
+        var amount = UInt128.Zero;
+        foreach (var next in bytes) amount = (amount << 8) | next;
+        return amount;
     }
 }
 

@@ -19,8 +19,8 @@ public sealed class ChainStorage : IAsyncDisposable
     /// <summary>The name of the node's sessions in pg_stat_activity.</summary>
     private const string ApplicationName = "bloomcoin";
 
-    /// <summary>The file of the chain in a data folder.</summary>
-    internal const string ChainFile = "chain.db";
+    /// <summary>The files of the chain and of the waiting transactions in a data folder.</summary>
+    internal const string ChainFile = "chain.db", MempoolFile = "mempool.db";
 
     /// <summary>Statements that a connection keeps prepared. The node's and Orleans' own are about forty.</summary>
     private const int PreparedStatements = 64;
@@ -31,19 +31,19 @@ public sealed class ChainStorage : IAsyncDisposable
     private readonly ChainStore _store;
 
     private ChainStorage(ChainStore store, DbDataSource orleans, string orleansInvariant, params IReadOnlyList<object> owned) =>
-        (_store, Orleans, OrleansInvariant, _owned) = (store, orleans, orleansInvariant, owned);
+        (_store, Mempool, Writers, Orleans, OrleansInvariant, _owned) = (store, store, store, orleans, orleansInvariant, owned);
 
     public IChainStore Chain => _store;
 
     public ICoinStore Coins => _store;
 
-    public IMempoolStore Mempool => _store;
+    public IMempoolStore Mempool { get; private init; }
 
     public IReputationStore Reputation => _store;
 
     public IAddressStore Addresses => _store;
 
-    public IWriterStore Writers => _store;
+    public IWriterStore Writers { get; private init; }
 
     /// <summary>The database with the tables of Orleans' clustering and grain storage.</summary>
     /// <remarks>It also has the table of Orleans' reminders, which only version 0.1.0 needed.</remarks>
@@ -92,11 +92,11 @@ public sealed class ChainStorage : IAsyncDisposable
     }
 
     /// <summary>
-    /// Opens the embedded SQLite database of a single node. Orleans' tables have a file of their own, so that grain writes do not wait for
+    /// Opens the embedded SQLite database of a single node. The mempool and Orleans' tables have files of their own, so that they do not wait for
     /// appends to the chain.
     /// </summary>
     /// <param name="dataDirectory">
-    /// The folder of both files. It is created if it does not exist, and locked until this object is disposed.
+    /// The folder of the files. It is created if it does not exist, and locked until this object is disposed.
     /// </param>
     /// <param name="checkGenesis">The same as for PostgreSQL.</param>
     /// <param name="cancellation">Stops the migration between two scripts.</param>
@@ -107,27 +107,35 @@ public sealed class ChainStorage : IAsyncDisposable
         var owner = DataDirectoryLock.Take(directory);
         var chain = SqliteDataSource.ForChain(Path.Combine(directory, ChainFile));
         var orleans = SqliteDataSource.ForOrleans(Path.Combine(directory, "orleans.db"));
-        var store = new SqliteChainStore(chain);
+        var waiting = SqliteDataSource.ForMempool(Path.Combine(directory, MempoolFile));
+        var store = new SqliteChainStore(chain) { MempoolFile = waiting };
+        var mempool = new SqliteMempool(waiting, chain, store);
+        var storage = new ChainStorage(store, orleans, SqliteInvariant, mempool, store, waiting, chain, orleans, owner)
+        {
+            DataDirectory = directory,
+            Mempool = mempool,
+            Writers = mempool,
+        };
         try
         {
             await chain.Create(cancellation);
             await Check(chain, SqlDialect.Sqlite, checkGenesis, cancellation);
             await new SchemaMigration(SqlDialect.Sqlite, "chain").Apply(chain, cancellation);
+            await waiting.Create(cancellation);
+            await new SchemaMigration(SqlDialect.Sqlite, "mempool").Apply(waiting, cancellation);
+            await mempool.Collect(cancellation);
             await orleans.Create(cancellation);
             await new SchemaMigration(SqlDialect.Sqlite, "orleans").Apply(orleans, cancellation);
         }
         catch (Exception e)
         {
-            store.Dispose();
-            await chain.DisposeAsync();
-            await orleans.DisposeAsync();
-            owner.Dispose();
+            await storage.DisposeAsync();
             if (e is SqliteException)
                 throw new StorageException($"the data folder {directory} cannot be used: {e.Message}", e);
             throw;
         }
 
-        return new ChainStorage(store, orleans, SqliteInvariant, store, chain, orleans, owner) { DataDirectory = directory };
+        return storage;
     }
 
     /// <summary>Returns the hash of the genesis block in a data folder, also while a node uses the folder; null if there is none.</summary>

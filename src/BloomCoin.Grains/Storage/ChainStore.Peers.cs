@@ -10,7 +10,7 @@ namespace BloomCoin.Grains.Storage;
 internal abstract partial class ChainStore : IMempoolStore, IWriterStore, IReputationStore, IAddressStore
 {
     /// <summary>One page of the mempool's transactions.</summary>
-    private const string SelectTransactions =
+    internal const string SelectTransactions =
         "SELECT number, txid, received, is_local, bytes FROM mempool WHERE number > @after ORDER BY number LIMIT @count";
 
     /// <summary>Adds a transaction to the mempool.</summary>
@@ -149,7 +149,7 @@ internal abstract partial class ChainStore : IMempoolStore, IWriterStore, IReput
     /// <exception cref="SupersededException">The epoch is not the newest. Nothing was written.</exception>
     protected abstract Task<object?> Write(WriterEpoch? writer, IReadOnlyList<Statement> statements, CancellationToken cancellation);
 
-    protected static async Task<bool> RequireEpoch(StoreSession db, WriterEpoch writer) =>
+    internal static async Task<bool> RequireEpoch(StoreSession db, WriterEpoch writer) =>
         await db.First(SelectEpoch, row => row.GetInt64(0), ("@writer", writer.Name)) == writer.Epoch ? true : throw new SupersededException(writer);
 
     private static Statement ChangeOf(NetworkAddress address, KnownAddress? known) => known is null

@@ -95,7 +95,7 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
 
     /// <summary>Sum and number of all unspent outputs after the block at a height. Returns no row if there were none yet.</summary>
     protected const string SelectSupplyAt = """
-        SELECT supply, supply_outputs FROM history WHERE height <= @height ORDER BY height DESC, position DESC, address DESC LIMIT 1
+        SELECT supply, supply_outputs FROM history WHERE height <= @height ORDER BY height DESC, position DESC LIMIT 1
         """;
 
     /// <summary>
@@ -121,20 +121,6 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
         FROM coin WHERE address = @address AND spent_height IS NULL
         """;
 
-    /// <summary>One page of an address's unspent outputs.</summary>
-    private const string SelectUnspent = """
-        SELECT txid, position, amount, height, is_coinbase FROM coin
-        WHERE address = @address AND spent_height IS NULL AND (txid, position) > (@txid, @position)
-        ORDER BY txid, position LIMIT @count
-        """;
-
-    /// <summary>One page of an address's unspent outputs, largest first.</summary>
-    private const string SelectLargest = """
-        SELECT txid, position, amount, height, is_coinbase FROM coin
-        WHERE address = @address AND spent_height IS NULL AND (amount, txid, position) < (@amount, @txid, @position)
-        ORDER BY amount DESC, txid DESC, position DESC LIMIT @count
-        """;
-
     /// <summary>
     /// Sum and number of all unspent outputs, from the last row of the history. Returns no row if the history does not reach the tip, or if that row still
     /// lacks them.
@@ -143,7 +129,7 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
         SELECT t.hash, t.height, t.work, latest.supply, latest.supply_outputs
         FROM tip t LEFT JOIN (
             SELECT height, supply, supply_outputs FROM history
-            WHERE height <= (SELECT height FROM tip) ORDER BY height DESC, position DESC, address DESC LIMIT 1) latest ON true
+            WHERE height <= (SELECT height FROM tip) ORDER BY height DESC, position DESC LIMIT 1) latest ON true
         WHERE t.indexed = t.hash AND (latest.height IS NULL OR latest.supply IS NOT NULL)
         """;
 
@@ -156,12 +142,11 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
     /// <summary>Who is on the other side of a transaction of an address: the payees if the address pays, otherwise the payers.</summary>
     private const string OtherSide = """
         SELECT o.address FROM history o WHERE o.height = y.height AND o.position = y.position AND (o.sent > 0) <> (y.sent > 0) AND o.received + o.sent > 0
-        ORDER BY o.address LIMIT 1
         """;
 
     /// <summary>One page of the transactions of an address.</summary>
     private const string SelectHistory = $"""
-        SELECT y.height, y.position, y.txid, y.received, y.sent, h.bytes, y.balance, ({OtherSide}), ({OtherSide} OFFSET 1) IS NOT NULL
+        SELECT y.height, y.position, y.txid, y.received, y.sent, h.bytes, y.balance, ({OtherSide} ORDER BY o.address LIMIT 1), ({OtherSide} LIMIT 1 OFFSET 1) IS NOT NULL
         FROM history y JOIN best_chain c ON c.height = y.height JOIN header h ON h.id = c.header_id
         WHERE y.address = @address AND (y.height, y.position) < (@height, @position)
         ORDER BY y.height DESC, y.position DESC LIMIT @count
@@ -172,7 +157,7 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
     /// </summary>
     private const string SelectIndexed = """
         SELECT h.hash, h.height, c.height IS NOT NULL, t.height, (
-            SELECT supply IS NULL FROM history WHERE height <= t.height ORDER BY height DESC, position DESC, address DESC LIMIT 1)
+            SELECT supply IS NULL FROM history WHERE height <= t.height ORDER BY height DESC, position DESC LIMIT 1)
         FROM tip t LEFT JOIN header h ON h.hash = t.indexed LEFT JOIN best_chain c ON c.height = h.height AND c.header_id = h.id
         """;
 
@@ -186,7 +171,7 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
             UNION ALL
             SELECT search.height + CASE WHEN (
                 SELECT supply IS NULL FROM history y WHERE y.height <= search.height + step
-                ORDER BY y.height DESC, y.position DESC, y.address DESC LIMIT 1) THEN 0 ELSE step END, step / 2
+                ORDER BY y.height DESC, y.position DESC LIMIT 1) THEN 0 ELSE step END, step / 2
             FROM search WHERE step > 0)
         SELECT max(height) FROM search
         """;
@@ -195,14 +180,13 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
     private const string SetIndexed =
         "UPDATE tip SET indexed = (SELECT h.hash FROM best_chain c JOIN header h ON h.id = c.header_id WHERE c.height = @height)";
 
-    /// <summary>Removes the blocks above a height from the history.</summary>
-    private const string CutHistory = "DELETE FROM history WHERE height > @height";
-
     /// <summary>
     /// Lets the queries that read all outputs of an address or of the chain run one at a time in this process. They are needed only while the history lacks
     /// balances. Without turns, a few of them would take the processor and the connections from all other queries.
     /// </summary>
     private static readonly SemaphoreSlim SumTurn = new(1, 1);
+
+    protected abstract LedgerStatements Ledger { get; }
 
     public abstract Task<bool> Append(ChainTip? expected, IReadOnlyList<StoredBlock> blocks, CancellationToken cancellation = default);
 
@@ -274,11 +258,11 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
         }, cancellation);
 
     public Task<IReadOnlyList<Unspent>> ReadUnspent(Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default) =>
-        Read(db => db.All(SelectUnspent, UnspentOf,
+        Read(db => db.All(Ledger.SelectUnspent, UnspentOf,
             ("@address", address.ToArray()), ("@txid", after?.TxId.ToArray() ?? []), ("@position", after?.Index ?? -1L), ("@count", count)), cancellation);
 
     public Task<IReadOnlyList<Unspent>> ReadLargest(Hash256 address, Unspent? after, int count, CancellationToken cancellation = default) =>
-        Read(db => db.All(SelectLargest, UnspentOf,
+        Read(db => db.All(Ledger.SelectLargest, UnspentOf,
             ("@address", address.ToArray()), ("@amount", (long?)after?.Amount ?? long.MaxValue),
             ("@txid", after?.Output.TxId.ToArray() ?? []), ("@position", after?.Output.Index ?? 0L), ("@count", count)), cancellation);
 
@@ -389,7 +373,7 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
         if (reach is { Last: { } last, OnBestChain: false })
         {
             reach = reach with { Height = await ForkOf(db, last) };
-            await db.Execute(CutHistory, ("@height", reach.Height));
+            await db.Execute(Ledger.CutHistory, ("@height", reach.Height));
         }
 
         var height = Math.Min(reach.Height, await db.First(SelectBalanced, row => row.GetInt32(0)));
@@ -405,3 +389,9 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
         return height == reach.Tip;
     }
 }
+
+/// <summary>The statements that depend on how a database stores outputs and history.</summary>
+/// <param name="SelectUnspent">One page of an address's unspent outputs.</param>
+/// <param name="SelectLargest">The same, largest first.</param>
+/// <param name="CutHistory">Removes the blocks above a height from the history.</param>
+internal sealed record LedgerStatements(string SelectUnspent, string SelectLargest, string CutHistory);

@@ -139,6 +139,22 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
             WHERE address = a.address AND height <= @height ORDER BY height DESC, position DESC LIMIT 1) AS latest
         """;
 
+    private const string SelectUnspent = """
+        SELECT txid, position, amount, height, is_coinbase FROM coin
+        WHERE address = @address AND spent_height IS NULL AND (txid, position) > (@txid, @position)
+        ORDER BY txid, position LIMIT @count
+        """;
+
+    private const string SelectLargest = """
+        SELECT txid, position, amount, height, is_coinbase FROM coin
+        WHERE address = @address AND spent_height IS NULL AND (amount, txid, position) < (@amount, @txid, @position)
+        ORDER BY amount DESC, txid DESC, position DESC LIMIT @count
+        """;
+
+    private const string CutHistory = "DELETE FROM history WHERE height > @height";
+
+    protected override LedgerStatements Ledger { get; } = new(SelectUnspent, SelectLargest, CutHistory);
+
     public override Task<int[]> Locate(IReadOnlyList<Hash256> hashes, CancellationToken cancellation = default) =>
         Read(async db => (await db.All(SelectBestHeights, row => row.GetInt32(0), ("hashes", Bytes(hashes)))).ToArray(), cancellation);
 

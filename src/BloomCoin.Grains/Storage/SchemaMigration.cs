@@ -21,7 +21,7 @@ internal sealed class SchemaMigration
     }
 
     /// <param name="dialect">The kind of database.</param>
-    /// <param name="component">The component, "chain" or "orleans".</param>
+    /// <param name="component">The component, a folder of scripts such as "chain".</param>
     /// <param name="scripts">The scripts, numbered from 1 without gaps.</param>
     public SchemaMigration(SqlDialect dialect, string component, IReadOnlyList<SchemaScript> scripts)
     {

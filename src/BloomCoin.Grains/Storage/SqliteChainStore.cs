@@ -10,7 +10,7 @@ using static BloomCoin.Grains.Storage.StoredRows;
 namespace BloomCoin.Grains.Storage;
 
 /// <summary>
-/// All stores in one SQLite file. SQLite's calls block, so they run on the thread pool and not on the caller's grain scheduler. Its tasks are complete when it
+/// The stores in the SQLite file of the chain. SQLite's calls block, so they run on the thread pool and not on the caller's grain scheduler. Its tasks are complete when it
 /// returns them.
 /// </summary>
 internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, IDisposable
@@ -39,31 +39,24 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
     private const string InsertBody = "INSERT INTO body (header_id, bytes) VALUES (@id, @bytes)";
     private const string InsertBest = "INSERT INTO best_chain (height, header_id) VALUES (@height, @id)";
 
-    private const string InsertCoin = """
-        INSERT INTO coin (txid, position, amount, address, height, is_coinbase, spent_height)
-        VALUES (@txid, @position, @amount, @address, @height, @coinbase, @spent)
+    /// <summary>The id of the last output of the previous page. It has none if its block was undone since.</summary>
+    private const string After = $"({SqliteLedger.SelectFirst}) + @position";
+
+    private const string Owned = "SELECT txid, position, amount, height, is_coinbase, prefix, id FROM coin WHERE address = @address AND spent_height IS NULL";
+
+    /// <summary>Transactions whose txids begin with the same 8 bytes are in the order in which they were stored.</summary>
+    /// <remarks>SQLite does not search an index for a pair of values that ends in the id, so the rest of the previous page's group is a query of its own.</remarks>
+    private const string SelectUnspent = $"""
+        {Owned} AND prefix = substr(@txid, 1, 8) AND id > coalesce({After}, 0) UNION ALL
+        {Owned} AND prefix > coalesce(substr(@txid, 1, 8), x'') ORDER BY prefix, id LIMIT @count
         """;
 
-    private const string SpendCoin =
-        "UPDATE coin SET spent_height = @height WHERE txid = @txid AND position = @position AND spent_height IS NULL";
-
-    private const string UnspendCoin = "UPDATE coin SET spent_height = NULL WHERE txid = @txid AND position = @position AND spent_height > @height";
-
-    private const string DeleteCoins = "DELETE FROM coin WHERE txid = @txid AND height > @height";
-
-    private const string SelectCoin =
-        "SELECT amount, address, height, is_coinbase, spent_height FROM coin WHERE txid = @txid AND position = @position";
-
-    /// <summary>Adds a row, or the balances to a row of an older version.</summary>
-    private const string UpsertHistory = """
-        INSERT INTO history (height, position, address, txid, received, sent, balance, outputs, supply, supply_outputs)
-        VALUES (@height, @position, @address, @txid, @received, @sent, @balance, @outputs, @supply, @supplyoutputs)
-        ON CONFLICT (height, position, address) DO UPDATE SET
-            balance = excluded.balance, outputs = excluded.outputs, supply = excluded.supply, supply_outputs = excluded.supply_outputs
+    private const string SelectLargest = $"""
+        {Owned} AND amount = @amount AND id < coalesce({After}, 1 << 62) UNION ALL
+        {Owned} AND amount < @amount ORDER BY amount DESC, id DESC LIMIT @count
         """;
 
-    private const string SelectBalanceAt =
-        "SELECT balance, outputs FROM history WHERE address = @address AND height <= @height ORDER BY height DESC, position DESC LIMIT 1";
+    private const string CutHistory = "DELETE FROM entry WHERE height > @height";
 
     /// <summary>The disk space that the largest block needs: once in the write-ahead log and once in the file.</summary>
     private const long RequiredSpace = 2L * Constants.MaxBlockLength;
@@ -73,29 +66,33 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
     /// <summary>How long a probe waits for another write.</summary>
     private static readonly TimeSpan UsualWrite = TimeSpan.FromSeconds(1);
 
-    /// <summary>SQLite allows one writer at a time. Waiting for this lock is fair; waiting for SQLite's own would poll the file.</summary>
-    private readonly SemaphoreSlim _writer = new(1, 1);
-
     /// <summary>
     /// The connection of all writes. Its page cache has 32 MB instead of 2, because the outputs and addresses of a batch are on pages all over the file. Pages
     /// that do not fit are written and read again several times in one transaction.
     /// </summary>
-    private SqliteConnection? _writing;
-
-    private bool _isDisposed;
+    private readonly SqliteWriter _writer = new(source, db => db.Execute("PRAGMA cache_size = -32000"));
 
     /// <summary>The number of the last probe, which is in the file's header as its user_version.</summary>
     private int _probes = Environment.TickCount & 0xFFFFFF;
 
-    public override Task<int[]> Locate(IReadOnlyList<Hash256> hashes, CancellationToken cancellation = default) => Read(db => Task.FromResult<int[]>(
-        [.. Run(db, hashes.Select(hash => new Statement(SelectBestHeight, ("@hash", hash.ToArray())))).Select(row => row.Read() ? row.GetInt32(0) : -1)]), cancellation);
+    /// <summary>The file of the waiting transactions. A probe fails when it is lost.</summary>
+    public SqliteDataSource? MempoolFile { get; init; }
+
+    protected override LedgerStatements Ledger { get; } = new(SelectUnspent, SelectLargest, CutHistory);
+
+    public override Task<int[]> Locate(IReadOnlyList<Hash256> hashes, CancellationToken cancellation = default) => Read(db =>
+    {
+        using var row = new SqliteStatement(db, SelectBestHeight);
+        return Task.FromResult<int[]>([.. hashes.Select(hash => row.With(hash).Run() ? (int)row.Number(0) : -1)]);
+    }, cancellation);
 
     public override Task<IReadOnlyList<byte[]?>> ReadBlocks(IReadOnlyList<Hash256> hashes, long maxBytes, CancellationToken cancellation = default) => Read(db =>
     {
+        using var row = new SqliteStatement(db, SelectBlock);
         var (blocks, read) = (new List<byte[]?>(hashes.Count), 0L);
-        foreach (var row in Run(db, hashes.Select(hash => new Statement(SelectBlock, ("@hash", hash.ToArray())))))
+        foreach (var hash in hashes)
         {
-            blocks.Add(row.Read() ? [.. BytesOf(row, 0), .. BytesOf(row, 1)] : null);
+            blocks.Add(row.With(hash).Run() ? [.. row.Bytes(0), .. row.Bytes(1)] : null);
             read += blocks[^1]?.Length ?? 0;
             if (read > 0 && read >= maxBytes) break;
         }
@@ -109,8 +106,11 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
     public override Task<IReadOnlyList<BlockOutline>> ReadOutlines(Hash256 hash, int count, CancellationToken cancellation = default) =>
         Read(db => db.All(SelectAncestors, row => OutlineOf(db, row), ("@hash", hash.ToArray()), ("@count", count)), cancellation);
 
-    public override Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default) =>
-        Read(db => Task.FromResult<IReadOnlyList<StoredCoin?>>(FindCoins(db, outputs)), cancellation);
+    public override Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default) => Read(db =>
+    {
+        using var ledger = new SqliteLedger(db);
+        return Task.FromResult<IReadOnlyList<StoredCoin?>>([.. outputs.Select(ledger.Find)]);
+    }, cancellation);
 
     public override Task<IReadOnlyList<BlockPayment>> ReadPayments(int start, int count, int perBlock, CancellationToken cancellation = default) => Read(db =>
     {
@@ -126,19 +126,11 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
 
     public override async Task<string?> ProbeWrite(CancellationToken cancellation = default)
     {
-        if (!await _writer.WaitAsync(UsualWrite, cancellation)) throw new ChainStoreException("the node writes to the database", isTransient: true, null);
-        await WriteAndRelease(() => Task.FromResult(TouchFile()), cancellation);
+        await _writer.InTurn(_ => Task.FromResult(TouchFile()), cancellation, UsualWrite);
         return null;
     }
 
-    public void Dispose()
-    {
-        if (_isDisposed) return;
-        _isDisposed = true;
-        _writer.Wait();   // for the end of the last write
-        _writing?.Dispose();
-        _writer.Dispose();
-    }
+    public void Dispose() => _writer.Dispose();
 
     public static ChainStoreException FailureOf(SqliteException e) => new($"the database failed: {e.Message}", IsLock(e), e);
 
@@ -149,10 +141,12 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
         {
             var last = blocks[^1];
             if (!await Move(db, expected, new ChainTip(last.Hash, last.Height, last.Work))) return false;
-            Change(db, (await Place(db, blocks)).Select(row => new Statement(InsertBest, ("@height", row.Block.Height), ("@id", row.Id))));
-            await WriteCoins(db, CoinChanges.Of(blocks));
+            using var best = new SqliteStatement(db, InsertBest);
+            using var ledger = new SqliteLedger(db);
+            foreach (var row in await Place(db, blocks)) best.With(row.Block.Height).With(row.Id).Run();
+            ledger.Write(CoinChanges.Of(blocks));
             if (await db.Execute(MoveIndexed, ("@hash", last.Hash.ToArray()), ("@expected", expected?.Hash.ToArray())) == 1)
-                await WriteHistory(db, HistoryChanges.Of(blocks));
+                ledger.Write(HistoryChanges.Of(blocks), await SupplyAt(db, blocks[0].Height - 1));
             return true;
         }, cancellation);
     }
@@ -175,18 +169,13 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
         }
     }, cancellation);
 
-    protected override async Task<bool> WriteBlocks(Func<StoreSession, Task<bool>> write, CancellationToken cancellation)
+    protected override Task<bool> WriteBlocks(Func<StoreSession, Task<bool>> write, CancellationToken cancellation) => _writer.InTurn(async db =>
     {
-        await _writer.WaitAsync(cancellation);
-        return await WriteAndRelease(async () =>
-        {
-            var connection = _writing ??= OpenWriting();
-            using var transaction = connection.BeginTransaction(deferred: false);
-            if (!await write(new StoreSession(connection, cancellation))) return false;
-            transaction.Commit();
-            return true;
-        }, cancellation);
-    }
+        using var transaction = ((SqliteConnection)db.Connection).BeginTransaction(deferred: false);
+        if (!await write(db)) return false;
+        transaction.Commit();
+        return true;
+    }, cancellation);
 
     protected override async Task<object?> Write(WriterEpoch? writer, IReadOnlyList<Statement> statements, CancellationToken cancellation)
     {
@@ -204,30 +193,25 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
 
     protected override Task WriteCoins(StoreSession db, CoinChanges changes)
     {
-        Change(db, changes.Made.Select(made => new Statement(InsertCoin,
-            ("@txid", made.Key.TxId.ToArray()), ("@position", (long)made.Key.Index), ("@amount", (long)made.Value.Coin.Amount),
-            ("@address", made.Value.Coin.Address.ToArray()), ("@height", made.Value.Coin.Height), ("@coinbase", made.Value.Coin.IsCoinbase),
-            ("@spent", made.Value.SpentHeight))));
-        var found = Change(db, changes.Spent.Select(spent => new Statement(SpendCoin,
-            ("@height", spent.Height), ("@txid", spent.Output.TxId.ToArray()), ("@position", (long)spent.Output.Index))));
-        return found == changes.Spent.Count ? Task.CompletedTask : throw CoinChanges.NotUnspent(changes.Spent.Count, found);
+        using var ledger = new SqliteLedger(db);
+        ledger.Write(changes);
+        return Task.CompletedTask;
     }
 
     protected override async Task UndoCoins(StoreSession db, int height)
     {
-        await foreach (var block in db.Rows(SelectBestBlocks, BlockOf, ("@start", height + 1), ("@count", int.MaxValue)))
-        {
-            Change(db, block.Transactions.SelectMany(transaction => transaction.Inputs).Select(input =>
-                new Statement(UnspendCoin, ("@txid", input.Spends.TxId.ToArray()), ("@position", (long)input.Spends.Index), ("@height", height))));
-            Change(db, block.Transactions.Select(transaction => new Statement(DeleteCoins, ("@txid", transaction.Id.ToArray()), ("@height", height))));
-        }
+        using var ledger = new SqliteLedger(db);
+        await foreach (var block in db.Rows(SelectBestBlocks, BlockOf, ("@start", height + 1), ("@count", int.MaxValue))) ledger.Undo(block);
     }
 
-    protected override async Task WriteHistory(StoreSession db, HistoryChanges changes) => Change(db, changes.Rows(await ReadBefore(db, changes)).Select(row =>
-        new Statement(UpsertHistory,
-            ("@height", row.Place.Height), ("@position", row.Place.Position), ("@address", row.Address.ToArray()), ("@txid", row.TxId.ToArray()),
-            ("@received", row.Received), ("@sent", row.Sent), ("@balance", row.Balance?.ToBytes()), ("@outputs", row.Balance?.Outputs),
-            ("@supply", row.Supply?.ToBytes()), ("@supplyoutputs", row.Supply?.Outputs))));
+    protected override async Task WriteHistory(StoreSession db, HistoryChanges changes)
+    {
+        using var ledger = new SqliteLedger(db);
+        ledger.Write(changes, await SupplyAt(db, changes.Before));
+    }
+
+    private static async Task<UnspentSum?> SupplyAt(StoreSession db, int height) =>
+        await db.All(SelectSupplyAt, row => SumOf(row, 0), ("@height", height)) is [var supply] ? supply : new UnspentSum();
 
     /// <summary>
     /// Runs statements one after the other, and returns the result of each. Those with the same text share a command, because preparing one takes longer than
@@ -273,36 +257,13 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
         return StoredRows.OutlineOf(BytesOf(row, 0), BlockHeader.Length + (int)body.Length, list[..read]);
     }
 
-    private SqliteConnection OpenWriting()
-    {
-        var connection = source.OpenAgain();
-        Execute(connection, "PRAGMA cache_size = -32000");
-        return connection;
-    }
-
-    private async Task<bool> WriteAndRelease(Func<Task<bool>> write, CancellationToken cancellation)
-    {
-        try
-        {
-            source.RequireFile();
-            return await Task.Run(write, cancellation);
-        }
-        catch (SqliteException e)
-        {
-            throw FailureOf(e);
-        }
-        finally
-        {
-            _writer.Release();
-        }
-    }
-
     /// <summary>
     /// Writes a number to the first page of the file, and reads it from the file that is at the path. On a full disk the write can still succeed, because the write-ahead
     /// log reuses its old pages, so the free space is checked too.
     /// </summary>
     private bool TouchFile()
     {
+        MempoolFile?.RequireFile();
         using var connection = source.OpenConnection();
         var patience = Execute(connection, "PRAGMA busy_timeout");
         connection.DefaultTimeout = (int)UsualWrite.TotalSeconds;
@@ -342,78 +303,20 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
     /// <summary>Stores the new blocks, and returns all with their row ids.</summary>
     private static async Task<List<PlacedBlock>> Place(StoreSession db, IReadOnlyList<StoredBlock> blocks)
     {
-        var hashes = Placement.HashesToFind(blocks);
-        var found = Run(db, hashes.Select(hash => new Statement(FindRow, ("@hash", hash.ToArray()))))
-            .Select(row => row.Read() ? new HeaderRow(row.GetInt64(0), row.GetInt32(1)) : (HeaderRow?)null);
-        var rows = hashes.Zip(found).Where(row => row.Second is not null).ToDictionary(row => row.First, row => row.Second!.Value);
+        using SqliteStatement find = new(db, FindRow), header = new(db, InsertHeader), body = new(db, InsertBody);
+        var rows = new Dictionary<Hash256, HeaderRow>();
+        foreach (var hash in Placement.HashesToFind(blocks))
+        {
+            if (find.With(hash).Run()) rows[hash] = new HeaderRow(find.Number(0), (int)find.Number(1));
+        }
+
         var placed = Placement.Place(blocks, rows, await db.First(LastRow, row => row.GetInt64(0)) + 1);
-        var added = placed.FindAll(row => row.IsNew);
-        Change(db, added.Select(row => new Statement(InsertHeader,
-            ("@id", row.Id), ("@hash", row.Block.Hash.ToArray()), ("@parent", row.ParentId), ("@height", row.Block.Height),
-            ("@work", row.Block.Work.ToArray()), ("@bytes", row.Block.Bytes[..BlockHeader.Length].ToArray()))));
-        Change(db, added.Select(row => new Statement(InsertBody, ("@id", row.Id), ("@bytes", row.Block.Bytes[BlockHeader.Length..].ToArray()))));
+        foreach (var (block, id, parent, _) in placed.Where(row => row.IsNew))
+        {
+            header.With(id).With(block.Hash).With(parent).With(block.Height).With(block.Work.ToArray()).With(block.Bytes.Span[..BlockHeader.Length]).Run();
+            body.With(id).With(block.Bytes.Span[BlockHeader.Length..]).Run();
+        }
+
         return placed;
     }
-
-    private static async Task<HistoryBefore> ReadBefore(StoreSession db, HistoryChanges changes)
-    {
-        var spent = changes.Spent.Zip(FindCoins(db, changes.Spent)).Where(one => one.Second is not null)
-            .ToDictionary(one => one.First, one => new TransactionOutput(one.Second!.Value.Coin.Amount, one.Second.Value.Coin.Address));
-        var supplies = await db.All(SelectSupplyAt, row => SumOf(row, 0), ("@height", changes.Before));
-        var supply = supplies.Count == 0 ? new UnspentSum() : supplies[0];
-        if (supply is null) return new HistoryBefore(null, spent, new Dictionary<Hash256, UnspentSum>());
-
-        var addresses = changes.Payees.Union(spent.Values.Select(output => output.Address)).ToList();
-        var balances = Run(db, addresses.Select(address => new Statement(SelectBalanceAt, ("@address", address.ToArray()), ("@height", changes.Before))))
-            .Select(row => row.Read() ? SumOf(row, 0)!.Value : default);
-        return new HistoryBefore(supply, spent, addresses.Zip(balances).ToDictionary(one => one.First, one => one.Second));
-    }
-
-    private static StoredCoin?[] FindCoins(StoreSession db, IReadOnlyList<OutPoint> outputs) =>
-        [.. Run(db, outputs.Select(output => new Statement(SelectCoin, ("@txid", output.TxId.ToArray()), ("@position", (long)output.Index))))
-            .Select(row => row.Read() ? CoinOf(row) : (StoredCoin?)null)];
-
-    /// <summary>Runs statements, and returns the number of rows that they changed.</summary>
-    /// <remarks>
-    /// Most of them insert one row each, of which a block has dozens. <see cref="SqliteCommand"/> would search for every parameter by its name each time, and take
-    /// as long as SQLite.
-    /// </remarks>
-    private static int Change(StoreSession db, IEnumerable<Statement> statements)
-    {
-        var connection = ((SqliteConnection)db.Connection).Handle!;
-        var (changed, text, prepared, positions) = (0, "", (sqlite3_stmt?)null, Array.Empty<int>());
-        try
-        {
-            foreach (var (sql, parameters) in statements)
-            {
-                if (!ReferenceEquals(sql, text))
-                {
-                    prepared?.Dispose();
-                    SqliteException.ThrowExceptionForRC(raw.sqlite3_prepare_v2(connection, sql, out prepared), connection);
-                    (text, positions) = (sql, Array.ConvertAll(parameters, parameter => raw.sqlite3_bind_parameter_index(prepared, parameter.Name)));
-                }
-
-                for (var i = 0; i < parameters.Length; i++) SqliteException.ThrowExceptionForRC(Bind(prepared!, positions[i], parameters[i].Value), connection);
-                if (raw.sqlite3_step(prepared) is not raw.SQLITE_DONE and var failure) SqliteException.ThrowExceptionForRC(failure, connection);
-                changed += raw.sqlite3_changes(connection);
-                raw.sqlite3_reset(prepared);
-            }
-        }
-        finally
-        {
-            prepared?.Dispose();
-        }
-
-        return changed;
-    }
-
-    private static int Bind(sqlite3_stmt statement, int position, object? value) => value switch
-    {
-        null => raw.sqlite3_bind_null(statement, position),
-        byte[] bytes => raw.sqlite3_bind_blob(statement, position, bytes),
-        long number => raw.sqlite3_bind_int64(statement, position, number),
-        int number => raw.sqlite3_bind_int64(statement, position, number),
-        bool flag => raw.sqlite3_bind_int64(statement, position, flag ? 1 : 0),
-        _ => throw new ArgumentException($"a value has the type {value.GetType()}", nameof(value)),
-    };
 }

@@ -12,7 +12,6 @@ public sealed class SqliteDataSource : DbDataSource
     /// <summary>Seconds that a command waits for a lock before it fails with SQLITE_BUSY.</summary>
     private const int LockTimeout = 5;
 
-    private readonly string _file;
     private readonly string _pragmas;
 
     /// <summary>Stays true until the process ends, because its connections keep the old file open.</summary>
@@ -20,7 +19,7 @@ public sealed class SqliteDataSource : DbDataSource
 
     private SqliteDataSource(string file, string pragmas)
     {
-        (_file, _pragmas) = (file, pragmas);
+        (Path, _pragmas) = (file, pragmas);
         ConnectionString = new SqliteConnectionStringBuilder
         {
             DataSource = file,
@@ -33,12 +32,18 @@ public sealed class SqliteDataSource : DbDataSource
 
     public override string ConnectionString { get; }
 
+    public string Path { get; }
+
     /// <summary>Creates the data source of the chain. A commit is on the disk when it returns (synchronous=FULL).</summary>
     /// <remarks>
     /// Blocks are indexed by hash, so each append changes random pages. They are copied from the write-ahead log into the database when the log has 32 MB
-    /// instead of 4, and a page that many appends changed is then copied once.
+    /// instead of 4, and a page that many appends changed is then copied once. After a migration, the log shrinks to 256 MB.
     /// </remarks>
-    public static SqliteDataSource ForChain(string file) => new(file, "PRAGMA busy_timeout=5000; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=8000;");
+    public static SqliteDataSource ForChain(string file) =>
+        new(file, "PRAGMA busy_timeout=5000; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=8000; PRAGMA journal_size_limit=268435456;");
+
+    /// <summary>Creates the data source of the waiting transactions. A commit is on the disk when it returns.</summary>
+    public static SqliteDataSource ForMempool(string file) => new(file, "PRAGMA busy_timeout=5000; PRAGMA synchronous=FULL;");
 
     /// <summary>
     /// Creates the data source of Orleans' tables. A commit survives a crash of the process; a power failure may roll back the last
@@ -70,7 +75,7 @@ public sealed class SqliteDataSource : DbDataSource
     /// <exception cref="ChainStoreException">The file was deleted or replaced since it was opened.</exception>
     public void RequireFile(bool isSame = true)
     {
-        _isLost |= !isSame || !File.Exists(_file);
+        _isLost |= !isSame || !File.Exists(Path);
         if (!_isLost) return;
         throw new ChainStoreException(
             "the database was deleted or replaced while the node runs: stop the node, restore a backup if there is one, and start the node again", isTransient: false, null)
@@ -125,5 +130,48 @@ public sealed class SqliteDataSource : DbDataSource
             command.ExecuteNonQuery();
             Configured.AddOrUpdate(Handle!, pragmas);
         }
+    }
+}
+
+/// <summary>The connection that writes a file. SQLite allows one writer at a time. Waiting here is fair; waiting for SQLite's own lock would poll the file.</summary>
+/// <param name="source">The file.</param>
+/// <param name="configure">Runs once, on the new connection.</param>
+internal sealed class SqliteWriter(SqliteDataSource source, Func<StoreSession, Task> configure) : IDisposable
+{
+    private readonly SemaphoreSlim _turn = new(1, 1);
+    private SqliteConnection? _connection;
+    private bool _isConfigured, _isDisposed;
+
+    /// <summary>Runs work on the thread pool, after all earlier work.</summary>
+    /// <exception cref="ChainStoreException">SQLite failed, or the earlier work took longer than <paramref name="patience"/>.</exception>
+    public async Task<T> InTurn<T>(Func<StoreSession, Task<T>> work, CancellationToken cancellation, TimeSpan? patience = null)
+    {
+        if (!await _turn.WaitAsync(patience ?? Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(ConfigureAwaitOptions.ForceYielding))
+            throw new ChainStoreException("the node writes to the database", isTransient: true, null);
+        try
+        {
+            source.RequireFile();
+            var db = new StoreSession(_connection ??= source.OpenAgain(), cancellation);
+            if (!_isConfigured) await configure(db);
+            _isConfigured = true;
+            return await work(db);
+        }
+        catch (SqliteException e)
+        {
+            throw SqliteChainStore.FailureOf(e);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    public void Dispose()
+    {
+        if (_isDisposed) return;
+        _isDisposed = true;
+        _turn.Wait();   // for the end of the last write
+        _connection?.Dispose();
+        _turn.Dispose();
     }
 }

@@ -179,13 +179,7 @@ internal static class StoredRows
     /// <summary>An IP address of 16 bytes.</summary>
     private static UInt128 NumberOf(DbDataReader row, int column) => BinaryPrimitives.ReadUInt128BigEndian(BytesOf(row, column));
 
-    private static UInt128? AmountOf(DbDataReader row, int column)
-    {
-        if (row.IsDBNull(column)) return null;
-        var amount = UInt128.Zero;
-        foreach (var next in BytesOf(row, column)) amount = (amount << 8) | next;
-        return amount;
-    }
+    private static UInt128? AmountOf(DbDataReader row, int column) => row.IsDBNull(column) ? null : UnspentSum.AmountOf(BytesOf(row, column));
 
     /// <summary>A sum whose upper and lower 32 bits were summed separately.</summary>
     private static UInt128 HalvesOf(DbDataReader row, int column) => ((UInt128)row.GetInt64(column) << 32) + (UInt128)row.GetInt64(column + 1);

@@ -187,8 +187,8 @@ public sealed record AddressBalance(ChainTip? Tip, UInt128 Total, ulong Immature
 /// back in the mempool yet.
 /// </summary>
 /// <remarks>
-/// <see cref="IChainStore.Reorganise"/> records the undone blocks in its own transaction, and <see cref="Change"/> deletes them in the
-/// transaction that stores their transactions. So no transaction is lost, whenever the process dies.
+/// <see cref="IChainStore.Reorganise"/> records the undone blocks in its own transaction, and <see cref="Change"/> deletes them only
+/// once their transactions are stored. So no transaction is lost, whenever the process dies.
 /// </remarks>
 public interface IMempoolStore
 {
@@ -201,7 +201,7 @@ public interface IMempoolStore
     /// <summary>Reads undone blocks, lowest first.</summary>
     Task<IReadOnlyList<UndoneBlock>> ReadUndone(int count, CancellationToken cancellation = default);
 
-    /// <summary>Applies a change in one transaction. Adding a stored transaction or removing an unknown one has no effect.</summary>
+    /// <summary>Adds and removes transactions, all or none. Adding a stored transaction or removing an unknown one has no effect.</summary>
     /// <exception cref="SupersededException">A newer epoch of the writer exists.</exception>
     Task Change(WriterEpoch writer, MempoolChange change, CancellationToken cancellation = default);
 }
@@ -217,7 +217,7 @@ public sealed record KeptTransaction(long Number, Hash256 Id, DateTimeOffset Rec
 /// <summary>A block that a reorganisation removed from the best chain.</summary>
 public sealed record UndoneBlock(Hash256 Hash, int Height, byte[] Bytes);
 
-/// <summary>Changes to the mempool that are applied in one database transaction.</summary>
+/// <summary>Changes to the mempool that are applied together.</summary>
 /// <param name="Added">Transactions to store.</param>
 /// <param name="Removed">Txids to delete.</param>
 /// <param name="Returned">Hashes of undone blocks whose transactions are back in the mempool.</param>

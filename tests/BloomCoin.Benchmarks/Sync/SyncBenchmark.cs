@@ -19,6 +19,9 @@ internal static class SyncBenchmark
     /// </summary>
     private const int FromEachPeer = 9_000;
 
+    /// <summary>The size of the last chain that was written to SQLite.</summary>
+    private static long _diskBytes;
+
     public static async Task Run()
     {
         await using var server = PostgreSqlServer.Durable();
@@ -38,7 +41,7 @@ internal static class SyncBenchmark
     private static async Task Run(BenchChain chain, int[] sources, string name, Func<Task<string?>> database)
     {
         var baseline = await Measure(chain, () => Write(chain, database));
-        Print(chain, name, "store alone", baseline, baseline);
+        Print(chain, name, name == "SQLite" ? $"store alone, {_diskBytes / 1e6:0.0} MB" : "store alone", baseline, baseline);
         foreach (var peers in sources)
         {
             var sync = await Measure(chain, () => Sync(chain, peers, database));
@@ -74,6 +77,7 @@ internal static class SyncBenchmark
             await ChainWriter.WriteAll(storage.Chain, blocks);
             var elapsed = (TimeProvider.System.GetElapsedTime(start), Environment.CpuUsage.TotalTime - cpu);
             await storage.DisposeAsync();
+            if (folder.GetFiles("chain.db") is [var file]) _diskBytes = file.Length;
             folder.Delete(recursive: true);
             return elapsed;
         }

@@ -5,15 +5,12 @@ namespace BloomCoin.Storage.Tests.Chain;
 
 public abstract partial class ChainStoreRules
 {
-    /// <summary>Restores schema version 6, which has no history.</summary>
-    private const string Downgrade = """
-        CREATE INDEX IF NOT EXISTS coin_height ON coin (height); CREATE INDEX IF NOT EXISTS coin_spent ON coin (spent_height); DROP INDEX coin_amount;
-        DROP TABLE history; ALTER TABLE tip DROP COLUMN indexed; DELETE FROM schema_version WHERE component = 'chain' AND version >= 7
-        """;
+    /// <summary>The table with the rows of the history.</summary>
+    protected virtual string History => "history";
 
     /// <summary>Removes what version 7 of the schema did not have from the rows above a height, as if a silo of that version had written them.</summary>
     protected Task WriteAsOlder(int above) => Execute(string.Create(CultureInfo.InvariantCulture,
-        $"UPDATE history SET balance = NULL, outputs = NULL, supply = NULL, supply_outputs = NULL WHERE height > {above}"));
+        $"UPDATE {History} SET balance = NULL, outputs = NULL, supply = NULL, supply_outputs = NULL WHERE height > {above}"));
 
     [Fact]
     public async Task The_history_of_every_address_in_the_reference_chain_is_complete()
@@ -46,7 +43,7 @@ public abstract partial class ChainStoreRules
     {
         var chain = TestChain.New(700, seed: 6);
         await Fill(chain[..600]);
-        await Execute(Downgrade);
+        await Execute($"DELETE FROM {History}; UPDATE tip SET indexed = NULL");
         await Reopen();
 
         Assert.False(await Coins.ExtendHistory());
@@ -142,9 +139,9 @@ public abstract partial class ChainStoreRules
         var chain = TestChain.New(30, seed: 8);
         var branch = TestChain.Extend(TestChain.Tip(chain[20]), 20, seed: 9, CoinModel.Unspent(chain[..21]));
         await Fill(chain);
-        await Execute("CREATE TABLE kept AS SELECT * FROM history; CREATE TABLE reach AS SELECT indexed FROM tip");
+        await Execute($"CREATE TABLE kept AS SELECT * FROM {History}; CREATE TABLE reach AS SELECT indexed FROM tip");
         await Store.Reorganise(TestChain.Tip(chain[^1]), branch[^1].Hash, branch);
-        await Execute("DELETE FROM history; INSERT INTO history SELECT * FROM kept; UPDATE tip SET indexed = (SELECT indexed FROM reach)");
+        await Execute($"DELETE FROM {History}; INSERT INTO {History} SELECT * FROM kept; UPDATE tip SET indexed = (SELECT indexed FROM reach)");
 
         Assert.True(await Coins.ExtendHistory());
         await HistoryModel.Check(Coins, [.. chain[..21], .. branch], others: chain[21..]);

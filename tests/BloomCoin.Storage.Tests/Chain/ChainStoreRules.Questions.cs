@@ -27,6 +27,8 @@ public abstract partial class ChainStoreRules
             ["balance"] = coins => coins.ReadBalance(owner),
             ["history"] = coins => coins.ReadHistory(owner, null, 10),
             ["unspent"] = coins => coins.ReadUnspent(owner, null, 10),
+            ["unspent, a later page"] = coins => coins.ReadUnspent(owner, new OutPoint(chain[5].Block.Transactions[1].Id, 995), 10),
+            ["largest"] = coins => coins.ReadLargest(owner, null, 10),
             ["supply"] = coins => coins.ReadSupply(),
         };
         foreach (var (name, question) in questions)

@@ -11,6 +11,8 @@ public sealed class SqliteChainStoreTests : ChainStoreRules
     private string _directory = "";
     private int _stores;
 
+    protected override string History => "entry";
+
     protected override Task CreateEmpty()
     {
         _directory = Path.Combine(_root.FullName, $"{++_stores}");
