@@ -39,7 +39,7 @@ internal sealed class RecentHashes(int limit = RecentHashes.MaxRemembered)
 /// </remarks>
 internal sealed class VerifiedTransactions
 {
-    /// <summary>The largest number of transactions: those of ten full blocks.</summary>
+    /// <summary>The largest number of transactions: more than a full block has.</summary>
     public const int Limit = 50_000;
 
     private readonly Lock _lock = new();

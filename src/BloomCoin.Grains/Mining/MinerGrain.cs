@@ -86,8 +86,4 @@ internal sealed class MinerGrain(
 /// <param name="Profile">The parameters of the oscillators.</param>
 /// <param name="RoundsPerSecond">Rounds per second of wall time; 0 for as many as the processor can compute.</param>
 /// <param name="GossipInterval">The time between merges with the phases of peers (spec/wire-protocol 4.5, phase_gossip_interval).</param>
-public sealed record MinerSettings(PrivateKey? Key, KuramotoProfile Profile, double RoundsPerSecond, TimeSpan GossipInterval)
-{
-    /// <summary>The largest transaction list of a mined block, in bytes: about 6 000 payments. The rules allow blocks of 32 MiB.</summary>
-    public const int MaxTransactionBytes = 1024 * 1024;
-}
+public sealed record MinerSettings(PrivateKey? Key, KuramotoProfile Profile, double RoundsPerSecond, TimeSpan GossipInterval);

@@ -53,6 +53,9 @@ internal sealed class MinerLoop(
     /// <summary>Since when the current run has a bloom and its block is due; null before that.</summary>
     private long? _readySince;
 
+    /// <summary>The size of the last selection for the current run, on which the wait for other sealers depends.</summary>
+    private int _selectedBytes;
+
     /// <summary>Whether the chain has judged the block of the current run.</summary>
     private bool _isSealed;
 
@@ -125,7 +128,7 @@ internal sealed class MinerLoop(
     private async Task<MiningRun> Begin()
     {
         var next = template(await chain.GetEnd());
-        (_readySince, _isSealed) = (null, false);
+        (_readySince, _selectedBytes, _isSealed) = (null, 0, false);
         return _run = new MiningRun(next, settings.Profile, time.GetUtcNow(), FirstAttempt);
     }
 
@@ -134,8 +137,10 @@ internal sealed class MinerLoop(
     {
         var isDue = next.IsDue(hasPayments: false, time.GetUtcNow()) || (await mempool.List(1).WaitAsync(MempoolPatience, time)).Count > 0;
         _readySince = isDue ? _readySince ?? time.GetTimestamp() : null;
-        return _readySince is { } since && time.GetElapsedTime(since) >= next.Wait && next.MayBeSealedAt(time.GetUtcNow());
+        return HasWaited(next) && next.MayBeSealedAt(time.GetUtcNow());
     }
+
+    private bool HasWaited(BlockTemplate next) => _readySince is { } since && time.GetElapsedTime(since) >= next.WaitFor(_selectedBytes);
 
     /// <summary>Runs a gossip round: contributes this miner's phases and adopts their merge with those of its peers (spec/chain 9).</summary>
     private async Task Gossip(MiningRun run)
@@ -150,8 +155,10 @@ internal sealed class MinerLoop(
     private async Task Seal(MiningRun run)
     {
         var parent = run.Template.Parent.Tip.Hash;
-        var payments = await Select(parent);
+        var payments = await Select(parent, run.Template.Capacity);
         if (payments is not null && (payments.Tip != parent || !run.Template.IsDue(payments.Transactions.Blob.Length > 0, time.GetUtcNow()))) return;   // the mempool was not at this tip
+        _selectedBytes = payments?.Transactions.Blob.Length ?? 0;
+        if (!HasWaited(run.Template)) return;
 
         using var span = Instrumentation.Source.StartActivity("bloom.miner.seal", ActivityKind.Internal, payments?.Trace);
         span?.SetTag("bloom.height", run.Template.Height);
@@ -178,12 +185,12 @@ internal sealed class MinerLoop(
     }
 
     /// <summary>Returns the payments that wait; null if the mempool fails, or if the last block on this tip was refused. The block is then empty.</summary>
-    private async Task<BlockSelection?> Select(Hash256 parent)
+    private async Task<BlockSelection?> Select(Hash256 parent, int maxBytes)
     {
         if (_refusedOn == parent || !_selecting.IsCompleted) return null;
         try
         {
-            var selecting = mempool.SelectForBlock(MinerSettings.MaxTransactionBytes);
+            var selecting = mempool.SelectForBlock(maxBytes);
             _selecting = selecting;
             return await selecting.WaitAsync(MempoolPatience, time);
         }

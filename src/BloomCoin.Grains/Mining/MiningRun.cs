@@ -107,6 +107,15 @@ internal sealed class MiningRun
 /// <param name="Key">The sealer's key, which receives the reward and the fees.</param>
 internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, PrivateKey Key)
 {
+    /// <summary>The largest transaction list in bytes: about 40 000 payments. The rules allow 32 MiB, but a node keeps 16 to store them again after a failover.</summary>
+    public const int MaxTransactionBytes = 8 << 20;
+
+    /// <summary>The bytes for each second of the block time: about 5 000 payments, which two cores can verify and store in that time.</summary>
+    private const int BytesPerSecond = 1 << 20;
+
+    /// <summary>The bytes of transactions for which a sealer waits once more, about 1 000 payments, and the most waits (spec/networks 2.9).</summary>
+    private const int BytesPerWait = 200_000, MaxWaits = 8;
+
     private const uint Version = 1;
 
     /// <summary>The definition of the network, which names the sealers.</summary>
@@ -114,8 +123,17 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
 
     public int Height => Parent.Tip.Height + 1;
 
-    /// <summary>How long to wait with the block after the bloom, or after it has become due; null if it is others' turn to seal.</summary>
+    /// <summary>The bytes of transactions that fit. The other sealers must have taken the block before their next one is due.</summary>
+    public int Capacity => (int)Math.Min(MaxTransactionBytes, (long)_network.BlockTime * BytesPerSecond);
+
+    /// <summary>How long to wait with a short block after the bloom, or after it has become due; null if it is others' turn to seal.</summary>
     public TimeSpan? Wait { get; } = Rules.WaitAfterBloom(Key.Address, Parent.Tip.Height + 1, new SealerHistory(Parent.Sealers));
+
+    /// <summary>
+    /// Returns the wait for a block with this many bytes of transactions. An older sealer has about the same block, and a long one takes it longer to store and
+    /// send. Sealing meanwhile would make a fork, which costs each node a second block when it is busiest.
+    /// </summary>
+    public TimeSpan? WaitFor(int bytes) => Wait * Math.Min(1 + (bytes / BytesPerWait), MaxWaits);
 
     /// <summary>Whether this is still the next block: the chain has the same tip, and the same keys may seal.</summary>
     public bool IsNext(ChainTip tip) => tip.Hash == Parent.Tip.Hash && ReferenceEquals(Rules.Network, _network);

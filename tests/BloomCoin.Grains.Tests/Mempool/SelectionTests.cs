@@ -62,7 +62,7 @@ public sealed class SelectionTests
         for (var i = 0; i < 5; i++) Add(pool, Unsigned.Paying(1_000_000, [.. Enumerable.Range(i * 900, 900).Select(Unsigned.Coin)]));
         for (var i = 0; i < 100; i++) Add(pool, Unsigned.Paying(1, Unsigned.Coin(10_000 + i)));
 
-        var chosen = pool.SelectForBlock(MinerSettings.MaxTransactionBytes).ToList();
+        var chosen = pool.SelectForBlock(BlockTemplate.MaxTransactionBytes).ToList();
         Assert.InRange(chosen.Sum(one => (long)one.Transaction.Inputs.Count * one.Transaction.SigningLength), 1, Constants.MaxSignedBytes);
         Assert.Equal((2, 100), (chosen.Count(one => one.Fee > 1), chosen.Count(one => one.Fee == 1)));
         Assert.Equal(105, pool.ParentsFirst.Count());

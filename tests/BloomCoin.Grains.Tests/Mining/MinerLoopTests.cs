@@ -125,6 +125,28 @@ public sealed class MinerLoopTests : IAsyncDisposable
         Assert.Equal(2, miner.Chain.Blocks.Count);
     }
 
+    [Theory, InlineData(1, 1), InlineData(1_000, 1), InlineData(3_000, 3), InlineData(20_000, 8)]   // spec/networks 2.9
+    public async Task It_waits_longer_for_an_older_sealer_when_many_payments_wait(int payments, int seconds)
+    {
+        Owner older = new("older"), newest = new("newest");
+        var network = ChainParameters.Sealed(Owner.NetworkOf(Miner, older, newest).Definition! with { IdleTime = 600, BlockTime = 5 });
+        await using var miner = new SimulatedMiner(network, older.Key.Address, Miner.Key.Address, newest.Key.Address);
+        miner.Run(TimeSpan.FromSeconds(60));   // it has a bloom now
+        miner.Chain.Waiting = [.. Enumerable.Repeat(miner.Chain.Payment, payments)];
+        miner.Run(TimeSpan.FromSeconds(seconds - 0.1));
+        Assert.Empty(miner.Chain.Blocks);
+        miner.Run(TimeSpan.FromSeconds(0.2));
+        Assert.Equal(payments + 1, Assert.Single(miner.Chain.Blocks).Transactions.Count);
+    }
+
+    [Theory, InlineData(2, 2), InlineData(5, 5), InlineData(3600, 8)]
+    public void A_block_carries_what_the_others_can_take_in_the_block_time(uint blockTime, int mebibytes)
+    {
+        var network = ChainParameters.Sealed(Network.Definition! with { BlockTime = blockTime });
+        var end = new ChainEnd(new ChainTip(network.GenesisHash, 0, new ChainWork(1)), network.Genesis.Header.Timestamp, network.Genesis.Header.Difficulty, []);
+        Assert.Equal(mebibytes << 20, new BlockTemplate(end, (SealedRules)network.Rules, Miner.Key).Capacity);
+    }
+
     private static MinerLoop Loop(ScriptedChain chain, ChainParameters network, TimeProvider time, MinerSettings settings) => new(
         "miner:0", settings, chain, chain, end => new BlockTemplate(end, (SealedRules)network.Rules, Miner.Key), _ => throw new TimeoutException("no phases here"),
         new MinerFigures(), time, NullLogger.Instance)
@@ -144,9 +166,9 @@ public sealed class MinerLoopTests : IAsyncDisposable
         private readonly CancellationTokenSource _stopping = new();
         private readonly Task _run;
 
-        public SimulatedMiner(ChainParameters network)
+        public SimulatedMiner(ChainParameters network, params Hash256[] lastSealers)
         {
-            (Time, Chain) = (new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(network.Genesis.Header.Timestamp)), new ScriptedChain(network));
+            (Time, Chain) = (new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(network.Genesis.Header.Timestamp)), new ScriptedChain(network, lastSealers));
             _run = Loop(Chain, network, Time, Settings with { RoundsPerSecond = 100, GossipInterval = TimeSpan.FromHours(1) }).Run(_stopping.Token);
         }
 
@@ -168,7 +190,7 @@ public sealed class MinerLoopTests : IAsyncDisposable
     }
 
     /// <summary>Accepts every block unless the test refuses it.</summary>
-    private sealed class ScriptedChain(ChainParameters network) : IChainGrain, IMempoolGrain
+    private sealed class ScriptedChain(ChainParameters network, params Hash256[] lastSealers) : IChainGrain, IMempoolGrain
     {
         private readonly Lock _lock = new();
         private readonly List<Block> _blocks = [], _offered = [];
@@ -216,7 +238,7 @@ public sealed class MinerLoopTests : IAsyncDisposable
             return Task.FromResult(new AppendReport(refusal is null ? 1 : 0, new ChainTip(Headers()[^1].Hash, Headers().Count - 1, new ChainWork(1)), refusal));
         }
 
-        public async Task<ChainEnd> GetEnd() => new(await GetTip(), Headers()[^1].Header.Timestamp, Headers()[^1].Header.Difficulty, []);
+        public async Task<ChainEnd> GetEnd() => new(await GetTip(), Headers()[^1].Header.Timestamp, Headers()[^1].Header.Difficulty, lastSealers);
 
         public async Task<BlockSelection> SelectForBlock(int maxBytes)
         {
