@@ -84,28 +84,15 @@ internal static class MergeKernel
     }
 
     /// <summary>
-    /// 63 phases take eight vectors; the last one overlaps the one before. Sixteen sums would need all registers of AVX2, so the block is
-    /// read once for each pair of vectors. It has 8 KB and stays in the first-level cache.
+    /// 63 phases take eight vectors; the last one overlaps the one before. The constants need most registers of AVX2, so the block is read once for each
+    /// vector. It has 8 KB and stays in the first-level cache.
     /// </summary>
     private static double Sum256(ref ushort row, ReadOnlySpan<float> weights, Span<float> sines, Span<float> losses)
     {
-        for (var at = 0; at < Oscillators.Count; at += 2 * Lanes256)
+        for (var next = 0; next < Oscillators.Count; next += Lanes256)
         {
-            var next = Math.Min(at + Lanes256, Oscillators.Count - Lanes256);
-            ref var from = ref row;
-            Vector256<float> s0 = default, s1 = default, l0 = default, l1 = default;
-            foreach (var weight in weights)
-            {
-                var twice = Vector256.Create(weight + weight);
-                Fold(ref from, (nuint)at, twice, ref s0, ref l0);
-                Fold(ref from, (nuint)next, twice, ref s1, ref l1);
-                from = ref Unsafe.Add(ref from, Oscillators.Count);
-            }
-
-            s0.CopyTo(sines[at..]);
-            s1.CopyTo(sines[next..]);
-            l0.CopyTo(losses[at..]);
-            l1.CopyTo(losses[next..]);
+            var at = Math.Min(next, Oscillators.Count - Lanes256);
+            SumColumn(ref Unsafe.Add(ref row, at), weights, ref sines[at], ref losses[at]);
         }
 
         var total = 0.0;
@@ -114,15 +101,24 @@ internal static class MergeKernel
         return total;
     }
 
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static void Fold(ref ushort row, nuint at, Vector256<float> twice, ref Vector256<float> sines, ref Vector256<float> losses)
+    /// <summary>Sums eight oscillators. Inlined, its sums would be kept in memory.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static void SumColumn(ref ushort row, ReadOnlySpan<float> weights, ref float sines, ref float losses)
     {
-        var y = PhaseLoad.Turns256(ref row, at);
-        var square = y * y;
-        var sine = HalfAngle.Sine(y, square);
-        var weighted = twice * sine;
-        sines = Vector256.FusedMultiplyAdd(weighted, HalfAngle.Cosine(square), sines);
-        losses = Vector256.FusedMultiplyAdd(weighted, sine, losses);
+        Vector256<float> sineSums = default, lossSums = default;
+        foreach (var weight in weights)
+        {
+            var y = PhaseLoad.Turns256(ref row, 0);
+            var square = y * y;
+            var sine = HalfAngle.Sine(y, square);
+            var weighted = Vector256.Create(weight + weight) * sine;
+            sineSums = Vector256.FusedMultiplyAdd(weighted, HalfAngle.Cosine(square), sineSums);
+            lossSums = Vector256.FusedMultiplyAdd(weighted, sine, lossSums);
+            row = ref Unsafe.Add(ref row, Oscillators.Count);
+        }
+
+        sineSums.StoreUnsafe(ref sines);
+        lossSums.StoreUnsafe(ref losses);
     }
 
     /// <summary>Keeps all eight sums in registers for the whole block.</summary>
