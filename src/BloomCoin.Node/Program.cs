@@ -6,6 +6,7 @@ try
 {
     if (await MaintenanceCommands.Run(args) is { } code) return code;
     await Standby.WaitForNetwork(args);
+    SiloSetup.LoadTypesAhead();
     await using var node = await NodeHost.Start(args);
     var application = node.Application;
     var (network, page) = (application.Services.GetRequiredService<ChainParameters>().Name, PageOf(application.Urls.First()));

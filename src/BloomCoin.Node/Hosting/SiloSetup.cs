@@ -4,6 +4,8 @@ using BloomCoin.Gateway;
 using BloomCoin.Grains;
 using BloomCoin.Grains.Storage;
 using Orleans.Configuration;
+using Orleans.Serialization;
+using Orleans.Serialization.TypeSystem;
 using Orleans.Storage;
 using ClusterOptions = BloomCoin.Node.Configuration.ClusterOptions;
 
@@ -33,6 +35,17 @@ internal static class SiloSetup
         silo.Services.AddSingleton(parameters);
         silo.AddBloomCoinGrains(roles);
         if (roles.HasFlag(SiloRoles.Gateway)) silo.AddBloomCoinGateway();
+    }
+
+    /// <summary>Lets another core load the types of Orleans' serializers, which is a fifth of the start, while this one reads the settings and opens the store.</summary>
+    public static void LoadTypesAhead()
+    {
+        if (Environment.ProcessorCount == 1) return;
+        Task.Run(() =>
+        {
+            using var services = new ServiceCollection().AddSerializer().BuildServiceProvider();
+            services.GetRequiredService<TypeConverter>();
+        }).Ignore();
     }
 
     /// <summary>

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
+using System.Text;
+using System.Text.Json;
 using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
@@ -15,7 +17,7 @@ namespace BloomCoin.Benchmarks.Cluster;
 /// </summary>
 internal static class PaymentRateBenchmark
 {
-    private const int Sealers = 3, ConnectionsEach = 16, Warmup = 30_000, Measured = 20_000;
+    private const int Sealers = 3, ConnectionsEach = 16, Warmup = 60_000, Measured = 20_000;
 
     private const string Token = "the token of the benchmark";
 
@@ -85,7 +87,9 @@ internal static class PaymentRateBenchmark
     private static async Task Post(HttpClient http, NodeUnderTest node, Transaction[] payments)
     {
         var hex = Array.ConvertAll(payments, payment => Convert.ToHexString(payment.Bytes.Span));
-        using var answer = await (hex is [var one] ? http.PostAsJsonAsync(node.Api("transactions"), new { hex = one }) : http.PostAsJsonAsync(node.Api("transactions/batch"), new { hex }));
+        var json = hex is [var one] ? JsonSerializer.Serialize(new { hex = one }) : JsonSerializer.Serialize(new { hex });
+        using var body = new StringContent(json, Encoding.UTF8, "application/json");
+        using var answer = await http.PostAsync(node.Api(hex.Length == 1 ? "transactions" : "transactions/batch"), body);
         answer.EnsureSuccessStatusCode();
     }
 
