@@ -53,16 +53,7 @@ public sealed record BlockRequest([property: Id(0)] byte[] Hashes, [property: Id
 
     public Hash256 this[int index] => new(Hashes.AsSpan(index * Hash256.Length));
 
-    public static BlockRequest For(IReadOnlyList<Hash256> hashes, int maxBytes)
-    {
-        var blob = new byte[hashes.Count * Hash256.Length];
-        for (var i = 0; i < hashes.Count; i++)
-        {
-            hashes[i].CopyTo(blob.AsSpan(i * Hash256.Length));
-        }
-
-        return new(blob, maxBytes);
-    }
+    public static BlockRequest For(IReadOnlyList<Hash256> hashes, int maxBytes) => new(Hash256.Join([.. hashes]), maxBytes);
 }
 
 /// <summary>The answer to a <see cref="BlockRequest"/>.</summary>

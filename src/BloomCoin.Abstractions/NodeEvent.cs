@@ -41,13 +41,13 @@ public sealed record TransactionsAccepted([property: Id(0)] byte[] Blob) : NodeE
     /// <summary>The most transactions in one event.</summary>
     public const int MaxTransactions = 100;
 
-    public static TransactionsAccepted Of(IReadOnlyCollection<Hash256> txids) => new([.. txids.SelectMany(txid => txid.ToArray())]);
+    public static TransactionsAccepted Of(IReadOnlyCollection<Hash256> txids) => new(Hash256.Join([.. txids]));
 
     /// <summary>The number of transactions.</summary>
     public int Count => Blob.Length / Hash256.Length;
 
     /// <summary>The txids. Every transaction comes after those on which it depends.</summary>
-    public IEnumerable<Hash256> Txids => Enumerable.Range(0, Count).Select(i => new Hash256(Blob.AsSpan(i * Hash256.Length)));
+    public IEnumerable<Hash256> Txids => Hash256.Split(Blob);
 }
 
 /// <summary>A height has received its first phases, or its merged coherence has crossed a threshold for the first time.</summary>

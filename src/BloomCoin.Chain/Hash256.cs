@@ -40,6 +40,22 @@ public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>
         return bytes;
     }
 
+    /// <summary>Writes hashes one after the other, as messages and grains exchange them.</summary>
+    public static byte[] Join(ReadOnlySpan<Hash256> hashes)
+    {
+        var bytes = new byte[hashes.Length * Length];
+        for (var i = 0; i < hashes.Length; i++) hashes[i].CopyTo(bytes.AsSpan(i * Length));
+        return bytes;
+    }
+
+    /// <summary>Reads the result of <see cref="Join"/>.</summary>
+    public static Hash256[] Split(ReadOnlySpan<byte> bytes)
+    {
+        var hashes = new Hash256[bytes.Length / Length];
+        for (var i = 0; i < hashes.Length; i++) hashes[i] = new Hash256(bytes[(i * Length)..]);
+        return hashes;
+    }
+
     /// <summary>Parses 64 hexadecimal digits, the form that <see cref="ToString"/> returns.</summary>
     public static bool TryParse(ReadOnlySpan<char> hex, out Hash256 hash)
     {

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
@@ -40,8 +41,9 @@ public static class HexDigits
     /// <summary>Returns false if the text is empty, has an odd number of digits, or has any other character.</summary>
     public static bool TryParse(string? text, out byte[] bytes)
     {
-        var isHex = text is { Length: > 0 } && text.Length % 2 == 0 && text.All(char.IsAsciiHexDigit);
-        bytes = isHex ? Convert.FromHexString(text!) : [];
+        bytes = new byte[(text?.Length ?? 0) / 2];
+        var isHex = bytes.Length > 0 && Convert.FromHexString(text!, bytes, out _, out _) == OperationStatus.Done;
+        if (!isHex) bytes = [];
         return isHex;
     }
 }

@@ -61,7 +61,10 @@ public static class BloomCoinClientExtensions
                 (connection, bloom) => connection.OpenConnectionTimeout = AttemptTimeout(bloom.Value.ConnectTimeout));
             client.Services.Configure<SocketConnectionOptions>(NoticeIdleLoss);
         });
-        return services.AddBloomClient(provider => provider.GetRequiredService<IOptions<BloomClientOptions>>().Value.ResponseTimeout, repeatsRefused: true);
+        services.AddResiliencePipeline(CallRetries.Name, (pipeline, context) => CallRetries.Configure(pipeline, context.ServiceProvider.GetRequiredService<TimeProvider>()));
+        return services.AddBloomClient(
+            provider => provider.GetRequiredService<ResiliencePipelineProvider<string>>().GetPipeline(CallRetries.Name),
+            provider => provider.GetRequiredService<IOptions<BloomClientOptions>>().Value.ResponseTimeout);
     }
 
     /// <summary>
@@ -70,18 +73,21 @@ public static class BloomCoinClientExtensions
     public static IServiceCollection AddBloomCoinSiloClient(this IServiceCollection services)
     {
         services.AddSingleton<OpenConnections>();   // stays empty: a silo has no client connections
-        return services.AddBloomClient(_ => SiloTimeout, repeatsRefused: false);
+        return services.AddBloomClient(Retries, _ => SiloTimeout);
+
+        // Without Polly's registry, whose telemetry would cost as much as a call within the silo.
+        static ResiliencePipeline Retries(IServiceProvider provider)
+        {
+            var pipeline = new ResiliencePipelineBuilder();
+            CallRetries.Configure(pipeline, provider.GetRequiredService<TimeProvider>(), repeatsRefused: false);
+            return pipeline.Build();
+        }
     }
 
-    private static IServiceCollection AddBloomClient(this IServiceCollection services, Func<IServiceProvider, TimeSpan> timeout, bool repeatsRefused)
+    private static IServiceCollection AddBloomClient(this IServiceCollection services, Func<IServiceProvider, ResiliencePipeline> retries, Func<IServiceProvider, TimeSpan> timeout)
     {
-        services.AddResiliencePipeline(CallRetries.Name, (pipeline, context) =>
-            CallRetries.Configure(pipeline, context.ServiceProvider.GetRequiredService<TimeProvider>(), repeatsRefused));
         services.TryAddSingleton(provider => new NodeCalls(
-            provider.GetRequiredService<ResiliencePipelineProvider<string>>().GetPipeline(CallRetries.Name),
-            provider.GetRequiredService<OpenConnections>(),
-            timeout(provider),
-            provider.GetRequiredService<TimeProvider>()));
+            retries(provider), provider.GetRequiredService<OpenConnections>(), timeout(provider), provider.GetRequiredService<TimeProvider>()));
         services.TryAddSingleton<IBloomClient, BloomClient>();
         return services;
     }

@@ -51,9 +51,10 @@ public interface IChainClient
 /// <inheritdoc cref="IChainClient"/>
 internal sealed class ChainClient(IGrainFactory grains, NodeCalls calls) : IChainClient
 {
-    private IChainGrain Chain => grains.GetGrain<IChainGrain>(0);
+    // A reference is kept, because making one takes longer than a call within a silo.
+    private IChainGrain Chain => field ??= grains.GetGrain<IChainGrain>(0);
 
-    private ILedgerGrain Ledger => grains.GetGrain<ILedgerGrain>(0);
+    private ILedgerGrain Ledger => field ??= grains.GetGrain<ILedgerGrain>(0);
 
     public Task<ChainIdentity> GetIdentity(CancellationToken cancellation = default) => calls.Retry(() => Chain.GetIdentity(), cancellation);
 

@@ -56,7 +56,7 @@ public interface ILedgerClient
 /// <inheritdoc cref="ILedgerClient"/>
 internal sealed class LedgerClient(IGrainFactory grains, NodeCalls calls) : ILedgerClient
 {
-    private ILedgerGrain Ledger => grains.GetGrain<ILedgerGrain>(0);
+    private ILedgerGrain Ledger => field ??= grains.GetGrain<ILedgerGrain>(0);
 
     public Task<Balance> GetBalance(Hash256 address, CancellationToken cancellation = default) => calls.Retry(() => Ledger.GetBalance(address), cancellation);
 

@@ -44,14 +44,13 @@ public interface IMempoolClient
 /// <inheritdoc cref="IMempoolClient"/>
 internal sealed class MempoolClient(IGrainFactory grains, NodeCalls calls) : IMempoolClient
 {
-    private IMempoolGrain Mempool => grains.GetGrain<IMempoolGrain>(0);
+    private IMempoolGrain Mempool => field ??= grains.GetGrain<IMempoolGrain>(0);
 
     public Task<MempoolView> List(int count, CancellationToken cancellation = default) => calls.Retry(() => Mempool.List(count), cancellation);
 
     public Task<TransactionAnswer> Find(IReadOnlyList<Hash256> txids, int maxBytes, CancellationToken cancellation = default)
     {
-        var blob = new byte[txids.Count * Hash256.Length];
-        for (var i = 0; i < txids.Count; i++) txids[i].CopyTo(blob.AsSpan(i * Hash256.Length));
+        var blob = Hash256.Join([.. txids]);
         return calls.Retry(() => Mempool.Find(blob, maxBytes), cancellation);
     }
 
@@ -97,8 +96,10 @@ public interface ITransactionsClient
 /// <inheritdoc cref="ITransactionsClient"/>
 internal sealed class TransactionsClient(IGrainFactory grains, NodeCalls calls) : ITransactionsClient
 {
+    private IMempoolGrain Mempool => field ??= grains.GetGrain<IMempoolGrain>(0);
+
     public Task<SubmitReport> Submit(TransactionBatch transactions, CancellationToken cancellation = default) =>
-        calls.Retry(() => grains.GetGrain<IMempoolGrain>(0).Submit(transactions, source: null), cancellation);
+        calls.Retry(() => Mempool.Submit(transactions, source: null), cancellation);
 }
 
 /// <summary>Interprets verdicts.</summary>

@@ -105,8 +105,10 @@ internal sealed class EventRing(Guid epoch, TimeProvider time)
 /// </remarks>
 internal sealed class EventPublisher(IGrainFactory grains)
 {
+    private IEventLogGrain Log => field ??= grains.GetGrain<IEventLogGrain>(IEventLogGrain.Key);
+
     public void Publish(params NodeEvent[] events)
     {
-        if (events.Length > 0) grains.GetGrain<IEventLogGrain>(IEventLogGrain.Key).Publish(events).Ignore();
+        if (events.Length > 0) Log.Publish(events).Ignore();
     }
 }

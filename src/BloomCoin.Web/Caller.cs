@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text;
+using BloomCoin.Chain;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Net.Http.Headers;
@@ -53,8 +54,8 @@ internal sealed class Caller(CallerAccount account, bool hasToken, Func<bool> is
     /// Returns whether a request looks like one that a proxy forwarded. Some proxies add no header; older versions of nginx at least send HTTP/1.0, which
     /// browsers and curl do not. Access must therefore not depend on this alone.
     /// </summary>
-    private static bool IsForwarded(HttpRequest request) => HttpProtocol.IsHttp10(request.Protocol) || request.Headers.Keys.Any(name =>
-        name.StartsWith(ForwardedPrefix, StringComparison.OrdinalIgnoreCase) || ForwardingHeaders.Contains(name, StringComparer.OrdinalIgnoreCase));
+    private static bool IsForwarded(HttpRequest request) => HttpProtocol.IsHttp10(request.Protocol) || request.Headers.Any(header =>
+        header.Key.StartsWith(ForwardedPrefix, StringComparison.OrdinalIgnoreCase) || ForwardingHeaders.Contains(header.Key, StringComparer.OrdinalIgnoreCase));
 
     /// <summary>
     /// Returns whether a page of another web site sent the request. The page cannot read the answer, but the request would still change the node: the
@@ -116,5 +117,5 @@ internal sealed class AccessToken(string? secret)
         return credentials.IndexOf(':', StringComparison.Ordinal) is >= 0 and var colon ? credentials[(colon + 1)..] : null;
     }
 
-    private static byte[] HashOf(string text) => SHA256.HashData(Encoding.UTF8.GetBytes(text));
+    private static byte[] HashOf(string text) => DoubleSha256.Of(Encoding.UTF8.GetBytes(text)).ToArray();
 }

@@ -23,6 +23,14 @@ public sealed class Hash256Tests
     }
 
     [Fact]
+    public void Hashes_are_joined_and_split_in_their_order()
+    {
+        byte[] bytes = [.. Enumerable.Range(0, 3 * Hash256.Length).Select(index => (byte)index)];
+        Assert.Equal(bytes.Chunk(Hash256.Length).Select(one => new Hash256(one)), Hash256.Split(bytes));
+        Assert.Equal(bytes, Hash256.Join(Hash256.Split(bytes)));
+    }
+
+    [Fact]
     public void Hashes_that_differ_in_one_bit_differ() => Gen.Select(Gen.Byte.Array[Hash256.Length], Gen.Int[0, 255]).Sample((bytes, bit) =>
     {
         var hash = new Hash256(bytes);

@@ -58,7 +58,7 @@ internal sealed class NodeCalls(ResiliencePipeline retries, OpenConnections gate
     {
         try
         {
-            return await retries.ExecuteAsync(async stop => await Attempt(call, limit, stop), cancellation);
+            return await retries.ExecuteAsync(stop => Attempt(call, limit, stop), cancellation);
         }
         catch (Exception failure) when (IsTransient(failure))
         {
@@ -66,7 +66,7 @@ internal sealed class NodeCalls(ResiliencePipeline retries, OpenConnections gate
         }
     }
 
-    private async Task<T> Attempt<T>(Func<Task<T>> call, TimeSpan limit, CancellationToken cancellation)
+    private async ValueTask<T> Attempt<T>(Func<Task<T>> call, TimeSpan limit, CancellationToken cancellation)
     {
         var end = gateways.NextEnd;
         var answer = call();

@@ -175,7 +175,7 @@ internal sealed record TransactionsAnswer(PeerTransactions Peer, RivalTransactio
                 break;
             }
 
-            var absent = answer.Missing.Chunk(Hash256.Length).Select(id => new Hash256(id)).ToHashSet();
+            var absent = Hash256.Split(answer.Missing).ToHashSet();
             var found = answer.Found.Split();
             for (var (asked, next) = (0, 0); asked < answer.Answered; asked++)
             {
@@ -211,6 +211,6 @@ internal sealed record InventoryAnswer(PeerTransactions Peer) : IAnswer
         var mempool = session.Context.Grains.GetGrain<IMempoolGrain>(0);
         if (await session.Answers.Fetch(() => mempool.GetInventory(MempoolMessage.MaxCount)) is not { } txids) return;
         session.Send(new MempoolMessage(new HashList(txids)));
-        foreach (var txid in txids.Chunk(Hash256.Length).Take(TransactionPeer.MaxKnown)) Peer.Known.Add(txid);
+        foreach (var txid in Hash256.Split(txids).Take(TransactionPeer.MaxKnown)) Peer.Known.Add(txid);
     }
 }

@@ -131,7 +131,7 @@ internal sealed class Admission(ICoinStore store, VerifiedTransactions verified)
     }
 
     private void VerifySignatures(List<CandidateTransaction> open) => Parallel.ForEach(
-        open.Where(one => (one.IsOpen || one.IsOrphan) && !one.IsVerified && !verified.Contains(one.Transaction!)), candidate =>
+        open.FindAll(one => (one.IsOpen || one.IsOrphan) && !one.IsVerified && (one.IsNew || !verified.Contains(one.Transaction!))), candidate =>
         {
             foreach (var claim in candidate.Claims)
             {

@@ -7,6 +7,8 @@ namespace BloomCoin.Grains.Mempool;
 // Follows the best chain, removes expired transactions and announces those of clients again.
 internal sealed partial class MempoolGrain
 {
+    private IChainGrain Writer => field ??= GrainFactory.GetGrain<IChainGrain>(0);
+
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
         await StoreFailures.Translated(() => _fence.TakeOver(this, "mempool", cancellationToken, CompareWithStore));
@@ -58,7 +60,7 @@ internal sealed partial class MempoolGrain
     /// </summary>
     private async Task<ChainTip> CatchUp()
     {
-        var known = await GrainFactory.GetGrain<IChainGrain>(0).GetTip();
+        var known = await Writer.GetTip();
         if (_poolTip is { } current && current.Hash == known.Hash) return current;
 
         // The store's tip may be newer. All outputs are read from this state or a later one, so none is reported as immature that has matured.

@@ -105,31 +105,24 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain, IDisposable
     public async Task<byte[]> FindUnknown(byte[] txids)
     {
         await _loaded.Task;
-        var unknown = new List<byte>();
-        foreach (var txid in txids.Chunk(Hash256.Length).Take(MaxInventory))
-        {
-            var id = new Hash256(txid);
-            if (!_pool.Contains(id) && !_refused.Contains(id)) unknown.AddRange(txid);
-        }
-
-        return [.. unknown];
+        return Hash256.Join([.. Hash256.Split(txids).Take(MaxInventory).Where(id => !_pool.Contains(id) && !_refused.Contains(id))]);
     }
 
     public async Task<TransactionAnswer> Find(byte[] txids, int maxBytes)
     {
         await _loaded.Task;
         var found = new LengthPrefixedWriter();
-        var missing = new List<byte>();
+        var missing = new List<Hash256>();
         var answered = 0;
-        foreach (var txid in txids.Chunk(Hash256.Length))
+        foreach (var txid in Hash256.Split(txids))
         {
             if (answered > 0 && found.Length >= maxBytes) break;
-            if (_pool.Find(new Hash256(txid)) is { } held) found.Add(held.Transaction.Bytes.Span);
-            else missing.AddRange(txid);
+            if (_pool.Find(txid) is { } held) found.Add(held.Transaction.Bytes.Span);
+            else missing.Add(txid);
             answered++;
         }
 
-        return new TransactionAnswer(new TransactionBatch(found.Take()), answered, [.. missing]);
+        return new TransactionAnswer(new TransactionBatch(found.Take()), answered, Hash256.Join([.. missing]));
     }
 
     public async Task<bool[]> FindSpent(OutPoint[] outputs)
@@ -296,13 +289,9 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain, IDisposable
 
     private void Announce(List<CandidateTransaction> accepted, Guid? source)
     {
-        foreach (var some in accepted.Chunk(MaxInventory))
-        {
-            byte[] txids = [.. some.SelectMany(one => one.Transaction!.Id.ToArray())];
-            _gateways.PushTransactions(new TransactionNews(txids, source, Again: false));
-        }
-
-        _events.Publish([.. accepted.Select(one => one.Transaction!.Id).Chunk(TransactionsAccepted.MaxTransactions).Select(TransactionsAccepted.Of)]);
+        var txids = accepted.ConvertAll(one => one.Transaction!.Id);
+        foreach (var some in txids.Chunk(MaxInventory)) _gateways.PushTransactions(new TransactionNews(Hash256.Join(some), source, Again: false));
+        _events.Publish([.. txids.Chunk(TransactionsAccepted.MaxTransactions).Select(TransactionsAccepted.Of)]);
     }
 
     private static bool IsHeld(CandidateTransaction candidate) =>
@@ -311,7 +300,7 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain, IDisposable
     /// <summary>Returns whether a TX message can carry a transaction. An undone block can return larger ones to the pool.</summary>
     private static bool IsRelayed(PooledTransaction held) => held.Length <= MempoolLimits.MaxTransactionLength;
 
-    private static byte[] Txids(IEnumerable<PooledTransaction> held) => [.. held.SelectMany(one => one.Id.ToArray())];
+    private static byte[] Txids(IEnumerable<PooledTransaction> held) => Hash256.Join([.. held.Select(one => one.Id)]);
 
     /// <summary>
     /// Passes on the first rival of each pending transaction. Otherwise only nodes with a peer that holds the rival would learn that the payment can be lost.
@@ -320,7 +309,7 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain, IDisposable
     {
         var rivals = candidates.Where(one => one.IsNewRival).Select(one => one.Transaction!).ToList();
         if (rivals.Count == 0) return;
-        _gateways.PushTransactions(new TransactionNews([.. rivals.SelectMany(rival => rival.Id.ToArray())], source, Again: false)
+        _gateways.PushTransactions(new TransactionNews(Hash256.Join([.. rivals.Select(rival => rival.Id)]), source, Again: false)
         {
             Rivals = TransactionBatch.Of(rivals.Select(rival => rival.Bytes)),
         });

@@ -246,6 +246,7 @@ internal sealed class TransactionPool(long maxBytes)
     /// <summary>Checks the limits on ancestors and descendants. The entry is already linked, so it counts as a descendant of its ancestors.</summary>
     private static PoolRefusal? CheckChain(PooledTransaction entry)
     {
+        if (entry.Parents.Count == 0) return null;
         var ancestors = Reach(entry, at => at.Parents, MempoolLimits.MaxAncestors);
         if (ancestors.Count > MempoolLimits.MaxAncestors)
             return PoolRefusal.Of(SubmitOutcome.NotRelayed, $"it depends on more than {MempoolLimits.MaxAncestors} unconfirmed transactions");
@@ -391,9 +392,9 @@ internal sealed class PendingOutputs
 {
     private readonly SortedSet<PendingOutput> _outputs = new(Comparer<PendingOutput>.Create(Compare));
 
-    public void Add(PooledTransaction maker) => _outputs.UnionWith(OutputsOf(maker));
+    public void Add(PooledTransaction maker) => Change(maker, static (all, output) => all.Add(output));
 
-    public void Remove(PooledTransaction maker) => _outputs.ExceptWith(OutputsOf(maker));
+    public void Remove(PooledTransaction maker) => Change(maker, static (all, output) => all.Remove(output));
 
     /// <summary>Returns the outputs of an address, largest first, spent or not.</summary>
     public IEnumerable<PendingOutput> Of(Hash256 address)
@@ -404,8 +405,13 @@ internal sealed class PendingOutputs
     }
 
     /// <summary>Outputs of amount 0 are left out: nobody needs to spend them.</summary>
-    private static IEnumerable<PendingOutput> OutputsOf(PooledTransaction maker) => maker.Transaction.Outputs
-        .Select((output, index) => new PendingOutput(PrefixOf(output.Address), output.Amount, maker, (uint)index)).Where(output => output.Amount > 0);
+    private void Change(PooledTransaction maker, Action<SortedSet<PendingOutput>, PendingOutput> change)
+    {
+        for (var index = 0; index < maker.Transaction.Outputs.Count; index++)
+        {
+            if (maker.Transaction.Outputs[index] is { Amount: > 0 } output) change(_outputs, new PendingOutput(PrefixOf(output.Address), output.Amount, maker, (uint)index));
+        }
+    }
 
     private static ulong PrefixOf(Hash256 address)
     {

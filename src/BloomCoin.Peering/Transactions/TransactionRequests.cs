@@ -50,7 +50,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
         lock (_lock)
         {
             if (peer.IsIgnored) return;
-            foreach (var id in ReadAll(txids))
+            foreach (var id in Hash256.Split(txids))
             {
                 if (_wanted.TryGetValue(id, out var wanted)) wanted.AddAnnouncer(peer);
                 else if (peer.Wanted < MaxPerPeer && _wanted.Count < MaxInAll) Want(new WantedTransaction(id, peer));
@@ -98,7 +98,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
         var any = false;
         lock (_lock)
         {
-            foreach (var id in ReadAll(txids))
+            foreach (var id in Hash256.Split(txids))
             {
                 if (FindAsked(peer, id) is not { } wanted) continue;
                 any = true;
@@ -127,13 +127,13 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     {
         while (TakeUnasked() is { Count: > 0 } some)
         {
-            if (await findUnknown(Join(some.Select(wanted => wanted.Id))) is not { } unknown)
+            if (await findUnknown(Hash256.Join([.. some.Select(wanted => wanted.Id)])) is not { } unknown)
             {
                 lock (_lock) some.ForEach(_unasked.Enqueue);
                 return;
             }
 
-            if (!Ask(some, [.. ReadAll(unknown)])) return;
+            if (!Ask(some, [.. Hash256.Split(unknown)])) return;
         }
     }
 
@@ -172,7 +172,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     private void Ask(TransactionPeer peer, WantedTransaction[] chunk)
     {
         foreach (var wanted in chunk) (wanted.State, wanted.Since) = (WantedState.Asked, time.GetTimestamp());
-        peer.Request(Join(chunk.Select(wanted => wanted.Id)));
+        peer.Request(Hash256.Join([.. chunk.Select(wanted => wanted.Id)]));
     }
 
     private WantedTransaction? FindAsked(TransactionPeer peer, Hash256 id) =>
@@ -207,16 +207,6 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
         _wanted.Remove(wanted.Id);
         wanted.From.Wanted--;
     }
-
-    /// <summary>Reads txids of 32 bytes each.</summary>
-    private static Hash256[] ReadAll(ReadOnlySpan<byte> txids)
-    {
-        var all = new Hash256[txids.Length / Hash256.Length];
-        for (var index = 0; index < all.Length; index++) all[index] = new Hash256(txids[(index * Hash256.Length)..]);
-        return all;
-    }
-
-    private static byte[] Join(IEnumerable<Hash256> txids) => [.. txids.SelectMany(txid => txid.ToArray())];
 }
 
 /// <summary>A transaction that peers announced, and the progress of its request. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>

@@ -1,3 +1,4 @@
+using BloomCoin.Chain;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
@@ -41,7 +42,7 @@ public sealed class TransactionSpread(int maxBehind)
     {
         lock (_lock)
         {
-            foreach (var id in txids.Chunk(HashLayout.Size))
+            foreach (var id in Hash256.Split(txids))
             {
                 _recent.Enqueue(new Announcement(id, source, again));
                 if (_recent.Count > maxBehind) _recent.Dequeue();
@@ -89,14 +90,14 @@ public sealed class TransactionSpread(int maxBehind)
         while (!news.IsEmpty)
         {
             var some = news[..Math.Min(news.Length, MempoolMessage.MaxCount)];
-            var unknown = new List<byte>();
+            var unknown = new List<Hash256>();
             foreach (var one in some)
             {
-                if (one.Source != peer.Connection && (one.Again || !peer.Known.Contains(one.Id))) unknown.AddRange(one.Id);
+                if (one.Source != peer.Connection && (one.Again || !peer.Known.Contains(one.Id))) unknown.Add(one.Id);
             }
 
             if (unknown.Count > 0 && !peer.MayAnnounce()) break;
-            if (unknown.Count > 0) peer.Announce([.. unknown]);
+            if (unknown.Count > 0) peer.Announce(Hash256.Join([.. unknown]));
             foreach (var one in some) peer.Known.Add(one.Id);
             news = news[some.Length..];
         }
@@ -104,7 +105,7 @@ public sealed class TransactionSpread(int maxBehind)
         peer.AnnouncedUpTo = end - news.Length;
     }
 
-    private readonly record struct Announcement(byte[] Id, Guid? Source, bool Again);
+    private readonly record struct Announcement(Hash256 Id, Guid? Source, bool Again);
 }
 
 /// <summary>The state of the transaction relay for one peer. Buckets are created on first use, because most connections are idle.</summary>
