@@ -53,7 +53,7 @@ export const isEncrypted = text => text.includes("BEGIN ENCRYPTED PRIVATE KEY");
 export async function fromFile(text, password) {
   const address = lineOf(text, "address"), pem = /-----BEGIN (ENCRYPTED )?PRIVATE KEY-----([^-]+)-----END/.exec(text);
   if (pem) {
-    const bytes = Uint8Array.fromBase64(pem[2]), key = await fromPkcs8(pem[1] ? await decrypt(bytes, password) : bytes);
+    const bytes = Uint8Array.fromBase64(pem[2]), key = await (pem[1] ? decrypt(bytes, password, fromPkcs8) : fromPkcs8(bytes));
     if (address && key.address !== address) throw new Error("The key in this file does not belong to its address.");
     return pem[1] ? locked(key.address, address ? text : `address ${key.address}\n${text}`) : key;
   }
@@ -68,7 +68,7 @@ export async function fromFile(text, password) {
 const locked = (address, file) => ({
   address,
   file,
-  unlock: async password => fromPkcs8(await decrypt(Uint8Array.fromBase64(/KEY-----([^-]+)-----END/.exec(file)[1]), password)),
+  unlock: password => decrypt(Uint8Array.fromBase64(/KEY-----([^-]+)-----END/.exec(file)[1]), password, fromPkcs8),
 });
 
 export const save = key => localStorage.setItem(Stored, key.file);

@@ -31,8 +31,8 @@ function read(bytes) {
   return { data: data.content, salt: salt.content, iterations: parseInt(iterations.content.toHex(), 16), hash, length, iv: iv.content };
 }
 
-// Returns the bytes of the key (PKCS #8). Throws an error that says what is wrong.
-export async function decrypt(bytes, password) {
+// Returns the key that open makes of the decrypted bytes (PKCS #8). Throws an error that says what is wrong.
+export async function decrypt(bytes, password, open) {
   let found;
   try {
     found = read(bytes);
@@ -45,7 +45,8 @@ export async function decrypt(bytes, password) {
   const secret = await crypto.subtle.importKey("raw", new TextEncoder().encode(password), "PBKDF2", false, ["deriveKey"]);
   const key = await crypto.subtle.deriveKey({ name: "PBKDF2", salt, iterations, hash }, secret, { name: "AES-CBC", length }, false, ["decrypt"]);
   try {
-    return new Uint8Array(await crypto.subtle.decrypt({ name: "AES-CBC", iv }, key, data));
+    // One wrong password in 256 gives bytes that end like a key.
+    return await open(new Uint8Array(await crypto.subtle.decrypt({ name: "AES-CBC", iv }, key, data)));
   } catch {
     throw new Error("The password is wrong.");
   }

@@ -88,10 +88,24 @@ public sealed class PaymentPagesTests(ApiNode api)
         await using var browser = await Browser.Open(1200, 900);
         var page = browser.Page;
         await page.GotoAsync(Browser.At(api.Node, "/wallet").ToString());
-        await page.Locator("#file").SetInputFilesAsync(path);
-        await page.Locator("#password").FillAsync("secret");
-        await page.Keyboard.PressAsync("Enter");
-        await Assertions.Expect(page.Locator(".fault")).ToHaveTextAsync("The password is wrong.");
+        var other = Path.Combine(folder.FullName, "other.key");
+        await File.WriteAllTextAsync(other, """
+            -----BEGIN ENCRYPTED PRIVATE KEY-----
+            MIGaMFYGCSqGSIb3DQEFDTBJMCgGCSqGSIb3DQEFDDAbBAi08g+wgaZxmwIBATAM
+            BggqhkiG9w0CCQUAMB0GCWCGSAFlAwQBKgQQUZbPE8R+AVfvex8YUsrrqARAYTA6
+            41uEp2Ctk1et0po/uI98pjDgg4cQLsCI0BjRsicrJjFDpACZYTgBAByM9QNRfufF
+            Lep+gkQLGiXkCOMi/Q==
+            -----END ENCRYPTED PRIVATE KEY-----
+            """);
+        foreach (var (file, wrong) in new[] { (other, "wrong297"), (path, "secret") })   // the first one decrypts to a valid padding
+        {
+            await page.Locator("#file").SetInputFilesAsync(file);
+            await Assertions.Expect(page.Locator(".fault")).ToBeEmptyAsync();
+            await page.Locator("#password").FillAsync(wrong);
+            await page.Keyboard.PressAsync("Enter");
+            await Assertions.Expect(page.Locator(".fault")).ToHaveTextAsync("The password is wrong.");
+        }
+
         await page.Locator("#password").FillAsync("sécret");
         await page.Keyboard.PressAsync("Enter");
         await Assertions.Expect(page.Locator("#address")).ToHaveTextAsync(AddressText.Format(key.Address));
