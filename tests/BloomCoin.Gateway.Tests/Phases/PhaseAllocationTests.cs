@@ -16,7 +16,7 @@ public sealed class PhaseAllocationTests
         using var gateway = new SessionContext(phasesPerMinute: perMinute);
         gateway.Phases.BeforeMerge = () => new TaskCompletionSource().Task;
         await using var pair = await SessionPair.Establish(gateway);
-        Assert.InRange(await AllocationTests.BytesForEachFrame(pair, TestPhases.Make(1).Frame(1), flushes: 20), 0, 0.5);
+        Assert.InRange(await AllocationTests.BytesForEachFrame(pair, TestPhases.Make(1).Frame(1), flushes: 20), 0, AllocationTests.Allowed);
         Assert.True(pair.Connection.IsOpen);
     }
 
