@@ -29,8 +29,7 @@ internal static class PaymentRateBenchmark
         using var http = new HttpClient { DefaultRequestHeaders = { { "Authorization", $"Bearer {Token}" } } };
         var coins = payers.Divide(Warmup + (2 * Measured));
         Transaction[] warmup = Sign(Warmup), single = Sign(Measured), batched = Sign(Measured);
-        var check = CheckAlone(single);
-        Console.WriteLine($"a signature takes {check.TotalMicroseconds:0} us of a core, which allows {Environment.ProcessorCount / (Sealers * check.TotalSeconds):n0} payments/s");
+        Console.WriteLine($"the signatures alone allow {Environment.ProcessorCount / (Sealers * CheckAlone(single).TotalSeconds):n0} payments/s");
         Console.WriteLine($"the store alone acknowledges {await StoreAlone(folder.CreateSubdirectory("alone"), single):n0} payments/s");
 
         var nodes = await NodeUnderTest.Sealers(payers.Network, keys, folder, $"--Bloom:Http:Token={Token}");
@@ -38,8 +37,8 @@ internal static class PaymentRateBenchmark
         {
             await Send(coins, together: 1, connections: 1);
             await Finish();
-            Console.WriteLine("| payments | acknowledged/s | ms: p50 | p99 | longest | all final, s after the last | final/s | us of a core each, all nodes | in checks |");
-            Console.WriteLine("|---|---|---|---|---|---|---|---|---|");
+            Console.WriteLine("| payments | acknowledged/s | ms: p50 | p99 | longest | all final, s after the last | final/s | us of a core each, all nodes | us a check | in checks |");
+            Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|");
             await Measure("one in a request, while the nodes compile their code", warmup, 1, Sealers * ConnectionsEach);
             await Measure("one in a request", single, 1, Sealers * ConnectionsEach);
             await Measure("100 in a request", batched, 100, Sealers);
@@ -58,7 +57,8 @@ internal static class PaymentRateBenchmark
             var (latencies, sent) = (await Send(payments, together, connections), clock.Elapsed.TotalSeconds);
             await Finish();
             var (final, each) = (clock.Elapsed.TotalSeconds, (nodes.Sum(node => node.Cpu.TotalMicroseconds) - before) / payments.Length);
-            Console.WriteLine($"| {name} | {payments.Length / sent:n0} | {latencies} | {final - sent:0.0} | {payments.Length / final:n0} | {each:0} | {each / check.TotalMicroseconds:0.0} |");
+            var check = CheckAlone(single).TotalMicroseconds;   // now, because the speed of a machine varies
+            Console.WriteLine($"| {name} | {payments.Length / sent:n0} | {latencies} | {final - sent:0.0} | {payments.Length / final:n0} | {each:0} | {check:0} | {each / check:0.0} |");
             foreach (var node in nodes) await RequireInBlock(http, node, payments.Where((_, index) => index % 1000 == 999));
         }
 
