@@ -23,8 +23,8 @@ public sealed class LostWritesTests : IAsyncLifetime
 
         _cluster.Failing.IsBroken = true;
         await Assert.ThrowsAnyAsync<Exception>(() => _cluster.Submit(_cluster.Pay(3)));
-        _cluster.Failing.IsBroken = false;
         await _cluster.Failing.Lose(parent.Id, child.Id);
+        _cluster.Failing.IsBroken = false;
         await _cluster.Mempool.OnTip();
 
         await _cluster.AwaitHeld(kept.Id, parent.Id, child.Id);
