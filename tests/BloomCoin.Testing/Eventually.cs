@@ -7,7 +7,7 @@ public static class Eventually
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
     /// <summary>The shortest and the longest pause between two checks.</summary>
-    private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(25), Longest = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(50), Longest = TimeSpan.FromMilliseconds(250);
 
     public static Task True(string what, Func<bool> condition, TimeSpan? within = null) =>
         True(what, () => Task.FromResult(condition()), within);

@@ -14,6 +14,8 @@ internal sealed partial class NodeMiner(SimulatedNode node, NetworkContext netwo
 {
     private CancellationTokenSource? _stopping;
     private MinerLoop? _loop;
+    private (Hash256 Tip, int Accepted) _waitingAt;
+    private List<int> _waiting = [];
 
     /// <summary>The largest number of blocks that the node has undone at once.</summary>
     public int DeepestReorganisation { get; private set; }
@@ -63,9 +65,15 @@ internal sealed partial class NodeMiner(SimulatedNode node, NetworkContext netwo
     public Task<BlockSelection> SelectForBlock(int maxBytes) =>
         Task.FromResult(new BlockSelection(node.Tip.Hash, 0, TransactionBatch.Of(Waiting().Select(payment => NodeTransactions.Write(payment).Bytes))));
 
-    public Task<MempoolView> List(int count) => Task.FromResult(new MempoolView(Waiting().Count(), 0, 0, []));
+    public Task<MempoolView> List(int count) => Task.FromResult(new MempoolView(Waiting().Count, 0, 0, []));
 
-    private IEnumerable<int> Waiting() => node.Transactions.Accepted.Where(payment => !network.BlockOf(node.Tip).Payments.Contains(payment));
+    /// <summary>Returns the accepted payments that are in no block. The miner asks twenty times a second, so the answer is kept until one of them changes.</summary>
+    private List<int> Waiting()
+    {
+        var (state, confirmed) = ((node.Tip.Hash, node.Transactions.Accepted.Count), network.BlockOf(node.Tip).Payments);
+        if (state != _waitingAt) (_waitingAt, _waiting) = (state, [.. node.Transactions.Accepted.Where(payment => !confirmed.Contains(payment))]);
+        return _waiting;
+    }
 }
 
 /// <summary>The calls that miners do not make.</summary>

@@ -41,7 +41,7 @@ internal sealed class NodeTransactions
     public int TimesSent { get; private set; }
 
     /// <summary>The accepted transactions.</summary>
-    public IEnumerable<int> Accepted => _mempool.Keys;
+    public IReadOnlyCollection<int> Accepted => _mempool.Keys;
 
     /// <summary>Returns the transaction in a block that stands for a number.</summary>
     public static Transaction Write(int transaction) =>

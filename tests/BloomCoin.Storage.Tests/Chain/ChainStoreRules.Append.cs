@@ -98,7 +98,8 @@ public abstract partial class ChainStoreRules
         await Fill([small, big]);
 
         Assert.True(big.Bytes.Length > 1 << 20);
-        Assert.Equal(new[] { small.Bytes.ToArray(), big.Bytes.ToArray() }, await Store.ReadBlocks([small.Hash, big.Hash], long.MaxValue));
+        Assert.Collection(
+            await Store.ReadBlocks([small.Hash, big.Hash], long.MaxValue), read => Assert.Equal(small.Bytes.Span, read!), read => Assert.Equal(big.Bytes.Span, read!));
         Assert.Equal(27_000, (await Coins.ReadSupply()).Outputs);
     }
 }
