@@ -19,9 +19,6 @@ internal static class SyncBenchmark
     /// </summary>
     private const int FromEachPeer = 9_000;
 
-    /// <summary>The size of the last chain that was written to SQLite.</summary>
-    private static long _diskBytes;
-
     public static async Task Run()
     {
         await using var server = PostgreSqlServer.Durable();
@@ -40,8 +37,13 @@ internal static class SyncBenchmark
 
     private static async Task Run(BenchChain chain, int[] sources, string name, Func<Task<string?>> database)
     {
-        var baseline = await Measure(chain, () => Write(chain, database));
-        Print(chain, name, name == "SQLite" ? $"store alone, {_diskBytes / 1e6:0.0} MB" : "store alone", baseline, baseline);
+        long? disk = null;
+        var baseline = await Measure(chain, async () =>
+        {
+            (var took, var cpu, disk) = await Write(chain, database);
+            return (took, cpu);
+        });
+        Print(chain, name, disk is null ? "store alone" : $"store alone, {disk / 1e6:0.0} MB", baseline, baseline);
         foreach (var peers in sources)
         {
             var sync = await Measure(chain, () => Sync(chain, peers, database));
@@ -67,7 +69,7 @@ internal static class SyncBenchmark
         $"| {chain.Name}, {chain.Height} blocks, {chain.Payments} payments | {store} | {way} | {figures.Rate:n0} | {figures.Rates[0]:n0} to {figures.Rates[^1]:n0} "
         + $"| {figures.Costs[Runs / 2]:0} | {figures.Rate / baseline.Rate:p0} | {figures.Rate / Mark:0.0}x |");
 
-    private static async Task<(TimeSpan Took, TimeSpan Cpu)> Write(BenchChain chain, Func<Task<string?>> database)
+    private static async Task<(TimeSpan Took, TimeSpan Cpu, long? DiskBytes)> Write(BenchChain chain, Func<Task<string?>> database)
     {
         var folder = Directory.CreateTempSubdirectory("bloom-bench-");
         await using (var storage = await ChainWriter.Open(folder, await database()))
@@ -75,11 +77,11 @@ internal static class SyncBenchmark
             var blocks = ChainWriter.Stored(chain.Blocks).ToList();
             var (start, cpu) = (TimeProvider.System.GetTimestamp(), Environment.CpuUsage.TotalTime);
             await ChainWriter.WriteAll(storage.Chain, blocks);
-            var elapsed = (TimeProvider.System.GetElapsedTime(start), Environment.CpuUsage.TotalTime - cpu);
+            var (took, used) = (TimeProvider.System.GetElapsedTime(start), Environment.CpuUsage.TotalTime - cpu);
             await storage.DisposeAsync();
-            if (folder.GetFiles("chain.db") is [var file]) _diskBytes = file.Length;
+            var disk = folder.GetFiles("chain.db").SingleOrDefault()?.Length;
             folder.Delete(recursive: true);
-            return elapsed;
+            return (took, used, disk);
         }
     }
 
