@@ -70,6 +70,13 @@ public sealed class CoinView(Func<OutPoint, CoinState> below)
     /// <summary>Applies the changes of a layer above this one.</summary>
     public void Absorb(CoinView above)
     {
+        Expect(above.Count);
         foreach (var (output, state) in above._changed) _changed[output] = state;
+    }
+
+    /// <summary>Makes room for the first changes. A table that grew to the size of a full block would leave twice that as large garbage.</summary>
+    internal void Expect(int changes)
+    {
+        if (Count == 0) _changed.EnsureCapacity(changes);
     }
 }

@@ -20,6 +20,7 @@ public static class SpendingRules
     /// <param name="rules">The rules of the network, which limit the coinbase.</param>
     public static RuleViolation? Check(Block block, int height, CoinView coins, ICollection<SignatureClaim> claims, IRuleSet rules)
     {
+        coins.Expect(block.Transactions.Sum(transaction => transaction.Inputs.Count + transaction.Outputs.Count));
         UInt128 fees = 0;
         for (var i = 1; i < block.Transactions.Count; i++)
         {

@@ -48,9 +48,9 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
         if (headers.Blocks.Count == 0) return new BranchRun(this, this, [], violation, signatures);
 
         var outputs = _coins ??= await readCoins();
-        await outputs.Load(headers.Blocks.Select(block => block.Block));
-        return await Task.Run(() =>
+        return await Task.Run(async () =>
         {
+            await outputs.Load(headers.Blocks.Select(block => block.Block));
             var coins = outputs.Above();
             for (var i = 0; i < headers.Blocks.Count; i++)
             {
@@ -186,6 +186,7 @@ internal sealed class BranchCoins
 
         if (wanted.Count == 0) return;
         var coins = await _store.ReadCoins(wanted);
+        _loaded.EnsureCapacity(wanted.Count);
         for (var i = 0; i < wanted.Count; i++)
         {
             if (coins[i] is { } coin) _loaded[wanted[i]] = AtFork(coin);

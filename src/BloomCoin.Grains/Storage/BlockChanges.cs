@@ -95,9 +95,10 @@ internal sealed class CoinChanges
     public IReadOnlyList<(OutPoint Output, int Height)> Spent => _spent;
 
     /// <summary>Collects the changes of several blocks.</summary>
-    public static CoinChanges Of(IEnumerable<StoredBlock> blocks)
+    public static CoinChanges Of(IReadOnlyList<StoredBlock> blocks)
     {
         var changes = new CoinChanges();
+        changes._made.EnsureCapacity(blocks.Sum(block => block.Transactions.Sum(transaction => transaction.Outputs.Count)));
         foreach (var block in blocks) changes.Add(block.Transactions, block.Height);
         return changes;
     }
@@ -144,7 +145,7 @@ internal sealed class HistoryChanges(int start)
     private const int Limit = 5_000;
 
     private readonly List<(TransactionPlace Place, Transaction Transaction, bool IsLast)> _transactions = [];
-    private readonly Dictionary<OutPoint, TransactionOutput> _made = [];
+    private readonly Dictionary<Hash256, Transaction> _makers = [];
     private readonly List<OutPoint> _spent = [];
     private int _size;
 
@@ -158,12 +159,13 @@ internal sealed class HistoryChanges(int start)
     public IReadOnlyList<OutPoint> Spent => _spent;
 
     /// <summary>The addresses that the blocks pay.</summary>
-    public IEnumerable<Hash256> Payees => _made.Values.Select(output => output.Address).Distinct();
+    public IEnumerable<Hash256> Payees => _makers.Values.SelectMany(maker => maker.Outputs).Select(output => output.Address).Distinct();
 
     /// <summary>Collects the changes of several blocks.</summary>
     public static HistoryChanges Of(IReadOnlyList<StoredBlock> blocks)
     {
         var changes = new HistoryChanges(blocks[0].Height);
+        changes._makers.EnsureCapacity(changes._transactions.EnsureCapacity(blocks.Sum(block => block.Transactions.Count)));
         foreach (var block in blocks) changes.Add(block.Transactions, block.Height);
         return changes;
     }
@@ -175,8 +177,12 @@ internal sealed class HistoryChanges(int start)
             var transaction = transactions[position];
             _transactions.Add((new TransactionPlace(height, position), transaction, position == transactions.Count - 1));
             _size += transaction.Inputs.Count + transaction.Outputs.Count;
-            if (!transaction.CreatesCoins) _spent.AddRange(transaction.Inputs.Select(input => input.Spends).Where(output => !_made.ContainsKey(output)));
-            for (var i = 0; i < transaction.Outputs.Count; i++) _made.Add(new OutPoint(transaction.Id, (uint)i), transaction.Outputs[i]);
+            foreach (var input in transaction.CreatesCoins ? [] : transaction.Inputs)
+            {
+                if (!_makers.ContainsKey(input.Spends.TxId)) _spent.Add(input.Spends);
+            }
+
+            _makers.Add(transaction.Id, transaction);
         }
     }
 
@@ -197,7 +203,7 @@ internal sealed class HistoryChanges(int start)
             // The inputs come last, so that no sum is negative in between.
             foreach (var input in transaction.CreatesCoins ? [] : transaction.Inputs)
             {
-                var output = _made.TryGetValue(input.Spends, out var made) ? made : before.Spent[input.Spends];
+                var output = _makers.TryGetValue(input.Spends.TxId, out var maker) ? maker.Outputs[(int)input.Spends.Index] : before.Spent[input.Spends];
                 RowOf(output.Address).Send(output.Amount);
                 supply = supply?.Remove(output.Amount);
             }

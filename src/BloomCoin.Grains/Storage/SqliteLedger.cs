@@ -58,6 +58,7 @@ internal sealed class SqliteLedger(StoreSession db) : IDisposable
     public void Write(CoinChanges changes)
     {
         using SqliteStatement spend = new(db, SpendOutput), insert = new(db, InsertOutput);
+        _spent.EnsureCapacity(changes.Spent.Count);
         foreach (var (output, height) in changes.Spent)
         {
             if (Find(output) is not { SpentHeight: null, Coin: var coin }) continue;

@@ -81,6 +81,15 @@ public sealed class JudgementCostTests : IAsyncLifetime
     }
 
     [Fact]
+    public void A_verified_transaction_with_several_inputs_is_not_mistaken_for_one_with_another_last_signature()
+    {
+        var (verified, genuine) = (new VerifiedTransactions(), _alice.Pay(10, 1, [new(_alice.Address, 0), new(_alice.Address, 1)]));
+        verified.Add(genuine);
+        Assert.True(verified.Contains(genuine));
+        Assert.False(verified.Contains(Transaction.Create([genuine.Inputs[0], Owner.Forge(genuine).Inputs[1]], genuine.Outputs)));
+    }
+
+    [Fact]
     public async Task What_the_mempool_has_verified_is_not_verified_again_unlike_a_forgery_with_its_txid()
     {
         var branch = PayingBranch.FromGenesis(_alice).Extend(10);
