@@ -51,6 +51,7 @@ public static class GrainsServices
             .AddSingleton<EventPublisher>()
             .AddSingleton<ChainNews>()
             .AddSingleton<VerifiedTransactions>()
+            .AddSingleton<LocalChain>()
             .AddTransient<WriterFence>()
             .AddTransient<ChainWatch>()
             .AddSingleton<ClusterMetrics>()

@@ -2,12 +2,15 @@ using System.Diagnostics.Metrics;
 
 namespace BloomCoin.Grains;
 
-/// <summary>The metrics of a grain that exists once in the cluster. Only the silo that currently hosts the grain reports them.</summary>
+/// <summary>The state of a grain that exists once in the cluster, for the metrics and other readers on the silo that currently hosts it.</summary>
 /// <remarks>Other silos report no value at all, not even the last known one.</remarks>
-/// <typeparam name="T">The measured state. It is read on other threads than the grain's, and must allow that.</typeparam>
+/// <typeparam name="T">The state. It is read on other threads than the grain's, and must allow that.</typeparam>
 internal sealed class HeldHere<T>
 {
     private Func<T>? _read;
+
+    /// <summary>The state; the default value if the grain is not on this silo.</summary>
+    public T? Value => Volatile.Read(ref _read) is { } read ? read() : default;
 
     /// <summary>Starts to report the grain's state. Dispose the result when the grain is deactivated.</summary>
     public IDisposable Show(Func<T> read)

@@ -1,4 +1,5 @@
 using System.Net;
+using BloomCoin.Abstractions;
 
 namespace BloomCoin.Web;
 
@@ -12,4 +13,7 @@ public sealed record WebSettings(bool IsLoopback, string? Token, IReadOnlyList<I
 {
     /// <summary>Returns a consistent copy of the database and the height of its tip; null if the database has a server, which makes its backups.</summary>
     public Func<(Stream Database, int Height)>? CopyDatabase { get; init; }
+
+    /// <summary>Returns the end of the chain if this process has it; otherwise null, and the API asks the cluster.</summary>
+    public Func<ChainEnd?>? ReadLocalEnd { get; init; }
 }

@@ -19,7 +19,7 @@ namespace BloomCoin.Grains.Chain;
 [OnCompute, KeepAlive, Reentrant]
 internal sealed class ChainGrain(
     IChainStore store, ICoinStore coins, ChainParameters parameters, ChainNews news, ChainMetrics metrics, ChainWatch watch, VerifiedTransactions verified,
-    [FromKeyedServices(GrainStorage.Name)] IGrainStorage storage, TimeProvider time, ILogger<ChainGrain> log)
+    LocalChain local, [FromKeyedServices(GrainStorage.Name)] IGrainStorage storage, TimeProvider time, ILogger<ChainGrain> log)
     : Grain, IChainGrain, IDisposable
 {
     /// <summary>The interval at which the writer's tip is compared with the store's.</summary>
@@ -38,7 +38,7 @@ internal sealed class ChainGrain(
     /// <summary>Runs after a failed write, until a check succeeds.</summary>
     private IGrainTimer? _recheck;
 
-    private IDisposable? _shown;
+    private IDisposable? _shown, _shared;
 
     public void Dispose() => _writer.Dispose();
 
@@ -47,6 +47,7 @@ internal sealed class ChainGrain(
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         _shown?.Dispose();
+        _shared?.Dispose();
         if (reason.ReasonCode != DeactivationReasonCode.ShuttingDown) watch.End();
         return Task.CompletedTask;
     }
@@ -79,7 +80,7 @@ internal sealed class ChainGrain(
         var incidents = new StateStorageBridge<ChainIncidents>(ChainIncidents.Name, GrainContext, storage);
         this.RegisterGrainTimer(
             () => watch.Look(_writer, () => GrainFactory.GetGrain<ISyncGrain>(0).GetStatus(), HasPayments, incidents), new GrainTimerCreationOptions(TimeSpan.Zero, ChainWatch.Period));
-        _shown = metrics.Show(_writer, watch);
+        (_shown, _shared) = (metrics.Show(_writer, watch), local.Show(_writer));
     }
 
     private async Task<bool> HasPayments() => (await GrainFactory.GetGrain<IMempoolGrain>(0).List(1)).Count > 0;
@@ -142,6 +143,21 @@ internal sealed class ChainGrain(
             log.TipUncertain(exception);
         }
     }
+}
+
+/// <summary>What the Chain grain has in memory, for callers on its silo. A call of the grain gives the same answers, but takes longer than an HTTP request.</summary>
+public sealed class LocalChain
+{
+    private readonly HeldHere<ChainWriter> _writer = new();
+
+    /// <summary>The end of the best chain, without its pace; null if the grain is not on this silo.</summary>
+    public ChainEnd? End => _writer.Value?.End;
+
+    /// <summary>Returns one of the newest blocks; null for older ones, and if the grain is not on this silo.</summary>
+    internal Block? Find(Hash256 hash) => _writer.Value?.Newest.Find(hash);
+
+    /// <inheritdoc cref="HeldHere{T}.Show"/>
+    internal IDisposable Show(ChainWriter writer) => _writer.Show(() => writer);
 }
 
 /// <summary>Initialises stores with the genesis block.</summary>

@@ -43,8 +43,6 @@ internal sealed partial class ChainWriter(
 
     private readonly OrphanBlocks _orphans = new();
 
-    private readonly NewestBlocks _newest = new();
-
     /// <summary>The definition of the network by which blocks were condemned and orphans checked.</summary>
     private NetworkDefinition? _judgedBy = parameters.Definition;
 
@@ -81,6 +79,8 @@ internal sealed partial class ChainWriter(
 
     /// <summary>The transactions whose signatures need no second check.</summary>
     public VerifiedTransactions Verified { get; init; } = new();
+
+    public NewestBlocks Newest { get; } = new();
 
     public ChainTip Tip => _best.Tip;
 
@@ -259,7 +259,7 @@ internal sealed partial class ChainWriter(
     /// <returns>False if they are not in memory, or if another writer has moved the tip.</returns>
     private async Task<bool> StoreAgain()
     {
-        var lost = _newest.After(_best.Hash);
+        var lost = Newest.After(_best.Hash);
         if (lost.Count == 0 || !await store.Append(_best.Tip, lost)) return false;
         await ReadTip();
         log.BlocksStoredAgain(lost.Count, _best.Height);
@@ -275,7 +275,7 @@ internal sealed partial class ChainWriter(
 
     private async Task Publish(TipChange change)
     {
-        _newest.Add(change.Blocks);
+        Newest.Add(change.Blocks);
         await publish(change);
         (_published, TipSince) = (_best.Tip, time.GetTimestamp());
     }
@@ -359,7 +359,7 @@ internal sealed record TipChange(int Fork, ChainTip Replaced, IReadOnlyList<Stor
     public int Undone => Replaced.Height - Fork;
 }
 
-/// <summary>The end of the best chain in memory, in case the store loses it in a failover to a standby that lagged.</summary>
+/// <summary>The end of the best chain in memory, in case the store loses it in a failover to a standby that lagged. Thread-safe.</summary>
 internal sealed class NewestBlocks
 {
     /// <summary>The largest number of blocks: those of several minutes on most networks.</summary>
@@ -368,6 +368,7 @@ internal sealed class NewestBlocks
     /// <summary>The largest size of all blocks together, in bytes.</summary>
     public const int MaxBytes = 16 * 1024 * 1024;
 
+    private readonly Lock _lock = new();
     private readonly Queue<StoredBlock> _blocks = new();
     private Hash256 _tip;
     private long _bytes;
@@ -375,6 +376,7 @@ internal sealed class NewestBlocks
     /// <summary>Adds the newest blocks of the best chain. Those before them are dropped if they are not the parents, as after a reorganisation.</summary>
     public void Add(IReadOnlyList<StoredBlock> blocks)
     {
+        using var locked = _lock.EnterScope();
         var dropsAll = blocks[0].ParentHash != _tip;
         foreach (var block in blocks)
         {
@@ -388,7 +390,15 @@ internal sealed class NewestBlocks
     }
 
     /// <summary>Returns the blocks that follow a block; none if it is not the parent of one of them.</summary>
-    public IReadOnlyList<StoredBlock> After(Hash256 parent) => [.. _blocks.SkipWhile(block => block.ParentHash != parent)];
+    public IReadOnlyList<StoredBlock> After(Hash256 parent)
+    {
+        lock (_lock) return [.. _blocks.SkipWhile(block => block.ParentHash != parent)];
+    }
+
+    public Block? Find(Hash256 hash)
+    {
+        lock (_lock) return _blocks.LastOrDefault(block => block.Hash == hash)?.Block;
+    }
 }
 
 /// <summary>The metrics of the chain. The silo of the chain's writer reports the tip; every silo reports the blocks that it judged.</summary>

@@ -7,6 +7,12 @@ namespace BloomCoin.Grains.Mempool;
 // Follows the best chain, removes expired transactions and announces those of clients again.
 internal sealed partial class MempoolGrain
 {
+    /// <summary>The number of transactions that one write deletes. Payments wait for that write, and take turns with the next ones.</summary>
+    public const int DeletedAtOnce = 500;
+
+    /// <summary>The transactions that blocks have removed from the pool, and that the store still has. After a crash, <see cref="Recovery"/> deletes them.</summary>
+    private readonly Queue<Hash256> _decided = new();
+
     private IChainGrain Writer => field ??= GrainFactory.GetGrain<IChainGrain>(0);
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
@@ -42,7 +48,7 @@ internal sealed partial class MempoolGrain
     });
 
     /// <summary>Runs work for which nobody waits, so that no caller would see an exception. The next call or the next tick tries again.</summary>
-    private async Task InBackground(Func<Task<ChainTip>> work)
+    private async Task InBackground<T>(Func<Task<T>> work)
     {
         try
         {
@@ -55,12 +61,12 @@ internal sealed partial class MempoolGrain
     }
 
     /// <summary>
-    /// Brings the pool to the current tip and returns that. Costs one grain call while the tip is unchanged, and two queries for each new tip while
+    /// Brings the pool to the current tip and returns that. Costs at most one grain call while the tip is unchanged, and two queries for each new tip while
     /// the pool is empty.
     /// </summary>
     private async Task<ChainTip> CatchUp()
     {
-        var known = await Writer.GetTip();
+        var known = _local.End?.Tip ?? await Writer.GetTip();
         if (_poolTip is { } current && current.Hash == known.Hash) return current;
 
         // The store's tip may be newer. All outputs are read from this state or a later one, so none is reported as immature that has matured.
@@ -82,6 +88,7 @@ internal sealed partial class MempoolGrain
 
     private async Task Rebuild(ChainTip tip)
     {
+        _decided.Clear();   // a reorganisation can have made them valid again
         (_pool, var storedAgain) = await _recovery.Run(tip.Height + 1, previous: _pool);
         if (_pool.Count > 0) _log.MempoolRecovered(_pool.Count, tip.Height);
         if (storedAgain > 0) _log.TransactionsStoredAgain(storedAgain);
@@ -96,23 +103,33 @@ internal sealed partial class MempoolGrain
             return;
         }
 
-        var removed = new List<Hash256>();
+        var isDeleting = _decided.Count > 0;
         await foreach (var block in _connected.Read(blocks))
         {
             foreach (var transaction in block.Transactions.Where(one => !one.IsCoinbase))
             {
-                Confirm(transaction, removed);
+                Confirm(transaction);
                 _traces.Confirmed(transaction.Id, block.Hash);
             }
         }
 
-        await Delete(removed);
+        if (!isDeleting && _decided.Count > 0) InBackground(DeleteDecided).Ignore();
     }
 
-    private void Confirm(Transaction transaction, List<Hash256> removed)
+    private void Confirm(Transaction transaction)
     {
-        if (_pool.Confirm(transaction.Id)) removed.Add(transaction.Id);
-        else removed.AddRange(transaction.Inputs.SelectMany(input => RemoveSpender(input.Spends)));
+        if (_pool.Confirm(transaction.Id)) _decided.Enqueue(transaction.Id);
+        else foreach (var lost in transaction.Inputs.SelectMany(input => RemoveSpender(input.Spends))) _decided.Enqueue(lost);
+    }
+
+    /// <summary>Deletes the next decided transactions from the store, and waits for another turn if some are left.</summary>
+    private async Task<int> DeleteDecided()
+    {
+        var some = new List<Hash256>();
+        while (some.Count < DeletedAtOnce && _decided.TryDequeue(out var txid)) some.Add(txid);
+        await Delete(some);
+        if (_decided.Count > 0) InBackground(DeleteDecided).Ignore();
+        return some.Count;
     }
 
     private IEnumerable<Hash256> RemoveSpender(OutPoint output) =>
@@ -124,20 +141,20 @@ internal sealed partial class MempoolGrain
         var expired = _pool.BestFirst.Where(held => held.Received <= oldest).Select(held => held.Id).ToList();
         if (expired.Count == 0) return;
         _log.TransactionsExpired(expired.Count);
+        await Delete([.. expired.SelectMany(id => _pool.Remove(id).Select(one => one.Id))]);
+    }
+
+    private async Task Delete(List<Hash256> removed)
+    {
         try
         {
-            await Delete([.. expired.SelectMany(id => _pool.Remove(id).Select(one => one.Id))]);
+            if (removed.Count > 0) await _store.Change(_fence.Epoch, new MempoolChange([], removed, []));
         }
         catch
         {
             _poolTip = null;
             throw;
         }
-    }
-
-    private async Task Delete(List<Hash256> removed)
-    {
-        if (removed.Count > 0) await _store.Change(_fence.Epoch, new MempoolChange([], removed, []));
     }
 
     private void AnnounceAgain()

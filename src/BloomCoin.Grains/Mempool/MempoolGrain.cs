@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Chain;
 using BloomCoin.Grains.Storage;
 using BloomCoin.Peering;
 using Microsoft.Extensions.Logging;
@@ -38,6 +39,7 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain, IDisposable
 
     private readonly IMempoolStore _store;
     private readonly IChainStore _chain;
+    private readonly LocalChain _local;
     private readonly WriterFence _fence;
     private readonly GatewayClient _gateways;
     private readonly EventPublisher _events;
@@ -70,12 +72,13 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain, IDisposable
 
     public MempoolGrain(
         IMempoolStore store, WriterFence fence, ICoinStore coins, IChainStore chain, GatewayClient gateways, EventPublisher events, VerifiedTransactions verified,
-        MempoolLimits limits, MempoolMetrics metrics, TimeProvider time, Random random, ILogger<MempoolGrain> log)
+        LocalChain local, MempoolLimits limits, MempoolMetrics metrics, TimeProvider time, Random random, ILogger<MempoolGrain> log)
     {
-        (_store, _fence, _gateways, _events, _limits, _metrics, _time, _log, _chain) = (store, fence, gateways, events, limits, metrics, time, log, chain);
+        (_store, _fence, _gateways, _events, _limits, _metrics, _time, _log) = (store, fence, gateways, events, limits, metrics, time, log);
+        (_chain, _local) = (chain, local);
         _admission = new Admission(coins, verified);
         _recovery = new Recovery(store, fence, _admission, limits, time);
-        _connected = new ConnectedBlocks(chain);
+        _connected = new ConnectedBlocks(chain, local);
         _rebroadcast = new Rebroadcast(limits.AnnounceAgain, time, random);
         _pool = new TransactionPool(limits.MaxBytes);
         _waiting = new SubmitQueue(time);
@@ -114,12 +117,11 @@ internal sealed partial class MempoolGrain : Grain, IMempoolGrain, IDisposable
         var found = new LengthPrefixedWriter();
         var missing = new List<Hash256>();
         var answered = 0;
-        foreach (var txid in Hash256.Split(txids))
+        for (; answered < txids.Length / Hash256.Length && (answered == 0 || found.Length < maxBytes); answered++)
         {
-            if (answered > 0 && found.Length >= maxBytes) break;
+            var txid = new Hash256(txids.AsSpan(answered * Hash256.Length));
             if (_pool.Find(txid) is { } held) found.Add(held.Transaction.Bytes.Span);
             else missing.Add(txid);
-            answered++;
         }
 
         return new TransactionAnswer(new TransactionBatch(found.Take()), answered, Hash256.Join([.. missing]));

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
+using BloomCoin.Grains.Chain;
 using BloomCoin.Grains.Storage;
 
 namespace BloomCoin.Grains.Mempool;
@@ -126,7 +127,7 @@ internal sealed class Recovery(IMempoolStore store, WriterFence fence, Admission
 }
 
 /// <summary>Reads the blocks that a few steps of the best chain added.</summary>
-internal sealed class ConnectedBlocks(IChainStore store)
+internal sealed class ConnectedBlocks(IChainStore store, LocalChain local)
 {
     /// <summary>The largest number of new blocks to read. For more, judging every transaction of the pool again is cheaper.</summary>
     public const int MaxBlocks = 100;
@@ -153,6 +154,13 @@ internal sealed class ConnectedBlocks(IChainStore store)
     {
         for (var read = 0; read < hashes.Count;)
         {
+            if (local.Find(hashes[read]) is { } kept)
+            {
+                read++;
+                yield return kept;
+                continue;
+            }
+
             var bodies = await store.ReadBlocks([.. hashes.Skip(read)], PieceBytes);
             read += bodies.Count;
             foreach (var body in bodies) yield return Parse(body);

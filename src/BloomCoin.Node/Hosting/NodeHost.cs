@@ -6,6 +6,7 @@ using BloomCoin.Client;
 using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
+using BloomCoin.Grains.Chain;
 using BloomCoin.Grains.Peers;
 using BloomCoin.Grains.Storage;
 using BloomCoin.Node.Configuration;
@@ -112,11 +113,13 @@ internal sealed class NodeHost : IAsyncDisposable
         // What calls grains is registered after the silo, so that it starts later and stops earlier.
         builder.Services.AddHealthChecks().AddCheck<ReadyCheck>("ready", timeout: ReadyCheck.Timeout).AddCheck<ConditionsCheck>("conditions");
         builder.Services.AddBloomCoinSiloClient();
-        builder.Services.AddBloomCoinWeb(new WebSettings(
+        var local = new LocalChain();
+        builder.Services.AddSingleton(local).AddBloomCoinWeb(new WebSettings(
             IPAddress.IsLoopback(EndpointAttribute.Parse(http.Listen).Address), http.Token,
             [.. http.TrustedProxies.Select(proxy => NetworkListAttribute.Parse(proxy))], http.Dashboard, http.RequestsPerSecond)
         {
             CopyDatabase = storage.DataDirectory is { } folder ? () => SqliteBackup.Copy(folder) : null,
+            ReadLocalEnd = () => local.End,
         });
         builder.Services.AddSingleton(mining).AddSingleton(mining.Settings);
         if (roles.HasFlag(SiloRoles.Compute)) builder.Services.AddHostedService<MinerHost>();

@@ -114,9 +114,10 @@ internal static class TipRoute
             .WithDescription("Requires the node's token.");
     }
 
-    private static async Task<Results<Ok<TipFacts>, StatusCodeHttpResult>> Get(IBloomClient node, [FromServices] ChainParameters network, HttpContext context, CancellationToken cancellation)
+    private static async Task<Results<Ok<TipFacts>, StatusCodeHttpResult>> Get(
+        IBloomClient node, [FromServices] ChainParameters network, [FromServices] WebSettings settings, HttpContext context, CancellationToken cancellation)
     {
-        var facts = TipFacts.Of(await node.Chain.GetEnd(cancellation), network.Name);
+        var facts = TipFacts.Of(settings.ReadLocalEnd?.Invoke() ?? await node.Chain.GetEnd(cancellation), network.Name);
         return Unchanged.IsKnown(context, facts.Hash, isImmutable: false) ? TypedResults.StatusCode(304) : TypedResults.Ok(facts);
     }
 

@@ -1,5 +1,6 @@
 using System.Reflection;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Chain;
 using BloomCoin.Grains.Mempool;
 using BloomCoin.Grains.Storage;
 using BloomCoin.Grains.Tests.Support;
@@ -24,7 +25,7 @@ public sealed class ConnectedBlocksTests : IAsyncLifetime
     public async Task A_piece_is_read_only_after_the_previous_one_was_processed()
     {
         var store = SmallPieces.Around(_cluster.Store, out var reads);
-        var connected = new ConnectedBlocks(store);
+        var connected = new ConnectedBlocks(store, new LocalChain());
         var handedOut = new List<Hash256>();
         await foreach (var block in connected.Read((await connected.Find(At(3), At(20)))!))
         {
@@ -38,7 +39,7 @@ public sealed class ConnectedBlocksTests : IAsyncLifetime
     [Fact]
     public async Task Blocks_are_read_one_by_one_only_if_they_are_few_and_follow_the_old_tip()
     {
-        var connected = new ConnectedBlocks(_cluster.Store);
+        var connected = new ConnectedBlocks(_cluster.Store, new LocalChain());
         Assert.Equal(ConnectedBlocks.MaxBlocks, (await connected.Find(At(0), At(ConnectedBlocks.MaxBlocks)))?.Count);
         Assert.Null(await connected.Find(At(0), At(ConnectedBlocks.MaxBlocks + 1)));
         Assert.Null(await connected.Find(At(5), At(5)));

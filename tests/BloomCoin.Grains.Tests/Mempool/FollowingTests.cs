@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Mempool;
 using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Mempool;
 
@@ -35,6 +36,42 @@ public sealed class FollowingTests : IAsyncLifetime
         await _cluster.Append(_cluster.Branch.Mine(1, _cluster.Pay(1, fee: 1)), 21);
         await _cluster.Mempool.OnTip();
         await _cluster.AwaitHeld(_cluster.Pay(2).Id);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task The_transactions_of_a_long_block_leave_the_store_in_parts_unless_it_is_undone_meanwhile(bool isUndone)
+    {
+        var divided = _cluster.Pay(1, outputs: MempoolGrain.DeletedAtOnce + 5);
+        await _cluster.Append(_cluster.Branch.Mine(1, divided), 21);
+        var fork = _cluster.Branch.ForkAt(21);
+        Transaction[] payments = [.. Enumerable.Range(0, divided.Outputs.Count).Select(output => _cluster.Miner.Pay(divided, 1, output))];
+        await _cluster.Submit(payments);
+        var (store, changes) = (new TaskCompletionSource(), _cluster.Failing.Changes);
+        _cluster.Failing.Held = store.Task;
+
+        await _cluster.Append(_cluster.Branch.Mine(1, payments), 22);
+        await Eventually.True("the first part waits for the store", () => _cluster.Failing.Changes > changes);
+        if (isUndone) await _cluster.Append(fork.Extend(2, nonce: 2), 22);
+        var following = _cluster.Mempool.OnTip();
+        Assert.Empty(await _cluster.Held());
+        store.SetResult();
+
+        await following;
+        await _cluster.Mempool.OnTip();   // its turn comes after that of the second part
+        await _cluster.AwaitHeld(isUndone ? [.. payments.Select(payment => payment.Id)] : []);
+    }
+
+    [Fact]
+    public async Task The_silo_has_the_newest_block_while_it_hosts_the_chain()
+    {
+        await _cluster.Append(_cluster.Branch.Mine(1, _cluster.Pay(1)), 21);
+        var tip = await _cluster.Chain.GetTip();
+        Assert.Equal(tip, _cluster.Local.End?.Tip);
+        Assert.Equal(_cluster.Pay(1).Id, _cluster.Local.Find(tip.Hash)?.Transactions[1].Id);
+
+        var stopped = _cluster.Local;
+        await _cluster.Restart();
+        Assert.Null(stopped.End);
     }
 
     [Fact]   // a notification can be lost; the next submission catches up

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Chain;
 using BloomCoin.Grains.Mempool;
 using BloomCoin.Grains.Mining;
 using BloomCoin.Grains.Storage;
@@ -57,6 +58,8 @@ internal sealed class MempoolCluster : IAsyncDisposable
 
     /// <summary>The lifetime of the silo's host.</summary>
     public IHostApplicationLifetime Lifetime => _silos.Silos[0].ServiceProvider.GetRequiredService<IHostApplicationLifetime>();
+
+    public LocalChain Local => _silos.Silos[0].ServiceProvider.GetRequiredService<LocalChain>();
 
     public ShownMetrics Metrics => ShownMetrics.Of(_silos.Silos[0].ServiceProvider.GetRequiredService<IMeterFactory>());
 
