@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text;
@@ -53,11 +54,12 @@ internal static class PaymentRateBenchmark
 
         async Task Measure(string name, Transaction[] payments, int together, int connections)
         {
+            using var checks = new CheckTimes(single);
             var (clock, before) = (Stopwatch.StartNew(), nodes.Sum(node => node.Cpu.TotalMicroseconds));
             var (latencies, sent) = (await Send(payments, together, connections), clock.Elapsed.TotalSeconds);
             await Finish();
             var (final, each) = (clock.Elapsed.TotalSeconds, (nodes.Sum(node => node.Cpu.TotalMicroseconds) - before) / payments.Length);
-            var check = CheckAlone(single).TotalMicroseconds;   // now, because the speed of a machine varies
+            var check = checks.Stop().TotalMicroseconds;
             Console.WriteLine($"| {name} | {payments.Length / sent:n0} | {latencies} | {final - sent:0.0} | {payments.Length / final:n0} | {each:0} | {check:0} | {each / check:0.0} |");
             foreach (var node in nodes) await RequireInBlock(http, node, payments.Where((_, index) => index % 1000 == 999));
         }
@@ -106,10 +108,12 @@ internal static class PaymentRateBenchmark
     private static TimeSpan CheckAlone(Transaction[] payments)
     {
         var before = Environment.CpuUsage.TotalTime;
-        if (!payments.AsParallel().All(payment => SignatureCheck.Verifies(new SignatureClaim(payment, 0, payment.Outputs[1].Address))))
+        if (!payments.AsParallel().All(Verifies))
             throw new InvalidOperationException("a signature is invalid");
         return (Environment.CpuUsage.TotalTime - before) / payments.Length;
     }
+
+    private static bool Verifies(Transaction payment) => SignatureCheck.Verifies(new SignatureClaim(payment, 0, payment.Outputs[1].Address));
 
     private static async Task<double> StoreAlone(DirectoryInfo folder, Transaction[] payments)
     {
@@ -118,5 +122,28 @@ internal static class PaymentRateBenchmark
         foreach (var together in payments.Chunk(ConnectionsEach))
             await storage.Mempool.Change(epoch, new MempoolChange([.. together.Select(one => new KeptTransaction(0, one.Id, DateTimeOffset.UnixEpoch, true, one.Bytes))], [], []));
         return payments.Length / clock.Elapsed.TotalSeconds;
+    }
+
+    /// <summary>Times a check twenty times a second while the nodes work, because the speed of a machine varies by half within a row.</summary>
+    private sealed class CheckTimes : IDisposable
+    {
+        private readonly ConcurrentQueue<TimeSpan> _times = new();
+        private readonly ITimer _timer;
+
+        public CheckTimes(Transaction[] payments) => _timer = TimeProvider.System.CreateTimer(_ =>
+        {
+            Verifies(payments[^1]);   // fills the caches
+            var start = Stopwatch.GetTimestamp();
+            if (Verifies(payments[_times.Count % payments.Length])) _times.Enqueue(Stopwatch.GetElapsedTime(start));
+        }, null, TimeSpan.Zero, TimeSpan.FromMilliseconds(50));
+
+        /// <summary>Returns the mean without the slowest tenth, which includes those that had to wait for the processor.</summary>
+        public TimeSpan Stop()
+        {
+            Dispose();
+            return TimeSpan.FromMicroseconds(_times.Order().Take(_times.Count * 9 / 10).Average(time => time.TotalMicroseconds));
+        }
+
+        public void Dispose() => _timer.Dispose();
     }
 }
