@@ -34,8 +34,8 @@ internal sealed class RecentHashes(int limit = RecentHashes.MaxRemembered)
 /// The transactions whose signatures the mempool has verified on this silo, so that the chain does not verify them again in a block. Thread-safe.
 /// </summary>
 /// <remarks>
-/// A txid does not cover the signatures, so they are compared too. They are valid on every branch that has the inputs: an input names its output by txid, and that
-/// txid covers the owner's address.
+/// A txid does not cover the signatures, so the hash of all bytes counts. The signatures are valid on every branch that has the inputs: an input names its
+/// output by txid, and that txid covers the owner's address.
 /// </remarks>
 internal sealed class VerifiedTransactions
 {
@@ -43,31 +43,17 @@ internal sealed class VerifiedTransactions
     public const int Limit = 50_000;
 
     private readonly Lock _lock = new();
-    private readonly Dictionary<Hash256, (Hash256, Hash256)> _signatures = [];
-    private readonly Queue<Hash256> _oldest = new();
+    private readonly RecentHashes _hashes = new(Limit);
 
     public void Add(Transaction transaction)
     {
-        var signatures = SignaturesOf(transaction);
-        using var locked = _lock.EnterScope();
-        if (!_signatures.TryAdd(transaction.Id, signatures)) return;
-        _oldest.Enqueue(transaction.Id);
-        if (_oldest.Count > Limit) _signatures.Remove(_oldest.Dequeue());
+        var hash = DoubleSha256.Of(transaction.Bytes.Span);
+        lock (_lock) _hashes.Add(hash);
     }
 
     public bool Contains(Transaction transaction)
     {
-        (Hash256, Hash256) known;
-        lock (_lock)
-        {
-            if (!_signatures.TryGetValue(transaction.Id, out known)) return false;
-        }
-
-        return known == SignaturesOf(transaction);
+        var hash = DoubleSha256.Of(transaction.Bytes.Span);
+        lock (_lock) return _hashes.Contains(hash);
     }
-
-    /// <summary>Returns the halves of the only signature, or else the hash of all bytes. The txid tells which, because it covers the number of inputs.</summary>
-    private static (Hash256, Hash256) SignaturesOf(Transaction transaction) => transaction.Inputs is [{ Signature: var only }]
-        ? (new Hash256(only.Span), new Hash256(only.Span[Hash256.Length..]))
-        : (DoubleSha256.Of(transaction.Bytes.Span), default);
 }

@@ -81,7 +81,8 @@ internal sealed class CandidateBlock
         /// </summary>
         public async Task<bool> Verify(VerifiedTransactions verified)
         {
-            var open = await Task.Run(() => FindOpen(verified));
+            var known = await Task.Run(() => _claims.Select(claim => claim.Transaction).Distinct().Where(verified.Contains).ToHashSet());
+            var open = _claims.FindAll(claim => !known.Contains(claim.Transaction));
             var invalid = await SignatureCheck.FindInvalid(open) is >= 0 and var index ? _claims.IndexOf(open[index]) : -1;
             foreach (var (block, end) in _blocks)
             {
@@ -96,19 +97,6 @@ internal sealed class CandidateBlock
 
             _claims.Clear();
             return true;
-        }
-
-        /// <summary>Looks each transaction up once. Its claims follow each other.</summary>
-        private List<SignatureClaim> FindOpen(VerifiedTransactions verified)
-        {
-            var (open, isKnown) = (new List<SignatureClaim>(), false);
-            for (var i = 0; i < _claims.Count; i++)
-            {
-                if (i == 0 || _claims[i].Transaction != _claims[i - 1].Transaction) isKnown = verified.Contains(_claims[i].Transaction);
-                if (!isKnown) open.Add(_claims[i]);
-            }
-
-            return open;
         }
     }
 }

@@ -119,7 +119,7 @@ internal sealed class TransactionPool(long maxBytes)
         entry.Arrival = ++_arrivals;
         Link(entry);
         refusal = isNew ? CheckChain(entry) : null;
-        IEnumerable<PooledTransaction> victims = refusal is null && Bytes + entry.Cost > maxBytes ? FindVictims(entry, out refusal) : Array.Empty<PooledTransaction>();
+        var victims = refusal is null ? FindVictims(entry, out refusal) : [];
         if (refusal is not null)
         {
             Unlink(entry);
@@ -285,6 +285,8 @@ internal sealed class TransactionPool(long maxBytes)
         refusal = null;
         var victims = new HashSet<PooledTransaction>();
         var excess = Bytes + newcomer.Cost - maxBytes;
+        if (excess <= 0) return victims;
+
         foreach (var lowest in _byFeeRate.Reverse())
         {
             if (FeeRateOrder.BestFirst.Compare(newcomer, lowest) > 0) break;

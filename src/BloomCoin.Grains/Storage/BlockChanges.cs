@@ -165,7 +165,9 @@ internal sealed class HistoryChanges(int start)
     public static HistoryChanges Of(IReadOnlyList<StoredBlock> blocks)
     {
         var changes = new HistoryChanges(blocks[0].Height);
-        changes._makers.EnsureCapacity(changes._transactions.EnsureCapacity(blocks.Sum(block => block.Transactions.Count)));
+        var transactions = blocks.Sum(block => block.Transactions.Count);
+        changes._transactions.EnsureCapacity(transactions);
+        changes._makers.EnsureCapacity(transactions);
         foreach (var block in blocks) changes.Add(block.Transactions, block.Height);
         return changes;
     }
