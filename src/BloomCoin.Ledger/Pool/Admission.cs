@@ -22,7 +22,7 @@ namespace BloomCoin.Ledger.Pool;
 internal sealed class Admission(ICoinStore store, VerifiedTransactions verified, ChainParameters network)
 {
     /// <summary>The transactions that blocks have made invalid.</summary>
-    public LostTransactions Lost { get; } = new();
+    private readonly LostTransactions _lost = new();
 
     /// <summary>Gives every open candidate its verdict and adds the accepted ones to the pool.</summary>
     /// <param name="pool">The pool.</param>
@@ -51,6 +51,10 @@ internal sealed class Admission(ICoinStore store, VerifiedTransactions verified,
         foreach (var refused in open.Where(one => one.IsOrphan || one.Verdict!.Outcome == SubmitOutcome.Conflict)) refused.Contest(pool);
         return evicted;
     }
+
+    /// <summary>Removes and returns the transaction that needs an output which a block has spent or undone, and its descendants.</summary>
+    public IReadOnlyCollection<PooledTransaction> RemoveSpender(TransactionPool pool, OutPoint output) =>
+        pool.FindSpender(output) is { } spender ? _lost.Add(pool.Remove(spender.Id), output) : [];
 
     /// <summary>Checks rule 6 for one transaction, as if the rest of the batch were valid.</summary>
     /// <remarks>
@@ -121,8 +125,8 @@ internal sealed class Admission(ICoinStore store, VerifiedTransactions verified,
         {
             var id = candidate.Transaction!.Id;
             if (coins.FindUnusable(candidate.Transaction) is not { } input) continue;
-            if (!candidate.IsNew) Lost.Add(id, input);
-            var path = Lost.Follow(input);
+            if (!candidate.IsNew) _lost.Add(id, input);
+            var path = _lost.Follow(input);
             if (candidate.IsOrphan && path.Count == 1) continue;   // its parent was never here
             paths.Add((candidate, wanted.Count + 1, wanted.Count + 1 + path.Count));
             wanted.AddRange([new OutPoint(id, 0), .. path]);
@@ -172,7 +176,7 @@ internal sealed class Admission(ICoinStore store, VerifiedTransactions verified,
         for (var added = -1; added != 0;)
         {
             open.RemoveAll(candidate => !candidate.IsOpen);
-            added = open.Count(candidate => !IsWaiting(candidate, coins) && TryAdd(candidate, pool, evicted));
+            added = open.Count(candidate => !IsWaiting(candidate, coins) && TryAdd(candidate, pool, coins, evicted));
         }
 
         foreach (var candidate in open.Where(one => one.IsOpen)) candidate.Refuse(MissingParent(candidate, coins));
@@ -183,10 +187,14 @@ internal sealed class Admission(ICoinStore store, VerifiedTransactions verified,
     private static bool IsWaiting(CandidateTransaction candidate, BatchCoins coins) =>
         candidate.IsOpen && candidate.Transaction!.Inputs.Any(input => coins.IsOnlyInBatch(input.Spends));
 
-    private static bool TryAdd(CandidateTransaction candidate, TransactionPool pool, List<PooledTransaction> evicted)
+    private static bool TryAdd(CandidateTransaction candidate, TransactionPool pool, BatchCoins coins, List<PooledTransaction> evicted)
     {
         if (!candidate.IsOpen) return false;
-        var entry = new PooledTransaction(candidate.Transaction!, candidate.Fee, candidate.Received, candidate.IsLocal) { IsContested = candidate.IsContested };
+        var entry = new PooledTransaction(candidate.Transaction!, candidate.Fee, candidate.Received, candidate.IsLocal)
+        {
+            IsContested = candidate.IsContested,
+            ValidFrom = coins.FindLowestHeight(candidate.Transaction!),
+        };
         var isAdded = pool.TryAdd(entry, candidate.IsNew, evicted, out var refusal);
         if (isAdded) candidate.Accept();
         else candidate.Refuse(refusal!);

@@ -45,6 +45,19 @@ internal sealed class BatchCoins
             ? CoinState.Unspent(CoinOf(maker.Outputs[(int)output.Index]))
         : CoinState.Missing;
 
+    /// <summary>Returns the lowest height of a block that may contain a valid transaction of the batch (rule 6).</summary>
+    public int FindLowestHeight(Transaction transaction)
+    {
+        var lowest = (int)transaction.LockTime;
+        for (var i = 0; i < transaction.Inputs.Count; i++)
+        {
+            if (_onChain.GetValueOrDefault(transaction.Inputs[i].Spends).Coin is { IsCoinbase: true } coin)
+                lowest = Math.Max(lowest, coin.Height + Constants.CoinbaseMaturity);
+        }
+
+        return lowest;
+    }
+
     /// <summary>Returns whether an output exists only in the batch: its transaction is neither on the chain nor, so far, in the pool.</summary>
     public bool IsOnlyInBatch(OutPoint output) =>
         _batch.ContainsKey(output.TxId) && !_onChain.ContainsKey(output) && !_pool.Contains(output.TxId);

@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
+using BloomCoin.Ledger.Storage;
 using Faults = BloomCoin.Chain.Rules.Fault;
 
 namespace BloomCoin.Ledger.Pool;
@@ -72,6 +73,13 @@ internal sealed class CandidateTransaction
     /// <summary>Reads a transaction from the store.</summary>
     public static CandidateTransaction ReadStored(ReadOnlyMemory<byte> bytes, DateTimeOffset received, bool isLocal) =>
         Read(bytes, received, isLocal, isNew: false);
+
+    /// <summary>Reads a transaction of an undone block, whose signatures the chain has verified. Copies the bytes.</summary>
+    public static CandidateTransaction ReadUndone(Transaction transaction, DateTimeOffset received) =>
+        Read(transaction.Bytes.ToArray(), received, isLocal: false, isNew: false, isVerified: true);
+
+    /// <summary>Returns the row that stores it.</summary>
+    public KeptTransaction ToKept() => new(0, Transaction!.Id, Received, IsLocal, Transaction.Bytes);
 
     /// <summary>Returns a copy without a verdict, to be judged again.</summary>
     public CandidateTransaction Reopen() => Read(Transaction!.Bytes, Received, IsLocal, IsNew, IsVerified);

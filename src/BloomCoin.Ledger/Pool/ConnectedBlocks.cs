@@ -13,17 +13,22 @@ internal sealed class ConnectedBlocks(IChainStore store)
     private const long PieceBytes = 8 * 1024 * 1024;
 
     /// <summary>
-    /// Returns the hashes of the blocks after one tip up to another; null if the new tip is on another branch or more than <see cref="MaxBlocks"/>
-    /// higher.
+    /// Returns the hashes of the blocks that lead to a new tip, from where its branch leaves that of the old one. Null if they are more
+    /// than <see cref="MaxBlocks"/>, if the store has lost the old tip, or if the new one has left the best chain.
     /// </summary>
-    public async Task<IReadOnlyList<Hash256>?> Find(ChainTip from, ChainTip to)
+    /// <param name="from">The old tip.</param>
+    /// <param name="to">The new tip.</param>
+    /// <param name="fork">A height above which all blocks are wanted, also those that both branches share.</param>
+    public async Task<IReadOnlyList<Hash256>?> Find(ChainTip from, ChainTip to, int? fork = null)
     {
-        var count = to.Height - from.Height;
-        if (count is < 1 or > MaxBlocks) return null;
+        if (await store.FindBranch(from.Hash) is not { } old) return null;
+        var shared = Math.Min(old.ForkHeight, fork ?? int.MaxValue);
+        var count = to.Height - shared;
+        if (shared < 0 || count is < 0 or > MaxBlocks) return null;
 
-        var headers = await store.ReadHeaders(from.Height + 1, count);
+        var headers = await store.ReadHeaders(shared, count + 1);
         var hashes = headers.Chunk(BlockHeader.Length).Select(header => BlockHeader.HashOf(header)).ToList();
-        return hashes.Count == count && hashes[^1] == to.Hash && BlockHeader.Read(headers).PrevHash == from.Hash ? hashes : null;
+        return hashes.Count == count + 1 && hashes[^1] == to.Hash ? hashes[1..] : null;
     }
 
     /// <summary>Reads blocks in order. Their transactions are views: keeping one keeps the bytes of the whole block in memory.</summary>

@@ -24,6 +24,12 @@ internal sealed partial class Mempool
     private readonly ConcurrentQueue<TipChange> _changes = new();
 
     /// <summary>
+    /// The lowest fork of the reorganisations that the pool has not followed yet; null if there are none. Votes can return the chain to the
+    /// pool's tip, although outputs were read from another branch meanwhile.
+    /// </summary>
+    private int? _fork;
+
+    /// <summary>
     /// Receives a change of the tip with its blocks from the chain's writer, on any thread. <see cref="FollowTip"/> applies it.
     /// </summary>
     public void Enqueue(TipChange change)
@@ -78,23 +84,21 @@ internal sealed partial class Mempool
         while (_changes.TryDequeue(out var change))
         {
             if (change.IsExtension && change.Replaced.Hash == _poolTip?.Hash) Extend(change.Blocks);
+            else if (change.Undone > 0) _fork = Math.Min(_fork ?? int.MaxValue, change.Fork);
             else readsStore = true;
-            // The tip can be the pool's again, although outputs were read from another chain meanwhile.
-            if (change.IsByVotes) _poolTip = null;
         }
 
         var known = await _host.ReadTip();
-        if (!readsStore && _poolTip is { } current && current.Hash == known.Hash) return current;
+        if (!readsStore && _fork is null && _poolTip is { } current && current.Hash == known.Hash) return current;
 
         // The store's tip may be newer. All outputs are read from this state or a later one, so none is reported as immature that has matured.
         var tip = await _chain.ReadTip() ?? known;
         if (tip.Hash != known.Hash && await _chain.FindHeader(known.Hash) is null)
             throw new StoreUnavailableException("the store has lost the newest blocks; within seconds, the chain stores them again or continues without them");
 
-        var before = _poolTip;
-        _poolTip = null;   // an exception below leaves the pool to be rebuilt
-        if (before is null || (await _store.ReadUndone(1)).Count > 0) await Rebuild(tip);
-        else if (_pool.Count > 0 && before.Hash != tip.Hash) await Advance(before, tip);
+        var (before, fork) = (_poolTip, _fork);
+        (_poolTip, _fork) = (null, null);   // an exception below leaves the pool to be rebuilt
+        if (before is null || !await TryFollow(before, tip, fork)) await Rebuild(tip);
 
         if (before?.Hash == tip.Hash) return _poolTip = tip;
         return MoveTo(tip);
@@ -131,15 +135,9 @@ internal sealed partial class Mempool
     /// </summary>
     private void AnnounceReturned(HashSet<Hash256> returned)
     {
-        var affected = new List<PooledTransaction>();
-        foreach (var held in _pool.ParentsFirst)
-        {
-            if (!returned.Contains(held.Id) && !held.Parents.Exists(parent => returned.Contains(parent.Id))) continue;
-            returned.Add(held.Id);
-            affected.Add(held);
-        }
-
-        AnnounceAgain(affected);
+        var affected = returned.Select(_pool.Find).OfType<PooledTransaction>().ToList();
+        for (var i = 0; i < affected.Count; i++) affected.AddRange(affected[i].Children.Where(child => returned.Add(child.Id)));
+        AnnounceAgain(new Selection(affected).Take(long.MaxValue).Where(held => returned.Contains(held.Id)));
     }
 
     /// <summary>
@@ -160,16 +158,21 @@ internal sealed partial class Mempool
         }
     }
 
-    /// <summary>Removes the transactions that the new blocks contain, and those that conflict with the blocks.</summary>
-    private async Task Advance(ChainTip from, ChainTip to)
+    /// <summary>
+    /// Removes the transactions that the new blocks contain or conflict with, and returns those of undone blocks. No other transaction is
+    /// judged again, so payments do not wait for the whole pool.
+    /// </summary>
+    /// <returns>False if the new blocks are too many or have changed again. The pool is then as before.</returns>
+    private async Task<bool> TryFollow(ChainTip from, ChainTip to, int? fork)
     {
-        if (await _connected.Find(from, to) is not { } blocks)
-        {
-            await Rebuild(to);
-            return;
-        }
+        if (await _store.ReadUndone(1) is [var lowest]) fork = Math.Min(fork ?? int.MaxValue, lowest.Height - 1);
+        if (fork is null && (_pool.Count == 0 || from.Hash == to.Hash)) return true;
+        if (await _connected.Find(from, to, fork) is not { } blocks) return false;
 
         await foreach (var block in _connected.Read(blocks)) Confirm(block);
+        if (fork is not null) AnnounceReturned(await _reorganisation.Run(_pool, to.Height + 1));
+        if (to.Height < from.Height) await Remove([.. _pool.BestFirst.Where(held => held.ValidFrom > to.Height + 1)]);
+        return true;
     }
 
     private void Confirm(Block block)
@@ -188,30 +191,35 @@ internal sealed partial class Mempool
     private void Confirm(Transaction transaction)
     {
         if (_pool.Confirm(transaction.Id)) _decided.Enqueue(transaction.Id);
-        else foreach (var lost in transaction.Inputs.SelectMany(input => RemoveSpender(input.Spends))) _decided.Enqueue(lost);
+        else foreach (var lost in transaction.Inputs.SelectMany(input => _admission.RemoveSpender(_pool, input.Spends))) _decided.Enqueue(lost.Id);
     }
 
     /// <summary>Deletes the next decided transactions from the store, and waits for another turn if some are left.</summary>
     private async Task<int> DeleteDecided()
     {
         var some = new List<Hash256>();
-        while (some.Count < DeletedAtOnce && _decided.TryDequeue(out var txid)) some.Add(txid);
+        while (some.Count < DeletedAtOnce && _decided.TryDequeue(out var txid))
+        {
+            if (!_pool.Contains(txid)) some.Add(txid);   // a reorganisation can have returned it
+        }
+
         await Delete(some);
         if (_decided.Count > 0) _ = InBackground(DeleteDecided);
         return some.Count;
     }
 
-    private IEnumerable<Hash256> RemoveSpender(OutPoint output) =>
-        _pool.FindSpender(output) is { } rival ? _admission.Lost.Add(_pool.Remove(rival.Id), output).Select(one => one.Id) : [];
-
     private async Task RemoveExpired()
     {
         var oldest = _time.GetUtcNow() - _limits.Expiry;
-        var expired = _pool.BestFirst.Where(held => held.Received <= oldest).Select(held => held.Id).ToList();
+        var expired = _pool.BestFirst.Where(held => held.Received <= oldest).ToList();
         if (expired.Count == 0) return;
         _log.TransactionsExpired(expired.Count);
-        await Delete([.. expired.SelectMany(id => _pool.Remove(id).Select(one => one.Id))]);
+        await Remove(expired);
     }
+
+    /// <summary>Removes transactions and their descendants from the pool and the store.</summary>
+    private Task Remove(List<PooledTransaction> invalid) =>
+        Delete([.. invalid.SelectMany(held => _pool.Remove(held.Id)).Select(one => one.Id)]);
 
     private async Task Delete(List<Hash256> removed)
     {

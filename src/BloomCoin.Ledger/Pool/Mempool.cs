@@ -45,6 +45,7 @@ internal sealed partial class Mempool : IDisposable
     private readonly ILogger _log;
     private readonly Admission _admission;
     private readonly Recovery _recovery;
+    private readonly Reorganisation _reorganisation;
     private readonly ConnectedBlocks _connected;
     private readonly Rebroadcast _rebroadcast;
     private readonly Resubmissions _resubmissions;
@@ -72,6 +73,7 @@ internal sealed partial class Mempool : IDisposable
         (_host, _store, _fence, _chain, _limits, _metrics, _time, _log) = (host, store, fence, chain, limits, metrics, time, log);
         _admission = new Admission(coins, verified, network);
         _recovery = new Recovery(store, fence, _admission, limits, time);
+        _reorganisation = new Reorganisation(store, fence, coins, _admission, time);
         _connected = new ConnectedBlocks(chain);
         _rebroadcast = new Rebroadcast(limits.AnnounceAgain, time, random);
         _resubmissions = new Resubmissions(time);
@@ -285,10 +287,7 @@ internal sealed partial class Mempool : IDisposable
             return;
         }
 
-        await _store.Change(_fence.Epoch, new MempoolChange(
-            [.. accepted.Select(one => new KeptTransaction(0, one.Transaction!.Id, one.Received, one.IsLocal, one.Transaction.Bytes))],
-            [.. evicted.Select(one => one.Id)],
-            []));
+        await _store.Change(_fence.Epoch, new MempoolChange(accepted.ConvertAll(one => one.ToKept()), evicted.ConvertAll(one => one.Id), []));
         if (evicted.Count > 0) _log.TransactionsEvicted(evicted.Count, _pool.Bytes);
     }
 

@@ -4,7 +4,7 @@ using BloomCoin.Ledger.Storage;
 
 namespace BloomCoin.Ledger.Pool;
 
-/// <summary>Rebuilds the pool from the store: after a start, after a reorganisation, and when many blocks were added at once.</summary>
+/// <summary>Rebuilds the pool from the store: after a start or a failure of the store, and when many blocks were added at once.</summary>
 /// <remarks>
 /// First the transactions of undone blocks are stored without judgement, and their block is removed from the list of undone
 /// blocks. Then all stored transactions are judged at the tip, and the invalid ones are deleted. If the process dies at any point, the next run

@@ -355,6 +355,9 @@ internal sealed class PooledTransaction(Transaction transaction, ulong fee, Date
     /// <summary>True if another node may hold a transaction that spends one of the same outputs. A block can then contain that one instead.</summary>
     public bool IsContested { get; set; }
 
+    /// <summary>The lowest height of a block that may contain it, by its locktime and the coinbases that it spends.</summary>
+    public int ValidFrom { get; init; }
+
     /// <summary>The position in the order of arrival. Assigned by the pool.</summary>
     public long Arrival { get; set; }
 

@@ -36,14 +36,16 @@ public sealed class ConnectedBlocksTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Blocks_are_read_one_by_one_only_if_they_are_few_and_follow_the_old_tip()
+    public async Task Blocks_are_read_one_by_one_only_if_they_are_few_and_both_tips_are_stored()
     {
         var connected = new ConnectedBlocks(_cluster.Store);
         Assert.Equal(ConnectedBlocks.MaxBlocks, (await connected.Find(At(0), At(ConnectedBlocks.MaxBlocks)))?.Count);
         Assert.Null(await connected.Find(At(0), At(ConnectedBlocks.MaxBlocks + 1)));
-        Assert.Null(await connected.Find(At(5), At(5)));
+        Assert.Empty((await connected.Find(At(5), At(5)))!);
         Assert.Null(await connected.Find(At(6), At(5)));
-        Assert.Null(await connected.Find(At(5) with { Hash = _branch.Blocks[4].Hash }, At(7)));
+        Assert.Null(await connected.Find(At(5) with { Hash = default }, At(7)));
+        Assert.Null(await connected.Find(At(5), At(7), fork: -1));
+        Assert.Equal(_branch.Blocks.Skip(4).Take(4).Select(block => block.Hash), await connected.Find(At(5), At(7), fork: 3));
         Assert.Null(await connected.Find(At(5), At(7) with { Hash = _branch.Blocks[8].Hash }));
     }
 

@@ -145,11 +145,45 @@ public sealed class FollowingTests : IAsyncLifetime
         Assert.Equal([undone.Id], (await _cluster.Mempool.List(10)).Transactions.Single(one => one.Txid == undoneChild.Id).DependsOn);
     }
 
-    [Fact]   // rule 6 is checked at the new height, which is lower here
-    public async Task Transactions_that_a_reorganisation_makes_immature_or_locked_are_removed()
+    [Fact]   // payments wait meanwhile, so the work must not grow with the pool
+    public async Task A_reorganisation_judges_only_the_transactions_of_the_undone_blocks()
     {
-        var heavier = _cluster.Branch.ForkAt(20).Extend(105, nonce: 2, seconds: 1);   // 125, after the retarget at 123
-        await _cluster.Append(_cluster.Branch.Extend(106), 21);                       // 126
+        var divided = _cluster.Pay(1, outputs: (2 * Recovery.PageSize) + 1);
+        await _cluster.Append(_cluster.Branch.Mine(1, divided), 21);
+        var (fork, undone) = (_cluster.Branch.ForkAt(21), _cluster.Pay(2));
+        await _cluster.Append(_cluster.Branch.Mine(1, undone), 22);
+        Transaction[] waiting = [.. Enumerable.Range(0, divided.Outputs.Count).Select(output => _cluster.Miner.Pay(divided, 1, output))];
+        await _cluster.Submit(waiting);
+        var before = _cluster.StoreCalls.Count;
+
+        await _cluster.Append(fork.Extend(2, nonce: 2), 22);
+
+        await _cluster.AwaitHeld([undone.Id, .. waiting.Select(payment => payment.Id)]);
+        Assert.DoesNotContain("ReadTransactions", _cluster.StoreCalls.Skip(before));
+        Assert.Single(_cluster.StoreCalls.Skip(before), "ReadCoins");
+    }
+
+    [Theory, InlineData(false), InlineData(true)]   // the same miner has the same coinbase on both branches
+    public async Task Transactions_leave_the_pool_when_a_reorganisation_takes_the_outputs_that_they_spend(bool isSameMiner)
+    {
+        var fork = _cluster.Branch.ForkAt(20, isSameMiner ? null : new Owner("other"));
+        var (beaten, onBoth) = (_cluster.Pay(1), _cluster.Pay(2));
+        await _cluster.Append(_cluster.Branch.Mine(1, beaten, onBoth).Extend(Constants.CoinbaseMaturity), 21);
+        var (ofBeaten, ofCoinbase, stays) = (_cluster.Miner.Pay(beaten, 5), _cluster.Pay(21), _cluster.Miner.Pay(onBoth, 5));
+        var verdicts = await _cluster.Submit(ofBeaten, _cluster.Miner.Pay(ofBeaten, 5), ofCoinbase, stays);
+        Assert.All(verdicts, verdict => Assert.Equal(SubmitOutcome.Accepted, verdict.Outcome));
+
+        await _cluster.Append(fork.Mine(2, _cluster.Pay(1, fee: 8), onBoth).Extend(Constants.CoinbaseMaturity + 1, nonce: 2), 21);
+
+        await _cluster.AwaitHeld(isSameMiner ? [stays.Id, ofCoinbase.Id] : [stays.Id]);
+        Assert.Equal(21, (await _cluster.Submit(ofBeaten))[0].RivalHeight);
+    }
+
+    [Theory, InlineData(20), InlineData(125 - ConnectedBlocks.MaxBlocks)]   // rule 6 is checked at the new height, which is lower here
+    public async Task Transactions_that_a_reorganisation_makes_immature_or_locked_are_removed(int fork)
+    {
+        await _cluster.Append(_cluster.Branch.Extend(106), 21);                                // 126
+        var heavier = _cluster.Branch.ForkAt(fork).Extend(125 - fork, nonce: 2, seconds: 1);   // 125, after the retarget at 123
         var stays = _cluster.Pay(1);
         var immature = _cluster.Pay(120);
         var locked = _cluster.Miner.Pay(Rewards.At(2), 5, [new OutPoint(_cluster.Branch.Coinbase(2).Id, 0)], lockTime: 127);

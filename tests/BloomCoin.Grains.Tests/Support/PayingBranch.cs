@@ -33,12 +33,12 @@ internal sealed class PayingBranch
 
     public Transaction Coinbase(int height) => _blocks[height].Transactions[0];
 
-    /// <summary>A branch that shares this one's blocks up to a height.</summary>
-    public PayingBranch ForkAt(int height)
+    /// <summary>A branch that shares this one's blocks up to a height, and whose later coinbases may pay another owner.</summary>
+    public PayingBranch ForkAt(int height, Owner? miner = null)
     {
         var shared = _blocks.Take(height + 1).ToList();
         byte[] headers = [.. shared.SelectMany(block => block.Bytes[..BlockHeader.Length].ToArray())];
-        return new PayingBranch(_miner, _parameters, shared, HeaderWindow.FromAncestors(headers, height));
+        return new PayingBranch(miner ?? _miner, _parameters, shared, HeaderWindow.FromAncestors(headers, height));
     }
 
     /// <summary>Adds blocks with a coinbase only. A shorter interval gives them more work after the next retarget.</summary>
