@@ -56,6 +56,9 @@ internal static partial class GrainsLog
     [LoggerMessage(2027, LogLevel.Debug, "{Peer} has no better chain: {Detail}")]
     public static partial void NothingToFollow(this ILogger log, string peer, string detail);
 
+    [LoggerMessage(2035, LogLevel.Information, "Gateway {Silo} did not check its signatures ({Reason}); it gets none for {Seconds} s")]
+    public static partial void GatewayCheckedNothing(this ILogger log, SiloAddress silo, string reason, double seconds);
+
     [LoggerMessage(2040, LogLevel.Information, "{Miner} mines for {Address}")]
     public static partial void Mining(this ILogger log, string miner, Hash256 address);
 

@@ -47,6 +47,7 @@ public static class GrainsServices
         silo.UseRoles(roles, sealer);
         silo.Configure<GrainDirectoryOptions>(options => options.CacheSize = LocationCacheSize);
         silo.AddIncomingGrainCallFilter<StoreFailures>();
+        if (roles.HasFlag(SiloRoles.Gateway)) silo.AddGrainService<SignatureService>();
         var services = silo.Services;
         SteadyClock.Use(services);
         services.TryAddSingleton<MempoolLimits>();
@@ -62,6 +63,8 @@ public static class GrainsServices
             .AddSingleton<EventPublisher>()
             .AddSingleton<ChainNews>()
             .AddSingleton<VerifiedTransactions>()
+            .AddSingleton<LocalSignatureChecks>()
+            .AddSingleton<SharedSignatureChecks>()
             .AddSingleton<LocalChain>()
             .AddTransient<WriterFence>()
             .AddTransient<ChainWatch>()
@@ -87,6 +90,7 @@ public static class GrainsServices
             .AddLogCategory<PeerGrain>("BloomCoin.Grains.Peers")
             .AddLogCategory<ReputationGrain>("BloomCoin.Grains.Peers")
             .AddLogCategory<MempoolGrain>("BloomCoin.Grains.Mempool")
+            .AddLogCategory<SharedSignatureChecks>("BloomCoin.Grains.Mempool")
             .AddLogCategory<MinerGrain>("BloomCoin.Grains.Mining")
             .AddLogCategory<GatewayClient>("BloomCoin.Grains")
             .AddLogCategory<StoreFailures>("BloomCoin.Grains")
@@ -99,6 +103,7 @@ public static class GrainsServices
     private static Task CreateMetrics(IServiceProvider services, SiloRoles roles)
     {
         services.GetRequiredService<ClusterMetrics>();
+        services.GetRequiredService<LocalSignatureChecks>();
         if (!roles.HasFlag(SiloRoles.Compute)) return Task.CompletedTask;
         foreach (var metrics in ComputeMetrics) services.GetRequiredService(metrics);
         return Task.CompletedTask;

@@ -41,12 +41,12 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
 
     public MempoolGrain(
         IMempoolStore store, WriterFence fence, ICoinStore coins, IChainStore chain, GatewayClient gateways, EventPublisher events,
-        VerifiedTransactions verified, LocalChain local, MempoolLimits limits, MempoolMetrics metrics, IHostApplicationLifetime silo,
-        ChainParameters network, TimeProvider time, Random random, ILogger<MempoolGrain> log)
+        SharedSignatureChecks signatures, VerifiedTransactions verified, LocalChain local, MempoolLimits limits, MempoolMetrics metrics,
+        IHostApplicationLifetime silo, ChainParameters network, TimeProvider time, Random random, ILogger<MempoolGrain> log)
     {
         (_fence, _local, _gateways, _events, _time) = (fence, local, gateways, events, time);
         (_upkeep, _stopping) = (limits.Upkeep, silo.ApplicationStopping);
-        _mempool = new Mempool(this, store, fence, coins, chain, verified, network, limits, metrics, time, random, log);
+        _mempool = new Mempool(this, store, fence, coins, chain, signatures, verified, network, limits, metrics, time, random, log);
     }
 
     private IChainGrain Chain => field ??= GrainFactory.GetGrain<IChainGrain>(0);

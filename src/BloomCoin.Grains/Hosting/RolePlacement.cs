@@ -64,6 +64,10 @@ internal static class RoleMetadata
 
     public static bool HasSealerKey(this ISiloMetadataCache cache, SiloAddress silo) => cache.SealerOf(silo) is not (null or NoSealer);
 
+    /// <summary>Returns whether a silo is a gateway that verifies signatures for the mempool, as all do that report their sealer.</summary>
+    public static bool ChecksSignatures(this ISiloMetadataCache cache, SiloAddress silo) =>
+        cache.HasRole(silo, SiloRoles.Gateway) && cache.SealerOf(silo) is not null;
+
     /// <summary>Returns the roles of a silo; null until its metadata has arrived.</summary>
     public static SiloRoles? RolesOf(this ISiloMetadataCache cache, SiloAddress silo) =>
         cache.GetSiloMetadata(silo).Metadata.TryGetValue(Key, out var text) && Enum.TryParse<SiloRoles>(text, out var roles) ? roles : null;

@@ -1,7 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
-using BloomCoin.Keys;
 using BloomCoin.Ledger.Storage;
 
 namespace BloomCoin.Ledger.Pool;
@@ -14,12 +13,12 @@ namespace BloomCoin.Ledger.Pool;
 /// copy with the same txid, or have an invalid signature. A transaction whose inputs are spent may itself be in a block; it is then confirmed.</item>
 /// <item>Checks the policy of the network for new transactions: their fee, and that they spend no output of amount 0.</item>
 /// <item>Refuses the descendants of refused transactions before their signatures are verified.</item>
-/// <item>Verifies signatures on all cores, outside the grain's scheduler, up to the first invalid one of each transaction.</item>
+/// <item>Verifies signatures (<see cref="ISignatureChecks"/>), up to the first invalid one of each transaction.</item>
 /// <item>Adds the transactions without a conflict to the pool, in the order of the batch, but parents before children.</item>
 /// <item>Marks the transactions of the pool that conflict with a refused one, because either can be in a block.</item>
 /// </list>
 /// </remarks>
-internal sealed class Admission(ICoinStore store, VerifiedTransactions verified, ChainParameters network)
+internal sealed class Admission(ICoinStore store, ISignatureChecks signatures, VerifiedTransactions verified, ChainParameters network)
 {
     /// <summary>The transactions that blocks have made invalid.</summary>
     private readonly LostTransactions _lost = new();
@@ -45,7 +44,7 @@ internal sealed class Admission(ICoinStore store, VerifiedTransactions verified,
         RefuseDescendants(open, coins);
         await FindDecided(open.FindAll(candidate => candidate.Fault is Fault.AlreadySpent or Fault.MissingOutput), coins);
         foreach (var orphan in open.Where(one => one.IsOrphan)) ClaimConflicts(orphan, pool, coins);
-        await Task.Run(() => VerifySignatures(open));
+        await VerifySignatures(open);
         var evicted = AddToPool(pool, [.. open], coins);
         foreach (var accepted in open.Where(one => one.IsAccepted)) verified.Add(accepted.Transaction!);
         foreach (var refused in open.Where(one => one.IsOrphan || one.Verdict!.Outcome == SubmitOutcome.Conflict)) refused.Contest(pool);
@@ -156,16 +155,17 @@ internal sealed class Admission(ICoinStore store, VerifiedTransactions verified,
         }
     }
 
-    private void VerifySignatures(List<CandidateTransaction> open) => Parallel.ForEach(
-        open.FindAll(one => (one.IsOpen || one.IsOrphan) && !one.IsVerified && (one.IsNew || !verified.Contains(one.Transaction!))), candidate =>
+    private async Task VerifySignatures(List<CandidateTransaction> open)
+    {
+        var unverified = open.FindAll(one =>
+            (one.IsOpen || one.IsOrphan) && one is { IsVerified: false, Claims.Count: > 0 } && (one.IsNew || !verified.Contains(one.Transaction!)));
+        if (unverified.Count == 0) return;
+        var invalid = await signatures.FindInvalid(unverified.ConvertAll(one => one.Claims));
+        foreach (var (index, candidate) in unverified.Index())
         {
-            foreach (var claim in candidate.Claims)
-            {
-                if (SignatureCheck.Verifies(claim)) continue;
-                candidate.Refuse(claim.ToViolation());
-                return;
-            }
-        });
+            if (invalid[index] >= 0) candidate.Refuse(candidate.Claims[invalid[index]].ToViolation());
+        }
+    }
 
     /// <summary>
     /// Adds the open candidates to the pool. Repeats until a pass adds nothing, because a child can precede its parent in the batch.

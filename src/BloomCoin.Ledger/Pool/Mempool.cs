@@ -67,11 +67,12 @@ internal sealed partial class Mempool : IDisposable
     private bool _isJudging;
 
     public Mempool(
-        IMempoolHost host, IMempoolStore store, IWriterFence fence, ICoinStore coins, IChainStore chain, VerifiedTransactions verified,
-        ChainParameters network, MempoolLimits limits, MempoolMetrics metrics, TimeProvider time, Random random, ILogger log)
+        IMempoolHost host, IMempoolStore store, IWriterFence fence, ICoinStore coins, IChainStore chain, ISignatureChecks signatures,
+        VerifiedTransactions verified, ChainParameters network, MempoolLimits limits, MempoolMetrics metrics, TimeProvider time,
+        Random random, ILogger log)
     {
         (_host, _store, _fence, _chain, _limits, _metrics, _time, _log) = (host, store, fence, chain, limits, metrics, time, log);
-        _admission = new Admission(coins, verified, network);
+        _admission = new Admission(coins, signatures, verified, network);
         _recovery = new Recovery(store, fence, _admission, limits, time);
         _reorganisation = new Reorganisation(store, fence, coins, _admission, time);
         _connected = new ConnectedBlocks(chain);

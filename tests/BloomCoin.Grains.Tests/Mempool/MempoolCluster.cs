@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Chain;
+using BloomCoin.Grains.Hosting;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Pool;
@@ -13,6 +14,7 @@ using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Orleans.Runtime.MembershipService.SiloMetadata;
 using Orleans.TestingHost;
 
 namespace BloomCoin.Grains.Tests.Mempool;
@@ -27,6 +29,7 @@ internal sealed class MempoolCluster : IAsyncDisposable
     private readonly FailingStore _store = new();
     private ChainStorage _storage = null!;
     private ChainStorage? _standby;
+    private Action<ISiloBuilder> _addRoles = silo => silo.AddBloomCoinGrains();
 
     private MempoolCluster(MempoolLimits limits, ChainParameters? network)
     {
@@ -84,6 +87,17 @@ internal sealed class MempoolCluster : IAsyncDisposable
             await cluster.Grains.GetGrain<ISyncGrain>(0).Announce(new GatewayPeers(cluster._silos.Silos[0].SiloAddress, []));
         await cluster.Append(cluster.Branch, 1);
         return cluster;
+    }
+
+    /// <summary>Adds a silo that is only a gateway, and returns its services.</summary>
+    /// <param name="filter">Sees the calls that it receives.</param>
+    public async Task<IServiceProvider> AddGateway(IncomingGrainCallFilterDelegate? filter = null)
+    {
+        _addRoles = silo => silo.AddBloomCoinGrains(SiloRoles.Gateway).AddIncomingGrainCallFilter(filter ?? (call => call.Invoke()));
+        var gateway = await _silos.StartAdditionalSiloAsync();
+        var metadata = _silos.Silos[0].ServiceProvider.GetRequiredService<ISiloMetadataCache>();
+        await Eventually.True("the first silo knows the gateway", () => metadata.ChecksSignatures(gateway.SiloAddress));
+        return gateway.ServiceProvider;
     }
 
     /// <summary>Stops the silo and starts another on the same store.</summary>
@@ -195,7 +209,7 @@ internal sealed class MempoolCluster : IAsyncDisposable
             silo.Services.AddSingleton<Random>(new Random(1));
             silo.Services.AddSingleton(_limits);
             silo.Services.AddSingleton(Mining);
-            silo.AddBloomCoinGrains();
+            _addRoles(silo);
             silo.Services.AddSingleton<ILogger<MempoolGrain>>(new RecordingLog(Log));
         });
     }

@@ -1,0 +1,62 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Chain.Rules;
+using BloomCoin.Ledger.Pool;
+using Microsoft.Extensions.Logging;
+using Orleans.Services;
+
+namespace BloomCoin.Grains.Chain;
+
+/// <summary>Lends the cores of a gateway silo to the mempool. Silos before version 0.3.0 lack this service.</summary>
+/// <remarks>Do not move or rename the interface: Orleans addresses a grain service by the hash of its full name.</remarks>
+[Alias("signatures.v1")]
+internal interface ISignatureService : IGrainService
+{
+    /// <inheritdoc cref="ISignatureChecks.FindInvalid"/>
+    [Alias("invalid")]
+    Task<int[]> FindInvalid(SignatureBatch transactions);
+}
+
+/// <inheritdoc cref="ISignatureService"/>
+internal sealed class SignatureService(GrainId id, Silo silo, ILoggerFactory loggers, LocalSignatureChecks checks)
+    : GrainService(id, silo, loggers), ISignatureService
+{
+    public Task<int[]> FindInvalid(SignatureBatch transactions) => checks.FindInvalid(transactions.ToClaims());
+}
+
+/// <summary>The signatures of several transactions on their way to another silo.</summary>
+/// <param name="Transactions">The transactions.</param>
+/// <param name="Counts">The number of signatures of each.</param>
+/// <param name="Inputs">For each signature, the position of its input.</param>
+/// <param name="Owners">For each signature, the 32 bytes of the key that must have made it.</param>
+[GenerateSerializer, Immutable, SuppressReferenceTracking, Alias("signatures.batch.v1")]
+internal sealed record SignatureBatch(
+    [property: Id(0)] TransactionBatch Transactions,
+    [property: Id(1)] int[] Counts,
+    [property: Id(2)] int[] Inputs,
+    [property: Id(3)] byte[] Owners)
+{
+    public static SignatureBatch Of(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions)
+    {
+        var all = transactions.SelectMany(claims => claims).ToList();
+        return new SignatureBatch(
+            TransactionBatch.Of(transactions.Select(claims => claims[0].Transaction.Bytes)),
+            [.. transactions.Select(claims => claims.Count)],
+            [.. all.Select(claim => claim.Input)],
+            Hash256.Join([.. all.Select(claim => claim.Address)]));
+    }
+
+    public IReadOnlyList<SignatureClaim[]> ToClaims()
+    {
+        var (all, next) = (new List<SignatureClaim[]>(Counts.Length), 0);
+        foreach (var (bytes, count) in Transactions.Split().Zip(Counts))
+        {
+            if (!Transaction.TryParse(bytes, out var transaction, out var violation)) throw new ArgumentException(violation.Detail);
+            all.Add(new SignatureClaim[count]);
+            for (var i = 0; i < count; i++, next++)
+                all[^1][i] = new SignatureClaim(transaction, Inputs[next], new Hash256(Owners.AsSpan(next * Hash256.Length)));
+        }
+
+        return all;
+    }
+}

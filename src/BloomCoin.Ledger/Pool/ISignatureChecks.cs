@@ -1,0 +1,41 @@
+using System.Diagnostics.Metrics;
+using BloomCoin.Chain.Rules;
+using BloomCoin.Keys;
+using BloomCoin.Peering;
+
+namespace BloomCoin.Ledger.Pool;
+
+/// <summary>Verifies the signatures of transactions for the mempool.</summary>
+internal interface ISignatureChecks
+{
+    /// <summary>Returns for each transaction the index of its first invalid signature; -1 if all are valid.</summary>
+    /// <param name="transactions">The signatures of each transaction, at least one.</param>
+    Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions);
+}
+
+/// <summary>Verifies signatures on all cores of this process, outside the grain's scheduler.</summary>
+internal sealed class LocalSignatureChecks : ISignatureChecks
+{
+    private long _verified;
+
+    public LocalSignatureChecks(IMeterFactory meters) => meters.CreateBloomMeter().CreateObservableCounter(
+        "bloom.mempool.verified", () => Interlocked.Read(ref _verified), "{transaction}", "Transactions whose signatures were checked.");
+
+    public Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions) => Task.Run(() =>
+    {
+        var invalid = new int[transactions.Count];
+        Parallel.For(0, invalid.Length, index => invalid[index] = FindInvalid(transactions[index]));
+        Interlocked.Add(ref _verified, invalid.Length);
+        return invalid;
+    });
+
+    private static int FindInvalid(IReadOnlyList<SignatureClaim> claims)
+    {
+        for (var i = 0; i < claims.Count; i++)
+        {
+            if (!SignatureCheck.Verifies(claims[i])) return i;
+        }
+
+        return -1;
+    }
+}
