@@ -22,7 +22,7 @@ public sealed class ChainStorage : IAsyncDisposable
     /// <summary>The files of the chain and of the waiting transactions in a data folder.</summary>
     internal const string ChainFile = "chain.db", MempoolFile = "mempool.db";
 
-    /// <summary>Statements that a connection keeps prepared. The node's and Orleans' own are about forty.</summary>
+    /// <summary>Statements that a connection keeps prepared. The node's and Orleans' own are about fifty.</summary>
     private const int PreparedStatements = 64;
 
     /// <summary>The most connections of a silo, unless its connection string says otherwise. PostgreSQL allows 100 by default.</summary>
@@ -77,21 +77,28 @@ public sealed class ChainStorage : IAsyncDisposable
     /// <summary>
     /// Opens a PostgreSQL database, and tells <paramref name="onWait"/> in a line for whom the update of its schema waits.
     /// </summary>
+    public static Task<ChainStorage> OpenPostgreSql(
+        string connectionString, Action<Hash256>? checkGenesis, Action<string>? onWait, CancellationToken cancellation) =>
+        OpenPostgreSql(connectionString, checkGenesis, onWait, Compaction.IfEmpty, cancellation);
+
+    /// <summary>Opens a PostgreSQL database, and rewrites its outputs and history first if <paramref name="compaction"/> says so.</summary>
     public static async Task<ChainStorage> OpenPostgreSql(
-        string connectionString, Action<Hash256>? checkGenesis, Action<string>? onWait, CancellationToken cancellation)
+        string connectionString, Action<Hash256>? checkGenesis, Action<string>? onWait, Compaction compaction, CancellationToken cancellation)
     {
         var settings = TryParse(connectionString) ?? throw new StorageException(
             "the PostgreSQL connection string cannot be read: it has the form Host=...;Port=...;Database=...;Username=...;Password=...");
         if (settings.Host is null || settings.Host.Split(',').Any(string.IsNullOrWhiteSpace))
             throw new StorageException("the PostgreSQL connection string lacks a host: it has the form Host=...;Database=...;Username=...");
         var source = Connect(settings);
-        var store = new PostgreSqlChainStore(source);
         try
         {
             await source.Start();
             await Check(source, SqlDialect.PostgreSql, checkGenesis, cancellation);
+            if (compaction == Compaction.Now) await PostgreSqlCompaction.RequireNoSilos(source, cancellation);
             await new SchemaMigration(SqlDialect.PostgreSql, "chain") { OnWait = onWait }.Apply(source, cancellation);
             await new SchemaMigration(SqlDialect.PostgreSql, "orleans") { OnWait = onWait }.Apply(source, cancellation);
+            var layout = await PostgreSqlCompaction.Apply(source, compaction, onWait, cancellation);
+            return new ChainStorage(new PostgreSqlChainStore(source, layout), source, PostgreSqlInvariant, source);
         }
         catch (Exception e)
         {
@@ -102,8 +109,6 @@ public sealed class ChainStorage : IAsyncDisposable
                 throw new StorageException($"PostgreSQL at {source.Names} cannot be reached: {PostgreSqlFailure.Reason(e)}", e);
             throw;
         }
-
-        return new ChainStorage(store, source, PostgreSqlInvariant, source);
     }
 
     /// <summary>

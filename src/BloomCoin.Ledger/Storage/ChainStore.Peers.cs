@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Peering.Addresses;
 using BloomCoin.Peering.Protocol;
 using static BloomCoin.Ledger.Storage.StoredRows;
@@ -98,9 +99,7 @@ internal abstract partial class ChainStore : IMempoolStore, IWriterStore, IReput
 
     public Task Change(WriterEpoch writer, MempoolChange change, CancellationToken cancellation = default) => Write(writer,
     [
-        .. change.Added.Select(added => new Statement(InsertTransaction, ("@txid", added.Id.ToArray()), ("@received", added.Received.ToUnixTimeMilliseconds()),
-            ("@local", added.IsLocal), ("@bytes", added.Bytes.ToArray()))),
-        .. change.Removed.Select(txid => new Statement(DeleteTransaction, ("@txid", txid.ToArray()))),
+        .. ChangesOf(change.Added, change.Removed),
         .. change.Returned.Select(hash => new Statement(DeleteUndone, ("@hash", hash.ToArray()))),
     ], cancellation);
 
@@ -144,6 +143,14 @@ internal abstract partial class ChainStore : IMempoolStore, IWriterStore, IReput
 
     public Task Change(WriterEpoch writer, IReadOnlyList<(NetworkAddress Address, KnownAddress? Known)> changes, CancellationToken cancellation = default) =>
         Write(writer, [.. changes.OrderBy(change => change.Known is not null).Select(change => ChangeOf(change.Address, change.Known))], cancellation);
+
+    /// <summary>Returns the statements that add transactions to the mempool and remove others.</summary>
+    protected virtual IEnumerable<Statement> ChangesOf(IReadOnlyList<KeptTransaction> added, IReadOnlyList<Hash256> removed) =>
+    [
+        .. added.Select(kept => new Statement(InsertTransaction, ("@txid", kept.Id.ToArray()),
+            ("@received", kept.Received.ToUnixTimeMilliseconds()), ("@local", kept.IsLocal), ("@bytes", kept.Bytes.ToArray()))),
+        .. removed.Select(txid => new Statement(DeleteTransaction, ("@txid", txid.ToArray()))),
+    ];
 
     /// <summary>Runs statements in one transaction.</summary>
     /// <param name="writer">The epoch of the caller; null if the data can have several writers.</param>

@@ -110,29 +110,6 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
         """;
 
     /// <summary>
-    /// The balance of an address, from its last row in the history, and the sum of the coinbase outputs that the next block may not spend. Returns no row
-    /// if the history does not reach the tip, or if its last row still lacks the balance.
-    /// </summary>
-    private const string SelectBalance = """
-        SELECT t.hash, t.height, t.work, latest.balance, latest.outputs, (
-            SELECT CAST(coalesce(sum(received), 0) AS bigint) FROM history
-            WHERE address = @address AND height > t.height + 1 - @maturity AND height > 0 AND position = 0)
-        FROM tip t LEFT JOIN (
-            SELECT height, balance, outputs FROM history WHERE address = @address ORDER BY height DESC, position DESC LIMIT 1) latest ON true
-        WHERE t.indexed = t.hash AND (latest.height IS NULL OR latest.balance IS NOT NULL)
-        """;
-
-    /// <summary>
-    /// Number and sum of an address's unspent outputs, and the sum of those that coinbases above @mature created. Reads all of them. Sums the upper and the
-    /// lower 32 bits of the amounts separately, because the whole can exceed 63 bits.
-    /// </summary>
-    private const string SumBalance = """
-        SELECT count(*), CAST(coalesce(sum(amount >> 32), 0) AS bigint), CAST(coalesce(sum(amount & 4294967295), 0) AS bigint),
-               CAST(coalesce(sum(CASE WHEN is_coinbase AND height > @mature THEN amount END), 0) AS bigint)
-        FROM coin WHERE address = @address AND spent_height IS NULL
-        """;
-
-    /// <summary>
     /// Sum and number of all unspent outputs, from the last row of the history. Returns no row if the history does not reach the tip, or if that row still
     /// lacks them.
     /// </summary>
@@ -148,19 +125,6 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
     private const string SumSupply = """
         SELECT count(*), CAST(coalesce(sum(amount >> 32), 0) AS bigint), CAST(coalesce(sum(amount & 4294967295), 0) AS bigint)
         FROM coin WHERE spent_height IS NULL
-        """;
-
-    /// <summary>Who is on the other side of a transaction of an address: the payees if the address pays, otherwise the payers.</summary>
-    private const string OtherSide = """
-        SELECT o.address FROM history o WHERE o.height = y.height AND o.position = y.position AND (o.sent > 0) <> (y.sent > 0) AND o.received + o.sent > 0
-        """;
-
-    /// <summary>One page of the transactions of an address.</summary>
-    private const string SelectHistory = $"""
-        SELECT y.height, y.position, y.txid, y.received, y.sent, h.bytes, y.balance, ({OtherSide} ORDER BY o.address LIMIT 1), ({OtherSide} LIMIT 1 OFFSET 1) IS NOT NULL
-        FROM history y JOIN best_chain c ON c.height = y.height JOIN header h ON h.id = c.header_id
-        WHERE y.address = @address AND (y.height, y.position) < (@height, @position)
-        ORDER BY y.height DESC, y.position DESC LIMIT @count
         """;
 
     /// <summary>
@@ -270,12 +234,12 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
         }, ("@txid", txid.ToArray())), cancellation);
 
     public async Task<AddressBalance> ReadBalance(Hash256 address, CancellationToken cancellation = default) =>
-        await Read(db => db.First(SelectBalance, BalanceOf, ("@address", address.ToArray()), ("@maturity", Constants.CoinbaseMaturity)), cancellation)
+        await Read(db => db.First(Ledger.SelectBalance, BalanceOf, ("@address", address.ToArray()), ("@maturity", Constants.CoinbaseMaturity)), cancellation)
         ?? await Sum(async db =>
         {
             var tip = await db.First(SelectTip, TipOf);
             var mature = (tip?.Height ?? 0) + 1 - Constants.CoinbaseMaturity;   // the newest coinbase that the next block may spend (rule 6)
-            return (await db.First(SumBalance, row => BalanceOf(row, tip), ("@address", address.ToArray()), ("@mature", mature)))!;
+            return (await db.First(Ledger.SumBalance, row => BalanceOf(row, tip), ("@address", address.ToArray()), ("@mature", mature)))!;
         }, cancellation);
 
     public async Task<Supply> ReadSupply(CancellationToken cancellation = default) =>
@@ -296,7 +260,7 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
             ("@txid", after?.Output.TxId.ToArray() ?? []), ("@position", after?.Output.Index ?? 0L), ("@count", count)), cancellation);
 
     public Task<AddressPayments> ReadHistory(Hash256 address, TransactionPlace? before, int count, CancellationToken cancellation = default) =>
-        ReadSnapshot(async db => new AddressPayments((await ReachOf(db)).Height, [.. await db.All(SelectHistory, HistoryOf,
+        ReadSnapshot(async db => new AddressPayments((await ReachOf(db)).Height, [.. await db.All(Ledger.SelectHistory, HistoryOf,
             ("@address", address.ToArray()), ("@height", before?.Height ?? int.MaxValue), ("@position", before?.Position ?? 0), ("@count", count))]), cancellation);
 
     public abstract Task<IReadOnlyList<BlockPayment>> ReadPayments(int start, int count, int perBlock, CancellationToken cancellation = default);
@@ -439,12 +403,3 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
         return height == reach.Tip;
     }
 }
-
-/// <summary>The statements that depend on how a database stores outputs and history.</summary>
-/// <param name="SelectUnspent">One page of an address's unspent outputs.</param>
-/// <param name="SelectLargest">The same, largest first.</param>
-/// <param name="SelectHolder">
-/// The header, body and height of the block that contains a transaction, and its position there if the history has it.
-/// </param>
-/// <param name="CutHistory">Removes the blocks above a height from the history.</param>
-internal sealed record LedgerStatements(string SelectUnspent, string SelectLargest, string SelectHolder, string CutHistory);

@@ -14,7 +14,7 @@ namespace BloomCoin.Ledger.Storage;
 /// the next row id is always the highest plus one, and a block that was not found stays absent. READ COMMITTED is enough, because
 /// PostgreSQL compares the row again after it has waited for the lock.
 /// </remarks>
-internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : ChainStore
+internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, PostgreSqlLayout layout) : ChainStore
 {
     private const string SelectBestHeights = """
         SELECT coalesce(c.height, -1)
@@ -61,14 +61,8 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
 
     private const string SelectAncestorOutlines = Ancestors + ", h AS (SELECT id, bytes, -n AS position FROM branch) " + Outlines;
 
-    private const string SelectCoins = """
-        SELECT c.amount, c.address, c.height, c.is_coinbase, c.spent_height
-        FROM unnest(@txids, @positions) WITH ORDINALITY AS a (txid, position, ordinal)
-        LEFT JOIN coin c ON c.txid = a.txid AND c.position = a.position
-        ORDER BY a.ordinal
-        """;
-
-    private const string SelectPayments = """
+    private const string SelectPayments = $"""
+        {PostgreSqlLayout.UseIndexes};
         SELECT y.height, y.txid, y.address, y.received, h.bytes
         FROM best_chain c JOIN header h ON h.id = c.header_id
         CROSS JOIN LATERAL (
@@ -102,65 +96,17 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
     private const string InsertBodies = "INSERT INTO body (header_id, bytes) SELECT * FROM unnest(@ids, @bodies)";
     private const string InsertBest = "INSERT INTO best_chain (height, header_id) SELECT * FROM unnest(@heights, @ids)";
 
-    private const string InsertCoins = """
-        INSERT INTO coin (txid, position, amount, address, height, is_coinbase, spent_height)
-        SELECT * FROM unnest(@txids, @positions, @amounts, @addresses, @heights, @coinbases, @spent)
+    /// <summary>Removes the rows of the history that are written again, because an older version has left out their balances.</summary>
+    private const string DeleteHistory = "DELETE FROM history WHERE height >= @first AND height <= @last";
+
+    private const string InsertTransactions = """
+        INSERT INTO mempool (txid, received, is_local, bytes) SELECT * FROM unnest(@txids, @received, @local, @bytes)
+        ON CONFLICT (txid) DO NOTHING
         """;
 
-    private const string SpendCoins = """
-        UPDATE coin c SET spent_height = s.height
-        FROM unnest(@txids, @positions, @heights) AS s (txid, position, height)
-        WHERE c.txid = s.txid AND c.position = s.position AND c.spent_height IS NULL
-        """;
+    private const string DeleteTransactions = "DELETE FROM mempool WHERE txid = ANY (@txids)";
 
-    private const string InsertHistory = """
-        INSERT INTO history (height, position, address, txid, received, sent, balance, outputs, supply, supply_outputs)
-        SELECT * FROM unnest(@heights, @positions, @addresses, @txids, @received, @sent, @balances, @outputs, @supplies, @supplyoutputs)
-        """;
-
-    /// <summary>Adds rows, or the balances to rows of an older version. The check for older rows costs time, so new blocks do without it.</summary>
-    private const string UpsertHistory = InsertHistory + """
-
-        ON CONFLICT (height, position, address) DO UPDATE SET
-            balance = excluded.balance, outputs = excluded.outputs, supply = excluded.supply, supply_outputs = excluded.supply_outputs
-        """;
-
-    /// <summary>Some outputs, each with its number in the list, and the balances at a height of their owners and of other addresses.</summary>
-    private const string SelectBefore = """
-        WITH spent AS MATERIALIZED (
-            SELECT s.number, c.address, c.amount
-            FROM unnest(@txids, @positions) WITH ORDINALITY AS s (txid, position, number) JOIN coin c ON c.txid = s.txid AND c.position = s.position)
-        SELECT address, CAST(number AS integer), amount, NULL, NULL FROM spent
-        UNION ALL
-        SELECT a.address, NULL, NULL, latest.balance, latest.outputs
-        FROM (SELECT unnest(@addresses) AS address UNION SELECT address FROM spent) AS a
-        CROSS JOIN LATERAL (
-            SELECT balance, outputs FROM history
-            WHERE address = a.address AND height <= @height ORDER BY height DESC, position DESC LIMIT 1) AS latest
-        """;
-
-    private const string SelectUnspent = """
-        SELECT txid, position, amount, height, is_coinbase FROM coin
-        WHERE address = @address AND spent_height IS NULL AND (txid, position) > (@txid, @position)
-        ORDER BY txid, position LIMIT @count
-        """;
-
-    private const string SelectLargest = """
-        SELECT txid, position, amount, height, is_coinbase FROM coin
-        WHERE address = @address AND spent_height IS NULL AND (amount, txid, position) < (@amount, @txid, @position)
-        ORDER BY amount DESC, txid DESC, position DESC LIMIT @count
-        """;
-
-    private const string SelectHolder = """
-        SELECT h.bytes, b.bytes, c.height, (
-            SELECT position FROM history y WHERE y.address = c.address AND y.height = c.height AND y.txid = c.txid LIMIT 1)
-        FROM coin c JOIN best_chain p ON p.height = c.height JOIN header h ON h.id = p.header_id JOIN body b ON b.header_id = h.id
-        WHERE c.txid = @txid AND c.position = 0
-        """;
-
-    private const string CutHistory = "DELETE FROM history WHERE height > @height";
-
-    protected override LedgerStatements Ledger { get; } = new(SelectUnspent, SelectLargest, SelectHolder, CutHistory);
+    protected override LedgerStatements Ledger => layout;
 
     public override Task<int[]> Locate(IReadOnlyList<Hash256> hashes, CancellationToken cancellation = default) =>
         Read(async db => (await db.All(SelectBestHeights, row => row.GetInt32(0), ("hashes", Bytes(hashes)))).ToArray(), cancellation);
@@ -175,7 +121,7 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
         Read(db => db.All(SelectAncestorOutlines, OutlineOf, ("hash", hash.ToArray()), ("count", count), ("length", OutlineLength)), cancellation);
 
     public override Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default) => Read(
-        db => db.All(SelectCoins, row => row.IsDBNull(0) ? (StoredCoin?)null : CoinOf(row), ("txids", Txids(outputs)), ("positions", Positions(outputs))), cancellation);
+        db => db.All(layout.SelectCoins, row => row.IsDBNull(0) ? (StoredCoin?)null : CoinOf(row), ("txids", Txids(outputs)), ("positions", Positions(outputs))), cancellation);
 
     public override Task<IReadOnlyList<BlockPayment>> ReadPayments(int start, int count, int perBlock, CancellationToken cancellation = default) =>
         Read(db => db.All(SelectPayments, PaymentOf, ("start", start), ("end", start + count), ("perblock", perBlock)), cancellation);
@@ -224,7 +170,7 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
 
     protected override Task<bool> WriteBlocks(Func<StoreSession, Task<bool>> write, CancellationToken cancellation) => Transact(async db =>
     {
-        await db.Execute(LockTip);
+        await db.Execute(LockTip + "; " + PostgreSqlLayout.UseIndexes);
         return await write(db);
     }, cancellation);
 
@@ -247,6 +193,22 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
         }
     }, cancellation);
 
+    protected override IEnumerable<Statement> ChangesOf(IReadOnlyList<KeptTransaction> added, IReadOnlyList<Hash256> removed)
+    {
+        if (added.Count > 0)
+        {
+            yield return new(InsertTransactions,
+                ("txids", added.Select(kept => kept.Id.ToArray()).ToArray()),
+                ("received", added.Select(kept => kept.Received.ToUnixTimeMilliseconds()).ToArray()),
+                ("local", added.Select(kept => kept.IsLocal).ToArray()),
+                ("bytes", added.Select(kept => kept.Bytes).ToArray()));
+        }
+
+        if (removed.Count == 0) yield break;
+        yield return new(PostgreSqlLayout.UseIndexes);
+        yield return new(DeleteTransactions, ("txids", Bytes(removed)));
+    }
+
     protected override async Task Insert(StoreSession db, IReadOnlyList<StoredBlock> blocks)
     {
         await using var batch = BatchOf(db);
@@ -261,7 +223,7 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
     }
 
     protected override Task UndoCoins(StoreSession db, int height) =>
-        db.Execute("UPDATE coin SET spent_height = NULL WHERE spent_height > @height; DELETE FROM coin WHERE height > @height", ("@height", height));
+        db.Execute(layout.UndoCoins, ("@height", height));
 
     protected override async Task WriteHistory(StoreSession db, HistoryChanges changes)
     {
@@ -270,7 +232,9 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
         {
             AddBefore(before, changes);
             await using var reader = await before.ExecuteReaderAsync(db.Cancellation);
-            AddHistory(batch, UpsertHistory, changes.Rows(await ReadBefore(reader, changes, db.Cancellation)));
+            var rows = changes.Rows(await ReadBefore(reader, changes, db.Cancellation));
+            if (rows.Count > 0) Add(batch, DeleteHistory, ("first", rows[0].Place.Height), ("last", rows[^1].Place.Height));
+            AddHistory(batch, rows);
         }
 
         if (batch.BatchCommands.Count > 0) await batch.ExecuteNonQueryAsync(db.Cancellation);
@@ -314,17 +278,19 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
     /// trip.
     /// </summary>
     /// <returns>Null if the tip is not the expected one; the caller must not write anything then.</returns>
-    private static async Task<(List<PlacedBlock> Placed, HistoryBefore? Before)?> Place(
+    private async Task<(List<PlacedBlock> Placed, HistoryBefore? Before)?> Place(
         StoreSession db, IReadOnlyList<StoredBlock> blocks, NpgsqlBatchCommand[] moves, HistoryChanges? history)
     {
         await using var batch = BatchOf(db);
         foreach (var move in moves) batch.BatchCommands.Add(move);
+        Add(batch, PostgreSqlLayout.UseIndexes);
         Add(batch, FindRows, ("hashes", Bytes(Placement.HashesToFind(blocks))));
         Add(batch, LastRow);
         if (history is not null) AddBefore(batch, history);
 
-        // The reader skips statements without a result set, so it starts with the result of FindRows, not of the moves.
+        // The reader skips statements without a result set, such as the moves.
         await using var reader = await batch.ExecuteReaderAsync(db.Cancellation);
+        await reader.NextResultAsync(db.Cancellation);
         var rows = new Dictionary<Hash256, HeaderRow>();
         while (await reader.ReadAsync(db.Cancellation)) rows.Add(StoredRows.HashOf(reader, 0), new HeaderRow(reader.GetInt64(1), reader.GetInt32(2)));
         await reader.NextResultAsync(db.Cancellation);
@@ -354,38 +320,41 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
     }
 
     /// <summary>Adds the changes of the outputs and rows of the history to a batch and runs it.</summary>
-    private static async Task WriteCoins(NpgsqlBatch batch, CoinChanges changes, List<HistoryRow> history, CancellationToken cancellation)
+    private async Task WriteCoins(NpgsqlBatch batch, CoinChanges changes, List<HistoryRow> history, CancellationToken cancellation)
     {
         if (changes.Made.Count > 0) AddMade(batch, changes.Made);
         var outputs = changes.Spent.Select(spent => spent.Output).ToList();
-        var spend = outputs.Count == 0 ? null : Add(batch, SpendCoins,
+        var spend = outputs.Count == 0 ? null : Add(batch, layout.SpendCoins,
             ("txids", Txids(outputs)), ("positions", Positions(outputs)), ("heights", changes.Spent.Select(spent => spent.Height).ToArray()));
-        AddHistory(batch, InsertHistory, history);
+        AddHistory(batch, history);
         if (batch.BatchCommands.Count == 0) return;
 
         await batch.ExecuteNonQueryAsync(cancellation);
         if (spend is not null && spend.RecordsAffected != outputs.Count) throw CoinChanges.NotUnspent(outputs.Count, spend.RecordsAffected);
     }
 
-    private static void AddMade(NpgsqlBatch batch, IReadOnlyDictionary<OutPoint, StoredCoin> made)
+    private void AddMade(NpgsqlBatch batch, IReadOnlyDictionary<OutPoint, StoredCoin> made)
     {
         var outputs = made.Keys.ToList();
         var coins = made.Values.ToList();
-        Add(batch, InsertCoins,
+        (string, object?)[] columns =
+        [
             ("txids", Txids(outputs)),
             ("positions", Positions(outputs)),
             ("amounts", coins.ConvertAll(one => (long)one.Coin.Amount)),
             ("addresses", coins.ConvertAll(one => one.Coin.Address.ToArray())),
             ("heights", coins.ConvertAll(one => one.Coin.Height)),
             ("coinbases", coins.ConvertAll(one => one.Coin.IsCoinbase)),
-            ("spent", coins.ConvertAll(one => one.SpentHeight)));
+            ("spent", coins.ConvertAll(one => one.SpentHeight)),
+        ];
+        foreach (var statement in layout.InsertCoins) Add(batch, statement, columns);
     }
 
     /// <summary>Adds the queries whose results <see cref="ReadBefore"/> reads.</summary>
-    private static void AddBefore(NpgsqlBatch batch, HistoryChanges changes)
+    private void AddBefore(NpgsqlBatch batch, HistoryChanges changes)
     {
         Add(batch, SelectSupplyAt, ("height", changes.Before));
-        Add(batch, SelectBefore,
+        Add(batch, layout.SelectBefore,
             ("txids", Txids(changes.Spent)), ("positions", Positions(changes.Spent)), ("addresses", Bytes([.. changes.Payees])), ("height", changes.Before));
     }
 
@@ -405,10 +374,10 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source) : Cha
         return new HistoryBefore(supply, spent, balances);
     }
 
-    private static void AddHistory(NpgsqlBatch batch, string sql, List<HistoryRow> rows)
+    private void AddHistory(NpgsqlBatch batch, List<HistoryRow> rows)
     {
         if (rows.Count == 0) return;
-        Add(batch, sql,
+        Add(batch, layout.InsertHistory,
             ("heights", rows.ConvertAll(row => row.Place.Height)),
             ("positions", rows.ConvertAll(row => row.Place.Position)),
             ("addresses", rows.ConvertAll(row => row.Address.ToArray())),

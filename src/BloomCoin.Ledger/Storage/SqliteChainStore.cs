@@ -74,6 +74,9 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
 
     private const int Busy = 5, Locked = 6;   // https://www.sqlite.org/rescode.html
 
+    internal static readonly LedgerStatements Statements =
+        new() { SelectUnspent = SelectUnspent, SelectLargest = SelectLargest, SelectHolder = SelectHolder, CutHistory = CutHistory };
+
     /// <summary>How long a probe waits for another write.</summary>
     private static readonly TimeSpan UsualWrite = TimeSpan.FromSeconds(1);
 
@@ -89,7 +92,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
     /// <summary>The file of the waiting transactions. A probe fails when it is lost.</summary>
     public SqliteDataSource? MempoolFile { get; init; }
 
-    protected override LedgerStatements Ledger { get; } = new(SelectUnspent, SelectLargest, SelectHolder, CutHistory);
+    protected override LedgerStatements Ledger => Statements;
 
     public override Task<int[]> Locate(IReadOnlyList<Hash256> hashes, CancellationToken cancellation = default) => Read(db =>
     {

@@ -41,6 +41,7 @@ internal sealed class StoreSession(DbConnection connection, CancellationToken ca
     {
         await using var command = Command(sql, parameters);
         await using var reader = await command.ExecuteReaderAsync(cancellation);
+        if (reader.FieldCount == 0) await reader.NextResultAsync(cancellation);   // settings have preceded the query
         while (await reader.ReadAsync(cancellation)) yield return read(reader);
     }
 

@@ -12,7 +12,8 @@ namespace BloomCoin.Node.Hosting;
 internal static class NodeStorage
 {
     /// <exception cref="StartupException">The store cannot be used. The message says why.</exception>
-    public static async Task<ChainStorage> Open(IConfiguration configuration, ChainParameters parameters, CancellationToken cancellation)
+    public static async Task<ChainStorage> Open(
+        IConfiguration configuration, ChainParameters parameters, CancellationToken cancellation, Compaction compaction = Compaction.IfEmpty)
     {
         var node = configuration.Bind<NodeOptions>(NodeOptions.Section);
         var options = configuration.Bind<StorageOptions>(StorageOptions.Section);
@@ -21,7 +22,7 @@ internal static class NodeStorage
         {
             storage = options.Provider == StorageProvider.Sqlite
                 ? await ChainStorage.OpenSqlite(await FolderOf(parameters, node, cancellation), Check, cancellation)
-                : await ChainStorage.OpenPostgreSql(options.ConnectionString!, Check, Console.Error.WriteLine, cancellation);
+                : await ChainStorage.OpenPostgreSql(options.ConnectionString!, Check, Console.Error.WriteLine, compaction, cancellation);
             await GenesisBlock.Plant(storage.Chain, parameters, cancellation);
             if (options.Provider == StorageProvider.Sqlite)
                 await LocalMembership.Clear(storage.Orleans, configuration.Bind<ClusterOptions>(ClusterOptions.Section).Id, cancellation);

@@ -113,7 +113,7 @@ internal static class DiskBenchmark
                 cpu += Environment.CpuUsage.TotalTime - start;
 
                 // In place of autovacuum, which would make the sizes depend on the speed of the machine.
-                if (database is not null) await Read(beside, "VACUUM coin");
+                if (database is not null) await Read(beside, "VACUUM output");
             }
 
             var answers = asked is { } address ? await Ask(storage, address) : "";

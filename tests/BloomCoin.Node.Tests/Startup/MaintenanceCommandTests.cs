@@ -1,8 +1,11 @@
+using BloomCoin.Chain;
+using BloomCoin.Ledger.Blocks;
+using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Tests.Processes;
 
 namespace BloomCoin.Node.Tests.Startup;
 
-/// <summary>The commands --health, --migrate, --version and --help.</summary>
+/// <summary>The commands --health, --migrate, --compact, --version and --help.</summary>
 public sealed class MaintenanceCommandTests(PostgreSqlServer server)
 {
     [Fact]
@@ -37,6 +40,24 @@ public sealed class MaintenanceCommandTests(PostgreSqlServer server)
             Assert.Equal((0, "the schema of the store is up to date"), await Run(["--migrate", .. store.Arguments, "--Bloom:Network=mainnet"]));
         await using var storage = await store.Open();
         Assert.Equal(0, (await storage.Chain.ReadTip())!.Height);
+    }
+
+    [Fact]
+    public async Task Compact_keeps_the_chain_and_needs_postgresql_without_silos()
+    {
+        var database = await server.CreateDatabase();
+        using var store = NodeStore.PostgreSql(database);
+        string[] arguments = ["--compact", .. store.Arguments, "--Bloom:Network=mainnet"];
+        await using (var silo = await ChainStorage.OpenPostgreSql(database, null, null, Compaction.Never, default))
+        {
+            await GenesisBlock.Plant(silo.Chain, ChainParameters.Mainnet, default);
+            Assert.Equal((2, "stop all silos first: some are connected to the database, from 127.0.0.1"), await Run(arguments));
+        }
+
+        Assert.Equal((0, "the database is compact"), await Run(arguments));
+        await using var storage = await store.Open();
+        Assert.Equal(ChainParameters.Mainnet.GenesisHash, (await storage.Chain.ReadTip())!.Hash);
+        Assert.Equal((2, "--compact is for PostgreSQL; this node keeps its data in SQLite, which needs no such step"), await Run("--compact"));
     }
 
     [Fact]

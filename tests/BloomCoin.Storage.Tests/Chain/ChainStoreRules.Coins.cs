@@ -85,6 +85,20 @@ public abstract partial class ChainStoreRules
         await CoinModel.Check(Coins, chain);
     }
 
+    [Theory, InlineData(1u), InlineData(1u << 20), InlineData(uint.MaxValue - 1)]   // outputs are numbered across transactions
+    public async Task A_position_beyond_the_outputs_of_a_transaction_is_not_that_of_another_one(uint position)
+    {
+        var chain = TestChain.New(1);
+        while (chain.Count < 4) chain.Add(TestChain.Pay(chain[^1], chain[0].Hash));
+        await Fill(chain);
+        var beyond = new OutPoint(chain[1].Block.Transactions[0].Id, position);
+
+        Assert.Equal([null], await Coins.ReadCoins([beyond]));
+        var theft = TestChain.Pay(chain[^1], default, Transaction.Create([new(beyond, default)], [new(1, default)]));
+        await Assert.ThrowsAsync<ChainStoreException>(() => Store.Append(TestChain.Tip(chain[^1]), [theft]));
+        await CoinModel.Check(Coins, chain);
+    }
+
     [Fact]   // rule 6: a coinbase output is spendable at least 7 blocks after its own
     public async Task A_balance_shows_what_the_next_block_may_not_spend_yet()
     {

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using BloomCoin.Testing;
 using Npgsql;
 
@@ -5,29 +6,36 @@ using Npgsql;
 
 namespace BloomCoin.Storage.Tests.Chain;
 
-/// <summary>Runs the rules on PostgreSQL.</summary>
+/// <summary>Runs the rules on PostgreSQL, in the layout of a new database.</summary>
 [Trait("Needs", "Processes")]
-public sealed class PostgreSqlChainStoreTests(PostgreSqlServer server) : ChainStoreRules
+public class PostgreSqlChainStoreTests(PostgreSqlServer server) : ChainStoreRules
 {
-    /// <summary>An empty database with the schema. Copying it takes less time than to run the scripts again for each test.</summary>
-    private static Task<string>? _schema;
+    /// <summary>An empty database in each layout. Copying it takes less time than to run the scripts again for each test.</summary>
+    private static readonly ConcurrentDictionary<Compaction, Task<string>> Schemas = new();
 
     private string _connectionString = "";
 
-    protected override async Task CreateEmpty() => _connectionString = await server.CopyDatabase(await (_schema ??= CreateSchema()));
+    protected virtual Compaction Compaction => Compaction.IfEmpty;
 
-    protected override Task<ChainStorage> Open() => ChainStorage.OpenPostgreSql(_connectionString);
+    protected override string History => Compaction == Compaction.Never ? "history" : "entry";
+
+    private PostgreSqlLayout Layout => Compaction == Compaction.Never ? PostgreSqlLayout.Plain : PostgreSqlLayout.Compact;
+
+    protected override async Task CreateEmpty() =>
+        _connectionString = await server.CopyDatabase(await Schemas.GetOrAdd(Compaction, _ => CreateSchema()));
+
+    protected override Task<ChainStorage> Open() => ChainStorage.OpenPostgreSql(_connectionString, null, null, Compaction, default);
 
     protected override (IChainStore Store, IAsyncDisposable Connections) OpenBeside()
     {
         var source = new PostgreSqlHosts(new NpgsqlConnectionStringBuilder(_connectionString));
-        return (new PostgreSqlChainStore(source), source);
+        return (new PostgreSqlChainStore(source, Layout), source);
     }
 
     private async Task<string> CreateSchema()
     {
         var database = await server.CreateDatabase();
-        await using (await ChainStorage.OpenPostgreSql(database)) return database;
+        await using (await ChainStorage.OpenPostgreSql(database, null, null, Compaction, default)) return database;
     }
 
     /// <remarks>A server process reports its statistics when it is idle, so all statements use the same one.</remarks>
@@ -35,7 +43,7 @@ public sealed class PostgreSqlChainStoreTests(PostgreSqlServer server) : ChainSt
     {
         await using var source = new PostgreSqlHosts(new NpgsqlConnectionStringBuilder(_connectionString) { MaxPoolSize = 1 });
         var before = await CountRows(source);
-        await question(new PostgreSqlChainStore(source));
+        await question(new PostgreSqlChainStore(source, Layout));
         return await CountRows(source) - before;
     }
 
@@ -47,4 +55,10 @@ public sealed class PostgreSqlChainStoreTests(PostgreSqlServer server) : ChainSt
             """);
         return (long)(await count.ExecuteScalarAsync())!;
     }
+}
+
+/// <summary>Runs the rules on a database of an earlier version that was not compacted.</summary>
+public sealed class PlainPostgreSqlChainStoreTests(PostgreSqlServer server) : PostgreSqlChainStoreTests(server)
+{
+    protected override Compaction Compaction => Compaction.Never;
 }

@@ -11,13 +11,15 @@ namespace BloomCoin.Storage.Tests.Chain;
 public sealed partial class QueryPlanTests : IAsyncLifetime
 {
     /// <summary>Exceptions: a query for operators, and fragments of other statements.</summary>
-    private static readonly string[] Excused = ["SumSupply", "Branch", "Ancestors", "OtherSide", "IsOutput", "After"];
+    private static readonly string[] Excused = ["SumSupply", "Branch", "Ancestors", "IsOutput", "After"];
 
     private static readonly Dictionary<string, string> Statements =
         new[] { typeof(ChainStore), typeof(SqliteChainStore), typeof(SqliteLedger), typeof(PackedBodies) }
         .SelectMany(type => type.GetFields(BindingFlags.Static | BindingFlags.NonPublic))
         .Where(field => field.IsLiteral && field.FieldType == typeof(string))
-        .ToDictionary(field => field.Name, field => (string)field.GetRawConstantValue()!, StringComparer.Ordinal);
+        .Select(field => (field.Name, field.GetRawConstantValue()))
+        .Union(typeof(LedgerStatements).GetProperties().Select(one => (one.Name, one.GetValue(SqliteChainStore.Statements))))
+        .ToDictionary(one => one.Name, one => (string)one.Item2!, StringComparer.Ordinal);
 
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-plans-");
     private SqliteDataSource _source = null!;

@@ -10,10 +10,10 @@ namespace BloomCoin.Storage.Tests.Faults;
 public sealed partial class BusyDatabaseTests(PostgreSqlServer server)
 {
     private static readonly SchemaScript Script =
-        new("next", 1, "001_next.sql", "ALTER TABLE history ADD COLUMN note text; CREATE INDEX coin_next ON coin (amount)");
+        new("next", 1, "001_next.sql", "ALTER TABLE entry ADD COLUMN note text; CREATE INDEX output_next ON output (amount)");
 
     [Theory]
-    [InlineData("LOCK TABLE history IN ACCESS SHARE MODE", "a session that has locked a table")]   // as pg_dump does
+    [InlineData("LOCK TABLE entry IN ACCESS SHARE MODE", "a session that has locked a table")]   // as pg_dump does
     [InlineData("SELECT pg_advisory_xact_lock(422809596781)", "another process that updates it")]
     public async Task A_migration_says_for_whom_it_waits_and_lets_blocks_be_stored_meanwhile(string statement, string whom)
     {
@@ -36,7 +36,7 @@ public sealed partial class BusyDatabaseTests(PostgreSqlServer server)
         Assert.False(applying.IsCompleted);
         await Run(other, "COMMIT");
         await applying.WaitAsync(Eventually.Limit);
-        await Run(other, "SELECT note FROM history");
+        await Run(other, "SELECT note FROM entry");
     }
 
     [Fact]
