@@ -111,7 +111,8 @@ internal sealed class MinerLoop(
         var work = await _news.Read();
         if (_run is not { } run || _isSealed || !run.Template.IsNext(work.End.Tip))
         {
-            if (_run is { IsBloomed: true }) due = Math.Min(due, _pacer.PerTick);   // it does not catch up on the time of its pause
+            // It does not catch up on the time of its pause, but on the time in which its own block was stored.
+            if (_run is { IsBloomed: true } && !_isSealed) due = Math.Min(due, _pacer.PerTick);
             run = Begin(work.End);
         }
 

@@ -4,6 +4,7 @@ using BloomCoin.Chain.Rules;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Phases.Kuramoto;
+using BloomCoin.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -167,6 +168,23 @@ public sealed class MinerLoopTests : IAsyncDisposable
         Assert.Equal(before, miner.Chain.Blocks.Count);
     }
 
+    [Fact]   // otherwise each block would come later by the time that the store takes for a full one
+    public async Task The_time_in_which_its_block_is_stored_counts_for_the_next_bloom_but_a_pause_does_not()
+    {
+        await using var miner = new SimulatedMiner(ChainParameters.Sealed(Network.Definition! with { IdleTime = 600 }));
+        miner.Run(TimeSpan.FromSeconds(100));
+        miner.Chain.Verdict = _ =>
+        {
+            miner.Time.Advance(TimeSpan.FromSeconds(0.3));
+            return null;
+        };
+
+        miner.Chain.Waiting = [miner.Chain.Payment];
+
+        await Eventually.True("it has begun the next block", () => miner.State is { Height: 2, Round: > 0 });
+        Assert.InRange(miner.State.Round, 30, 31);
+    }
+
     [Theory, InlineData(2, 2), InlineData(5, 5), InlineData(3600, 8)]
     public void A_block_carries_what_the_others_can_take_in_the_block_time(uint blockTime, int mebibytes)
     {
@@ -192,13 +210,17 @@ public sealed class MinerLoopTests : IAsyncDisposable
     private sealed class SimulatedMiner : IAsyncDisposable
     {
         private readonly CancellationTokenSource _stopping = new();
+        private readonly MinerLoop _loop;
         private readonly Task _run;
 
         public SimulatedMiner(ChainParameters network, params Hash256[] lastSealers)
         {
             (Time, Chain) = (new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(network.Genesis.Header.Timestamp)), new ScriptedChain(network, lastSealers));
-            _run = Loop(Chain, network, Time, Settings with { RoundsPerSecond = 100, GossipInterval = TimeSpan.FromHours(1) }).Run(_stopping.Token);
+            _loop = Loop(Chain, network, Time, Settings with { RoundsPerSecond = 100, GossipInterval = TimeSpan.FromHours(1) });
+            _run = _loop.Run(_stopping.Token);
         }
+
+        public MinerState State => _loop.State();
 
         public FakeTimeProvider Time { get; }
 
@@ -286,7 +308,9 @@ public sealed class MinerLoopTests : IAsyncDisposable
         public async Task<MiningWork> WaitForWork(MiningWork? known)
         {
             Questions++;
-            if (known is not null) await _changed.Task;
+
+            // A task resumes only its first caller at once, and that could be a call that the miner has dropped.
+            if (known is not null) await (_changed = new TaskCompletionSource()).Task;
             return new MiningWork(Guid.Empty, await GetEnd() with { IsSealingHeld = IsHeld }, Waiting.Length > 0);
         }
 
