@@ -47,11 +47,11 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
 
     private const string Owned = "SELECT txid, position, amount, height, is_coinbase, prefix, id FROM coin WHERE address = @address AND spent_height IS NULL";
 
-    /// <summary>Transactions whose txids begin with the same 8 bytes are in the order in which they were stored.</summary>
+    /// <summary>Transactions whose txids begin with the same 6 bytes are in the order in which they were stored.</summary>
     /// <remarks>SQLite does not search an index for a pair of values that ends in the id, so the rest of the previous page's group is a query of its own.</remarks>
     private const string SelectUnspent = $"""
-        {Owned} AND prefix = substr(@txid, 1, 8) AND id > coalesce({After}, 0) UNION ALL
-        {Owned} AND prefix > coalesce(substr(@txid, 1, 8), x'') ORDER BY prefix, id LIMIT @count
+        {Owned} AND prefix = substr(@txid, 1, 6) AND id > coalesce({After}, 0) UNION ALL
+        {Owned} AND prefix > coalesce(substr(@txid, 1, 6), x'') ORDER BY prefix, id LIMIT @count
         """;
 
     private const string SelectLargest = $"""

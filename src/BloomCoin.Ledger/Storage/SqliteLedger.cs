@@ -19,13 +19,13 @@ internal sealed class SqliteLedger(StoreSession db) : IDisposable
 
     private const string InsertOutput = """
         INSERT INTO output (position, txid, spent_height, prefix, owner_id, amount, height, is_coinbase)
-        VALUES (@position, iif(@position = 0, @txid, NULL), @spent, iif(@spent IS NULL, substr(@txid, 1, 8), NULL), @owner, @amount, @height, @coinbase)
+        VALUES (@position, iif(@position = 0, @txid, NULL), @spent, iif(@spent IS NULL, substr(@txid, 1, 6), NULL), @owner, @amount, @height, @coinbase)
         """;
 
     /// <summary>The height takes the space of the prefix, so the row stays on its page.</summary>
     private const string SpendOutput = "UPDATE output SET spent_height = @height, prefix = NULL WHERE id = @id";
 
-    private const string UnspendOutput = $"UPDATE output AS c SET spent_height = NULL, prefix = substr(@txid, 1, 8) WHERE {IsOutput}";
+    private const string UnspendOutput = $"UPDATE output AS c SET spent_height = NULL, prefix = substr(@txid, 1, 6) WHERE {IsOutput}";
 
     private const string DeleteOutputs = "DELETE FROM output WHERE id >= @first AND id < @first + @count";
 
