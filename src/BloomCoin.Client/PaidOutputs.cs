@@ -6,8 +6,11 @@ namespace BloomCoin.Client;
 /// <summary>Reads the outputs of transactions on the best chain, among which are the references of payments.</summary>
 public static class PaidOutputs
 {
-    /// <summary>The number of outputs of each transaction to read first. A payment with a reference and change has at most six.</summary>
+    /// <summary>The outputs to read of each transaction. A payment with a reference and change has at most six.</summary>
     private const int FirstStep = 8;
+
+    /// <summary>Those to read first. Most payments have fewer, and a missing output costs nearly as much as one that exists.</summary>
+    private const int Usual = 4;
 
     /// <summary>The number of outputs to read in one call.</summary>
     private const int Page = 1000;
@@ -30,7 +33,7 @@ public static class PaidOutputs
         IBloomClient node, IReadOnlyList<Hash256> txids, int most, CancellationToken cancellation = default)
     {
         var found = new List<KnownOutput>();
-        var longer = await ReadStep(txids, 0, FirstStep);
+        var longer = await ReadStep(await ReadStep(txids, 0, Usual), Usual, FirstStep - Usual);
         var omitted = longer.ToHashSet();
         foreach (var group in longer.Chunk(LongAtOnce).TakeWhile((_, index) => index == 0 || found.Count < most))
         {
