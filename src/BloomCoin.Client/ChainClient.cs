@@ -81,7 +81,7 @@ internal sealed class ChainClient(IGrainFactory grains, NodeCalls calls) : IChai
     public Task<ChainEnd> GetEnd(CancellationToken cancellation = default) => calls.Retry(() => Chain.GetEnd(), cancellation);
 
     public Task<HeaderRange> GetHeaders(int start, int count, CancellationToken cancellation = default) => calls.Retry(
-        () => grains.GetGrain<IChainSegmentGrain>(start / IChainSegmentGrain.Heights).GetHeaders(start, count), cancellation);
+        () => grains.GetChainSegment(Math.Max(0, start)).GetHeaders(start, count), cancellation);
 
     public Task<BlockAnswer> GetBlocks(IReadOnlyList<Hash256> hashes, int maxBytes, CancellationToken cancellation = default) => calls.Retry(
         () => grains.GetGrain<IBlockReaderGrain>(0).Read(BlockRequest.For(hashes, maxBytes)), cancellation);

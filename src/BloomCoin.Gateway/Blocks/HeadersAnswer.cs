@@ -16,7 +16,7 @@ internal sealed record HeadersAnswer(PeerSession Peer, NewestHeaders Newest, uin
     public static async Task<HeaderRange?> Read(PeerSession peer, NewestHeaders newest, int start, int count)
     {
         if (newest.Find(start, count) is { } cached) return cached;
-        var segment = peer.Context.Grains.GetGrain<IChainSegmentGrain>(start / IChainSegmentGrain.Heights);
+        var segment = peer.Context.Grains.GetChainSegment(start);
         var headers = await peer.Answers.Fetch(() => segment.GetHeaders(start, count));
         if (headers is { Count: <= NewestHeaders.Limit }) newest.Add(headers);   // a new gateway has had no push yet
         return headers;

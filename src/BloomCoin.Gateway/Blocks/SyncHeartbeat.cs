@@ -61,7 +61,7 @@ internal sealed class SyncHeartbeat(
 
     private async Task AnnounceMissed(KnownTip tip)
     {
-        var header = await context.Grains.GetGrain<IChainSegmentGrain>(tip.Height / IChainSegmentGrain.Heights).GetHeaders(tip.Height, 1);
+        var header = await context.Grains.GetChainSegment(tip.Height).GetHeaders(tip.Height, 1);
         if (header.Count == 1 && BlockHeader.HashOf(header[0]) == tip.Hash && context.Tip.Current == tip)
             announce(new TipNews(header, null, null));
     }
