@@ -76,6 +76,7 @@ public static class GrainsServices
             .AddSingleton<SyncMetrics>()
             .AddSingleton<AddressBookMetrics>()
             .AddSingleton<ReputationMetrics>()
+            .AddSingleton<StoredScores>()
             .AddSingleton<ScoreWriter>()
             .AddHostedService(provider => provider.GetRequiredService<ScoreWriter>())
             .AddSingleton<PhaseMetrics>()

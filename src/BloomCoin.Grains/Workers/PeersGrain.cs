@@ -1,7 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Hosting;
 using BloomCoin.Grains.Peers;
-using BloomCoin.Ledger.Storage;
 using BloomCoin.Peering;
 using Orleans.Concurrency;
 
@@ -9,13 +8,8 @@ namespace BloomCoin.Grains.Workers;
 
 /// <inheritdoc cref="IPeersGrain"/>
 [StatelessWorker]
-internal sealed class PeersGrain(GatewayClient gateways, IReputationStore store, TimeProvider time) : Grain, IPeersGrain
+internal sealed class PeersGrain(GatewayClient gateways, StoredScores stored) : Grain, IPeersGrain
 {
-    private static readonly TimeSpan ScoresLifetime = TimeSpan.FromSeconds(10);
-
-    /// <summary>The stored scores by account, and when they were read; null unless a list of many peers was sorted by them.</summary>
-    private (Dictionary<string, double> Scores, long At)? _stored;
-
     public async Task<PeerList> List(PeerOrder order, bool descending, int count)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
@@ -51,15 +45,9 @@ internal sealed class PeersGrain(GatewayClient gateways, IReputationStore store,
     /// <summary>Adds the scores that the store has. The current one of each peer would cost a call.</summary>
     private async Task<IEnumerable<PeerView>> WithStoredScores(PeerView[] peers)
     {
-        if (_stored is not { } stored || time.GetElapsedTime(stored.At) > ScoresLifetime)
-        {
-            var (rows, now) = (await ReaderQueue.AsReader(() => store.ReadScores(BanListGrain.KeptScores)), time.GetUtcNow());
-            var scores = rows.ToDictionary(row => row.Address, row => new ReputationScore(row.Score, row.At).ValueAt(now));
-            _stored = stored = (scores, time.GetTimestamp());
-        }
-
+        var scores = await stored.Read();
         return peers.Select(peer =>
-            PeerAddress.TryParseAccount(peer.Address, out var account) && stored.Scores.TryGetValue(account, out var score)
+            PeerAddress.TryParseAccount(peer.Address, out var account) && scores.TryGetValue(account, out var score)
                 ? peer with { Score = score }
                 : peer);
     }
