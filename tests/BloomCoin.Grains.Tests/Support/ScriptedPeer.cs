@@ -26,10 +26,7 @@ internal sealed class ScriptedPeer(string key, TestBranch branch)
     public Func<Block, byte[]?> ChangeBlock { get; init; } = block => block.Bytes.ToArray();
 
     /// <summary>Runs before each answer with blocks.</summary>
-    public Func<Task> BeforeBlocks { get; init; } = () => Task.CompletedTask;
-
-    /// <summary>Runs before the answer to a request for blocks, for tests that treat requests differently.</summary>
-    public Func<BlockRequest, Task> BeforeRequest { get; init; } = _ => Task.CompletedTask;
+    public Func<BlockRequest, Task> BeforeBlocks { get; init; } = _ => Task.CompletedTask;
 
     public Task<HeaderRange> Headers(int start, int count)
     {
@@ -39,8 +36,7 @@ internal sealed class ScriptedPeer(string key, TestBranch branch)
 
     public async Task<BlockBatch> Blocks(BlockRequest request)
     {
-        await BeforeBlocks();
-        await BeforeRequest(request);
+        await BeforeBlocks(request);
         var byHash = branch.Blocks.ToDictionary(block => block.Hash);
         var answer = new BlockBatchBuilder();
         for (var i = 0; i < request.Count; i++)

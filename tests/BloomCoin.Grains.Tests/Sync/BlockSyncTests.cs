@@ -31,7 +31,7 @@ public sealed class BlockSyncTests
     [Fact]   // docs/scenarios 19
     public void A_stalled_first_range_is_requested_from_another_peer_after_2_s()
     {
-        var staller = Connect(new ScriptedPeer("peer:staller", Branch) { BeforeBlocks = Never }, claims: 9_001);
+        var staller = Connect(new ScriptedPeer("peer:staller", Branch) { BeforeBlocks = _ => Never() }, claims: 9_001);
         var honest = Connect(new ScriptedPeer("peer:honest", Branch));
         _scene.Until(() => _scene.Chain.Tip.Height >= 8_000, TimeSpan.FromSeconds(4));
         _scene.UntilTip(Branch.Tip, withinSeconds: 8);   // 20 requests at once, then one every 3 s
@@ -44,7 +44,7 @@ public sealed class BlockSyncTests
     [Fact]
     public void Five_silent_peers_that_have_all_requests_in_flight_do_not_block_a_sixth_peer()
     {
-        for (var i = 0; i < 5; i++) Connect(new ScriptedPeer($"peer:staller-{i}", Branch) { BeforeBlocks = Never }, claims: 9_001);
+        for (var i = 0; i < 5; i++) Connect(new ScriptedPeer($"peer:staller-{i}", Branch) { BeforeBlocks = _ => Never() }, claims: 9_001);
         Connect(new ScriptedPeer("peer:honest", Branch));
         _scene.UntilTip(Branch.Tip, withinSeconds: 30);
     }
@@ -53,7 +53,7 @@ public sealed class BlockSyncTests
     public void The_requests_of_a_peer_that_becomes_silent_go_to_others()
     {
         var answers = 0;
-        var silent = Connect(new ScriptedPeer("peer:silent", Branch) { BeforeBlocks = () => ++answers > 2 ? Never() : Task.CompletedTask });
+        var silent = Connect(new ScriptedPeer("peer:silent", Branch) { BeforeBlocks = _ => ++answers > 2 ? Never() : Task.CompletedTask });
         Connect(new ScriptedPeer("peer:honest", Branch) { BeforeBlocks = After(1) });
         _scene.UntilTip(Branch.Tip, withinSeconds: 20);
         Assert.Equal(2 * 8, silent.Script.Delivered);
@@ -150,7 +150,7 @@ public sealed class BlockSyncTests
     public void A_branch_whose_blocks_are_never_delivered_does_not_delay_the_honest_one()
     {
         var forged = TestBranch.FromGenesis().Extend(20_000, nonce: 7);
-        var forger = Connect(new ScriptedPeer("peer:forger", forged) { BeforeBlocks = Never }, claims: 20_000);
+        var forger = Connect(new ScriptedPeer("peer:forger", forged) { BeforeBlocks = _ => Never() }, claims: 20_000);
         Connect(new ScriptedPeer("peer:honest", Branch));
         _scene.UntilTip(Branch.Tip, withinSeconds: 40);
         Assert.Equal(0, forger.Script.Delivered);
@@ -158,7 +158,7 @@ public sealed class BlockSyncTests
 
     private static Task Never() => new TaskCompletionSource().Task;
 
-    private Func<Task> After(double seconds) => () => Task.Delay(TimeSpan.FromSeconds(seconds), _scene.Time);
+    private Func<BlockRequest, Task> After(double seconds) => _ => Task.Delay(TimeSpan.FromSeconds(seconds), _scene.Time);
 
     private ScenePeer Connect(ScriptedPeer script, uint claims = 9_000) => _scene.Connect(script, claims);
 }

@@ -24,7 +24,7 @@ public sealed class LostSiloTests : IAsyncLifetime
         var peer = new ScriptedPeer("peer:staying", Branch)
         {
             // The first blocks arrive before the silo dies, the others after that, in whatever order they are asked for.
-            BeforeRequest = request => early.Contains(request[0]) ? Task.CompletedTask : HoldUntilKilled(),
+            BeforeBlocks = request => early.Contains(request[0]) ? Task.CompletedTask : HoldUntilKilled(),
         };
         await _cluster.Connect(peer, claims: 3_000);
         await ChainCluster.Await(

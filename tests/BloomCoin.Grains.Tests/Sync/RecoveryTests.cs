@@ -46,7 +46,7 @@ public sealed class RecoveryTests
         _scene.Until(() => _scene.Chain.Tip.Height > 0, TimeSpan.FromSeconds(0.5));
 
         ScenePeer Silent(string key) =>
-            _scene.Connect(new ScriptedPeer(key, Branch) { BeforeBlocks = () => new TaskCompletionSource().Task }, (uint)Branch.Height);
+            _scene.Connect(new ScriptedPeer(key, Branch) { BeforeBlocks = _ => new TaskCompletionSource().Task }, (uint)Branch.Height);
     }
 
     [Fact]
@@ -86,7 +86,7 @@ public sealed class RecoveryTests
     }
 
     private ScenePeer Connect(string key) =>
-        _scene.Connect(new ScriptedPeer(key, Branch) { BeforeBlocks = () => Task.Delay(TimeSpan.FromSeconds(1), _scene.Time) }, (uint)Branch.Height);
+        _scene.Connect(new ScriptedPeer(key, Branch) { BeforeBlocks = _ => Task.Delay(TimeSpan.FromSeconds(1), _scene.Time) }, (uint)Branch.Height);
 
     private void ExpectEachBlockOnce() => Assert.Equal(Branch.Blocks.Skip(1).Select(block => block.Hash), _scene.Chain.Appended);
 }

@@ -149,7 +149,7 @@ public sealed class SyncTests : IAsyncLifetime
         var answers = 0;
         var leaving = new ScriptedPeer("peer:leaving", branch)
         {
-            BeforeBlocks = () => ++answers > 1 ? Task.FromException(new PeerUnavailableException("gone")) : Task.CompletedTask,
+            BeforeBlocks = _ => ++answers > 1 ? Task.FromException(new PeerUnavailableException("gone")) : Task.CompletedTask,
         };
         await _cluster.Connect(leaving, claims: 1_200);
         await _cluster.AwaitIdle();
