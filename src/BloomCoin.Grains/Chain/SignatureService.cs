@@ -51,7 +51,7 @@ internal sealed record SignatureBatch(
         var (all, next) = (new List<SignatureClaim[]>(Counts.Length), 0);
         foreach (var (bytes, count) in Transactions.Split().Zip(Counts))
         {
-            if (!Transaction.TryParse(bytes, out var transaction, out var violation)) throw new ArgumentException(violation.Detail);
+            if (!Transaction.TryParse(bytes, out var transaction, out var violation)) throw new InvalidDataException(violation.Detail);
             all.Add(new SignatureClaim[count]);
             for (var i = 0; i < count; i++, next++)
                 all[^1][i] = new SignatureClaim(transaction, Inputs[next], new Hash256(Owners.AsSpan(next * Hash256.Length)));

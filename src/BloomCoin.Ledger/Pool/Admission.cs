@@ -157,8 +157,8 @@ internal sealed class Admission(ICoinStore store, ISignatureChecks signatures, V
 
     private async Task VerifySignatures(List<CandidateTransaction> open)
     {
-        var unverified = open.FindAll(one =>
-            (one.IsOpen || one.IsOrphan) && one is { IsVerified: false, Claims.Count: > 0 } && (one.IsNew || !verified.Contains(one.Transaction!)));
+        var unverified = open.FindAll(one => (one.IsOpen || one.IsOrphan) && one is { IsVerified: false, Claims.Count: > 0 }
+            && (one.IsNew || !verified.Contains(one.Transaction!)));
         if (unverified.Count == 0) return;
         var invalid = await signatures.FindInvalid(unverified.ConvertAll(one => one.Claims));
         foreach (var (index, candidate) in unverified.Index())

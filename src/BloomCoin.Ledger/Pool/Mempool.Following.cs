@@ -190,8 +190,14 @@ internal sealed partial class Mempool
 
     private void Confirm(Transaction transaction)
     {
-        if (_pool.Confirm(transaction.Id)) _decided.Enqueue(transaction.Id);
-        else foreach (var lost in transaction.Inputs.SelectMany(input => _admission.RemoveSpender(_pool, input.Spends))) _decided.Enqueue(lost.Id);
+        if (_pool.Confirm(transaction.Id))
+        {
+            _decided.Enqueue(transaction.Id);
+            return;
+        }
+
+        foreach (var lost in transaction.Inputs.SelectMany(input => _admission.RemoveSpender(_pool, input.Spends)))
+            _decided.Enqueue(lost.Id);
     }
 
     /// <summary>Deletes the next decided transactions from the store, and waits for another turn if some are left.</summary>

@@ -288,7 +288,8 @@ internal sealed partial class Mempool : IDisposable
             return;
         }
 
-        await _store.Change(_fence.Epoch, new MempoolChange(accepted.ConvertAll(one => one.ToKept()), evicted.ConvertAll(one => one.Id), []));
+        var change = new MempoolChange(accepted.ConvertAll(one => one.ToKept()), evicted.ConvertAll(one => one.Id), []);
+        await _store.Change(_fence.Epoch, change);
         if (evicted.Count > 0) _log.TransactionsEvicted(evicted.Count, _pool.Bytes);
     }
 

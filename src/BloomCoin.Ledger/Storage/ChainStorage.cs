@@ -83,7 +83,8 @@ public sealed class ChainStorage : IAsyncDisposable
 
     /// <summary>Opens a PostgreSQL database, and rewrites its outputs and history first if <paramref name="compaction"/> says so.</summary>
     public static async Task<ChainStorage> OpenPostgreSql(
-        string connectionString, Action<Hash256>? checkGenesis, Action<string>? onWait, Compaction compaction, CancellationToken cancellation)
+        string connectionString, Action<Hash256>? checkGenesis, Action<string>? onWait, Compaction compaction,
+        CancellationToken cancellation)
     {
         var settings = TryParse(connectionString) ?? throw new StorageException(
             "the PostgreSQL connection string cannot be read: it has the form Host=...;Port=...;Database=...;Username=...;Password=...");

@@ -49,7 +49,7 @@ internal class LedgerStatements(string isOwned = "address = @address", string pr
     /// <summary>The same, largest first.</summary>
     public required string SelectLargest { get; init => field = preface + value; }
 
-    /// <summary>The header, body and height of the block that contains a transaction, and its position there if the history has it.</summary>
+    /// <summary>The header, body and height of the block with a transaction, and its position there if the history has it.</summary>
     public required string SelectHolder { get; init => field = preface + value; }
 
     /// <summary>Removes the blocks above a height from the history.</summary>

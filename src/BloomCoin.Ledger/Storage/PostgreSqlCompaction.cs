@@ -16,12 +16,12 @@ public enum Compaction
 }
 
 /// <summary>Brings a database from <see cref="PostgreSqlLayout.Plain"/> to <see cref="PostgreSqlLayout.Compact"/>.</summary>
-/// <remarks>A silo reads the layout once, when it starts. One that has missed a change can store no block, because its tables are views.</remarks>
+/// <remarks>A silo reads the layout when it starts. One that has missed the change can store no block: its tables are views.</remarks>
 internal static class PostgreSqlCompaction
 {
     private const string Component = "compact";
 
-    private const string IsCompact = $"SELECT EXISTS (SELECT FROM schema_version WHERE component = '{Component}')";
+    private const string IsCompact = "SELECT to_regclass('maker') IS NOT NULL";
 
     private const string IsEmpty = "SELECT hash IS NULL FROM tip";
 
@@ -32,10 +32,10 @@ internal static class PostgreSqlCompaction
         """;
 
     /// <summary>Must run while this process has only one connection.</summary>
-    /// <exception cref="StorageException">A silo is connected.</exception>
+    /// <exception cref="StorageException">A silo is connected, and the database is not compact yet.</exception>
     public static async Task RequireNoSilos(DbDataSource source, CancellationToken cancellation)
     {
-        if (await Query(source, FindSilos, cancellation) is string silos)
+        if (await Query(source, FindSilos, cancellation) is string silos && await Query(source, IsCompact, cancellation) is false)
             throw new StorageException($"stop all silos first: some are connected to the database, from {silos}");
     }
 

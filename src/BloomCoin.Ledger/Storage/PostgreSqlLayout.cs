@@ -17,12 +17,14 @@ internal sealed class PostgreSqlLayout(string isOwned) : LedgerStatements(isOwne
             set_config('enable_sort', 'off', true), set_config('jit', 'off', true)) = ''
         """;
 
-    /// <summary>The tables of sql/postgresql/chain, which silos of all versions can write. They repeat addresses and txids in every row.</summary>
+    /// <summary>The tables of sql/postgresql/chain, which all versions can write. Every row repeats an address and a txid.</summary>
     public static readonly PostgreSqlLayout Plain = new("address = @address")
     {
         Find = "SELECT amount, address, height, is_coinbase, spent_height FROM coin WHERE txid = a.txid AND position = a.position OFFSET 0",
         InsertCoins = [$"INSERT INTO coin (txid, position, amount, address, height, is_coinbase, spent_height) SELECT * FROM {Made}"],
-        SpendCoins = $"UPDATE coin c SET spent_height = a.height FROM {Spent} WHERE c.txid = a.txid AND c.position = a.position AND {IsUnspent}",
+        SpendCoins = $"""
+            UPDATE coin c SET spent_height = a.height FROM {Spent} WHERE c.txid = a.txid AND c.position = a.position AND {IsUnspent}
+            """,
         UndoCoins = "UPDATE coin SET spent_height = NULL WHERE spent_height > @height; DELETE FROM coin WHERE height > @height",
         InsertHistory = $"""
             INSERT INTO history (height, position, address, txid, received, sent, balance, outputs, supply, supply_outputs)
@@ -101,8 +103,8 @@ internal sealed class PostgreSqlLayout(string isOwned) : LedgerStatements(isOwne
             """,
         SelectHolder = $"""
             SELECT h.bytes, b.bytes, m.height, (
-                SELECT position FROM entry y
-                WHERE y.owner_id = (SELECT owner_id FROM output WHERE id = m.id << 20) AND y.height = m.height AND y.maker_id = m.id LIMIT 1)
+                SELECT position FROM entry y WHERE y.owner_id = (SELECT owner_id FROM output WHERE id = m.id << 20)
+                    AND y.height = m.height AND y.maker_id = m.id LIMIT 1)
             FROM maker m {WithBlock} WHERE m.txid = @txid
             """,
     };
@@ -132,7 +134,8 @@ internal sealed class PostgreSqlLayout(string isOwned) : LedgerStatements(isOwne
     private const string OwnedByNumber = "owner_id = (SELECT id FROM owner WHERE address = @address)";
 
     /// <summary>The key and the id of the last output of the previous page. It has no id if its block was undone since.</summary>
-    private const string LastKey = "(SELECT sort_key_of(@txid, @position))", LastId = "(SELECT (id << 20) + @position FROM maker WHERE txid = @txid)";
+    private const string LastKey = "(SELECT sort_key_of(@txid, @position))",
+        LastId = "(SELECT (id << 20) + @position FROM maker WHERE txid = @txid)";
 
     /// <summary>Outputs with the same key are in the order in which they were stored.</summary>
     private const string SelectOwned = $"""
@@ -150,7 +153,7 @@ internal sealed class PostgreSqlLayout(string isOwned) : LedgerStatements(isOwne
         ORDER BY a.ordinal
         """;
 
-    /// <summary>Some outputs, each with its number in the list, and the balances at a height of their owners and of other addresses.</summary>
+    /// <summary>Some outputs, each with its number in the list, and the balances at a height of their owners and of others.</summary>
     public string SelectBefore => field ??= $"""
         WITH spent AS MATERIALIZED (
             SELECT a.number, c.address, c.amount

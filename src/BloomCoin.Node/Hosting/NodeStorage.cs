@@ -13,7 +13,8 @@ internal static class NodeStorage
 {
     /// <exception cref="StartupException">The store cannot be used. The message says why.</exception>
     public static async Task<ChainStorage> Open(
-        IConfiguration configuration, ChainParameters parameters, CancellationToken cancellation, Compaction compaction = Compaction.IfEmpty)
+        IConfiguration configuration, ChainParameters parameters, CancellationToken cancellation,
+        Compaction compaction = Compaction.IfEmpty)
     {
         var node = configuration.Bind<NodeOptions>(NodeOptions.Section);
         var options = configuration.Bind<StorageOptions>(StorageOptions.Section);

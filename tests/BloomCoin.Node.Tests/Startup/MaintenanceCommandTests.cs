@@ -57,7 +57,8 @@ public sealed class MaintenanceCommandTests(PostgreSqlServer server)
         Assert.Equal((0, "the database is compact"), await Run(arguments));
         await using var storage = await store.Open();
         Assert.Equal(ChainParameters.Mainnet.GenesisHash, (await storage.Chain.ReadTip())!.Hash);
-        Assert.Equal((2, "--compact is for PostgreSQL; this node keeps its data in SQLite, which needs no such step"), await Run("--compact"));
+        Assert.Equal(
+            (2, "--compact is for PostgreSQL; this node keeps its data in SQLite, which needs no such step"), await Run("--compact"));
     }
 
     [Fact]

@@ -40,12 +40,12 @@ public sealed class CompactionTests(PostgreSqlServer server) : IAsyncLifetime
         const string Rows = """
             SELECT (SELECT string_agg(concat_ws(' ', txid, position, amount, address, height, is_coinbase, spent_height), ','
                     ORDER BY txid, position) FROM coin)
-                || (SELECT string_agg(concat_ws(' ', height, position, address, txid, received, sent, balance, outputs, supply, supply_outputs),
+                || (SELECT string_agg(
+                    concat_ws(' ', height, position, address, txid, received, sent, balance, outputs, supply, supply_outputs),
                     ',' ORDER BY height, position, address) FROM history)
             """;
         var before = Assert.IsType<string>(await Run(Rows));
 
-        await Compact();
         await Compact();
 
         Assert.Equal((true, before), (await Run(IsCompact), await Run(Rows)));
@@ -97,6 +97,17 @@ public sealed class CompactionTests(PostgreSqlServer server) : IAsyncLifetime
         Assert.Equal(false, await Run(IsCompact));
     }
 
+    [Fact]
+    public async Task It_can_be_repeated_while_the_silos_run_again()
+    {
+        await Compact();
+        await using var silo = await Open(Compaction.IfEmpty);
+
+        await using var again = await Open(Compaction.Now);
+
+        await CoinModel.Check(silo.Coins, _chain);
+    }
+
     [Fact]   // it had another application name, or no connection at that moment
     public async Task A_silo_that_was_overlooked_stores_nothing()
     {
@@ -136,7 +147,8 @@ public sealed class CompactionTests(PostgreSqlServer server) : IAsyncLifetime
 
     private async Task Compact()
     {
-        const string Sessions = "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'bloomcoin'";
+        const string Sessions =
+            "SELECT count(*) FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'bloomcoin'";
         await Eventually.True("the server has ended the closed sessions", async () => await Run(Sessions) is 0L);
         await (await Open(Compaction.Now)).DisposeAsync();
     }
