@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Benchmarks.Scale;
 
@@ -19,7 +20,7 @@ internal static class BalanceBenchmark
         using var end = new CancellationTokenSource();
         List<OrdinaryPeer> peers = [.. Enumerable.Range(0, Peers).Select(number => new OrdinaryPeer(number, cluster, AnyPort))];
         var running = Task.WhenAll(peers.Select(peer => peer.Run(end.Token)));
-        await Task.Delay(TimeSpan.FromSeconds(30), TimeProvider.System);
+        await Eventually.True("the peers are connected", () => peers.Count(peer => peer.Port is not null) >= 0.99 * Peers);
         await cluster.AddGateway();
 
         Console.WriteLine("| s after the second gateway was added | peers of each gateway |");
