@@ -1,3 +1,5 @@
+using BloomCoin.Chain;
+using BloomCoin.Chain.Rules;
 using BloomCoin.Keys;
 using BloomCoin.Testing;
 
@@ -15,6 +17,9 @@ internal static class SyncBenchmark
     /// <summary>The target for a sync over TLS, as a share of the rate of a plain one.</summary>
     private const double TlsMark = 0.85;
 
+    /// <summary>The target for the processor time of a block, relative to that of its signatures and its store.</summary>
+    private const double CostMark = 1.25;
+
     private const int Runs = 3;
 
     /// <summary>
@@ -26,8 +31,9 @@ internal static class SyncBenchmark
     public static async Task Run()
     {
         await using var server = PostgreSqlServer.Durable();
-        Console.WriteLine($"| chain | store | source | blocks/s, median of {Runs} | range | us of a core per block | relative to the baseline | target {Mark} |");
-        Console.WriteLine("|---|---|---|---|---|---|---|---|");
+        Console.WriteLine($"| chain | store | source | blocks/s, median of {Runs} | range | us of a core per block "
+            + $"| relative to the baseline | target {Mark} | cost relative to signatures and store, target {CostMark} |");
+        Console.WriteLine("|---|---|---|---|---|---|---|---|---|");
         await OnBothStores(BenchChain.Reference(), [1, 3]);
         await OnBothStores(BenchChain.Generate(FromEachPeer), [1]);
         var longest = BenchChain.Generate(4 * FromEachPeer);   // takes some seconds, so that compiling the node's code matters less
@@ -49,12 +55,32 @@ internal static class SyncBenchmark
             (var took, var cpu, disk) = await Write(chain, database);
             return (took, cpu);
         });
-        Print(chain, name, disk is null ? "store alone" : $"store alone, {disk / 1e6:0.0} MB", baseline, baseline);
+        Print(disk is null ? "store alone" : $"store alone, {disk / 1e6:0.0} MB", baseline, "");
         foreach (var peers in sources)
         {
             var sync = await Measure(chain, () => Sync(chain, peers, database));
-            Print(chain, name, peers == 1 ? "sync from 1 peer" : $"sync from {peers} peers", sync, baseline);
+            var signatures = await Measure(chain, () => VerifyAlone(chain));
+
+            // The processor time of PostgreSQL is in neither figure.
+            var cost = disk is null ? "" : $"{sync.Cost / (signatures.Cost + baseline.Cost):0.00}; signatures {signatures.Cost:0} us";
+            Print(peers == 1 ? "sync from 1 peer" : $"sync from {peers} peers", sync, cost);
         }
+
+        void Print(string way, Figures figures, string cost) => Console.WriteLine(
+            $"| {chain.Name}, {chain.Height} blocks, {chain.Payments} payments | {name} | {way} | {figures.Rate:n0} "
+            + $"| {figures.Rates[0]:n0} to {figures.Rates[^1]:n0} | {figures.Cost:0} | {figures.Rate / baseline.Rate:p0} "
+            + $"| {figures.Rate / Mark:0.0}x | {cost} |");
+    }
+
+    /// <summary>Verifies all signatures of a chain on all cores, as a node does.</summary>
+    private static async Task<(TimeSpan Took, TimeSpan Cpu)> VerifyAlone(BenchChain chain)
+    {
+        var (coins, claims) = (new CoinView(_ => CoinState.Missing), new List<SignatureClaim>());
+        foreach (var (height, block) in chain.Blocks.Index().Skip(1)) SpendingRules.Check(block, height, coins, claims);
+        var (start, cpu) = (TimeProvider.System.GetTimestamp(), Environment.CpuUsage.TotalTime);
+        if (claims.Count < chain.Payments || await SignatureCheck.FindInvalid(claims) >= 0)
+            throw new InvalidOperationException("the chain is invalid");
+        return (TimeProvider.System.GetElapsedTime(start), Environment.CpuUsage.TotalTime - cpu);
     }
 
     /// <summary>Alternates plain and encrypted syncs into SQLite, so that a change of the machine's speed affects both.</summary>
@@ -96,10 +122,6 @@ internal static class SyncBenchmark
         Array.Sort(costs);
         return new Figures(rates, costs);
     }
-
-    private static void Print(BenchChain chain, string store, string way, Figures figures, Figures baseline) => Console.WriteLine(
-        $"| {chain.Name}, {chain.Height} blocks, {chain.Payments} payments | {store} | {way} | {figures.Rate:n0} | {figures.Rates[0]:n0} to {figures.Rates[^1]:n0} "
-        + $"| {figures.Costs[Runs / 2]:0} | {figures.Rate / baseline.Rate:p0} | {figures.Rate / Mark:0.0}x |");
 
     private static async Task<(TimeSpan Took, TimeSpan Cpu, long? DiskBytes)> Write(BenchChain chain, Func<Task<string?>> database)
     {
@@ -150,5 +172,8 @@ internal static class SyncBenchmark
     {
         /// <summary>The median rate.</summary>
         public double Rate => Rates[Runs / 2];
+
+        /// <summary>The median cost.</summary>
+        public double Cost => Costs[Runs / 2];
     }
 }
