@@ -4,6 +4,7 @@ using BenchmarkDotNet.Jobs;
 using BenchmarkDotNet.Running;
 using BenchmarkDotNet.Toolchains.InProcess.Emit;
 using BloomCoin.Benchmarks.Cluster;
+using BloomCoin.Benchmarks.Payments;
 using BloomCoin.Benchmarks.PhasePath;
 using BloomCoin.Benchmarks.Phases;
 using BloomCoin.Benchmarks.Rules;
@@ -60,6 +61,7 @@ var benchmarks = new Dictionary<string, Func<Task>>(StringComparer.Ordinal)
     ["long-sync"] = LongSyncBenchmark.Run,
     ["history"] = HistoryBenchmark.Run,
     ["disk"] = DiskBenchmark.Run,
+    ["questions"] = QuestionsBenchmark.Run,
     ["startup"] = StartupBenchmark.Run,
     ["bloom"] = BloomBenchmark.Run,
     ["tip"] = TipBenchmark.Run,

@@ -1,0 +1,133 @@
+using System.Diagnostics;
+using System.Net.Http.Json;
+using System.Text.Json;
+using BloomCoin.Api;
+using BloomCoin.Chain;
+
+namespace BloomCoin.Benchmarks.Payments;
+
+/// <summary>Sends payments over kept HTTP connections, and notes when each is acknowledged, and final on all nodes.</summary>
+internal sealed class PaymentLoad(Deployment network, Transaction[] payments, int together)
+{
+    /// <summary>The most payments that are sent and not final, without a fixed rate. They fill about three blocks.</summary>
+    private const int MaxBacklog = 30_000;
+
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100), Patience = TimeSpan.FromMinutes(2);
+
+    /// <summary>The bodies of the requests. They are made before the clock runs, because the sender shares the nodes' cores.</summary>
+    private readonly byte[][] _bodies = [.. payments.Chunk(together).Select(BodyOf)];
+
+    private readonly long[] _due = new long[(payments.Length + together - 1) / together];
+    private readonly List<FinalStep> _steps = [];
+    private int _sent;
+
+    /// <summary>The times from when each request was due until its answer.</summary>
+    public Latencies Acknowledged { get; } = new(payments.Length);
+
+    /// <summary>The moments at which more payments were final on all nodes.</summary>
+    public IReadOnlyList<FinalStep> Steps => _steps;
+
+    /// <summary>Sends all payments, and waits until they are final.</summary>
+    /// <param name="connections">The most requests at a time.</param>
+    /// <param name="perSecond">The payments a second; null for as many as <see cref="MaxBacklog"/> allows.</param>
+    public async Task Run(int connections, double? perSecond = null)
+    {
+        var (height, start) = ((await ReadBlock(network.Nodes[0], int.MaxValue - 1)).Height, Stopwatch.GetTimestamp());
+        _steps.Add(new FinalStep(start, height, 0, 0, await network.ReadCpu()));
+        using var room = new SemaphoreSlim(perSecond is null ? MaxBacklog / together : _bodies.Length);
+        using var failed = new CancellationTokenSource();
+        var options = new ParallelOptions { MaxDegreeOfParallelism = connections, CancellationToken = failed.Token };
+        var sending = Parallel.ForAsync(0, _bodies.Length, options, async (request, cancellation) =>
+        {
+            await room.WaitAsync(cancellation);
+            var now = Stopwatch.GetTimestamp();
+            _due[request] = perSecond is { } rate ? start + (long)(request * together / rate * Stopwatch.Frequency) : now;
+            if (Stopwatch.GetElapsedTime(now, _due[request]) is { Ticks: > 0 } early)
+                await Task.Delay(early, TimeProvider.System, cancellation);
+            await Post(request, cancellation);
+        });
+        try
+        {
+            await Watch(room, sending);
+            await sending;
+        }
+        finally
+        {
+            await failed.CancelAsync();
+        }
+    }
+
+    /// <summary>Returns the times from when each payment was due until it was final. Fails unless the blocks have them all.</summary>
+    public async Task<Latencies> ReadFinal()
+    {
+        var due = payments.Index().ToDictionary(one => one.Item.Id, one => _due[one.Index / together]);
+        var times = new Latencies(payments.Length);
+        for (var height = _steps[0].Height + 1; height <= _steps[^1].Height; height++)
+        {
+            var bytes = await network.Http.GetByteArrayAsync(network.Nodes[^1].Api($"blocks/{height}/raw"));
+            if (!Block.TryParse(bytes, out var block, out var violation)) throw new InvalidDataException(violation.Detail);
+            var final = _steps.First(step => step.Height >= height).Time;
+            foreach (var payment in block.Transactions)
+            {
+                if (due.Remove(payment.Id, out var since)) times.Add(since, final);
+            }
+        }
+
+        return due.Count == 0 ? times : throw new InvalidOperationException($"{due.Count} payments are in no block");
+    }
+
+    private static byte[] BodyOf(Transaction[] some)
+    {
+        var hex = Array.ConvertAll(some, payment => Convert.ToHexString(payment.Bytes.Span));
+        return hex is [var one] ? JsonSerializer.SerializeToUtf8Bytes(new { hex = one }) : JsonSerializer.SerializeToUtf8Bytes(new { hex });
+    }
+
+    private async Task Post(int request, CancellationToken cancellation)
+    {
+        using var body = new ByteArrayContent(_bodies[request]) { Headers = { ContentType = new("application/json") } };
+        var route = network.Entries[request % network.Entries.Count].Api(together == 1 ? "transactions" : "transactions/batch");
+        using var answer = await network.Http.PostAsync(route, body, cancellation);
+        answer.EnsureSuccessStatusCode();
+        Acknowledged.Add(_due[request], Stopwatch.GetTimestamp());
+        Interlocked.Add(ref _sent, together);
+    }
+
+    /// <summary>Follows the final blocks until they have all payments, and makes room for as many new ones.</summary>
+    private async Task Watch(SemaphoreSlim room, Task sending)
+    {
+        using var timer = new PeriodicTimer(LookEvery);
+        while (_steps[^1] is var last && last.Final < payments.Length && !sending.IsFaulted && await timer.WaitForNextTickAsync())
+        {
+            if (Stopwatch.GetElapsedTime(last.Time) > Patience) throw new TimeoutException($"only {last.Final} payments are final");
+            if (await FindFinal(last.Height + 1) is not { } block) continue;
+            var final = last.Final + block.Transactions - 1;
+            _steps.Add(new FinalStep(Stopwatch.GetTimestamp(), block.Height, final, _sent - final, await network.ReadCpu()));
+            if ((final / together) - (last.Final / together) is > 0 and var requests) room.Release(requests);
+        }
+    }
+
+    /// <summary>Returns a block if it is final on all nodes.</summary>
+    private async Task<BlockSummaryFacts?> FindFinal(int height)
+    {
+        BlockSummaryFacts? block = null;
+        foreach (var node in network.Nodes)
+        {
+            block = await ReadBlock(node, height);
+            if (block.Height != height || block.Confirmations?.Final != true) return null;
+        }
+
+        return block;
+    }
+
+    /// <summary>Returns the block at a height, or the tip if that is lower.</summary>
+    private async Task<BlockSummaryFacts> ReadBlock(NodeUnderTest node, int height) =>
+        (await network.Http.GetFromJsonAsync(node.Api($"blocks?limit=1&before={height + 1}"), ApiJson.Default.BlockPage))!.Blocks[0];
+}
+
+/// <summary>The moment at which a block was final on all nodes.</summary>
+/// <param name="Time">The timestamp.</param>
+/// <param name="Height">The height of the block.</param>
+/// <param name="Final">The number of payments that were final then.</param>
+/// <param name="Backlog">The number of those that were acknowledged and not final.</param>
+/// <param name="Cpu">The processor time that each process had used.</param>
+internal sealed record FinalStep(long Time, int Height, int Final, int Backlog, (string Name, TimeSpan Cpu)[] Cpu);

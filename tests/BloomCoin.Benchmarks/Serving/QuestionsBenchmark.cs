@@ -1,0 +1,133 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Net.Http.Json;
+using BloomCoin.Api;
+using BloomCoin.Chain;
+using BloomCoin.Keys;
+using BloomCoin.Ledger.Blocks;
+using BloomCoin.Ledger.Storage;
+using BloomCoin.Testing;
+using BloomCoin.Testing.Peers;
+
+namespace BloomCoin.Benchmarks.Serving;
+
+/// <summary>
+/// Asks a node the questions of the API that read the chain, each with its largest page, on a chain of full blocks. The baseline is the
+/// tip, which reads nothing. PostgreSQL is asked as an earlier version has left it, and again after --compact.
+/// </summary>
+/// <remarks>BLOOM_BENCH_PAYMENTS sets the number of payments, and BLOOM_BENCH_STORE selects SQLite or PostgreSQL.</remarks>
+internal static class QuestionsBenchmark
+{
+    private const int Coins = 100_000, PerBlock = 10_000, BlockTime = 2, Asked = 15;
+
+    private const string Token = "the token of the benchmark";
+
+    private static readonly int Count =
+        int.Parse(Environment.GetEnvironmentVariable("BLOOM_BENCH_PAYMENTS") ?? "1000000", CultureInfo.InvariantCulture);
+
+    public static async Task Run()
+    {
+        var (folder, only) = (Directory.CreateTempSubdirectory("bloom-bench-"), Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE"));
+        using var sealer = PrivateKey.Generate();
+        using var payers = new Payers([sealer], TimeProvider.System.GetUtcNow().AddHours(-1), BlockTime, quorum: 1);
+        using var http = new HttpClient { DefaultRequestHeaders = { { "Authorization", $"Bearer {Token}" } } };
+        await using var server = PostgreSqlServer.Durable();
+        try
+        {
+            await File.WriteAllTextAsync($"{folder}/network.json", payers.Network.Definition!.ToJson());
+            KeyFile.Create($"{folder}/sealer.key", sealer);
+            var blocks = Seal(payers, sealer).ToList();
+            if (only is null or "SQLite")
+            {
+                await Write(await ChainWriter.Open(folder, null));
+                await Ask("SQLite", $"--Bloom:DataDirectory={folder}");
+            }
+
+            if (only is not (null or "PostgreSQL")) return;
+            var database = await server.CreateDatabase();
+            string[] onPostgreSql = ["--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={database}"];
+            await Write(await ChainStorage.OpenPostgreSql(database, null, null, Compaction.Never, default));
+            await Ask("PostgreSQL of an earlier version", onPostgreSql);
+            var clock = Stopwatch.StartNew();
+            await (await ChainStorage.OpenPostgreSql(database, null, null, Compaction.Now, default)).DisposeAsync();
+            await Ask($"PostgreSQL, compacted in {clock.Elapsed.TotalSeconds:0} s", onPostgreSql);
+
+            async Task Write(ChainStorage opened)
+            {
+                await using var storage = opened;
+                await GenesisBlock.Plant(storage.Chain, payers.Network, CancellationToken.None);
+                foreach (var block in blocks) await ChainWriter.WriteAll(storage.Chain, [block], await storage.Chain.ReadTip());
+            }
+
+            async Task Ask(string store, params string[] settings)
+            {
+                using var node = await NodeUnderTest.Ready(
+                [
+                    $"--Bloom:Network={folder}/network.json", $"--Bloom:Http:Token={Token}",
+                    "--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={folder}/sealer.key", .. settings,
+                ]);
+                await Eventually.True("the sealer has made the blocks final", async () =>
+                    (await http.GetFromJsonAsync(node.Api("blocks?limit=1"), ApiJson.Default.BlockPage))!.Blocks[0].Confirmations!.Final);
+                Console.WriteLine($"\n| {store}: {Count:n0} payments | ms: median of {Asked} | first | KB |\n|---|---|---|---|");
+                foreach (var (name, route) in Questions(blocks, payers.Address)) await Time(http, name, number => node.Api(route(number)));
+                await node.Stop();
+            }
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>Returns the questions. Those about blocks and transactions name another one each time, so that no cache has it.</summary>
+    private static (string Name, Func<int, string> Route)[] Questions(List<StoredBlock> blocks, Hash256 address)
+    {
+        return
+        [
+            ("the tip", _ => "tip"),
+            ("status", _ => "status"),
+            ("supply", _ => "supply"),
+            ("balance", _ => $"addresses/{address}"),
+            ("available funds", _ => $"addresses/{address}/available"),
+            ("unspent outputs", _ => $"addresses/{address}/unspent?limit=1000"),
+            ("history, default page", _ => $"addresses/{address}/history"),
+            ("history, largest page", _ => $"addresses/{address}/history?limit=1000"),
+            ("latest payments", _ => "payments"),
+            ("headers", _ => "headers?limit=500"),
+            ("list of blocks", _ => "blocks?limit=50"),
+            ("a block with 1000 of its transactions", number => $"blocks/{Old(number).Height}"),
+            ("a block's bytes", number => $"blocks/{Old(number).Height}/raw"),
+            ("a transaction", number => $"transactions/{Old(number).Block.Transactions[^1].Id}"),
+            ("a receipt", number => $"transactions/{Old(number).Block.Transactions[^1].Id}/receipt"),
+            ("search", number => $"search?q={Old(number).Block.Transactions[^2].Id}"),
+        ];
+
+        StoredBlock Old(int number) => blocks[1 + (number * (blocks.Count - 2) / Asked)];
+    }
+
+    private static IEnumerable<StoredBlock> Seal(Payers payers, PrivateKey sealer)
+    {
+        var genesis = payers.Network.Genesis;
+        var end = new SealedBlocks.ChainEnd(genesis.Hash, 0, genesis.Header.Timestamp, genesis.Header.Difficulty);
+        foreach (var payments in Enumerable.Range(0, Count).Select(_ => payers.Pay()).Chunk(PerBlock).Prepend(payers.Divide(Coins)))
+        {
+            var block = SealedBlocks.Next(payers.Network, end, sealer, end.Timestamp + BlockTime, payments);
+            end = end.After(block);
+            yield return new StoredBlock(block, end.Height, new ChainWork((ulong)end.Height + 1));
+        }
+    }
+
+    private static async Task Time(HttpClient http, string name, Func<int, Uri> question)
+    {
+        var (times, first, length) = (new Latencies(Asked), 0.0, 0);
+        for (var number = 0; number < Asked; number++)
+        {
+            var start = Stopwatch.GetTimestamp();
+            length = (await http.GetByteArrayAsync(question(number))).Length;
+            times.Add(start, Stopwatch.GetTimestamp());
+            if (number == 0) first = times.Quantile(1);
+        }
+
+        Console.WriteLine($"| {name} | {times.Quantile(0.5):0.0} | {first:0} | {length / 1000:n0} |");
+    }
+}
