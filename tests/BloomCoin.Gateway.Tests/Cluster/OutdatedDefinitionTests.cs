@@ -20,6 +20,9 @@ public sealed class OutdatedDefinitionTests
         await using var newer = await Start(ChainParameters.Sealed(after));
         await using var node = await Start(outdated, newer.EndPoint.ToString());
 
+        // The node learns of an unknown sealer from a block that a peer pushes.
+        await GatewayCluster.Until(
+            () => Task.FromResult(node.Sessions.AllEstablished.Any() && newer.Sessions.AllEstablished.Any()), "the nodes do not connect");
         var end = new SealedBlocks.ChainEnd(outdated.GenesisHash, 0, outdated.Genesis.Header.Timestamp, outdated.Genesis.Header.Difficulty);
         for (var height = 1; height <= 5; height++)
         {

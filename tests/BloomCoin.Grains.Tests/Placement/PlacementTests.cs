@@ -25,11 +25,22 @@ public sealed class PlacementTests(ClusterOfRoles shared) : IClassFixture<Cluste
                 await Retry(() => grains.GetGrain<IReputationGrain>($"ip:20.0.{number}.{host}").GetReputation());
         }
 
-        var compute = _cluster.SilosOf(SiloRoles.Compute).Select(silo => silo.SiloAddress).ToHashSet();
-        var homes = shared.Calls.Where(call => call.Grain.Type.ToString() is "chain" or "reputation").ToList();
-        Assert.True(homes.Count > 80);
-        Assert.All(homes, call => Assert.Contains(call.Silo, compute));
-        Assert.Equal(2, homes.Select(call => call.Silo).Distinct().Count());   // and on all of them
+        // And on all of them. Orleans prefers the silo with the least load, as it was reported a moment ago.
+        var (compute, more) = (_cluster.SilosOf(SiloRoles.Compute), 0);
+        await ChainCluster.Await(
+            async () =>
+            {
+                var grains = GrainsOf(_cluster.Silos.ElementAt(more % _cluster.Silos.Count()));
+                await Retry(() => grains.GetGrain<IReputationGrain>($"ip:21.0.{more / 256}.{more % 256}").GetReputation());
+                more++;
+                return Homes().Distinct().Count() == compute.Count;
+            },
+            () => Task.FromResult("a compute silo gets no grains"));
+        Assert.True(Homes().Count > 80);
+        Assert.Equal(compute.Select(silo => silo.SiloAddress).ToHashSet(), Homes().ToHashSet());
+
+        List<SiloAddress> Homes() =>
+            [.. shared.Calls.Where(call => call.Grain.Type.ToString() is "chain" or "reputation").Select(call => call.Silo)];
     }
 
     [Fact]
