@@ -49,7 +49,9 @@ public sealed class DatabaseTests : IAsyncDisposable
             var (code, line) = await Bloom.Run(cluster.Gateway, "ban", "10.66.0.1");
             Report.Line($"a write without the database: {line}");
             Assert.NotEqual(0, code);
-            Assert.Contains("the database does not answer: Failed to connect to ", line, StringComparison.Ordinal);
+
+            // The write opens a connection, or gets one from the pool that has not been used since the cut.
+            Assert.Matches("the database does not answer: (Failed to connect to |Exception while )", line);
 
             proxy.Mend();
             await Become(cluster, HttpStatusCode.OK);
