@@ -42,6 +42,7 @@ public sealed class DatabaseTests : IAsyncDisposable
             }
 
             await Ban(node);
+            await Become(cluster, HttpStatusCode.OK);   // or the failure that a silo reports below could be that of the last crash
             await proxy.Cut();
             await Become(cluster, HttpStatusCode.ServiceUnavailable);
             Assert.True(await cluster.AllAnswer("live", HttpStatusCode.OK));
@@ -49,9 +50,7 @@ public sealed class DatabaseTests : IAsyncDisposable
             var (code, line) = await Bloom.Run(cluster.Gateway, "ban", "10.66.0.1");
             Report.Line($"a write without the database: {line}");
             Assert.NotEqual(0, code);
-
-            // The write opens a connection, or gets one from the pool that has not been used since the cut.
-            Assert.Matches("the database does not answer: (Failed to connect to |Exception while )", line);
+            Assert.Contains("the database does not answer: Failed to connect to ", line, StringComparison.Ordinal);
 
             proxy.Mend();
             await Become(cluster, HttpStatusCode.OK);
