@@ -14,16 +14,19 @@ namespace BloomCoin.Grains.Chain;
 /// client's, but an answer comes from the silo that was asked. The share of a gateway that fails or is late is verified here.
 /// </remarks>
 internal sealed class SharedSignatureChecks(
-    IServiceProvider services, ISiloStatusOracle silos, ISiloMetadataCache metadata, LocalSignatureChecks here, TimeProvider time,
-    ILogger<SharedSignatureChecks> log) : GrainServiceClient<ISignatureService>(services), ISignatureChecks
+    IServiceProvider services, GatewayClient gateways, ILocalSiloDetails self, ISiloMetadataCache metadata, LocalSignatureChecks here,
+    TimeProvider time, ILogger<SharedSignatureChecks> log) : GrainServiceClient<ISignatureService>(services), ISignatureChecks
 {
     /// <summary>The fewest transactions for a call. They take a millisecond, and the call a fifth of that.</summary>
     public const int MinShare = 16;
 
-    /// <summary>How long payments wait for a gateway, and how long a gateway that has failed is left out.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(500), Rest = TimeSpan.FromSeconds(30);
+    /// <summary>How long a gateway that has failed is left out.</summary>
+    public static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(30);
 
-    /// <summary>When each gateway that rests has failed.</summary>
+    /// <summary>How long payments wait for a gateway.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>When each gateway that is left out has failed.</summary>
     private readonly ConcurrentDictionary<SiloAddress, long> _failed = new();
 
     /// <summary>Counts the shares, so that the gateways take turns when a batch is too small for all.</summary>
@@ -31,23 +34,19 @@ internal sealed class SharedSignatureChecks(
 
     public async Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions)
     {
-        var gateways = transactions.Count < 2 * MinShare ? [] : FindGateways();
-        if (gateways.Count == 0) return await here.FindInvalid(transactions);
+        var helpers = transactions.Count < 2 * MinShare ? [] : FindGateways();
+        if (helpers.Count == 0) return await here.FindInvalid(transactions);
 
-        var parts = Math.Min(gateways.Count + 1, transactions.Count / MinShare);
+        var parts = Math.Min(helpers.Count + 1, transactions.Count / MinShare);
         var shares = transactions.Chunk((transactions.Count + parts - 1) / parts).ToList();
-        var asked = shares.Skip(1).Select(share => Ask(gateways[(int)(Interlocked.Increment(ref _shares) % gateways.Count)], share));
+        var asked = shares.Skip(1).Select(share => Ask(helpers[(int)(Interlocked.Increment(ref _shares) % helpers.Count)], share));
         return [.. (await Task.WhenAll([here.FindInvalid(shares[0]), .. asked])).SelectMany(invalid => invalid)];
     }
 
     private List<SiloAddress> FindGateways()
     {
-        foreach (var rested in _failed.Where(one => time.GetElapsedTime(one.Value) >= Rest)) _failed.TryRemove(rested);
-        return
-        [
-            .. silos.GetApproximateSiloStatuses(onlyActive: true).Keys
-                .Where(silo => !silo.Equals(silos.SiloAddress) && metadata.ChecksSignatures(silo) && !_failed.ContainsKey(silo)),
-        ];
+        foreach (var old in _failed.Where(one => time.GetElapsedTime(one.Value) >= RetryAfter)) _failed.TryRemove(old);
+        return [.. gateways.Silos.Where(silo => !silo.Equals(self.SiloAddress) && metadata.ChecksSignatures(silo)).Except(_failed.Keys)];
     }
 
     private async Task<int[]> Ask(SiloAddress gateway, IReadOnlyList<SignatureClaim>[] share)
@@ -56,12 +55,12 @@ internal sealed class SharedSignatureChecks(
         {
             var answer = GetGrainService(gateway).FindInvalid(SignatureBatch.Of(share));
             answer.Ignore();   // it may fail after the wait has ended
-            return await answer.WaitAsync(Patience, time);
+            return await answer.WaitAsync(Timeout, time);
         }
         catch (Exception exception)
         {
             _failed[gateway] = time.GetTimestamp();
-            log.GatewayCheckedNothing(gateway, exception.Message, Rest.TotalSeconds);
+            log.GatewayCheckedNothing(gateway, exception.Message, RetryAfter.TotalSeconds);
             return await here.FindInvalid(share);
         }
     }

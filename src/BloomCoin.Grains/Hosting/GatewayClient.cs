@@ -14,13 +14,15 @@ internal sealed class GatewayClient(IServiceProvider services, ISiloStatusOracle
     public IGatewayService At(SiloAddress silo) => GetGrainService(silo);
 
     /// <summary>
-    /// The gateways of all live silos that are known to have one. A gateway that has just joined can be missing; it requests the current state
+    /// All live silos that are known to have a gateway. A gateway that has just joined can be missing; it requests the current state
     /// itself. All silos list them in the same order.
     /// </summary>
-    public IEnumerable<IGatewayService> All => silos.GetApproximateSiloStatuses(onlyActive: true).Keys
+    public IEnumerable<SiloAddress> Silos => silos.GetApproximateSiloStatuses(onlyActive: true).Keys
         .Where(silo => metadata.HasRole(silo, SiloRoles.Gateway))
-        .Order()
-        .Select(At);
+        .Order();
+
+    /// <summary>The gateways of <see cref="Silos"/>.</summary>
+    public IEnumerable<IGatewayService> All => Silos.Select(At);
 
     /// <summary>Calls gateways and returns their answers; null for a gateway that does not answer, or is too old to know the question.</summary>
     public async Task<T?[]> Ask<T>(IEnumerable<IGatewayService> gateways, Func<IGatewayService, Task<T>> question) =>

@@ -81,7 +81,7 @@ public sealed class SharedSignatureTests : IAsyncLifetime
         Assert.Equal(4 * Share, _cluster.Metrics.Find("bloom.mempool.verified"));
 
         released.SetResult();
-        _cluster.Time.Advance(SharedSignatureChecks.Rest);
+        _cluster.Time.Advance(SharedSignatureChecks.RetryAfter);
         await PayWithForgeries(2 * Share);
         await Eventually.True("the gateway is asked again", () => calls == 2);
     }
