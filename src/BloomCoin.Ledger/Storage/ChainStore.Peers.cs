@@ -14,15 +14,6 @@ internal abstract partial class ChainStore : IMempoolStore, IWriterStore, IReput
     internal const string SelectTransactions =
         "SELECT number, txid, received, is_local, bytes FROM mempool WHERE number > @after ORDER BY number LIMIT @count";
 
-    /// <summary>Adds a transaction to the mempool.</summary>
-    private const string InsertTransaction = """
-        INSERT INTO mempool (txid, received, is_local, bytes) VALUES (@txid, @received, @local, @bytes)
-        ON CONFLICT (txid) DO NOTHING
-        """;
-
-    /// <summary>Deletes a transaction from the mempool.</summary>
-    private const string DeleteTransaction = "DELETE FROM mempool WHERE txid = @txid";
-
     /// <summary>Undone blocks, lowest first.</summary>
     /// <remarks>Uses IN instead of a join: SQLite chose to scan all headers first when the undone blocks were joined.</remarks>
     private const string SelectUndone = """
@@ -145,12 +136,7 @@ internal abstract partial class ChainStore : IMempoolStore, IWriterStore, IReput
         Write(writer, [.. changes.OrderBy(change => change.Known is not null).Select(change => ChangeOf(change.Address, change.Known))], cancellation);
 
     /// <summary>Returns the statements that add transactions to the mempool and remove others.</summary>
-    protected virtual IEnumerable<Statement> ChangesOf(IReadOnlyList<KeptTransaction> added, IReadOnlyList<Hash256> removed) =>
-    [
-        .. added.Select(kept => new Statement(InsertTransaction, ("@txid", kept.Id.ToArray()),
-            ("@received", kept.Received.ToUnixTimeMilliseconds()), ("@local", kept.IsLocal), ("@bytes", kept.Bytes.ToArray()))),
-        .. removed.Select(txid => new Statement(DeleteTransaction, ("@txid", txid.ToArray()))),
-    ];
+    protected abstract IEnumerable<Statement> ChangesOf(IReadOnlyList<KeptTransaction> added, IReadOnlyList<Hash256> removed);
 
     /// <summary>Runs statements in one transaction.</summary>
     /// <param name="writer">The epoch of the caller; null if the data can have several writers.</param>

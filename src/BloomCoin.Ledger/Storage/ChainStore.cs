@@ -234,7 +234,8 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
         }, ("@txid", txid.ToArray())), cancellation);
 
     public async Task<AddressBalance> ReadBalance(Hash256 address, CancellationToken cancellation = default) =>
-        await Read(db => db.First(Ledger.SelectBalance, BalanceOf, ("@address", address.ToArray()), ("@maturity", Constants.CoinbaseMaturity)), cancellation)
+        await Read(db => db.First(
+            Ledger.SelectBalance, BalanceOf, ("@address", address.ToArray()), ("@maturity", Constants.CoinbaseMaturity)), cancellation)
         ?? await Sum(async db =>
         {
             var tip = await db.First(SelectTip, TipOf);

@@ -53,5 +53,5 @@ internal class LedgerStatements(string isOwned = "address = @address", string pr
     public required string SelectHolder { get; init => field = preface + value; }
 
     /// <summary>Removes the blocks above a height from the history.</summary>
-    public required string CutHistory { get; init; }
+    public string CutHistory { get; init; } = "DELETE FROM history WHERE height > @height";
 }

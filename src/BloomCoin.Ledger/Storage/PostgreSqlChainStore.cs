@@ -121,7 +121,8 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
         Read(db => db.All(SelectAncestorOutlines, OutlineOf, ("hash", hash.ToArray()), ("count", count), ("length", OutlineLength)), cancellation);
 
     public override Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default) => Read(
-        db => db.All(layout.SelectCoins, row => row.IsDBNull(0) ? (StoredCoin?)null : CoinOf(row), ("txids", Txids(outputs)), ("positions", Positions(outputs))), cancellation);
+        db => db.All(layout.SelectCoins, row => row.IsDBNull(0) ? (StoredCoin?)null : CoinOf(row),
+            ("txids", Txids(outputs)), ("positions", Positions(outputs))), cancellation);
 
     public override Task<IReadOnlyList<BlockPayment>> ReadPayments(int start, int count, int perBlock, CancellationToken cancellation = default) =>
         Read(db => db.All(SelectPayments, PaymentOf, ("start", start), ("end", start + count), ("perblock", perBlock)), cancellation);
@@ -137,7 +138,8 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
             move.Parameters.AddWithValue("epoch", epoch);
             var index = new NpgsqlBatchCommand(MoveIndexed) { Parameters = { new("hash", last.Hash.ToArray()), Expected() } };
             var changes = HistoryChanges.Of(blocks);
-            if (await Place(db, blocks, [new(LimitIdle), new(LimitSending), index, move], changes) is not var (placed, before)) return false;
+            NpgsqlBatchCommand[] moves = [new(LimitIdle), new(LimitSending), new(PostgreSqlLayout.UseIndexes), index, move];
+            if (await Place(db, blocks, moves, changes) is not var (placed, before)) return false;
 
             await using var batch = BatchOf(db);
             AddBlocks(batch, placed);
@@ -283,14 +285,13 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
     {
         await using var batch = BatchOf(db);
         foreach (var move in moves) batch.BatchCommands.Add(move);
-        Add(batch, PostgreSqlLayout.UseIndexes);
         Add(batch, FindRows, ("hashes", Bytes(Placement.HashesToFind(blocks))));
         Add(batch, LastRow);
         if (history is not null) AddBefore(batch, history);
 
         // The reader skips statements without a result set, such as the moves.
         await using var reader = await batch.ExecuteReaderAsync(db.Cancellation);
-        await reader.NextResultAsync(db.Cancellation);
+        if (reader.FieldCount == 0) await reader.NextResultAsync(db.Cancellation);
         var rows = new Dictionary<Hash256, HeaderRow>();
         while (await reader.ReadAsync(db.Cancellation)) rows.Add(StoredRows.HashOf(reader, 0), new HeaderRow(reader.GetInt64(1), reader.GetInt32(2)));
         await reader.NextResultAsync(db.Cancellation);

@@ -30,7 +30,6 @@ internal sealed class PostgreSqlLayout(string isOwned) : LedgerStatements(isOwne
             INSERT INTO history (height, position, address, txid, received, sent, balance, outputs, supply, supply_outputs)
             SELECT * FROM {Entries}
             """,
-        CutHistory = "DELETE FROM history WHERE height > @height",
         IsOfAddress = "address = a.address",
         SelectUnspent = """
             SELECT txid, position, amount, height, is_coinbase FROM coin
@@ -90,7 +89,6 @@ internal sealed class PostgreSqlLayout(string isOwned) : LedgerStatements(isOwne
             INSERT INTO entry (height, position, owner_id, maker_id, received, sent, balance, outputs, supply, supply_outputs)
             SELECT height, position, {OwnerId}, {MakerId}, received, sent, balance, outputs, supply, supply_outputs FROM {Entries}
             """,
-        CutHistory = "DELETE FROM entry WHERE height > @height",
         IsOfAddress = $"owner_id = {OwnerId}",
         SelectUnspent = $"""
             {SelectOwned} AND sort_key >= {LastKey} AND (sort_key, c.id) > ({LastKey}, coalesce({LastId}, 0))

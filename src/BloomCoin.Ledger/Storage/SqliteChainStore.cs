@@ -69,6 +69,12 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
 
     private const string CutHistory = "DELETE FROM entry WHERE height > @height";
 
+    private const string InsertTransaction = """
+        INSERT INTO mempool (txid, received, is_local, bytes) VALUES (@txid, @received, @local, @bytes) ON CONFLICT (txid) DO NOTHING
+        """;
+
+    private const string DeleteTransaction = "DELETE FROM mempool WHERE txid = @txid";
+
     /// <summary>The disk space that the largest block needs: once in the write-ahead log and once in the file.</summary>
     private const long RequiredSpace = 2L * Constants.MaxBlockLength;
 
@@ -210,6 +216,13 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
         }, cancellation);
         return result;
     }
+
+    protected override IEnumerable<Statement> ChangesOf(IReadOnlyList<KeptTransaction> added, IReadOnlyList<Hash256> removed) =>
+    [
+        .. added.Select(kept => new Statement(InsertTransaction, ("@txid", kept.Id.ToArray()),
+            ("@received", kept.Received.ToUnixTimeMilliseconds()), ("@local", kept.IsLocal), ("@bytes", kept.Bytes.ToArray()))),
+        .. removed.Select(txid => new Statement(DeleteTransaction, ("@txid", txid.ToArray()))),
+    ];
 
     protected override async Task Insert(StoreSession db, IReadOnlyList<StoredBlock> blocks)
     {

@@ -19,7 +19,8 @@ internal sealed class SqliteLedger(StoreSession db) : IDisposable
 
     private const string InsertOutput = """
         INSERT INTO output (position, txid, spent_height, prefix, owner_id, amount, height, is_coinbase)
-        VALUES (@position, iif(@position = 0, @txid, NULL), @spent, iif(@spent IS NULL, substr(@txid, 1, 6), NULL), @owner, @amount, @height, @coinbase)
+        VALUES (@position, iif(@position = 0, @txid, NULL), @spent, iif(@spent IS NULL, substr(@txid, 1, 6), NULL),
+            @owner, @amount, @height, @coinbase)
         """;
 
     /// <summary>The height takes the space of the prefix, so the row stays on its page.</summary>
