@@ -1,5 +1,7 @@
 using BloomCoin.Chain;
 using BloomCoin.Keys;
+using BloomCoin.Ledger.Storage;
+using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Benchmarks;
 
@@ -52,6 +54,22 @@ internal sealed class Payers : IDisposable
         _coins.Enqueue((new(payment.Id, 1), amount - price - Fee, owner));
         return payment;
     }
+
+    /// <summary>Returns a chain on top of the genesis block, with one block for each group of transactions.</summary>
+    public IEnumerable<StoredBlock> Seal(PrivateKey sealer, IEnumerable<Transaction[]> blocks)
+    {
+        var genesis = Network.Genesis;
+        var end = new SealedBlocks.ChainEnd(genesis.Hash, 0, genesis.Header.Timestamp, genesis.Header.Difficulty);
+        foreach (var transactions in blocks)
+        {
+            var block = SealedBlocks.Next(Network, end, sealer, end.Timestamp + Network.Definition!.BlockTime, transactions);
+            end = end.After(block);
+            yield return new StoredBlock(block, end.Height, new ChainWork((ulong)end.Height + 1));
+        }
+    }
+
+    /// <summary>Returns the next payments.</summary>
+    public IEnumerable<Transaction> Pay(int count) => Enumerable.Range(0, count).Select(_ => Pay());
 
     public void Dispose() => Array.ForEach(_keys, key => key.Dispose());
 }

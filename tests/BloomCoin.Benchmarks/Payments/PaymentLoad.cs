@@ -12,7 +12,7 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
     /// <summary>The most payments that are sent and not final, without a fixed rate. They fill about three blocks.</summary>
     private const int MaxBacklog = 30_000;
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100), Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100), Timeout = TimeSpan.FromMinutes(2);
 
     /// <summary>The bodies of the requests. They are made before the clock runs, because the sender shares the nodes' cores.</summary>
     private readonly byte[][] _bodies = [.. payments.Chunk(together).Select(BodyOf)];
@@ -98,7 +98,7 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
         using var timer = new PeriodicTimer(LookEvery);
         while (_steps[^1] is var last && last.Final < payments.Length && !sending.IsFaulted && await timer.WaitForNextTickAsync())
         {
-            if (Stopwatch.GetElapsedTime(last.Time) > Patience) throw new TimeoutException($"only {last.Final} payments are final");
+            if (Stopwatch.GetElapsedTime(last.Time) > Timeout) throw new TimeoutException($"only {last.Final} payments are final");
             if (await FindFinal(last.Height + 1) is not { } block) continue;
             var final = last.Final + block.Transactions - 1;
             _steps.Add(new FinalStep(Stopwatch.GetTimestamp(), block.Height, final, _sent - final, await network.ReadCpu()));

@@ -7,7 +7,6 @@ using BloomCoin.Keys;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Testing;
-using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Benchmarks.Serving;
 
@@ -36,7 +35,7 @@ internal static class QuestionsBenchmark
         {
             await File.WriteAllTextAsync($"{folder}/network.json", payers.Network.Definition!.ToJson());
             KeyFile.Create($"{folder}/sealer.key", sealer);
-            var blocks = Seal(payers, sealer).ToList();
+            var blocks = payers.Seal(sealer, payers.Pay(Count).Chunk(PerBlock).Prepend(payers.Divide(Coins))).ToList();
             if (only is null or "SQLite")
             {
                 await Write(await ChainWriter.Open(folder, null));
@@ -103,18 +102,6 @@ internal static class QuestionsBenchmark
         ];
 
         StoredBlock Old(int number) => blocks[1 + (number * (blocks.Count - 2) / Asked)];
-    }
-
-    private static IEnumerable<StoredBlock> Seal(Payers payers, PrivateKey sealer)
-    {
-        var genesis = payers.Network.Genesis;
-        var end = new SealedBlocks.ChainEnd(genesis.Hash, 0, genesis.Header.Timestamp, genesis.Header.Difficulty);
-        foreach (var payments in Enumerable.Range(0, Count).Select(_ => payers.Pay()).Chunk(PerBlock).Prepend(payers.Divide(Coins)))
-        {
-            var block = SealedBlocks.Next(payers.Network, end, sealer, end.Timestamp + BlockTime, payments);
-            end = end.After(block);
-            yield return new StoredBlock(block, end.Height, new ChainWork((ulong)end.Height + 1));
-        }
     }
 
     private static async Task Time(HttpClient http, string name, Func<int, Uri> question)

@@ -6,7 +6,6 @@ using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Blocks;
-using BloomCoin.Ledger.Storage;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
 
@@ -68,7 +67,8 @@ internal static class JoinBenchmark
         await using var storage = await ChainWriter.Open(folder, null);
         await GenesisBlock.Plant(storage.Chain, payers.Network, CancellationToken.None);
         var clock = new Stopwatch();
-        foreach (var step in Seal(payers, sealer).Chunk(ChainWriter.Step))
+        var blocks = payers.Pay((Blocks - 1) * PaymentsEach).Chunk(PaymentsEach).Prepend(payers.Divide(PaymentsEach * 1000));
+        foreach (var step in payers.Seal(sealer, blocks).Chunk(ChainWriter.Step))
         {
             var tip = await storage.Chain.ReadTip();
             clock.Start();
@@ -77,18 +77,6 @@ internal static class JoinBenchmark
         }
 
         return clock.Elapsed;
-    }
-
-    private static IEnumerable<StoredBlock> Seal(Payers payers, PrivateKey sealer)
-    {
-        var genesis = payers.Network.Genesis;
-        for (var end = new SealedBlocks.ChainEnd(genesis.Hash, 0, genesis.Header.Timestamp, genesis.Header.Difficulty); end.Height < Blocks;)
-        {
-            var payments = end.Height == 0 ? payers.Divide(PaymentsEach * 1000) : [.. Enumerable.Range(0, PaymentsEach).Select(_ => payers.Pay())];
-            var block = SealedBlocks.Next(payers.Network, end, sealer, end.Timestamp + BlockTime, payments);
-            end = end.After(block);
-            yield return new StoredBlock(block, end.Height, new ChainWork((ulong)end.Height + 1));
-        }
     }
 
     /// <summary>Waits for the end of the sync. Another peer pings one of its sources meanwhile, as often as the limit allows.</summary>
