@@ -47,7 +47,7 @@ internal sealed class SiloPhases(IGrainFactory grains, ILocalSiloDetails silo, T
     /// <summary>
     /// Adds verified contributions if the height's grain need not hear of them now: they are only shown, and it has just answered.
     /// </summary>
-    /// <returns>That answer; null if nothing was added.</returns>
+    /// <returns>The grain's last answer; null if nothing was added.</returns>
     public MergedPhases? TryAddStrangers(PhaseBatch valid)
     {
         for (var i = 0; i < valid.Count; i++)

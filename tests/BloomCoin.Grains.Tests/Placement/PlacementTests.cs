@@ -25,7 +25,7 @@ public sealed class PlacementTests(ClusterOfRoles shared) : IClassFixture<Cluste
                 await Retry(() => grains.GetGrain<IReputationGrain>($"ip:20.0.{number}.{host}").GetReputation());
         }
 
-        // And on all of them. Orleans prefers the silo with the least load, as it was reported a moment ago.
+        // Every compute silo gets some of the grains. Orleans prefers the silo with the least load, as it was reported a moment ago.
         var (compute, more) = (_cluster.SilosOf(SiloRoles.Compute), 0);
         await ChainCluster.Await(
             async () =>

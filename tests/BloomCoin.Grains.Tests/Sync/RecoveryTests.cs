@@ -85,8 +85,8 @@ public sealed class RecoveryTests
         Assert.False(_scene.IsRunning);
     }
 
-    private ScenePeer Connect(string key) =>
-        _scene.Connect(new ScriptedPeer(key, Branch) { BeforeBlocks = _ => Task.Delay(TimeSpan.FromSeconds(1), _scene.Time) }, (uint)Branch.Height);
+    private ScenePeer Connect(string key) => _scene.Connect(
+        new ScriptedPeer(key, Branch) { BeforeBlocks = _ => Task.Delay(TimeSpan.FromSeconds(1), _scene.Time) }, (uint)Branch.Height);
 
     private void ExpectEachBlockOnce() => Assert.Equal(Branch.Blocks.Skip(1).Select(block => block.Hash), _scene.Chain.Appended);
 }
