@@ -43,6 +43,9 @@ internal static partial class NodeLog
     [LoggerMessage(1014, LogLevel.Warning, "The definition {File} lowers the reward from block {Height} on, which is stored with the old one. This node keeps the blocks, but nodes that sync from the start will refuse them: choose a height above {Tip}")]
     public static partial void RewardTooLate(this ILogger log, string file, int height, int tip);
 
+    [LoggerMessage(1015, LogLevel.Warning, "The silo could not leave its cluster within {Seconds} s, and ends as if it were killed")]
+    public static partial void StopTimedOut(this ILogger log, double seconds);
+
     [LoggerMessage(1020, LogLevel.Critical, "Orleans cannot go on: {Reason}")]
     public static partial void OrleansFailed(this ILogger log, Exception? exception, string? reason);
 }

@@ -15,12 +15,14 @@ try
     application.Logger.Ready(typeof(NodeHost).Assembly.GetName().Version!.ToString(3), network, page);
     Systemd.ReportReady($"follows {network}; watch it at {page}");
     application.Lifetime.ApplicationStopping.Register(Systemd.ReportStopping);
-    var failure = node.WatchForFailure();
-    await application.WaitForShutdownAsync();
+    var (stopping, stopped) = (node.WatchForFailure(), application.WaitForShutdownAsync());
+    var failure = await stopping;
+    if (failure is not null)
+        Console.Error.WriteLine($"a part of this silo has failed: start it again. The log has more about this error: {failure.Message}");
+    var exitCode = failure is null ? 0 : SiloEnd.ExitCode;
+    await StopDeadline.Await(stopped, application, exitCode);
     application.Logger.Stopped();
-    if (await failure is not { } reason) return 0;
-    Console.Error.WriteLine($"a part of this silo has failed: start it again. The log has more about this error: {reason.Message}");
-    return SiloEnd.ExitCode;
+    return exitCode;
 }
 catch (StartupException exception)
 {

@@ -17,7 +17,7 @@ spec:
       labels:
         app.kubernetes.io/component: compute
     spec:
-      # 5 s of preStop, and up to 30 s for the silo to leave the cluster.
+      # 5 s of preStop, and up to 35 s for the silo to leave the cluster.
       terminationGracePeriodSeconds: 45
       containers:
         - name: silo

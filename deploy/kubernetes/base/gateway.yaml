@@ -15,7 +15,7 @@ spec:
       labels:
         app.kubernetes.io/component: gateway
     spec:
-      # 15 s of preStop, up to 5 s to finish sending answers, and up to 30 s for the silo to leave the cluster.
+      # 15 s of preStop, and up to 35 s to finish sending answers and to leave the cluster.
       terminationGracePeriodSeconds: 60
       containers:
         - name: silo

@@ -19,7 +19,7 @@ public sealed class MistakeTests
         // SilentMistakes
         { "local", "Deployment/gateway", "          allowPrivilegeEscalation: false\n", "", "which container silo does not meet" },
         { "local", "Deployment/gateway", "path: /health/live", "path: /health/ready", "livenessProbe does not use /health/live" },
-        { "local", "Deployment/gateway", "terminationGracePeriodSeconds: 60", "terminationGracePeriodSeconds: 45", "terminationGracePeriodSeconds is 45, but preStop and shutdown take up to 45 s" },
+        { "local", "Deployment/gateway", "terminationGracePeriodSeconds: 60", "terminationGracePeriodSeconds: 45", "terminationGracePeriodSeconds is 45, but preStop and shutdown take up to 50 s" },
         { "local", "Deployment/gateway", "      terminationGracePeriodSeconds: 60\n", "", "terminationGracePeriodSeconds is 30" },
         { "local", "HorizontalPodAutoscaler/gateway", "    name: gateway", "    name: gate", "Deployment/gateway: 0 autoscalers" },
         { "aks", "Deployment/gateway", "spec:\n", "spec:\n  replicas: 3\n", "Deployment/gateway: every kubectl apply resets" },

@@ -1,3 +1,4 @@
+using BloomCoin.Node.Hosting;
 using k8s;
 using k8s.Models;
 
@@ -14,8 +15,7 @@ internal static class SilentMistakes
 
     private const string Live = "/health/live";
 
-    /// <summary>HostOptions.ShutdownTimeout of .NET, which the node does not change.</summary>
-    private const int ShutdownSeconds = 30;
+    private static readonly int ShutdownSeconds = (int)StopDeadline.Limit.TotalSeconds;
 
     private static readonly string[] OrleansPorts = ["silo", "client", "11111", "30000"];
 
