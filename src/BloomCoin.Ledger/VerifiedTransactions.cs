@@ -26,6 +26,7 @@ internal sealed class VerifiedTransactions
 
     public bool Contains(Transaction transaction)
     {
+        if (_hashes.Count == 0) return false;   // as during a sync
         var hash = DoubleSha256.Of(transaction.Bytes.Span);
         lock (_lock) return _hashes.Contains(hash);
     }

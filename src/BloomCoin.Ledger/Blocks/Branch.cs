@@ -51,13 +51,15 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
         return await Task.Run(async () =>
         {
             await outputs.Load(headers.Blocks.Select(block => block.Block));
-            var coins = outputs.Above();
+            var coins = outputs.Above(headers.Blocks);
             for (var i = 0; i < headers.Blocks.Count; i++)
             {
                 var next = headers.Blocks[i];
                 if (signatures.Add(linked.Span[i], claims => coins.Take(next.Block, next.Height, claims, parameters.Rules)) is not { } failure) continue;
                 violation = failure;
                 headers = Follow(linked.Span[..i], parameters, now, out _);
+                coins = outputs.Above(headers.Blocks);
+                foreach (var valid in headers.Blocks) coins.Add(valid.Block, valid.Height);
                 break;
             }
 

@@ -28,8 +28,13 @@ internal sealed class BranchCoins
     /// <summary>Returns the outputs of the best chain at a height.</summary>
     public static BranchCoins At(int height, ICoinStore store) => new(store, height, [], null);
 
-    /// <summary>Returns a layer on top of this one, on which blocks can be tried.</summary>
-    public BranchCoins Above() => new(_store, _forkHeight, _loaded, this);
+    /// <summary>Returns a layer on top of this one, with room for the blocks that will be tried on it.</summary>
+    public BranchCoins Above(IEnumerable<StoredBlock> blocks)
+    {
+        var layer = new BranchCoins(_store, _forkHeight, _loaded, this);
+        layer._view.Expect(blocks.Sum(block => block.Transactions.Sum(one => one.Inputs.Count + one.Outputs.Count)));
+        return layer;
+    }
 
     /// <summary>Returns the changes of this layer on top of the best chain at a height, without the layers between them.</summary>
     public BranchCoins OnStore(int height)
@@ -68,15 +73,11 @@ internal sealed class BranchCoins
     }
 
     /// <summary>
-    /// Checks the next block by rule 6, except for the signatures, which are added to <paramref name="claims"/>. A valid block is applied.
+    /// Checks the next block by rule 6, except for the signatures, which are added to <paramref name="claims"/>, and applies it. After a
+    /// violation, this layer has a part of the block and must be discarded.
     /// </summary>
-    public RuleViolation? Take(Block block, int height, List<SignatureClaim> claims, IRuleSet rules)
-    {
-        var layer = _view.Above();
-        var violation = SpendingRules.Check(block, height, layer, claims, rules);
-        if (violation is null) _view.Absorb(layer);
-        return violation;
-    }
+    public RuleViolation? Take(Block block, int height, List<SignatureClaim> claims, IRuleSet rules) =>
+        SpendingRules.Check(block, height, _view, claims, rules);
 
     /// <summary>Applies a block that is known to be valid on this branch.</summary>
     public void Add(Block block, int height)
