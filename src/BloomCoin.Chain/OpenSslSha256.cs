@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 
@@ -55,6 +56,11 @@ internal static unsafe class OpenSslSha256
         return true;
     }
 
+    /// <remarks>
+    /// The state is not zeroed first. The JIT would do that with AVX, and recent Intel processors then take as long to switch to OpenSSL's
+    /// SSE code and back as to hash.
+    /// </remarks>
+    [SkipLocalsInit]
     private static void Hash(ReadOnlySpan<byte> bytes, Span<byte> digest)
     {
         if (digest.Length < SHA256.HashSizeInBytes) throw new ArgumentException("a hash has 32 bytes", nameof(digest));
