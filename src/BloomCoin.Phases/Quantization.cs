@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace BloomCoin.Phases;
 
 /// <summary>
@@ -71,6 +73,7 @@ public static class Angle
     /// the angle has.
     /// </remarks>
     /// <param name="radians">An angle below 2^128. Every finite f32 is.</param>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]   // it is not compiled ahead of time, and a sync calls it 63 times a block
     internal static double ToTurns(double radians)
     {
         const int FractionBits = 52;

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Numerics;
 using BloomCoin.Phases;
 using CsCheck;
 
@@ -48,6 +50,18 @@ public sealed class OrderParameterTests
     [InlineData(1e-30f, 1e-30, 1)]
     public void A_phase_of_many_turns_keeps_its_direction(float phase, double sine, double cosine) => Assert.Equal(
         0, Math.IEEERemainder(OrderParameter.Of([phase]).Psi - Math.Atan2(sine, cosine), 2 * Math.PI), 1e-14);
+
+    [Fact]   // the validity of a block depends on these bits
+    public void Turns_are_the_exact_product_with_the_digits_at_every_exponent() => Gen.Long[1L << 52, (1L << 53) - 1].Sample(mantissa =>
+    {
+        var turn = BigInteger.Parse("28be60db9391054a7f09d5f47d4d377036d8a5664f10e4107f9458eaf7aef158", NumberStyles.HexNumber, null);
+        for (var exponent = -200; exponent <= 128 - 53; exponent++)
+        {
+            var expected = Math.ScaleB(unchecked((long)(ulong)((((turn >> (128 - exponent)) * mantissa) >> 64) & ulong.MaxValue)), -64);
+            Assert.Equal(expected, Angle.ToTurns(Math.ScaleB(mantissa, exponent)));
+            Assert.Equal(-expected, Angle.ToTurns(-Math.ScaleB(mantissa, exponent)));
+        }
+    });
 
     [Fact]
     public void Quantised_phases_and_their_radians_agree() => Phases.Sample(phases =>
