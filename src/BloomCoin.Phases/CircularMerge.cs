@@ -1,4 +1,6 @@
+using System.Runtime.Intrinsics;
 using BloomCoin.Phases.Kernels;
+using BloomCoin.Phases.Kuramoto;
 
 namespace BloomCoin.Phases;
 
@@ -81,8 +83,13 @@ public sealed class CircularMerge
     /// <summary>Writes the 63 merged phases in 1/65536 turns, the unit of PHASE messages.</summary>
     public void CopyPhases(Span<ushort> quantized)
     {
-        for (var j = 0; j < Oscillators.Count; j++)
-            quantized[j] = Quantization.Quantize(Angle.Of(_sines[j], _cosines[j]));
+        for (var next = 0; next < Oscillators.Count; next += Vector512<double>.Count)
+        {
+            var at = Math.Min(next, Oscillators.Count - Vector512<double>.Count);   // the last vector overlaps the one before it
+            var turns = Repeatable.Angle(Vector512.Create(_sines, at), Vector512.Create(_cosines, at));
+            var steps = Vector512.ConvertToInt64(Vector512.Round(turns * Quantization.StepsPerTurn));
+            for (var i = 0; i < Vector512<double>.Count; i++) quantized[at + i] = unchecked((ushort)steps[i]);
+        }
     }
 
     /// <summary>Removes all contributions, so that the object can be reused.</summary>

@@ -63,21 +63,24 @@ public static class Repeatable
     /// Starts with the angle on the square |x| + |y| = 1, whose error is at most 0.072 rad, and applies three steps of Newton's method.
     /// Each step reduces an error e to e^3 / 6.
     /// </remarks>
-    public static double Angle(double sine, double cosine)
+    public static double Angle(double sine, double cosine) =>
+        Angle(Vector512.CreateScalar(sine), Vector512.CreateScalar(cosine)).ToScalar();
+
+    /// <inheritdoc cref="Angle(double, double)"/>
+    internal static Vector512<double> Angle(Vector512<double> sine, Vector512<double> cosine)
     {
-        var length = Math.Sqrt(sine * sine + cosine * cosine);
-        if (!(length > 0))
-            return 0;
-        var share = Math.Abs(sine) / (Math.Abs(sine) + Math.Abs(cosine)) / 4;
-        var turns = Math.CopySign(cosine < 0 ? 0.5 - share : share, sine);
+        var (zero, half) = (Vector512<double>.Zero, Vector512.Create(0.5));
+        var length = Vector512.Sqrt(sine * sine + cosine * cosine);
+        var share = Vector512.Abs(sine) / (Vector512.Abs(sine) + Vector512.Abs(cosine)) / 4;
+        var turns = Vector512.CopySign(Vector512.ConditionalSelect(Vector512.LessThan(cosine, zero), half - share, share), sine);
         for (var i = 0; i < 3; i++)
         {
             var (s, c) = HalfTurn.Of(turns);
             turns -= (cosine * s - sine * c) / (length * (2 * Math.PI));
-            turns = Math.Clamp(turns, -0.5, 0.5);
+            turns = Vector512.Clamp(turns, -half, half);
         }
 
-        return turns;
+        return turns & Vector512.GreaterThan(length, zero);
     }
 
     private static double Pairs(double third, double second, double first, double constant, double x, double square) =>

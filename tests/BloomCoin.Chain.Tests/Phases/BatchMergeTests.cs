@@ -80,6 +80,16 @@ public sealed class BatchMergeTests
     }, iter: 50);
 
     [Fact]
+    public void The_quantised_phases_are_the_steps_nearest_to_the_radians() => Batch.Sample(all =>
+    {
+        var (merge, radians, quantized) = (Merge(all), new double[Oscillators.Count], new ushort[Oscillators.Count]);
+        merge.CopyPhases(radians);
+        merge.CopyPhases(quantized);
+        Assert.All(radians.Zip(quantized), pair => Assert.Equal(
+            0, Math.IEEERemainder(pair.First - Quantization.ToRadians(pair.Second), 2 * Math.PI), (Quantization.Step / 2) + 1e-12));
+    }, iter: 50);
+
+    [Fact]
     public void An_oscillator_without_a_direction_counts_as_phase_zero()
     {
         var merge = new CircularMerge();
@@ -88,6 +98,9 @@ public sealed class BatchMergeTests
         merge.CopyPhases(phases);
         Assert.All(phases, phase => Assert.Equal(0, phase));
         Assert.Equal(new OrderParameter(1, 0), merge.Order());
+        var quantized = Enumerable.Repeat((ushort)1, Oscillators.Count).ToArray();
+        merge.CopyPhases(quantized);
+        Assert.All(quantized, phase => Assert.Equal(0, phase));
     }
 
     [Theory, InlineData(62, 1), InlineData(64, 1), InlineData(63, 2), InlineData(0, 1), InlineData(63, 0)]
