@@ -57,6 +57,18 @@ public sealed class SpendingTests : IAsyncLifetime
         Assert.Equal(11, (await _cluster.Store.ReadTip())!.Height);
     }
 
+    [Fact]
+    public async Task A_side_branch_keeps_the_payments_before_an_invalid_block_and_none_of_its_own()
+    {
+        var best = PayingBranch.FromGenesis(_alice).Extend(20);
+        await Append(best, 1);
+        var (earlier, payment) = (_alice.Pay(best.Coinbase(1), fee: 5), _alice.Pay(best.Coinbase(2), fee: 5));
+        var side = best.ForkAt(10).Mine(2, earlier).Mine(2, payment, _alice.Pay(best.Coinbase(9), fee: 5));   // immature
+        Assert.Equal((12, RefusalKind.Condemned), Short(await _cluster.Chain.Append(side.Batch(11))));
+
+        Assert.Equal((1, null), await Append(side.ForkAt(11).Mine(3, payment, _alice.Pay(earlier, fee: 5)), 12));
+    }
+
     [Fact]   // an invalid block marks its descendants invalid
     public async Task Descendants_of_an_invalid_block_are_invalid_whether_they_arrive_with_it_after_it_or_before_it()
     {
