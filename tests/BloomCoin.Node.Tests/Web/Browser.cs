@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.Versioning;
 using BloomCoin.Node.Tests.Processes;
 using Microsoft.Playwright;
 
@@ -108,11 +109,29 @@ internal sealed class Browser : IAsyncDisposable
     private static async Task<IBrowser> Launch()
     {
         var playwright = await Playwright.CreateAsync();
+        var (program, more) = OperatingSystem.IsLinux() && NetworkLab.Missing is null ? await HideLabs(Find()) : (Find(), []);
         return await playwright.Chromium.LaunchAsync(new()
         {
-            ExecutablePath = Find(),
-            Args = ["--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update", "--disable-sync"],
+            ExecutablePath = program,
+            Args =
+            [
+                "--no-sandbox", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
+                "--disable-component-update", "--disable-sync", .. more,
+            ],
         });
+    }
+
+    /// <summary>
+    /// Chromium fails its requests with ERR_NETWORK_CHANGED whenever a <see cref="NetworkLab"/> gives this machine an address. So its main
+    /// process, which watches the addresses, gets an empty network namespace. Its helpers, which make the connections, return to this one.
+    /// </summary>
+    [SupportedOSPlatform("linux")]
+    private static async Task<(string Program, string[] Arguments)> HideLabs(string chromium)
+    {
+        var script = Path.Combine(AppContext.BaseDirectory, "chromium-without-network");
+        await File.WriteAllTextAsync(script, $"#!/bin/sh\nexec unshare --net '{chromium}' \"$@\"\n");
+        File.SetUnixFileMode(script, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        return (script, [$"--utility-cmd-prefix=nsenter --net=/proc/{Environment.ProcessId}/ns/net"]);
     }
 
     private static string Find() =>
