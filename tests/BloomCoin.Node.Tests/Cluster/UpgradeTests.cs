@@ -24,7 +24,7 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
     private string MinerKey => Path.Combine(_folder.FullName, "miner.key");
 
     // ./dev test builds these commits before the tests begin.
-    [Theory, InlineData("25ae8ab8", false), InlineData("240a8747", true)]
+    [Theory, InlineData("25ae8ab8", false), InlineData("240a8747", true), InlineData("7463889c", true)]
     public async Task Payments_are_confirmed_while_a_cluster_is_upgraded_silo_by_silo(string commit, bool servesNewBloom)
     {
         KeyFile.Create(MinerKey, _miner);
