@@ -15,7 +15,7 @@ public sealed partial class GuidePageTests
     ];
 
     [Theory, InlineData("docs/client.md", 5), InlineData("src/BloomCoin.Client/README.md", 1)]
-    [InlineData("src/BloomCoin.Wallet/README.md", 1)]
+    [InlineData("docs/payments.md", 3), InlineData("docs/shop.md", 2), InlineData("src/BloomCoin.Wallet/README.md", 1)]
     public void Every_example_is_compiled(string page, int atLeast)
     {
         var examples = Example().Matches(File.ReadAllText(Path.Combine(Repository.Root, page))).Select(match => match.Groups["code"].Value).ToList();

@@ -11,7 +11,7 @@ using BloomCoin.Wallet;
 
 namespace BloomCoin.Node.Tests.Documentation;
 
-/// <summary>Runs what docs/client.md and docs/http.md say about paying, on a network with votes and a fee rate.</summary>
+/// <summary>Runs what docs/payments.md and docs/shop.md say about paying, on a network with votes and a fee rate.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClassFixture<PayingPagesTests.VotingNode>, IDisposable
 {

@@ -6,7 +6,7 @@ using BloomCoin.Node.Tests.Web;
 
 namespace BloomCoin.Node.Tests.Documentation;
 
-/// <summary>Runs the shop in docs/http.md.</summary>
+/// <summary>Runs the shop in docs/shop.md.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Collection<ApiNode>]
 public sealed class ShopPageTests(ApiNode api) : IDisposable
@@ -23,8 +23,8 @@ public sealed class ShopPageTests(ApiNode api) : IDisposable
         using PrivateKey customer = PrivateKey.OfDevnet(), owner = PrivateKey.Generate();
         var keyFile = Path.Combine(_folder.FullName, "customer.key");
         KeyFile.Create(keyFile, customer);
-        var page = await File.ReadAllTextAsync(RepositoryFile.Path("docs", "http.md"), TestContext.Current.CancellationToken);
-        var program = page.Split("### A shop\n")[1].Split(Start)[1];
+        var page = await File.ReadAllTextAsync(RepositoryFile.Path("docs", "shop.md"), TestContext.Current.CancellationToken);
+        var program = page.Split("## Over HTTP\n")[1].Split(Start)[1];
         program = program[..program.IndexOf(End, StringComparison.Ordinal)]
             .Replace("127.0.0.1:8080", api.Node.Ports.HttpEndpoint, StringComparison.Ordinal).Replace("ADDRESS", owner.Address.ToString(), StringComparison.Ordinal);
         Assert.InRange(program.Count(letter => letter == '\n'), 10, 30);

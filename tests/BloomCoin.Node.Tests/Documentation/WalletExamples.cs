@@ -6,7 +6,7 @@ using BloomCoin.Wallet;
 
 namespace BloomCoin.Node.Tests.Documentation;
 
-/// <summary>The examples of docs/client.md that pay. <see cref="PayingPagesTests"/> runs them.</summary>
+/// <summary>The examples of docs/payments.md and docs/shop.md. <see cref="PayingPagesTests"/> runs them.</summary>
 internal static class WalletExamples
 {
     public static async Task<Payout> PayOnce(Uri url, PrivateKey key, string journal, Hash256 customer)
