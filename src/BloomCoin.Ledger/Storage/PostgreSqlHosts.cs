@@ -48,11 +48,19 @@ internal sealed class PostgreSqlHosts : DbDataSource
     public override string ConnectionString => _primary.Connections.ConnectionString;
 
     /// <summary>Finds the primary, and follows it from then on. Does nothing if there is only one host.</summary>
+    /// <remarks>While no primary has answered, a slow host gets the timeouts of the connection string, as a single host does.</remarks>
     /// <exception cref="NpgsqlException">No host is a primary.</exception>
     public async Task Start()
     {
         if (_hosts.Length == 1) return;
-        if (!await Choose())
+        var isChosen = await Choose();
+        while (!isChosen && _hosts.Any(host => host.IsLate))
+        {
+            await Task.WhenAll(_hosts.Where(host => host.IsLate).Select(host => host.AwaitAnswer()));
+            isChosen = UseNewest();
+        }
+
+        if (!isChosen)
         {
             var states = $"no host is a primary: {string.Join("; ", _hosts.Select(host => host.State))}";
             throw new NpgsqlException(states, new TimeoutException(states));   // the inner exception says that it may be one later
@@ -66,11 +74,7 @@ internal sealed class PostgreSqlHosts : DbDataSource
     public async Task<bool> Choose()
     {
         await Task.WhenAll(_hosts.Select(host => host.Ask()));
-        var newest = _hosts.Where(host => host.Timeline is not null).OrderByDescending(host => host.Timeline, StringComparer.Ordinal).ThenByDescending(host => host == _primary)
-            .FirstOrDefault();
-        if (newest is null || string.CompareOrdinal(newest.Timeline, _timeline) < 0) return false;
-        (_primary, _timeline) = (newest, newest.Timeline!);
-        return true;
+        return UseNewest();
     }
 
     /// <inheritdoc cref="DbDataSource.OpenConnectionAsync"/>
@@ -91,6 +95,15 @@ internal sealed class PostgreSqlHosts : DbDataSource
         _timer.Dispose();
         foreach (var host in _hosts) await host.Connections.DisposeAsync();
         await base.DisposeAsyncCore();
+    }
+
+    private bool UseNewest()
+    {
+        var newest = _hosts.Where(host => host.Timeline is not null)
+            .OrderByDescending(host => host.Timeline, StringComparer.Ordinal).ThenByDescending(host => host == _primary).FirstOrDefault();
+        if (newest is null || string.CompareOrdinal(newest.Timeline, _timeline) < 0) return false;
+        (_primary, _timeline) = (newest, newest.Timeline!);
+        return true;
     }
 
     private async Task Follow()
@@ -122,9 +135,19 @@ internal sealed class PostgreSqlHosts : DbDataSource
         /// <summary>The last answer in words.</summary>
         public string State { get; private set; } = "";
 
-        public async Task Ask()
+        /// <summary>Whether the last wait ended before the question was answered or had failed.</summary>
+        public bool IsLate { get; private set; }
+
+        public Task Ask()
         {
             if (_question.IsCompleted) _question = Query();
+            return AwaitAnswer();
+        }
+
+        /// <summary>Waits one period for the answer to the last question.</summary>
+        public async Task AwaitAnswer()
+        {
+            IsLate = false;
             try
             {
                 Timeline = await _question.WaitAsync(Period);
@@ -133,6 +156,7 @@ internal sealed class PostgreSqlHosts : DbDataSource
             catch (Exception e)
             {
                 (Timeline, State) = (null, $"{Name} does not answer: {PostgreSqlFailure.Reason(e)}");
+                IsLate = e is TimeoutException && e != _question.Exception?.InnerException;
             }
         }
 

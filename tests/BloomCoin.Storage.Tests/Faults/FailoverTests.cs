@@ -56,6 +56,25 @@ public sealed class FailoverTests
         Assert.Equal(1, await next.ExecuteScalarAsync());
     }
 
+    [Theory, InlineData(3, 60, true), InlineData(10, 3, false)]   // one round of questions takes 2 s
+    public async Task A_slow_primary_has_the_timeout_of_the_connection_string(int delay, int timeout, bool isFound)
+    {
+        await using var server = PostgreSqlServer.Own();
+        using var closed = new ClosedPort();
+        var database = await server.CreateDatabase();
+        await using var hosts = new PostgreSqlHosts(new NpgsqlConnectionStringBuilder(database)
+        {
+            Host = $"{closed},{HostOf(database)}",
+            Options = $"-c post_auth_delay={delay}",
+            Timeout = timeout,
+        });
+
+        var failure = await Record.ExceptionAsync(() => hosts.Start().WaitAsync(Eventually.Limit));
+
+        if (isFound) Assert.Equal((null, HostOf(database)), (failure, hosts.Primary));
+        else Assert.Contains($"{HostOf(database)} does not answer", Assert.IsType<NpgsqlException>(failure).Message);
+    }
+
     private static string HostOf(string connectionString) => new NpgsqlConnectionStringBuilder(connectionString) is var server ? $"{server.Host}:{server.Port}" : "";
 
     private static async Task Promote(string standby, int height)
