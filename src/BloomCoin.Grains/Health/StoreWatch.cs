@@ -6,7 +6,10 @@ using Microsoft.Extensions.Logging;
 namespace BloomCoin.Grains.Health;
 
 /// <summary>Checks every five seconds whether the store can take a block, and reports why not as a condition of the silo.</summary>
-/// <remarks>Reads are no proof: a store with a full disk answers them, and one whose tip somebody has locked too.</remarks>
+/// <remarks>
+/// Reads are no proof: a store with a full disk answers them, and one whose tip somebody has locked too. A <see cref="SchemaException"/>
+/// ends this service, and with it the silo, because only a new start reads the layout of the tables.
+/// </remarks>
 public sealed class StoreWatch(IChainStore store, SiloConditions conditions, TimeProvider time, ILogger<StoreWatch> log) : BackgroundService
 {
     /// <summary>The time between two checks. Each costs a small commit.</summary>
@@ -58,7 +61,7 @@ public sealed class StoreWatch(IChainStore store, SiloConditions conditions, Tim
         {
             // The store is busy. That says nothing about whether it can take a block.
         }
-        catch (Exception exception) when (!stopping.IsCancellationRequested)
+        catch (Exception exception) when (exception is not SchemaException && !stopping.IsCancellationRequested)
         {
             Report((exception as ChainStoreException)?.Condition ?? ConditionKind.DatabaseReadOnly, exception.Message);
         }

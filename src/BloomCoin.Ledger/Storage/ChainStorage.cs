@@ -204,6 +204,9 @@ public sealed class ChainStorage : IAsyncDisposable
             // No statement of the node changes its session, and a reset would add seven statements to each call.
             if (!settings.ShouldSerialize("No Reset On Close")) settings.NoResetOnClose = true;
 
+            // Only the detail of an error names what is in the way of a script, such as an operator's view. The tables hold no secret.
+            if (!settings.ShouldSerialize("Include Error Detail")) settings.IncludeErrorDetail = true;
+
             // .NET's images lack the library for GSS, and Npgsql's attempt to load it prints an error.
             if (!settings.ShouldSerialize("GSS Encryption Mode") && Environment.GetEnvironmentVariable("PGGSSENCMODE") is null)
                 settings.GssEncryptionMode = GssEncryptionMode.Disable;

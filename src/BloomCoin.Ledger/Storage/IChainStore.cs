@@ -87,6 +87,7 @@ public interface IChainStore
     /// The store cannot be written, for example because the disk is full or because somebody holds a lock. <see cref="ChainStoreException.Condition"/> says what an
     /// operator must mend. There is none if the store is only busy.
     /// </exception>
+    /// <exception cref="SchemaException">The tables have another layout than when the store was opened. Open it again.</exception>
     Task<string?> ProbeWrite(CancellationToken cancellation = default);
 }
 

@@ -13,8 +13,10 @@ internal sealed partial class PostgreSqlChainStore
     /// </summary>
     private const string FillFile = LimitIdle + "; SET LOCAL work_mem = '64kB'; SELECT min(pg_backend_pid()) FROM generate_series(1, 5000)";
 
-    /// <summary>Fails on a read-only server, and waits for the same locks and standbys as the write of a block.</summary>
-    private const string TouchTip = "UPDATE tip SET id = id";
+    /// <summary>
+    /// Fails on a read-only server, and waits for the same locks and standbys as the write of a block. True if the layout is compact.
+    /// </summary>
+    private const string TouchTip = $"UPDATE tip SET id = id RETURNING {PostgreSqlCompaction.HasCompactTables}";
 
     /// <summary>
     /// Follows the locks from a waiting session to the one that holds up all others. That can be a silo with much to write, which is no fault. It is one if the session
@@ -43,7 +45,8 @@ internal sealed partial class PostgreSqlChainStore
         var writing = Transact(async db =>
         {
             process = await db.First(FillFile, row => row.GetInt32(0));
-            await db.Execute(TouchTip);
+            if (await db.First(TouchTip, row => row.GetBoolean(0) != (layout == PostgreSqlLayout.Compact)))
+                throw new SchemaException("the database was compacted or replaced while this silo ran, so the silo can store no block");
             return true;
         }, end.Token);
 

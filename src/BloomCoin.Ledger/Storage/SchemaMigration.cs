@@ -142,7 +142,7 @@ internal sealed class SchemaMigration
         }
         catch (DbException e) when (!IsLocked(e))
         {
-            throw new SchemaException($"{script.Name} failed: {e.Message}", e);
+            throw new SchemaException($"{script.Name} failed: {CauseOf(e)}", e);
         }
 
         await using var command = Command(transaction,
@@ -152,6 +152,15 @@ internal sealed class SchemaMigration
         AddParameter(command, "name", script.Name);
         AddParameter(command, "checksum", script.Checksum);
         await command.ExecuteNonQueryAsync(cancellation);
+    }
+
+    /// <summary>Returns the error in one line. Only its detail names the objects or rows that are in the way.</summary>
+    private static string CauseOf(DbException failure)
+    {
+        if (failure is not PostgresException { Detail: { } detail } e) return failure.Message;
+        var isInTheWay = e.SqlState == PostgresErrorCodes.DependentObjectsStillExist;
+        var advice = isInTheWay ? ". Drop what depends on it, and create that again afterwards" : "";
+        return $"{e.SqlState}: {e.MessageText}: {detail.TrimEnd('.').ReplaceLineEndings("; ")}{advice}";
     }
 
     private static async Task Execute(DbTransaction transaction, string sql, CancellationToken cancellation)

@@ -2,6 +2,7 @@ using BloomCoin.Chain;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Tests.Processes;
+using Npgsql;
 
 namespace BloomCoin.Node.Tests.Startup;
 
@@ -59,6 +60,29 @@ public sealed class MaintenanceCommandTests(PostgreSqlServer server)
         Assert.Equal(ChainParameters.Mainnet.GenesisHash, (await storage.Chain.ReadTip())!.Hash);
         Assert.Equal(
             (2, "--compact is for PostgreSQL; this node keeps its data in SQLite, which needs no such step"), await Run("--compact"));
+    }
+
+    [Fact]
+    public async Task Compact_finds_a_silo_with_another_application_name_and_one_that_it_has_missed_ends()
+    {
+        var database = await server.CreateDatabase();
+        await using (var old = await ChainStorage.OpenPostgreSql(database, null, null, Compaction.Never, default))
+            await GenesisBlock.Plant(old.Chain, ChainParameters.Mainnet, default);
+        using NodeStore store = NodeStore.PostgreSql(database), named = NodeStore.PostgreSql($"{database};Application Name=other");
+        string[] compact = ["--compact", .. store.Arguments, "--Bloom:Network=mainnet"];
+        await using var silo = await NodeProcess.Start(new NodeSettings(named) { More = ["--Bloom:Cluster:SiloName=one"] });
+        Assert.Equal(
+            (2, "stop all silos first: the cluster has one at 127.0.0.1. A silo that was killed counts for 70 s"), await Run(compact));
+
+        await silo.Process.Pause();
+        await using var members = NpgsqlDataSource.Create(database);
+        await using var age = members.CreateCommand("UPDATE OrleansMembershipTable SET IAmAliveTime = now() - interval '71 s'");
+        await Eventually.True("the paused silo is overlooked", async () =>
+            await age.ExecuteNonQueryAsync() == 1 && (await Run(compact)).Code == 0);
+        await silo.Process.Continue();
+
+        Assert.Equal(3, await silo.Process.Exit());
+        Assert.Contains("the database was compacted", Assert.Single(silo.Process.Errors), StringComparison.Ordinal);
     }
 
     [Fact]

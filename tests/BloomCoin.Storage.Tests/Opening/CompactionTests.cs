@@ -97,6 +97,40 @@ public sealed class CompactionTests(PostgreSqlServer server) : IAsyncLifetime
         Assert.Equal(false, await Run(IsCompact));
     }
 
+    [Theory]   // 2 is joining, 3 active, 5 stopping, and 6 dead
+    [InlineData(2, 0, true), InlineData(3, 0, true), InlineData(5, 0, true), InlineData(6, 0, false), InlineData(3, 71, false)]
+    public async Task It_is_refused_while_the_membership_table_has_a_live_silo(int status, int silentSeconds, bool isLive)
+    {
+        await Run($"""
+            INSERT INTO OrleansMembershipVersionTable (DeploymentId) VALUES ('any');
+            INSERT INTO OrleansMembershipTable
+                (DeploymentId, Address, Port, Generation, SiloName, HostName, Status, ProxyPort, StartTime, IAmAliveTime)
+            VALUES ('any', '10.0.0.7', 11111, 1, 'compute-1', 'there', {status}, 0, now(), now() - interval '{silentSeconds} s')
+            """);
+
+        var refusal = await Record.ExceptionAsync(Compact);
+
+        const string Expected = "stop all silos first: the cluster has compute-1 at 10.0.0.7. A silo that was killed counts for 70 s";
+        Assert.Equal(isLive ? Expected : null, refusal?.Message);
+        Assert.Equal(!isLive, await Run(IsCompact));
+    }
+
+    [Fact]
+    public async Task The_views_of_an_operator_that_are_in_the_way_are_named_in_one_line()
+    {
+        await Run("""
+            CREATE VIEW report_balances AS SELECT address, sum(amount) FROM coin WHERE spent_height IS NULL GROUP BY 1;
+            CREATE VIEW report_days AS SELECT height FROM history
+            """);
+
+        var refusal = await Assert.ThrowsAsync<SchemaException>(Compact);
+
+        Assert.Contains("view report_balances depends on table coin", refusal.Message, StringComparison.Ordinal);
+        Assert.Contains("view report_days depends on table history", refusal.Message, StringComparison.Ordinal);
+        Assert.DoesNotContain('\n', refusal.Message);
+        Assert.Equal(false, await Run(IsCompact));
+    }
+
     [Fact]
     public async Task It_can_be_repeated_while_the_silos_run_again()
     {
@@ -108,12 +142,14 @@ public sealed class CompactionTests(PostgreSqlServer server) : IAsyncLifetime
         await CoinModel.Check(silo.Coins, _chain);
     }
 
-    [Fact]   // it had another application name, or no connection at that moment
-    public async Task A_silo_that_was_overlooked_stores_nothing()
+    [Fact]   // it was paused, and had another application name
+    public async Task A_silo_that_was_overlooked_stores_nothing_and_learns_why()
     {
         await using var silo = await ChainStorage.OpenPostgreSql(_database + ";Application Name=other");
+        await silo.Chain.ProbeWrite();
         await Compact();
 
+        await Assert.ThrowsAsync<SchemaException>(() => silo.Chain.ProbeWrite());
         var next = TestChain.Pay(_chain[^1], default);
         await Assert.ThrowsAsync<ChainStoreException>(() => silo.Chain.Append(TestChain.Tip(_chain[^1]), [next]));
         await CoinModel.Check(silo.Coins, _chain);
