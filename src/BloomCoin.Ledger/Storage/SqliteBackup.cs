@@ -71,7 +71,7 @@ public static class SqliteBackup
         var (file, copy) = (Path.Combine(directory, ChainStorage.ChainFile), Path.Combine(directory, CopyFile));
         try
         {
-            await using (var target = File.Create(copy))
+            await using (var target = CreatePrivate(copy))
             {
                 await write(target);
                 target.Flush(flushToDisk: true);
@@ -88,6 +88,15 @@ public static class SqliteBackup
         {
             File.Delete(copy);
         }
+    }
+
+    /// <summary>Creates a file that only its owner can read, like the backup, whatever the umask of the operator's shell.</summary>
+    private static FileStream CreatePrivate(string file)
+    {
+        File.Delete(file);   // an existing file would keep its mode
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.None };
+        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        return new FileStream(file, options);
     }
 
     private static void MarkRestored(string file)

@@ -86,6 +86,7 @@ public sealed class BackupTests(PostgreSqlServer server) : IDisposable
         var (chain, former) = (Path.Combine(store.Directory, "chain.db"), Path.Combine(store.Directory, "chain.db.replaced-1"));
         await File.WriteAllTextAsync(chain, "damaged");
         Assert.EndsWith($"the former database is {former}", await Restore(store, ChainParameters.Mainnet, await File.ReadAllBytesAsync(DumpFile)), StringComparison.Ordinal);
+        if (!OperatingSystem.IsWindows()) Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(chain));
         Assert.Equal("damaged", await File.ReadAllTextAsync(former));
         Assert.Equal([chain, former], Directory.GetFiles(store.Directory, "chain.*").Order(StringComparer.Ordinal));
     }
