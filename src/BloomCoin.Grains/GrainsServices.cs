@@ -48,6 +48,7 @@ public static class GrainsServices
         silo.Configure<GrainDirectoryOptions>(options => options.CacheSize = LocationCacheSize);
         silo.AddIncomingGrainCallFilter<StoreFailures>();
         if (roles.HasFlag(SiloRoles.Gateway)) silo.AddGrainService<SignatureService>();
+        else silo.Services.AddHostedService<GatewaysWatch>();
         var services = silo.Services;
         SteadyClock.Use(services);
         services.TryAddSingleton<MempoolLimits>();

@@ -113,6 +113,9 @@ public enum ConditionKind
 
     /// <summary>The compute silos of the node do not all have the same sealer's key.</summary>
     SiloKeysDiffer = 40,
+
+    /// <summary>No silo of the cluster has the role Gateway, so the node has no peers.</summary>
+    NoGateway = 41,
 }
 
 /// <summary>What follows from a condition.</summary>
@@ -125,5 +128,5 @@ public static class ConditionKinds
     public static bool ConcernsNode(this ConditionKind kind) => kind
         is ConditionKind.TooFewSealers or ConditionKind.BlocksLost or ConditionKind.ConfirmedBlockUndone or ConditionKind.SealerKeyTwice or ConditionKind.NotSealing
         or (>= ConditionKind.DefinitionTooLate and <= ConditionKind.ParentNeeded) or ConditionKind.NotAdmitted
-        or ConditionKind.SiloKeysDiffer;
+        or ConditionKind.SiloKeysDiffer or ConditionKind.NoGateway;
 }
