@@ -46,6 +46,9 @@ internal static partial class NodeLog
     [LoggerMessage(1015, LogLevel.Warning, "The silo could not leave its cluster within {Seconds} s, and ends as if it were killed")]
     public static partial void StopTimedOut(this ILogger log, double seconds);
 
+    [LoggerMessage(1016, LogLevel.Warning, "{Setting} {Consequence}")]
+    public static partial void SettingWithoutEffect(this ILogger log, string setting, string consequence);
+
     [LoggerMessage(1020, LogLevel.Critical, "Orleans cannot go on: {Reason}")]
     public static partial void OrleansFailed(this ILogger log, Exception? exception, string? reason);
 }

@@ -43,7 +43,7 @@ internal static class MaintenanceCommands
         and the command line (--Bloom:Network=mainnet). Later ones override earlier ones. docs/configuration.md lists all keys.
 
         Exit codes: 0 success or ready, 1 not ready, 2 invalid configuration or unusable store,
-                    3 the other silos declared this one dead, or Orleans cannot go on: start it again
+                    3 the other silos declared this one dead, or a part of it has failed: start it again
         """;
 
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(5);
@@ -68,7 +68,9 @@ internal static class MaintenanceCommands
         {
             if (args is not [_, ([not '-', ..] or "-") and var file, ..])
                 throw new StartupException($"{Restore} needs the file of a backup");
-            Print(await NodeStorage.Restore(NodeConfiguration.ReadChecked(args[2..], out var own), own, file));
+            var given = NodeConfiguration.ReadChecked(args[2..], out var own);
+            WarnOfSettings(given, own);
+            Print(await NodeStorage.Restore(given, own, file));
             return 0;
         }
 
@@ -81,9 +83,16 @@ internal static class MaintenanceCommands
         if (args is not [Health or Migrate or Compact, ..]) return null;
         var configuration = NodeConfiguration.ReadChecked(args[1..], out var network);
         if (args[0] == Health) return await QueryHealth(configuration);
+        WarnOfSettings(configuration, network);
         if (args[0] == Compact && configuration.Bind<StorageOptions>(StorageOptions.Section).Provider == StorageProvider.Sqlite)
             throw new StartupException($"{Compact} is for PostgreSQL; this node keeps its data in SQLite, which needs no such step");
         return await MigrateStore(configuration, network, args[0] == Compact ? Compaction.Now : Compaction.IfEmpty);
+    }
+
+    private static void WarnOfSettings(IConfiguration configuration, ChainParameters network)
+    {
+        foreach (var (setting, consequence) in IneffectiveSettings.In(configuration, network))
+            Console.Error.WriteLine($"warning: {setting} {consequence}");
     }
 
     private static async Task<int> QueryHealth(IConfiguration configuration)

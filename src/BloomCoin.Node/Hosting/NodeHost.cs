@@ -96,6 +96,8 @@ internal sealed class NodeHost : IAsyncDisposable
                 configuration, node.Roles, cluster, previous, tls, gateway, http, parameters, storage, plan, key, adjust);
             LogTls(application.Logger, cluster, tls);
             foreach (var (setting, change) in FormerSettings.In(configuration)) application.Logger.FormerSetting(setting, change);
+            foreach (var (setting, consequence) in IneffectiveSettings.In(configuration, parameters))
+                application.Logger.SettingWithoutEffect(setting, consequence);
             return new NodeHost(application, storage);
         }
         catch
@@ -179,6 +181,7 @@ internal sealed class NodeHost : IAsyncDisposable
     /// framework's own lifetime would cancel the start: this prints stack traces and leaves a silo that the others must first declare dead. A second
     /// signal during the start terminates the process at once.
     /// </summary>
+    /// <remarks>SIGHUP counts too. Under nohup it stays ignored, because .NET installs no handler for a signal that is.</remarks>
     private sealed class Signals(IHostApplicationLifetime lifetime) : IHostLifetime, IDisposable
     {
         private readonly List<PosixSignalRegistration> _registered = [];
@@ -186,7 +189,7 @@ internal sealed class NodeHost : IAsyncDisposable
 
         public Task WaitForStartAsync(CancellationToken cancellationToken)
         {
-            foreach (var signal in (PosixSignal[])[PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGQUIT])
+            foreach (var signal in (PosixSignal[])[PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGQUIT, PosixSignal.SIGHUP])
                 _registered.Add(PosixSignalRegistration.Create(signal, Stop));
             return Task.CompletedTask;
         }

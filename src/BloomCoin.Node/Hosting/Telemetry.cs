@@ -5,6 +5,7 @@ using BloomCoin.Grains;
 using BloomCoin.Node.Configuration;
 using BloomCoin.Peering;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Logging.Console;
 using OpenTelemetry;
 using OpenTelemetry.Exporter;
 using OpenTelemetry.Logs;
@@ -103,6 +104,9 @@ internal static class ConsoleLog
         {
             logging.Configure(factory => factory.ActivityTrackingOptions = ActivityTrackingOptions.TraceId | ActivityTrackingOptions.SpanId);
             logging.AddJsonConsole(console => (console.TimestampFormat, console.UseUtcTimestamp, console.IncludeScopes) = (TimestampFormat, true, true));
+            if (!Systemd.HasJournal) return;
+            logging.Services.AddSingleton<ConsoleFormatter, JournalFormatter>();
+            logging.AddConsole(console => console.FormatterName = nameof(JournalFormatter));
         }
         else if (Systemd.IsWatching)
         {

@@ -128,6 +128,9 @@ public sealed class ChildProcess : IAsyncDisposable
     /// <summary>Sends SIGINT, as Ctrl+C does.</summary>
     public Task Interrupt() => Send("INT");
 
+    /// <summary>Sends SIGHUP, as a terminal does when it is closed.</summary>
+    public Task HangUp() => Send("HUP");
+
     /// <summary>Sends SIGSTOP. The process pauses until <see cref="Continue"/>, and its sockets stay open.</summary>
     public Task Pause() => Send("STOP");
 

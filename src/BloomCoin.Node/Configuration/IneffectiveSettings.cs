@@ -1,0 +1,28 @@
+using BloomCoin.Chain;
+using BloomCoin.Grains;
+
+namespace BloomCoin.Node.Configuration;
+
+/// <summary>Finds settings that another one overrules. Each can be intended, so they cause a warning and no error.</summary>
+internal static class IneffectiveSettings
+{
+    private const string Provider = $"{StorageOptions.Section}:{nameof(StorageOptions.Provider)}";
+    private const string ConnectionString = $"{StorageOptions.Section}:{nameof(StorageOptions.ConnectionString)}";
+    private const string Enabled = $"{MiningOptions.Section}:{nameof(MiningOptions.Enabled)}";
+    private const string KeyFile = $"{MiningOptions.Section}:{nameof(MiningOptions.KeyFile)}";
+    private const string AsInCluster = "which is the default with DOTNET_ENVIRONMENT=Cluster";
+
+    /// <summary>Returns each such key, and the rest of a sentence about it that says why.</summary>
+    public static IEnumerable<(string Setting, string Consequence)> In(IConfiguration configuration, ChainParameters network)
+    {
+        var storage = configuration.Bind<StorageOptions>(StorageOptions.Section);
+        if (storage.Provider == StorageProvider.Sqlite && !string.IsNullOrEmpty(storage.ConnectionString))
+            yield return (ConnectionString, $"is not used: the data is in SQLite unless {Provider} is PostgreSql, {AsInCluster}");
+
+        // A gateway may share its settings with the compute silos, and never reads the key.
+        var mining = configuration.Bind<MiningOptions>(MiningOptions.Section);
+        if (mining.KeyFile is null || !configuration.Bind<NodeOptions>(NodeOptions.Section).Roles.HasFlag(SiloRoles.Compute)) yield break;
+        if (network.Definition is null) yield return (KeyFile, $"does not seal: {network.Name} can only be followed");
+        else if (mining.Enabled == false) yield return (KeyFile, $"does not seal: {Enabled} is false, {AsInCluster}");
+    }
+}

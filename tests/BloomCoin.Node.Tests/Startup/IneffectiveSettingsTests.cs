@@ -1,0 +1,48 @@
+using System.Runtime.Versioning;
+using BloomCoin.Chain;
+using BloomCoin.Node.Configuration;
+using BloomCoin.Node.Tests.Processes;
+
+namespace BloomCoin.Node.Tests.Startup;
+
+/// <summary>A setting that another one overrules is named when the node or a command starts.</summary>
+public sealed class IneffectiveSettingsTests
+{
+    private const string Key = "--Bloom:Mining:KeyFile=sealer.key", Database = "--Bloom:Storage:ConnectionString=Host=db;Password=secret";
+
+    [Theory]
+    [InlineData("Cluster", "Bloom:Mining:KeyFile", Key, Database)]
+    [InlineData("Cluster", null, Key, Database, "--Bloom:Mining:Enabled=true")]
+    [InlineData("Cluster", null, Key, Database, "--Bloom:Roles=Gateway")]
+    [InlineData("Production", "Bloom:Storage:ConnectionString", Key, Database)]
+    [InlineData("Production", "Bloom:Mining:KeyFile", Key, "--Bloom:Network=mainnet")]
+    [InlineData("Production", null, "--Bloom:Mining:Enabled=false")]
+    public void Only_a_setting_without_effect_is_named(string environment, string? named, params string[] arguments)
+    {
+        var configuration = NodeConfiguration.ReadChecked(arguments, environment, out ChainParameters network);
+        Assert.Equal(named, IneffectiveSettings.In(configuration, network).SingleOrDefault().Setting);
+    }
+
+    [Fact, UnsupportedOSPlatform("windows")]
+    public async Task The_node_logs_both_without_the_password()
+    {
+        using var network = new OwnNetwork(sealers: 1);
+        using var store = NodeStore.Sqlite();
+        var settings = new NodeSettings(store, network.Network) { More = [$"--Bloom:Mining:KeyFile={network.KeyPath(0)}", Database] };
+
+        await using var node = await NodeProcess.LaunchUntil(settings, "[1016] Bloom:Mining:KeyFile does not seal: Bloom:Mining:Enabled");
+
+        Assert.True(node.Process.Says("[1016] Bloom:Storage:ConnectionString is not used: the data is in SQLite"));
+        Assert.False(node.Process.Says("secret"));
+    }
+
+    [Theory, InlineData(0, "--migrate"), InlineData(2, "--compact"), InlineData(2, "--restore", "missing.backup")]
+    public async Task A_command_warns_first(int code, params string[] command)
+    {
+        using var store = NodeStore.Sqlite();
+        await using var process = ChildProcess.Start("BloomCoin.Node", [.. command, .. store.Arguments, Database]);
+
+        Assert.Equal(code, await process.Exit());
+        Assert.StartsWith("warning: Bloom:Storage:ConnectionString is not used", process.Errors.First(), StringComparison.Ordinal);
+    }
+}
