@@ -49,8 +49,10 @@ public static class KeyFile
             using (file)
             {
                 write(file);
-                file.Flush(flushToDisk: true);
+                DurableFile.Flush(file);
             }
+
+            DurableFile.FlushName(path);
         }
         catch
         {

@@ -114,15 +114,17 @@ public sealed record Payment(Transaction Transaction, UInt128 Inputs, ulong Fee,
         static UInt128 SumOf(IEnumerable<SpendableCoin> coins) => coins.Aggregate((UInt128)0, (sum, coin) => sum + coin.Amount);
     }
 
-    /// <summary>Chooses coins, largest first, until they are worth the amounts and the fee.</summary>
+    /// <summary>Adds coins to those of the order, largest first, until they are worth the amounts and the fee.</summary>
     private static bool TryChoose(IEnumerable<SpendableCoin> coins, PaymentOrder order, out List<TransactionInput> inputs, out UInt128 sum)
     {
-        (inputs, sum) = ([], 0);
+        inputs = [.. order.Spends.Select(coin => new TransactionInput(coin.Output, default))];
+        sum = order.Spends.Aggregate((UInt128)0, (held, coin) => held + coin.Amount);
         var total = order.Total;
-        foreach (var coin in coins)
+        if (sum >= total + order.Fee.For(LengthOf(inputs.Count, order.Outputs))) return true;
+        foreach (var coin in coins.Except(order.Spends))
         {
             var cost = order.Fee.For(LengthOf(inputs.Count + 1, order.Outputs)) - order.Fee.For(LengthOf(inputs.Count, order.Outputs));
-            if (inputs.Count == order.MostInputs) break;
+            if (inputs.Count >= order.MostInputs) break;
             if (coin.Amount <= cost) break;   // its input costs more than it is worth, and the following coins are smaller
             inputs.Add(new TransactionInput(coin.Output, default));
             sum += coin.Amount;
@@ -184,6 +186,9 @@ public sealed record PaymentOrder(Hash256 Recipient, ulong Amount, PaymentFee Fe
 {
     /// <summary>The outputs after the recipient's: its reference, and further payees with theirs.</summary>
     public IReadOnlyList<TransactionOutput> More { get; init; } = [];
+
+    /// <summary>Coins that the payment must spend, such as those of a payment that it replaces: no block can then contain both.</summary>
+    public IReadOnlyList<SpendableCoin> Spends { get; init; } = [];
 
     /// <summary>The sum of all payments, in units.</summary>
     public UInt128 Total => More.Aggregate((UInt128)Amount, (sum, output) => sum + output.Amount);
