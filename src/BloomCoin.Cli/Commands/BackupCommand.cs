@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json.Serialization;
 using BloomCoin.Cli.Http;
+using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands;
 
@@ -9,7 +10,8 @@ public static class BackupCommand
 {
     private const string Description = """
         Saves the chain, pending payments, bans and addresses of a running node on SQLite, with its network, its height and a checksum. Keys are not included.
-        An earlier backup in the file is replaced when the new one is complete and verified. The node's own program restores it: bloomcoin --restore FILE.
+        An earlier backup in the file is replaced when the new one is complete and verified, and has no fewer blocks.
+        The node's own program restores it: bloomcoin --restore FILE.
         """;
 
     private const string Example = "bloom backup shop.backup";
@@ -34,9 +36,17 @@ public static class BackupCommand
         try
         {
             var network = await node.Get("network", ApiJson.Default.NetworkFacts, cancellation);
-            if (Path.Exists(path) && await FindNetwork(path, cancellation) != network.Genesis)
+            var former = await ReadLabel(path, cancellation);
+            if (Path.Exists(path) && former?.Genesis != network.Genesis)
                 return context.End(ExitCode.Refused, $"{path} exists and is no intact backup of {network.Name}: choose another name, or delete it");
-            var label = await Save(node, path, cancellation);
+            var least = former?.Height ?? 0;
+            var label = await Save(node, DurableFile.FollowLinks(path), least, cancellation);
+            if (label.Height < least)
+            {
+                var heights = $"{path} has the chain up to height {least}, and the node only up to height {label.Height}";
+                return context.End(ExitCode.Refused, $"{heights}, so the file was kept: restore it, or choose another name");
+            }
+
             var change = $"saved {network.Name} at height {label.Height} in {path}";
             var saved = new SavedFacts(path, new FileInfo(path).Length, network.Name, label.Genesis, label.Height);
             return asJson ? context.Report(change, saved, BackupJson.Default.SavedFacts) : context.End(ExitCode.Done, change);
@@ -51,14 +61,14 @@ public static class BackupCommand
         }
     }
 
-    /// <summary>Returns the genesis hash in a backup; null for any other file. A mistyped name must not cost a key.</summary>
-    private static async Task<string?> FindNetwork(string path, CancellationToken cancellation)
+    /// <summary>Returns the label of a backup; null for any other file. A mistyped name must not cost a key.</summary>
+    private static async Task<BackupLabel?> ReadLabel(string path, CancellationToken cancellation)
     {
         if (new FileInfo(path) is not { Exists: true, Length: > 0 }) return null;   // a folder, a pipe or a device
         try
         {
             await using var file = File.OpenRead(path);
-            return (await BackupLabel.Read(file, Stream.Null, cancellation)).Genesis;
+            return await BackupLabel.Read(file, Stream.Null, cancellation);
         }
         catch (InvalidDataException)
         {
@@ -66,7 +76,8 @@ public static class BackupCommand
         }
     }
 
-    private static async Task<BackupLabel> Save(NodeApi node, string path, CancellationToken cancellation)
+    /// <summary>Fetches a backup and returns its label. Writes it to the file only if it has at least a height.</summary>
+    private static async Task<BackupLabel> Save(NodeApi node, string path, int least, CancellationToken cancellation)
     {
         var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.ReadWrite, Share = FileShare.None };
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -74,10 +85,12 @@ public static class BackupCommand
         try
         {
             await using (var backup = await node.Open("backup", Patience, cancellation)) await backup.CopyToAsync(file, cancellation);
-            file.Flush(flushToDisk: true);
+            DurableFile.Flush(file);
             var label = await BackupLabel.Read(file, Stream.Null, cancellation);
             file.Close();
+            if (label.Height < least) return label;
             File.Move(file.Name, path, overwrite: true);
+            DurableFile.FlushName(path);
             return label;
         }
         finally

@@ -2,6 +2,7 @@ using System.CommandLine;
 using BloomCoin.Cli.Blocks;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
+using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands;
 
@@ -46,7 +47,12 @@ public static class ExportCommand
                 {
                     var result = await view.Run("exporting", progress => new BlockExport(api, progress).Run(file, tip.Height, stop.Token));
                     await file.FlushAsync(CancellationToken.None);
-                    (file as FileStream)?.Flush(flushToDisk: true);
+                    if (file is FileStream { CanSeek: true, Length: > 0 } stored)   // neither a pipe nor a device
+                    {
+                        DurableFile.Flush(stored);
+                        DurableFile.FlushName(path);
+                    }
+
                     return isOutput ? EndOutput(context, result) : End(context, path, result);
                 }
             }

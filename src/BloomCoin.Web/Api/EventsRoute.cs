@@ -39,7 +39,7 @@ internal static class EventsRoute
         EventPosition? position = null;
         if (PositionOf(context, after) is { } text)
         {
-            if (!EventPosition.TryParse(text, out var known)) return Problem.Malformed($"{text} is not the position of an event");
+            if (!EventPosition.TryParse(text, out var known)) return Problem.Malformed($"after={text} is not the position of an event");
             position = known;
         }
 
@@ -59,7 +59,7 @@ internal static class EventsRoute
         if (PositionOf(context, after) is { } text)
         {
             if (!PaymentPosition.TryParse(text, out var known))
-                return Problem.Malformed($"{text} is neither the position of an event nor a height");
+                return Problem.Malformed($"after={text} is neither the position of an event nor a height");
             position = known;
         }
 
@@ -78,8 +78,9 @@ internal static class EventsRoute
     }
 
     /// <summary>Returns where to continue. The header is newer: a browser repeats the URL with which it began.</summary>
+    /// <remarks>An empty parameter is refused like any other wrong one. It comes from a lost position, and would skip events.</remarks>
     private static string? PositionOf(HttpContext context, string? after) =>
-        context.Request.Headers[LastEvent].FirstOrDefault() is { Length: > 0 } last ? last : after is { Length: > 0 } ? after : null;
+        context.Request.Headers[LastEvent].FirstOrDefault() is { Length: > 0 } last ? last : after;
 
     private static SseItem<string> Write<T>(T facts, string position, IOptions<JsonOptions> json) =>
         new(JsonSerializer.Serialize(facts, json.Value.SerializerOptions)) { EventId = position };
