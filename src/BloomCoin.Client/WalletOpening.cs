@@ -21,6 +21,11 @@ public static class WalletOpening
     /// <param name="journal">Where the signed transactions are stored.</param>
     public static BloomWallet OpenWallet(this IBloomClient node, PrivateKey key, IPaymentJournal journal) =>
         new(new OrleansWalletNode(node), key, journal);
+
+    /// <inheritdoc cref="OpenWallet(IBloomClient, PrivateKey, IPaymentJournal)"/>
+    /// <param name="onNote">Receives the lines of <see cref="BloomWallet.OnNote"/>.</param>
+    public static BloomWallet OpenWallet(this IBloomClient node, PrivateKey key, IPaymentJournal journal, Action<string> onNote) =>
+        new(new OrleansWalletNode(node), key, journal) { OnNote = onNote };
 }
 
 /// <summary>Answers a wallet as the HTTP API would, and turns the failures of the client into those of that API.</summary>
@@ -69,6 +74,9 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         var (receipt, whyNot) = await Translate(node.Chain.FindReceipt(txid, cancellation));
         return receipt ?? throw new NodeException($"there is no receipt: {whyNot}") { Status = HttpStatusCode.NotFound };
     }
+
+    public async Task<bool> HasPaid(Hash256 address, CancellationToken cancellation) =>
+        (await Translate(node.Ledger.GetHistory(address, before: null, count: 1000, cancellation))).Transactions.Any(row => row.Sent > 0);
 
     public async IAsyncEnumerable<PaymentEventFacts> Follow(
         Hash256 address, string? after, [EnumeratorCancellation] CancellationToken cancellation)

@@ -16,6 +16,7 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
 
     private readonly SemaphoreSlim _signing = new(1, 1);
     private Tuple<string, string>? _network;
+    private volatile bool _isJournalChecked;
 
     /// <summary>Creates a wallet that uses the HTTP API of a node.</summary>
     public BloomWallet(NodeApi node, PrivateKey key, IPaymentJournal journal)
@@ -24,7 +25,7 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     /// <summary>The clock for pauses and time limits.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Receives a line for people whenever a payment has to wait, or is made again.</summary>
+    /// <summary>Receives a line for people whenever a payment has to wait or is made again, and if the journal may be lost.</summary>
     public Action<string>? OnNote { get; init; }
 
     /// <inheritdoc cref="Pay(string, WalletOrder, CancellationToken)"/>
@@ -33,7 +34,7 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
 
     /// <summary>Pays an order, and returns when it is final, with its receipt if the network has votes.</summary>
     /// <remarks>The same id pays nothing more. After any exception, a cancellation or a crash, call it again with the same id.</remarks>
-    /// <param name="id">Identifies the order in the journal, such as "refund-42": 1 to 200 characters.</param>
+    /// <param name="id">Identifies the order, such as "refund-42": 1 to 200 characters. Blanks around it do not count.</param>
     /// <param name="order">Whom to pay.</param>
     /// <param name="cancellation">Ends the wait, not the payment.</param>
     /// <exception cref="PaymentException">
@@ -51,9 +52,11 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     /// <param name="id">Identifies the order in the journal.</param>
     /// <param name="order">Whom to pay.</param>
     /// <param name="wait">
-    /// How long to wait for finality after the node has accepted the order. A rival extends the wait until a block decides.
+    /// How long to wait for finality after the node has accepted the order. The whole call ends after this time or a minute, whichever is
+    /// longer; only requests that the node does not answer can delay that.
     /// </param>
     /// <param name="cancellation">Ends the wait, not the payment.</param>
+    /// <exception cref="PaymentException">Also if the order is not sent in this time, or has a rival that is still undecided.</exception>
     public async Task<Payout> Send(string id, WalletOrder order, TimeSpan wait, CancellationToken cancellation = default) =>
         await (await Prepare(id, order, cancellation)).Run(wait, withReceipts: false, cancellation);
 
@@ -80,11 +83,13 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     }
 
     /// <summary>
-    /// Returns the transactions of an id that are or may become final. Reads only the journal; an id without any has paid nobody.
+    /// Returns the transactions of an id that are or may become final. Reads only the journal; an id without any has paid nobody. Of a
+    /// transaction and its replacements with higher fees, one at most can become final.
     /// </summary>
     /// <exception cref="InvalidDataException">The journal is damaged.</exception>
     public async Task<IReadOnlyList<Transaction>> ListTransactions(string id, CancellationToken cancellation = default) =>
-        JournalItem.FindTransactions(await journal.Read(id, cancellation)) ?? throw PaymentRecord.Damaged(id);
+        JournalItem.FindTransactions(await journal.Read(await PaymentId.Find(journal, id, cancellation), cancellation))
+        ?? throw PaymentRecord.Damaged(id);
 
     /// <summary>Returns what happens to the payments to the key's address, each with its payer, and waits for more.</summary>
     /// <remarks>After a lost connection it continues where it was. Nothing is missed, but an event can come twice.</remarks>
@@ -96,15 +101,21 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
 
     public void Dispose() => _signing.Dispose();
 
-    private async Task<PaymentRun> Prepare(string id, WalletOrder order, CancellationToken cancellation) =>
-        new(node, key, order, await Open(id, order, cancellation), _signing, Time, OnNote);
+    private async Task<PaymentRun> Prepare(string id, WalletOrder order, CancellationToken cancellation)
+    {
+        var record = await Open(id, order, cancellation);
+        if (!_isJournalChecked && OnNote is not null && journal.IsNew && await node.HasPaid(key.Address, cancellation))
+            OnNote($"the journal {journal} is new, but this key has paid before: ids in a journal that was lost or moved are paid again");
+        _isJournalChecked = true;
+        return new(node, key, order, record, _signing, Time, OnNote);
+    }
 
     private async Task<PaymentRecord> Open(string id, WalletOrder order, CancellationToken cancellation)
     {
-        ArgumentException.ThrowIfNullOrEmpty(id);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(id.Length, MaxIdLength, nameof(id));
-        var record = new PaymentRecord(journal, id, order, key.Address, await GetGenesis(order, cancellation));
-        await record.Refresh(cancellation);
+        var name = await PaymentId.Find(journal, id, cancellation);
+        var record = new PaymentRecord(journal, name, order, key.Address, await GetGenesis(order, cancellation));
+        if (!await record.Refresh(cancellation) && PaymentId.HasLostLetters(name))
+            throw new PaymentException($"the id {name} has letters that are not UTF-8, so it cannot be told from others: nothing was sent");
         return record;
     }
 

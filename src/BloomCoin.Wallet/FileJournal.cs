@@ -1,12 +1,13 @@
 using System.Security.Cryptography;
 using System.Text;
+using BloomCoin.Keys;
 
 namespace BloomCoin.Wallet;
 
 /// <summary>A journal in a text file, which the programs of one machine can share. The file is created with the first entry.</summary>
 /// <remarks>
-/// A line has a checksum, the escaped id and an entry. The file is locked during each call. A damaged file is refused with an
-/// <see cref="InvalidDataException"/>, because an id that is missing from it would be paid again.
+/// A line has a checksum, the escaped id and an entry. The file is locked during each call. A file that is damaged or empty, or that
+/// disappears while it is used, is refused with an <see cref="InvalidDataException"/>, because a missing id would be paid again.
 /// </remarks>
 /// <param name="path">The file.</param>
 public sealed class FileJournal(string path) : IPaymentJournal
@@ -25,22 +26,25 @@ public sealed class FileJournal(string path) : IPaymentJournal
 
     private long _indexed;
 
+    /// <summary>The start and the checksum of the last indexed line, by which another file of the same name is noticed.</summary>
+    private (long Start, byte[] Checksum)? _last;
+
+    /// <summary>The program that created the file may have been killed before it synced the folder.</summary>
+    private bool _isNameDurable;
+
+    public bool IsNew => _indexed == 0 && !Path.Exists(path);
+
     private static ReadOnlySpan<byte> Title => "BloomCoin payment journal 1\n"u8;
 
     public async Task<IReadOnlyList<string>> Read(string id, CancellationToken cancellation)
     {
-        if (_indexed == 0 && !Path.Exists(path)) return [];
+        if (IsNew) return [];
         await using var file = await Open(cancellation);
         lock (_turn)
         {
             Index(file);
-            return _places.GetValueOrDefault(Uri.EscapeDataString(id), []).ConvertAll(place =>
-            {
-                var entry = new byte[place.Length];
-                file.Position = place.Start;
-                file.ReadExactly(entry);
-                return Encoding.ASCII.GetString(entry);
-            });
+            return _places.GetValueOrDefault(Uri.EscapeDataString(id), [])
+                .ConvertAll(place => Encoding.ASCII.GetString(ReadAt(file, place.Start, place.Length)));
         }
     }
 
@@ -48,22 +52,29 @@ public sealed class FileJournal(string path) : IPaymentJournal
     {
         var name = Uri.EscapeDataString(id);
         var line = Encoding.ASCII.GetBytes($"{name} {entry}");
+        if (IsNew) DurableFile.TryCreate(path, Title);
         await using var file = await Open(cancellation);
         lock (_turn)
         {
             Index(file);
             if (_places.GetValueOrDefault(name, []).Count != number) return false;
-            Append(file, [.. file.Length == 0 ? Title : [], .. ChecksumOf(line), (byte)' ', .. line, (byte)'\n']);
+            if (!_isNameDurable) DurableFile.FlushName(path);
+            _isNameDurable = true;
+            DurableFile.Append(file, [.. ChecksumOf(line), (byte)' ', .. line, (byte)'\n']);
             Index(file);
             return true;
         }
     }
 
-    private static void Append(FileStream file, ReadOnlySpan<byte> bytes)
+    /// <summary>Returns the path.</summary>
+    public override string ToString() => path;
+
+    private static byte[] ReadAt(FileStream file, long start, long length)
     {
-        file.Position = file.Length;
-        file.Write(bytes);
-        file.Flush(flushToDisk: true);
+        var bytes = new byte[Math.Min(length, file.Length - start)];
+        file.Position = start;
+        file.ReadExactly(bytes);
+        return bytes;
     }
 
     private static byte[] ChecksumOf(ReadOnlySpan<byte> text) =>
@@ -83,7 +94,11 @@ public sealed class FileJournal(string path) : IPaymentJournal
         {
             try
             {
-                return new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, bufferSize: 0);
+                return DurableFile.OpenLocked(path, FileMode.Open);
+            }
+            catch (IOException failure) when (failure is FileNotFoundException or DirectoryNotFoundException)
+            {
+                throw Lost("is gone");
             }
             catch (IOException failure) when (IsLocked(failure) && attempt < LockAttempts)
             {
@@ -95,13 +110,12 @@ public sealed class FileJournal(string path) : IPaymentJournal
     /// <summary>Adds the lines to the index that were written since the last call, by any program.</summary>
     private void Index(FileStream file)
     {
-        if (file.Length < _indexed) throw Damaged();
-        if (_indexed == 0 && !SkipTitle(file)) return;
+        if (file.Length < _indexed || (_last is var (start, checksum) && !ReadAt(file, start, ChecksumLength).SequenceEqual(checksum)))
+            throw Lost("has lost entries");
+        if (_indexed == 0) SkipTitle(file);
         for (var size = 1 << 16; _indexed < file.Length;)
         {
-            var buffer = new byte[Math.Min(size, file.Length - _indexed)];
-            file.Position = _indexed;
-            file.ReadExactly(buffer);
+            var buffer = ReadAt(file, _indexed, size);
             ReadOnlySpan<byte> rest = buffer;
             for (int end; (end = rest.IndexOf((byte)'\n')) >= 0; rest = rest[(end + 1)..]) IndexLine(rest[..end]);
             if (rest.Length < buffer.Length) continue;
@@ -110,17 +124,12 @@ public sealed class FileJournal(string path) : IPaymentJournal
         }
     }
 
-    /// <summary>Returns false if the file is empty, or has only the part of the title that a crash has left.</summary>
-    private bool SkipTitle(FileStream file)
+    private void SkipTitle(FileStream file)
     {
-        var start = new byte[Math.Min(Title.Length, file.Length)];
-        file.Position = 0;
-        file.ReadExactly(start);
+        var start = ReadAt(file, 0, Title.Length);
         if (!Title.StartsWith(start))
             throw new InvalidDataException($"{path} is no journal of payments, or another program has changed it");
-        if (start.Length < Title.Length) file.SetLength(0);
-        else _indexed = Title.Length;
-        return _indexed > 0;
+        _indexed = start.Length == Title.Length ? start.Length : throw Lost("is empty");
     }
 
     private void IndexLine(ReadOnlySpan<byte> line)
@@ -131,6 +140,7 @@ public sealed class FileJournal(string path) : IPaymentJournal
         var name = Encoding.ASCII.GetString(line[NameAt..(entryAt - 1)]);
         if (!_places.TryGetValue(name, out var places)) _places[name] = places = [];
         places.Add((_indexed + entryAt, line.Length - entryAt));
+        _last = (_indexed, line[..ChecksumLength].ToArray());
         _indexed += line.Length + 1;
     }
 
@@ -140,11 +150,13 @@ public sealed class FileJournal(string path) : IPaymentJournal
     /// </summary>
     private void EndLastLine(FileStream file, ReadOnlySpan<byte> line)
     {
-        if (IsIntact(line)) Append(file, "\n"u8);
+        if (IsIntact(line)) DurableFile.Append(file, "\n"u8);
         else if (IsIntact(line[..^1]) || IsIntact(line.TrimEnd(" \t\r"u8))) throw Damaged();
         else file.SetLength(_indexed);
     }
 
-    private InvalidDataException Damaged() =>
-        new($"{path} is damaged, so nobody knows what was paid: restore it, or compare it with the key's history before you delete it");
+    private InvalidDataException Damaged() => Lost("is damaged");
+
+    private InvalidDataException Lost(string how) =>
+        new($"{path} {how}, so nobody knows what was paid: restore it, or compare with the key's history before you begin a new journal");
 }

@@ -36,7 +36,8 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         {
             await using var body = await api.Open($"transactions/{txid}/raw", cancellation);
             var bytes = new byte[Constants.MaxTransactionLength];
-            var length = await body.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, cancellation);
+            var length = await api.ReadInTime(
+                limit => body.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, limit).AsTask(), cancellation);
             Array.Resize(ref bytes, length);
             return Transaction.TryParse(bytes, out var transaction, out _) && transaction.Id == txid ? transaction : null;
         }
@@ -44,14 +45,14 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         {
             return null;
         }
-        catch (IOException failure)
-        {
-            throw api.Lost(failure);
-        }
     }
 
     public Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation) =>
         api.Get($"transactions/{txid}/receipt", ApiJson.Default.Receipt, cancellation);
+
+    public async Task<bool> HasPaid(Hash256 address, CancellationToken cancellation) => await api
+        .GetPages($"addresses/{address}/history?limit=100", ApiJson.Default.HistoryPage, page => page.Next, cancellation)
+        .SelectMany(page => page.Transactions).Take(1000).AnyAsync(row => row.Sent > 0, cancellation);
 
     public async Task<string?> FindTrouble(CancellationToken cancellation) =>
         (await api.Get("status", ApiJson.Default.StatusFacts, cancellation)).Health is { Reasons: [_, ..] reasons }

@@ -7,6 +7,9 @@ namespace BloomCoin.Wallet;
 /// </remarks>
 public interface IPaymentJournal
 {
+    /// <summary>Whether the journal does not exist yet. It may be lost, so a wallet says so if its key has paid before.</summary>
+    bool IsNew => false;
+
     /// <summary>Returns all entries of an id in the order of their numbers; none for a new id.</summary>
     Task<IReadOnlyList<string>> Read(string id, CancellationToken cancellation);
 

@@ -29,6 +29,9 @@ public interface IWalletNode
     /// <summary>Returns what happens to the payments to an address after a position, until it is cancelled.</summary>
     IAsyncEnumerable<PaymentEventFacts> Follow(Hash256 address, string? after, CancellationToken cancellation);
 
+    /// <summary>Returns whether an address has paid in one of its newest 1000 transactions.</summary>
+    Task<bool> HasPaid(Hash256 address, CancellationToken cancellation) => Task.FromResult(false);
+
     /// <summary>Returns why the node cannot make payments final now, in one line; null if it knows no reason.</summary>
     Task<string?> FindTrouble(CancellationToken cancellation) => Task.FromResult<string?>(null);
 }

@@ -19,7 +19,7 @@ public sealed class NodeApi : IDisposable
 
     private const int MaxAttempts = 30;
 
-    /// <summary>How long to wait for an answer to begin. The node itself limits most requests to 10 s.</summary>
+    /// <summary>How long to wait for an answer to begin, and then for its end. The node itself limits most requests to 10 s.</summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(15);
 
     /// <summary>How long to wait for an answer of a node that is one of several.</summary>
@@ -164,6 +164,25 @@ public sealed class NodeApi : IDisposable
     /// <summary>Describes a failure while the body of an answer was read.</summary>
     public NodeException Lost(Exception failure) => new($"the connection to {_node} was lost: {failure.Message}", failure);
 
+    /// <summary>Reads the body of an answer. A connection can die in the middle of it without a sign.</summary>
+    internal async Task<T> ReadInTime<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellation)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(AnswerTimeout);
+        try
+        {
+            return await read(limit.Token);
+        }
+        catch (Exception failure) when (failure is HttpRequestException or IOException)
+        {
+            throw Lost(failure);
+        }
+        catch (OperationCanceledException late) when (!cancellation.IsCancellationRequested)
+        {
+            throw new NodeException($"the answer of {_node} did not end within {AnswerTimeout.TotalSeconds:0} s", late);
+        }
+    }
+
     /// <summary>Sends a request and returns its successful answer as soon as its headers have arrived.</summary>
     private async Task<HttpResponseMessage> Send(
         HttpMethod method, string path, Func<HttpContent>? body, TimeSpan timeout, CancellationToken cancellation)
@@ -208,26 +227,22 @@ public sealed class NodeApi : IDisposable
     {
         try
         {
-            return await answer.Content.ReadFromJsonAsync(type, cancellation) ?? throw new JsonException();
+            return await ReadInTime(limit => answer.Content.ReadFromJsonAsync(type, limit), cancellation) ?? throw new JsonException();
         }
         catch (JsonException failure)
         {
             throw new NodeException($"there is no BloomCoin node at {_node}: {answer.RequestMessage?.RequestUri?.AbsolutePath} is not answered with the expected JSON", failure);
         }
-        catch (Exception failure) when (failure is HttpRequestException or IOException)
-        {
-            throw Lost(failure);
-        }
     }
 
-    private static async Task<ProblemFacts?> ReadProblem(HttpResponseMessage answer, CancellationToken cancellation)
+    private async Task<ProblemFacts?> ReadProblem(HttpResponseMessage answer, CancellationToken cancellation)
     {
         if (answer.Content.Headers.ContentType?.MediaType != "application/problem+json") return null;
         try
         {
-            return await answer.Content.ReadFromJsonAsync(ApiJson.Default.ProblemFacts, cancellation);
+            return await ReadInTime(limit => answer.Content.ReadFromJsonAsync(ApiJson.Default.ProblemFacts, limit), cancellation);
         }
-        catch (Exception failure) when (failure is JsonException or HttpRequestException or IOException)
+        catch (Exception failure) when (failure is JsonException or NodeException)
         {
             return null;
         }

@@ -12,6 +12,9 @@ public sealed class NodeException : Exception
     /// <summary>The outcome when the transaction depends on too many pending ones.</summary>
     internal const string NotRelayed = "NotRelayed";
 
+    /// <summary>The outcome when the network or a full mempool wants a higher fee.</summary>
+    internal const string FeeTooLow = "FeeTooLow";
+
     public NodeException()
     {
     }

@@ -34,7 +34,7 @@ public enum PaymentFailure
     /// <summary>The payees that have no transaction cannot be paid: the money is not there, or the node refuses the transaction.</summary>
     Refused = 0,
 
-    /// <summary>The id was used for other payees, amounts or references, with another key, or on another network.</summary>
+    /// <summary>The id has a payment with other payees, amounts or references, of another key, or on another network.</summary>
     OtherOrder = 1,
 
     /// <summary>The node neither has nor accepts a transaction, but another node may have it. Repeat the id, and use no new one.</summary>
@@ -42,4 +42,9 @@ public enum PaymentFailure
 
     /// <summary>The node does not answer, and may have accepted a transaction. Repeat the id, and use no new one.</summary>
     NoAnswer = 3,
+
+    /// <summary>
+    /// The wait of <see cref="BloomWallet.Send"/> is over, and the coins still wait for a block, or a rival is undecided. Repeat the id.
+    /// </summary>
+    TimedOut = 4,
 }

@@ -16,6 +16,10 @@ public static class Receipts
     /// <summary>The most bytes of a receipt as JSON: twice what the longest one needs in UTF-16.</summary>
     public const int MaxLength = 10 << 20;
 
+    /// <summary>Also reads the names that JsonSerializer gave the fields of a receipt of version 0.3.0.</summary>
+    private static readonly ApiJson InAnyCase =
+        new(new JsonSerializerOptions(ApiJson.Default.Options) { PropertyNameCaseInsensitive = true });
+
     /// <summary>Makes the receipt of a transaction.</summary>
     /// <param name="genesis">The genesis hash of the network.</param>
     /// <param name="transactions">All transactions of its block.</param>
@@ -33,6 +37,7 @@ public static class Receipts
         [.. commits.Votes.Select(vote => new ReceiptVote(vote.Key.ToString(), Convert.ToHexStringLower(vote.Signature.Span)))]);
 
     /// <summary>Reads a file with a receipt, in UTF-8 or in the encoding of its byte order mark. Does not verify it.</summary>
+    /// <remarks>A file that cannot be read says nothing about the payment: it may have been damaged on its way.</remarks>
     public static bool TryRead(byte[] file, [NotNullWhen(true)] out Receipt? receipt, [NotNullWhen(false)] out string? fault)
     {
         (receipt, fault) = (null, $"it has more than {MaxLength} bytes");
@@ -40,9 +45,15 @@ public static class Receipts
         try
         {
             using var text = new StreamReader(new MemoryStream(file));
-            receipt = JsonSerializer.Deserialize(text.ReadToEnd(), ApiJson.Default.Receipt) ?? throw new JsonException();
-            fault = null;
+            var read = JsonSerializer.Deserialize(text.ReadToEnd(), InAnyCase.Receipt) ?? throw new JsonException();
+            _ = Decode(read);
+            (receipt, fault) = (read, null);
             return true;
+        }
+        catch (FormatException wrong)
+        {
+            fault = wrong.Message;
+            return false;
         }
         catch (JsonException wrong)
         {
@@ -73,14 +84,10 @@ public static class Receipts
 
     private static ReceiptProof Verify(Receipt receipt, ChainParameters network)
     {
-        var genesis = ReadHash(receipt.Network, "network");
+        var (genesis, bytes, path, headers, votes) = Decode(receipt);
         Require(genesis == network.GenesisHash, $"it is of the network {genesis}, and {network.Name} is {network.GenesisHash}");
 
-        var bytes = ReadBytes(receipt.Transaction, "transaction", length: null);
         Require(Transaction.TryParse(bytes, out var transaction, out _), "transaction does not have the bytes of a transaction");
-        var path = ReadList(receipt.Path, "path", 0, MerklePath.MaxLength).Select(hash => ReadHash(hash, "a hash of path")).ToList();
-        var headers = ReadList(receipt.Headers, "headers", 1, MaxHeaders)
-            .Select(one => ReadBytes(one, "a header", BlockHeader.Length)).ToList();
         var header = BlockHeader.Read(headers[0]);
         Require(
             MerklePath.FindRoot(transaction.Id, receipt.Index, path) == header.MerkleRoot,
@@ -93,8 +100,9 @@ public static class Receipts
         var schedule = network.Definition is { } definition ? SealerSchedule.Of(definition) : null;
         var list = schedule?.At(receipt.Height);
         Require(list is not null, $"by this definition, {network.Name} has no votes at height {receipt.Height}");
-        var signers = FindSigners(
-            receipt, new Ballot(VoteKind.Commit, receipt.Height, BlockHeader.HashOf(headers[^1]), list.Hash), list, genesis);
+        var ballot = new Ballot(VoteKind.Commit, receipt.Height, BlockHeader.HashOf(headers[^1]), list.Hash);
+        var signers = votes.Where(vote => list.Contains(vote.Key) && SignatureCheck.Verifies(new VoteSet(ballot, vote), genesis))
+            .Select(vote => vote.Key).Distinct().ToList();
         Require(
             signers.Count >= list.Quorum,
             $"block {receipt.Height} has valid commits of {signers.Count} sealers, and needs {list.Quorum}: "
@@ -107,18 +115,18 @@ public static class Receipts
         };
     }
 
-    /// <summary>Returns the different sealers of a list whose votes are valid.</summary>
-    private static List<Hash256> FindSigners(Receipt receipt, Ballot ballot, SealerList list, Hash256 genesis)
-    {
-        var votes = ReadList(receipt.Votes, "votes", 0, VoteSet.MaxVotes)
-            .Select(vote => new Vote(ReadHash(vote?.Key, "a key"), ReadBytes(vote?.Signature, "a signature", Vote.SignatureLength)))
-            .ToList();
-        return
+    /// <exception cref="FormatException">A field is missing, or is not written as it should be.</exception>
+    private static (Hash256 Genesis, byte[] Transaction, List<Hash256> Path, List<byte[]> Headers, List<Vote> Votes) Decode(
+        Receipt receipt) =>
+    (
+        ReadHash(receipt.Network, "network"),
+        ReadBytes(receipt.Transaction, "transaction", length: null),
+        [.. ReadList(receipt.Path, "path", 0, MerklePath.MaxLength).Select(hash => ReadHash(hash, "a hash of path"))],
+        [.. ReadList(receipt.Headers, "headers", 1, MaxHeaders).Select(header => ReadBytes(header, "a header", BlockHeader.Length))],
         [
-            .. votes.Where(vote => list.Contains(vote.Key) && SignatureCheck.Verifies(new VoteSet(ballot, vote), genesis))
-                .Select(vote => vote.Key).Distinct(),
-        ];
-    }
+            .. ReadList(receipt.Votes, "votes", 0, VoteSet.MaxVotes)
+                .Select(vote => new Vote(ReadHash(vote?.Key, "a key"), ReadBytes(vote?.Signature, "a signature", Vote.SignatureLength))),
+        ]);
 
     private static IReadOnlyList<T> ReadList<T>(IReadOnlyList<T>? list, string name, int least, int most)
     {

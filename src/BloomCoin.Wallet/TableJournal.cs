@@ -1,32 +1,38 @@
 using System.Text;
 using System.Text.RegularExpressions;
+using BloomCoin.Keys;
 using BloomCoin.Wallet.Paying;
 
 namespace BloomCoin.Wallet;
 
 /// <summary>The journal of one order, in a file beside its table of payees, as <c>bloom pay --file</c> keeps it. It ignores ids.</summary>
 /// <remarks>
-/// The file has a line for each item of an entry. It stays locked, so two programs cannot pay the same table at the same time, and it is
-/// deleted if nobody was paid.
+/// The file has a line for each item of an entry. It is created with the first entry and stays locked, so two programs cannot pay the same
+/// table at the same time. It is deleted if nobody was paid.
 /// </remarks>
 public sealed partial class TableJournal : IPaymentJournal, IDisposable
 {
     private const int LongestFile = 256 << 20;
 
-    private readonly FileStream _file;
-    private readonly List<string> _entries;
+    private readonly string _path;
+    private readonly List<string> _entries = [];
+    private FileStream? _file;
 
-    /// <summary>Opens the journal of a table, or creates it.</summary>
+    /// <summary>Opens the journal of a table, if it has one.</summary>
     /// <exception cref="IOException">The file cannot be written, or another program uses it.</exception>
     /// <exception cref="UnauthorizedAccessException">The user may not write there.</exception>
+    /// <exception cref="InvalidDataException">The file is empty.</exception>
     public TableJournal(string table)
     {
-        _file = new FileStream(PathOf(table), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+        _path = PathOf(table);
+        if (!Path.Exists(_path)) return;
+        _file = DurableFile.OpenLocked(_path, FileMode.Open);
         try
         {
-            if (!File.Exists(_file.Name)) throw new IOException("another program has just deleted it");
+            if (!File.Exists(_path)) throw new IOException("another program has just deleted it");
             if (_file.Length > LongestFile) throw new IOException($"it has more than {LongestFile} bytes");
-            _entries = ReadLines();
+            _entries = ReadLines(_file);
+            DurableFile.FlushName(_path);
         }
         catch
         {
@@ -35,7 +41,8 @@ public sealed partial class TableJournal : IPaymentJournal, IDisposable
         }
     }
 
-    public static string PathOf(string table) => table + ".paid";
+    /// <summary>Returns the path of a table's journal: beside the file to which a link leads, unless the link itself has one.</summary>
+    public static string PathOf(string table) => (Path.Exists(table + ".paid") ? table : DurableFile.FollowLinks(table)) + ".paid";
 
     public Task<IReadOnlyList<string>> Read(string id, CancellationToken cancellation)
     {
@@ -47,7 +54,9 @@ public sealed partial class TableJournal : IPaymentJournal, IDisposable
         lock (_entries)
         {
             if (_entries.Count != number) return Task.FromResult(false);
-            Write(entry.Replace(JournalItem.Separator, '\n') + "\n");
+            var lines = Encoding.ASCII.GetBytes(entry.Replace(JournalItem.Separator, '\n') + "\n");
+            if (_file is null) _file = Create(lines);
+            else DurableFile.Append(_file, lines);
             _entries.Add(entry);
             return Task.FromResult(true);
         }
@@ -56,6 +65,8 @@ public sealed partial class TableJournal : IPaymentJournal, IDisposable
     /// <summary>Closes the file, and deletes it if it has no transaction that can be in a block.</summary>
     public void Dispose()
     {
+        if (_file is null) return;
+
         // Deleted while it is still locked, where the system allows that, so that no other program stores a payment in between.
         var isEmpty = _file.CanWrite && JournalItem.FindTransactions(_entries) is [];
         if (isEmpty && !OperatingSystem.IsWindows()) File.Delete(_file.Name);
@@ -63,11 +74,19 @@ public sealed partial class TableJournal : IPaymentJournal, IDisposable
         if (isEmpty && OperatingSystem.IsWindows()) File.Delete(_file.Name);
     }
 
-    /// <summary>Reads the lines. A damaged file is not changed, and the wallet refuses its lines.</summary>
-    private List<string> ReadLines()
+    private FileStream Create(byte[] lines)
     {
-        var bytes = new byte[_file.Length];
-        _file.ReadExactly(bytes);
+        var file = DurableFile.TryCreate(_path, lines) ? DurableFile.OpenLocked(_path, FileMode.Open) : null;
+        if (file?.Length == lines.Length) return file;
+        file?.Dispose();
+        throw new IOException("another program has begun to pay the same table");
+    }
+
+    /// <summary>Reads the lines. A damaged file is not changed, and the wallet refuses its lines.</summary>
+    private List<string> ReadLines(FileStream file)
+    {
+        var bytes = new byte[file.Length];
+        file.ReadExactly(bytes);
         var text = Encoding.Latin1.GetString(bytes.AsSpan(bytes.AsSpan().StartsWith(Encoding.UTF8.Preamble) ? 3 : 0));
 
         // A crash can leave a part of the last line, whose transaction was not submitted. An editor can remove the line break of a whole
@@ -75,22 +94,15 @@ public sealed partial class TableJournal : IPaymentJournal, IDisposable
         var last = text[(text.AsSpan().LastIndexOfAny('\r', '\n') + 1)..];
         var torn = JournalItem.Parse(last) is null && StartOfLine().IsMatch(last) ? last.Length : 0;
         List<string> lines = [.. text[..^torn].Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries)];
-        if (JournalItem.FindTransactions(lines) is not { } transactions) return lines;
+        if (lines.Count == 0) throw new InvalidDataException($"{_path} is empty, so nobody knows who was paid");
+        if (JournalItem.FindTransactions(lines) is null) return lines;
 
-        _file.SetLength(transactions.Count == 0 ? 0 : bytes.Length - torn);
-        if (transactions.Count == 0) return [];
-        if (last.Length > torn) Write("\n");
+        if (torn > 0) file.SetLength(bytes.Length - torn);
+        else if (last.Length > 0) DurableFile.Append(file, "\n"u8);
         return lines;
     }
 
     /// <summary>Matches the start of a line as it is written, and the zeros with which a file system can fill up the rest.</summary>
-    [GeneratedRegex(@"\A([a-z]+( [0-9a-f]*)?|[0-9]+( ([0-9]+( [0-9a-f]*)?)?)?)?\0*\z", RegexOptions.ExplicitCapture, 10_000)]
+    [GeneratedRegex(@"\A([a-z]+( [0-9a-f]*){0,2}|[0-9]+( ([0-9]+( [0-9a-f]*)?)?)?)?\0*\z", RegexOptions.ExplicitCapture, 10_000)]
     private static partial Regex StartOfLine();
-
-    private void Write(string text)
-    {
-        _file.Position = _file.Length;
-        _file.Write(Encoding.ASCII.GetBytes(text));
-        _file.Flush(flushToDisk: true);
-    }
 }

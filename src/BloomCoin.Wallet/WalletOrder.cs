@@ -25,6 +25,7 @@ public sealed record WalletOrder
     public bool PaysAll { get; private init; }
 
     /// <summary>The fee of each transaction; null for the network's fee rate. An id may be repeated with another fee.</summary>
+    /// <remarks>A stored transaction is replaced only if it pays less, and the node refuses it for that.</remarks>
     public PaymentFee? Fee { get; init; }
 
     /// <summary>Creates an order that pays everything that the key can spend, less the fee, in place of the payee's amount.</summary>

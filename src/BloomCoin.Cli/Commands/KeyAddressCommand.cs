@@ -10,8 +10,8 @@ namespace BloomCoin.Cli.Commands;
 public static class KeyAddressCommand
 {
     private const string Description = """
-        Prints the address of a key file, also of one that openssl has made. bloom balance, history and request take a key file in place of
-        its address too.
+        Prints the address of a key file, also of one that openssl has made. bloom balance, history, request and pay take a key file in
+        place of its address too.
         """;
 
     public static Command Create(CommandContext context)

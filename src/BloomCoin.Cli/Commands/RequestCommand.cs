@@ -24,9 +24,7 @@ public static class RequestCommand
         var address = new Argument<PaymentRequest?>("ADDRESS")
         {
             Description = "The address that is to be paid, or its key file.",
-            CustomParser = result => result.Tokens is [var token] && KeyAddressCommand.IsFile(token.Value)
-                ? new PaymentRequest(KeyAddressCommand.Parse(result, token.Value))
-                : RequestParser.Parse(result),
+            CustomParser = RequestParser.Parse,
         };
         var amount = new Argument<ulong?>("AMOUNT")
         {

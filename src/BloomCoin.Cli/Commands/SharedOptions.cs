@@ -38,6 +38,11 @@ public sealed class ReferenceOption : Option<string?>
     {
         Description = $"What the payment is for, up to {PaymentReference.MaxLength} bytes. Everybody who can read the chain can read it.";
         HelpName = "TEXT";
+        Validators.Add(result =>
+        {
+            if (result.Tokens is [{ Value: var text }] && text.Contains('\ufffd'))
+                result.AddError($"{text} has letters that are not UTF-8");
+        });
     }
 }
 
@@ -68,12 +73,13 @@ public static class AmountParser
     }
 }
 
-/// <summary>Parses whom to pay: an address or a payment link.</summary>
+/// <summary>Parses whom to pay: an address, a payment link or a key file.</summary>
 public static class RequestParser
 {
     public static PaymentRequest? Parse(ArgumentResult result)
     {
         if (result.Tokens is not [var token]) return null;
+        if (KeyAddressCommand.IsFile(token.Value)) return new PaymentRequest(KeyAddressCommand.Parse(result, token.Value));
         var text = token.Value.Trim();
         if (!PaymentRequest.TryParse(text, out var request, out var fault)) result.AddError($"{text} {fault}");
         return request;

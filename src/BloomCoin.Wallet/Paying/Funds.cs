@@ -19,6 +19,20 @@ internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder
     /// <summary>Returns the next transaction on the way to paying some payees; null if there is none.</summary>
     public FundsStep? Next(IReadOnlyList<Payee> payees, out FundsRefusal? refusal) => Next(_purse, payees, out refusal);
 
+    /// <summary>
+    /// Returns a transaction that spends the coins of one whose fee is too low, and more if the fee needs them. Returns null if the order
+    /// allows no higher fee, or if the coins are not there.
+    /// </summary>
+    public Payment? RaiseFee(Transaction refused, IReadOnlyList<Payee> payees)
+    {
+        var coins = new Purse(_purse.Largest.IntersectBy(refused.Inputs.Select(input => input.Spends), coin => coin.Output));
+        var paid = refused.Outputs.Aggregate((UInt128)0, (sum, output) => sum + output.Amount);
+        if (coins.Count < refused.Inputs.Count || coins.Total >= paid + _fee.For(refused.Bytes.Length)) return null;
+        if (order.PaysAll) return Payment.TryPayAll(coins, payees[0], _fee, out var all, out _) ? all : null;
+        var same = Payee.Order(payees, _fee, owner) with { Spends = [.. coins.Largest] };
+        return Payment.TryBuild(_purse, same, out var payment, out _) ? payment : null;
+    }
+
     /// <summary>Returns all transactions that pay some payees, as far as the coins suffice.</summary>
     public List<FundsStep> Plan(IReadOnlyList<Payee> payees, out FundsRefusal? refusal)
     {

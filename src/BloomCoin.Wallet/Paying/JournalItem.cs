@@ -17,6 +17,8 @@ internal abstract record JournalItem
     {
         [("payees" or "payer" or "network") and var name, { Length: 2 * Hash256.Length } hash] => new Owner(name, hash),
         ["parent", var hex] when ReadTransaction(hex) is { } parent => new Parent(parent),
+        ["replacement", var first, var hex] when ReadNumber(first) is { } start && ReadTransaction(hex) is { } dearer =>
+            new Replacement(start, dearer),
         ["resumed"] => new Resumed(),
         [var first, "0", "-"] when ReadNumber(first) is { } start => new Discarded(start),
         [var first, var count, var hex] when ReadNumber(first) is { } start && ReadNumber(count) is > 0 and var payees
@@ -33,6 +35,7 @@ internal abstract record JournalItem
         Owner owner => $"{owner.Name} {owner.Hash}",
         Parent parent => $"parent {Hex(parent.Transaction)}",
         Signed signed => string.Create(CultureInfo.InvariantCulture, $"{signed.First} {signed.Count} {Hex(signed.Transaction)}"),
+        Replacement dearer => string.Create(CultureInfo.InvariantCulture, $"replacement {dearer.First} {Hex(dearer.Transaction)}"),
         Discarded discarded => string.Create(CultureInfo.InvariantCulture, $"{discarded.First} 0 -"),
         _ => "resumed",
     }));
@@ -42,14 +45,8 @@ internal abstract record JournalItem
     /// </summary>
     public static IReadOnlyList<Transaction>? FindTransactions(IEnumerable<string> entries)
     {
-        var parts = new SortedDictionary<int, Transaction>();
-        foreach (var item in ParseAll(entries))
-        {
-            if (item is Signed signed) parts[signed.First] = signed.Transaction;
-            if (item is null || (item is Discarded discarded && !parts.Remove(discarded.First))) return null;
-        }
-
-        return [.. parts.Values];
+        var parts = new StoredParts();
+        return ParseAll(entries).All(parts.TryApply) ? [.. parts.All.SelectMany(part => part.Versions)] : null;
     }
 
     private static string Hex(Transaction transaction) => Convert.ToHexStringLower(transaction.Bytes.Span);
@@ -66,7 +63,7 @@ internal abstract record JournalItem
             : null;
     }
 
-    /// <summary>The hash of the payees, the payer's address, or the genesis hash. The first three items tie an id to them.</summary>
+    /// <summary>The hash of the payees, the payer's address, or the genesis hash. They come before the first transaction.</summary>
     public sealed record Owner(string Name, string Hash) : JournalItem;
 
     /// <summary>A transaction that was not final when one of the order was built on it.</summary>
@@ -75,11 +72,48 @@ internal abstract record JournalItem
     /// <summary>A transaction that pays <paramref name="Count"/> payees, from the position <paramref name="First"/> on.</summary>
     public sealed record Signed(int First, int Count, Transaction Transaction) : JournalItem;
 
-    /// <summary>Says that the transaction with this first payee can never be in a block.</summary>
+    /// <summary>A transaction with a higher fee that pays the same payees as the one with this first payee, with the same coins.</summary>
+    public sealed record Replacement(int First, Transaction Transaction) : JournalItem;
+
+    /// <summary>Says that neither the transaction with this first payee nor a replacement of it can ever be in a block.</summary>
     public sealed record Discarded(int First) : JournalItem;
 
     /// <summary>
     /// Says that another call than its signer submits the transaction before it, so that no refusal of it is the only answer.
     /// </summary>
     public sealed record Resumed : JournalItem;
+}
+
+/// <summary>The stored payment of successive payees.</summary>
+/// <param name="First">The position of the first payee.</param>
+/// <param name="Count">The number of payees.</param>
+/// <param name="Versions">A transaction and its replacements, oldest first. They all spend one coin, so a chain can have only one.</param>
+internal sealed record StoredPart(int First, int Count, IReadOnlyList<Transaction> Versions);
+
+/// <summary>The payments that a sequence of items has stored and not discarded.</summary>
+internal sealed class StoredParts
+{
+    private readonly SortedDictionary<int, StoredPart> _parts = [];
+
+    /// <summary>The parts in the order of their payees.</summary>
+    public IReadOnlyCollection<StoredPart> All => _parts.Values;
+
+    /// <summary>Returns false if the item is damaged, or refers to a part that does not exist.</summary>
+    public bool TryApply(JournalItem? item)
+    {
+        switch (item)
+        {
+            case JournalItem.Signed signed:
+                // Version 0.2.0 replaced a refused transaction without a line of its own.
+                _parts[signed.First] = new StoredPart(signed.First, signed.Count, [signed.Transaction]);
+                return true;
+            case JournalItem.Replacement dearer when _parts.TryGetValue(dearer.First, out var part):
+                _parts[part.First] = part with { Versions = [.. part.Versions, dearer.Transaction] };
+                return true;
+            case JournalItem.Discarded discarded:
+                return _parts.Remove(discarded.First);
+            default:
+                return item is not (null or JournalItem.Replacement);
+        }
+    }
 }

@@ -10,24 +10,26 @@ namespace BloomCoin.Wallet.Paying;
 /// <summary>What the journal says about one id.</summary>
 /// <remarks>
 /// Every change is appended after the entries that were read. If another call was faster, the change fails, the record has that call's
-/// entries, and the caller decides again.
+/// entries, and the caller decides again. An id belongs to an order only while it has a transaction that can be in a block, so an order
+/// that was refused can be corrected.
 /// </remarks>
 internal sealed class PaymentRecord(IPaymentJournal journal, string id, WalletOrder order, Hash256 payer, string genesis)
 {
     private readonly Owner[] _owners = [new("payees", Identify(order)), new("payer", payer.ToString()), new("network", genesis)];
-    private readonly SortedDictionary<int, Signed> _parts = [];
+    private readonly Dictionary<string, Owner> _storedOwners = [];
+    private readonly StoredParts _parts = new();
     private readonly Dictionary<Hash256, Transaction> _known = [];
     private readonly HashSet<Hash256> _discarded = [];
-    private int _entries, _items;
+    private int _entries;
 
     /// <summary>Whether the last item is a transaction that another call has signed, and may be about to discard.</summary>
     private bool _isContended;
 
-    /// <summary>The transactions that can be in a block, in the order of the payees.</summary>
-    public IReadOnlyCollection<Signed> Parts => _parts.Values;
+    /// <summary>The payments that can be in a block, in the order of the payees.</summary>
+    public IReadOnlyCollection<StoredPart> Parts => _parts.All;
 
     /// <summary>The number of payees that have a transaction.</summary>
-    public int Covered => _parts.Values.Sum(part => part.Count);
+    public int Covered => Parts.Sum(part => part.Count);
 
     /// <summary>The payees that have no transaction.</summary>
     public IReadOnlyList<Payee> Unpaid => [.. Gaps.SelectMany(gap => gap.Payees)];
@@ -38,13 +40,16 @@ internal sealed class PaymentRecord(IPaymentJournal journal, string id, WalletOr
         get
         {
             var next = 0;
-            foreach (var (first, count) in _parts.Values.Select(part => (part.First, part.Count)).Append((order.Payees.Count, 0)))
+            foreach (var (first, count) in Parts.Select(part => (part.First, part.Count)).Append((order.Payees.Count, 0)))
             {
                 if (first > next) yield return (next, [.. order.Payees.Take(next..first)]);
                 next = first + count;
             }
         }
     }
+
+    /// <summary>Those of this order's payees, key and network that the journal does not name.</summary>
+    private IEnumerable<Owner> MissingOwners => _owners.Except(_storedOwners.Values);
 
     public static InvalidDataException Damaged(string id) => new($"the journal of {id} is damaged, so nobody knows who was paid");
 
@@ -70,15 +75,16 @@ internal sealed class PaymentRecord(IPaymentJournal journal, string id, WalletOr
         }
 
         _entries = entries.Count;
-        return true;
+        if (Parts.Count > 0 && MissingOwners.FirstOrDefault() is { } other) throw OtherOrder(other);
+        return Parts.All(part => part.Count <= order.Payees.Count - part.First) ? true : throw Damaged(id);
     }
 
     /// <summary>Stores a signed transaction, with the transactions that it depends on and that are not final.</summary>
-    public Task<bool> TryAdd(Signed part, IEnumerable<Transaction> parents, CancellationToken cancellation) =>
-        TryAppend([.. _owners.Skip(_items), .. parents.Select(parent => new Parent(parent)), part], cancellation);
+    public Task<bool> TryAdd(JournalItem signed, IEnumerable<Transaction> parents, CancellationToken cancellation) =>
+        TryAppend([.. MissingOwners, .. parents.Select(parent => new Parent(parent)), signed], cancellation);
 
-    /// <summary>Stores that a transaction can never be in a block. Cannot be cancelled, because the proof may not come again.</summary>
-    public Task<bool> TryDiscard(Signed part) => TryAppend([new Discarded(part.First)], CancellationToken.None);
+    /// <summary>Stores that a part can never be in a block. Cannot be cancelled, because the proof may not come again.</summary>
+    public Task<bool> TryDiscard(int first) => TryAppend([new Discarded(first)], CancellationToken.None);
 
     /// <summary>
     /// Must succeed before stored bytes are submitted again. Their signer can then no longer take its own refusal for the only answer.
@@ -105,30 +111,38 @@ internal sealed class PaymentRecord(IPaymentJournal journal, string id, WalletOr
 
     private void Apply(JournalItem? item)
     {
-        var position = _items++;
         switch (item)
         {
-            case Owner owner when position < _owners.Length && owner.Name == _owners[position].Name:
-                if (owner == _owners[position]) break;
-                var other = position switch { 0 => "other payees", 1 => "another key", _ => "a node of another network" };
-                throw new PaymentException($"{id} was paid before with {other}, and nobody may be paid twice")
-                {
-                    Failure = PaymentFailure.OtherOrder,
-                };
-            case var _ when position < _owners.Length:
-                throw Damaged(id);
-            case Signed signed when signed.Count <= order.Payees.Count - signed.First:
-                // Version 0.2.0 replaced a refused transaction without a line of its own.
-                (_parts[signed.First], _known[signed.Transaction.Id]) = (signed, signed.Transaction);
+            case Owner owner when Parts.Count == 0:
+                _storedOwners[owner.Name] = owner;
                 break;
-            case Discarded discarded when _parts.Remove(discarded.First, out var part):
-                _discarded.Add(part.Transaction.Id);
+            case Owner:
+            case not null when _storedOwners.Count < _owners.Length:
+                throw Damaged(id);
+            case Signed signed:
+                _known[signed.Transaction.Id] = signed.Transaction;
+                break;
+            case Replacement dearer:
+                _known[dearer.Transaction.Id] = dearer.Transaction;
                 break;
             case Parent parent:
                 _known[parent.Transaction.Id] = parent.Transaction;
                 break;
-            case not Resumed:
-                throw Damaged(id);
+            case Discarded discarded:
+                var versions = Parts.Where(part => part.First == discarded.First).SelectMany(part => part.Versions);
+                _discarded.UnionWith(versions.Select(version => version.Id));
+                break;
         }
+
+        if (!_parts.TryApply(item)) throw Damaged(id);
+    }
+
+    private PaymentException OtherOrder(Owner mine)
+    {
+        var other = mine.Name switch { "payees" => "with other payees or amounts", "payer" => "of another key", _ => "on another network" };
+        return new($"{id} has a payment {other}, which is or may become final, and nobody may be paid twice")
+        {
+            Failure = PaymentFailure.OtherOrder,
+        };
     }
 }

@@ -21,6 +21,9 @@ internal sealed class PaymentRun
     /// <summary>How long the node may fail before the run ends. A silo restarts within seconds.</summary>
     private static readonly TimeSpan FailureTimeout = TimeSpan.FromMinutes(1);
 
+    /// <summary>How long a run with a shorter wait may take to have the order accepted.</summary>
+    private static readonly TimeSpan SendTimeout = TimeSpan.FromMinutes(1);
+
     /// <summary>
     /// The pause between two rounds is a quarter of the time so far, within these limits. Votes take a quarter of a second.
     /// </summary>
@@ -34,9 +37,9 @@ internal sealed class PaymentRun
     private readonly PaymentNotes _notes;
     private readonly PaymentWatch _watch;
     private readonly PaymentSigner _signer;
-    private readonly Dictionary<Hash256, Fate> _fates = [];
+    private readonly Dictionary<StoredPart, Fate> _fates = [];
 
-    /// <summary>The transactions of which a rival was seen. The run does not end before a final block has decided about them.</summary>
+    /// <summary>The transactions of which a rival was seen. They do not count as sent before a final block has decided.</summary>
     private readonly HashSet<Hash256> _contested = [];
 
     /// <param name="signing">Lets one run of a wallet at a time choose coins and submit, so that its payments do not conflict.</param>
@@ -55,10 +58,12 @@ internal sealed class PaymentRun
     /// <param name="cancellation">Ends the wait.</param>
     public async Task<Payout> Run(TimeSpan wait, bool withReceipts, CancellationToken cancellation)
     {
-        var begun = _time.GetTimestamp();
+        if (wait == Timeout.InfiniteTimeSpan) wait = TimeSpan.MaxValue;
+        var (begun, limit) = (_time.GetTimestamp(), wait > SendTimeout ? wait : SendTimeout);
         var (answered, failures, sent) = (begun, 0, (long?)null);
         while (true)
         {
+            var isOver = _time.GetElapsedTime(begun) >= limit;
             try
             {
                 if (await Advance(cancellation))
@@ -66,16 +71,16 @@ internal sealed class PaymentRun
                     var payout = Describe();
                     if (payout.IsFinal) return withReceipts ? await AddReceipts(payout, cancellation) : payout;
                     sent ??= _time.GetTimestamp();
-                    var isContested = payout.Parts.Any(part => !part.IsFinal && _contested.Contains(part.Transaction.Id));
-                    if (!isContested && wait != Timeout.InfiniteTimeSpan && _time.GetElapsedTime(sent.Value) >= wait) return payout;
+                    if (!_record.Parts.Any(IsInDoubt) && (isOver || _time.GetElapsedTime(sent.Value) >= wait)) return payout;
                 }
 
+                if (isOver) throw TimedOut(limit);
                 (answered, failures) = (_time.GetTimestamp(), 0);
             }
             catch (NodeException failure) when (_record.Parts.Count > 0)
             {
                 var isForbidden = failure is { IsRefusal: true, Outcome: null };
-                if (isForbidden || (++failures >= MinFailures && _time.GetElapsedTime(answered) >= FailureTimeout))
+                if (isForbidden || (++failures >= MinFailures && (isOver || _time.GetElapsedTime(answered) >= FailureTimeout)))
                     throw Undecided(failure);
             }
 
@@ -86,27 +91,36 @@ internal sealed class PaymentRun
     }
 
     /// <summary>Makes one round, and returns whether every payee then has a transaction that the node has.</summary>
+    /// <exception cref="NodeException">The node does not answer, or refuses a stored transaction that cannot be replaced.</exception>
     private async Task<bool> Advance(CancellationToken cancellation)
     {
         _watch.NextRound();
         foreach (var part in _record.Parts.ToList())
         {
-            var txid = part.Transaction.Id;
-            var fate = _fates[txid] = await _watch.Ask(part.Transaction, cancellation);
+            var fate = _fates[part] = await _watch.Ask(part, cancellation);
+            var txid = fate.Transaction.Id;
             if (!_record.Parts.Contains(part) || fate.Kind == FateKind.Outdated) return false;
+            if (fate.Refusal is { } refusal)
+            {
+                var isCheap = refusal.Outcome == NodeException.FeeTooLow;
+                return isCheap && await _signer.TryReplace(part, fate.Transaction, cancellation) ? false : throw refusal;
+            }
+
             if (fate.Kind is FateKind.Contested or FateKind.Displaced && _contested.Add(txid))
                 _notes.Write($"another payment spends the same coins as {txid}: waiting until a block decides");
             if (fate.Kind != FateKind.Lost) continue;
-            if (!await _record.TryDiscard(part)) return false;
+            if (!await _record.TryDiscard(part.First)) return false;
             _notes.Write(fate.Block is { } rival
                 ? FormattableString.Invariant($"block {rival.Height} has another payment of the same coins instead of {txid}: paying again")
                 : $"{txid} spends an output of a payment that is lost: paying again");
         }
 
-        return await SignForUnpaid(cancellation) && _record.Parts.All(part => IsAccepted(part.Transaction.Id));
+        return await SignForUnpaid(cancellation) && _record.Parts.All(part => _fates.GetValueOrDefault(part)?.IsAccepted == true);
     }
 
-    private bool IsAccepted(Hash256 txid) => _fates.GetValueOrDefault(txid)?.Kind is not (null or FateKind.Displaced or FateKind.Outdated);
+    /// <summary>Returns whether a part is not final, and the node lacks it or has seen a rival.</summary>
+    private bool IsInDoubt(StoredPart part) => _fates.GetValueOrDefault(part) is not { IsAccepted: true } fate
+        || (fate.Kind != FateKind.Final && _contested.Contains(fate.Transaction.Id));
 
     private async Task<bool> SignForUnpaid(CancellationToken cancellation)
     {
@@ -117,7 +131,7 @@ internal sealed class PaymentRun
             {
                 var before = _record.Parts.ToList();
                 if (!await _signer.SendNext(cancellation)) return false;
-                foreach (var part in _record.Parts.Except(before)) _fates[part.Transaction.Id] = new Fate(FateKind.Pending);
+                foreach (var part in _record.Parts.Except(before)) _fates[part] = new Fate(part.Versions[^1], FateKind.Pending);
             }
             finally
             {
@@ -134,9 +148,10 @@ internal sealed class PaymentRun
 
     private Payout Describe() => new([.. _record.Parts.Select(Describe)]) { IsRepeated = _signer.Fees.Count == 0 };
 
-    private PayoutPart Describe(JournalItem.Signed part)
+    private PayoutPart Describe(StoredPart part)
     {
-        var (transaction, fate) = (part.Transaction, _fates[part.Transaction.Id]);
+        var fate = _fates[part];
+        var transaction = fate.Transaction;
         return new PayoutPart(transaction, part.First, part.Count)
         {
             Amount = _order.PaysAll
@@ -172,10 +187,19 @@ internal sealed class PaymentRun
         }
     }
 
+    private PaymentException TimedOut(TimeSpan limit)
+    {
+        var (txid, within) = (_record.Parts.FirstOrDefault(IsInDoubt)?.Versions[^1].Id, $"within {limit.TotalSeconds:0} s");
+        var message = txid is not null
+            ? $"no block has decided about transaction {txid} {within}"
+            : $"nothing was sent {(_record.Covered > 0 ? "to the other payees " : "")}{within}: {_signer.Obstacle}";
+        return new PaymentException(message) { Failure = PaymentFailure.TimedOut, Undecided = txid, Payees = _record.Covered };
+    }
+
     private PaymentException Undecided(NodeException failure)
     {
-        var txid = (_record.Parts.FirstOrDefault(part => _fates.GetValueOrDefault(part.Transaction.Id)?.Kind != FateKind.Final)
-            ?? _record.Parts.Last()).Transaction.Id;
+        var open = _record.Parts.FirstOrDefault(part => _fates.GetValueOrDefault(part)?.Kind != FateKind.Final);
+        var txid = (open ?? _record.Parts.Last()).Versions[^1].Id;
         var (kind, message) = failure switch
         {
             { Outcome: not null } =>

@@ -3,7 +3,7 @@ using BloomCoin.Keys;
 
 namespace BloomCoin.Wallet.Paying;
 
-/// <summary>Signs, stores and submits the transactions of an order for the first time (spec/payments 4, rules 1 and 2).</summary>
+/// <summary>Signs and stores the transactions of an order, and submits new ones (spec/payments 4, rules 1, 2 and 5).</summary>
 internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrder order, PaymentRecord record, Action<string> note)
 {
     /// <summary>
@@ -16,6 +16,8 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
     /// </summary>
     private const int MaxConflicts = 100;
 
+    private const string TooManyPending = "the money is in pending payments, of which too many depend on each other";
+
     private readonly Dictionary<Hash256, ulong> _fees = [];
 
     /// <summary>Whether the coins were seen to suffice for all payees. Who has too little for everybody pays nobody.</summary>
@@ -26,6 +28,9 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
 
     /// <summary>The number of transactions in a row that were refused because another payment of the key was faster.</summary>
     public int Conflicts { get; private set; }
+
+    /// <summary>Why payees have had to wait for their transaction.</summary>
+    public string Obstacle { get; private set; } = "other payments of the key keep taking its coins";
 
     /// <summary>
     /// Makes the next transaction for payees that have none. Returns false if the caller must look again before it goes on.
@@ -42,7 +47,8 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
         {
             if (await record.Refresh(cancellation)) return false;   // the coins may be missing because another call has paid this id
             if (!refusal!.IsTemporary) throw Refused(refusal.Reason);
-            note("the money is in pending payments, of which too many depend on each other: waiting for the next block");
+            note($"{TooManyPending}: waiting for the next block");
+            Obstacle = TooManyPending;
             return false;
         }
 
@@ -52,16 +58,30 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
         {
             // It pays nobody, so it may be lost or repeated. The payment that spends it stores it as a parent.
             note("the coins are too small for one transaction: joining them first");
-            return await SubmitNew(signed, part: null, cancellation);
+            return await SubmitNew(signed, first: null, cancellation);
         }
 
-        var part = new JournalItem.Signed(first, step.Payees, signed);
-        if (!await record.TryAdd(part, await ReadAncestors(funds.PendingParentsOf(signed), cancellation), cancellation)) return false;
+        var parents = await ReadAncestors(funds, signed, cancellation);
+        if (!await record.TryAdd(new JournalItem.Signed(first, step.Payees, signed), parents, cancellation)) return false;
         _fees[signed.Id] = step.Payment.Fee;
-        return await SubmitNew(signed, part, cancellation);
+        return await SubmitNew(signed, first, cancellation);
     }
 
-    private async Task<bool> SubmitNew(Transaction signed, JournalItem.Signed? part, CancellationToken cancellation)
+    /// <summary>Stores a replacement for a version of a part whose fee is too low. Returns false if there can be none.</summary>
+    public async Task<bool> TryReplace(StoredPart part, Transaction refused, CancellationToken cancellation)
+    {
+        var funds = new Funds(await node.GetAvailable(key.Address, cancellation), key.Address, order);
+        if (funds.RaiseFee(refused, [.. order.Payees.Skip(part.First).Take(part.Count)]) is not { } payment) return false;
+        var signed = key.Sign(payment.Transaction);
+        var parents = await ReadAncestors(funds, signed, cancellation);
+        if (!await record.TryAdd(new JournalItem.Replacement(part.First, signed), parents, cancellation)) return true;   // look again
+        _fees[signed.Id] = payment.Fee;
+        note($"the fee of {refused.Id} is too low now: paying with the same coins and a fee of {Amount.Format(payment.Fee)}");
+        return true;
+    }
+
+    /// <param name="first">The position of the transaction's first payee; null if it pays nobody.</param>
+    private async Task<bool> SubmitNew(Transaction signed, int? first, CancellationToken cancellation)
     {
         try
         {
@@ -72,18 +92,18 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
         catch (NodeException refused) when (refused.IsRefusal)
         {
             // A node repeats lost calls within its cluster, so it may have accepted the bytes before a block brought the rival.
-            if (part is not null && (refused.Rival is not null || !await record.TryDiscard(part))) return false;
+            if (first is not null && (refused.Rival is not null || !await record.TryDiscard(first.Value))) return false;
             var isRace = refused.Outcome is NodeException.Conflict or NodeException.NotRelayed || refused.Rival is not null;
             if (isRace && ++Conflicts < MaxConflicts) return false;
             throw Refused(refused.Message, refused);
         }
     }
 
-    /// <summary>Reads pending transactions and their ancestors that are not final, except those that the record has.</summary>
-    private async Task<List<Transaction>> ReadAncestors(IEnumerable<Hash256> pending, CancellationToken cancellation)
+    /// <summary>Reads the pending parents of a transaction and their ancestors that are not final, except those in the record.</summary>
+    private async Task<List<Transaction>> ReadAncestors(Funds funds, Transaction child, CancellationToken cancellation)
     {
         var ancestors = new List<Transaction>();
-        var seen = pending.ToHashSet();
+        var seen = funds.PendingParentsOf(child).ToHashSet();
         var open = new Queue<(Hash256 Txid, bool IsPending)>(seen.Select(txid => (txid, true)));
         while (ancestors.Count < MaxParents && open.TryDequeue(out var next))
         {

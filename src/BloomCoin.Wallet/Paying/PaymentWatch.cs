@@ -17,14 +17,28 @@ internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record)
         foreach (var (txid, _) in _fates.Where(known => known.Value.Kind != FateKind.Final).ToList()) _fates.Remove(txid);
     }
 
-    /// <exception cref="NodeException">The node does not answer, or refuses the transaction without naming a rival.</exception>
-    public async Task<Fate> Ask(Transaction transaction, CancellationToken cancellation)
+    /// <summary>Returns the fate of the version of a part that has the best one. A part is lost only if all its versions are.</summary>
+    /// <exception cref="NodeException">The node does not answer, or does not let the caller pay.</exception>
+    public async Task<Fate> Ask(StoredPart part, CancellationToken cancellation)
+    {
+        Fate? best = null;
+        foreach (var version in part.Versions.Reverse())
+        {
+            var fate = await Ask(version, cancellation);
+            if (fate.IsAccepted) return fate;
+            if (best is null || fate.Kind < best.Kind) best = fate;
+        }
+
+        return best!;
+    }
+
+    private async Task<Fate> Ask(Transaction transaction, CancellationToken cancellation)
     {
         if (_fates.TryGetValue(transaction.Id, out var known)) return known;
         return _fates[transaction.Id] = await node.Find(transaction.Id, cancellation) switch
         {
-            { Block: { } block } found => new Fate(block.IsFinal() ? FateKind.Final : FateKind.InBlock, block, found.Fee),
-            { } found => new Fate(found.IsContested ? FateKind.Contested : FateKind.Pending, Fee: found.Fee),
+            { Block: { } block } found => new Fate(transaction, block.IsFinal() ? FateKind.Final : FateKind.InBlock, block, found.Fee),
+            { } found => new Fate(transaction, found.IsContested ? FateKind.Contested : FateKind.Pending, Fee: found.Fee),
             null => await AskParents(transaction, cancellation) ?? await Submit(transaction, cancellation),
         };
     }
@@ -35,13 +49,13 @@ internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record)
     private async Task<Fate?> AskParents(Transaction child, CancellationToken cancellation)
     {
         var parents = record.ParentsOf(child).ToList();
-        if (parents.Exists(parent => record.IsDiscarded(parent.Id))) return new Fate(FateKind.Lost);
+        if (parents.Exists(parent => record.IsDiscarded(parent.Id))) return new Fate(child, FateKind.Lost);
         Fate? worst = null;
         foreach (var parent in parents)
         {
             var fate = await Ask(parent, cancellation);
-            if (fate.Kind == FateKind.Lost) return new Fate(FateKind.Lost);
-            if (fate.Kind is FateKind.Displaced or FateKind.Outdated) worst = fate;
+            if (fate.Kind == FateKind.Lost) return new Fate(child, FateKind.Lost);
+            if (!fate.IsAccepted) worst = fate with { Transaction = child };
         }
 
         return worst;
@@ -49,14 +63,14 @@ internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record)
 
     private async Task<Fate> Submit(Transaction transaction, CancellationToken cancellation)
     {
-        if (!await record.TryResume(cancellation)) return new Fate(FateKind.Outdated);
+        if (!await record.TryResume(cancellation)) return new Fate(transaction, FateKind.Outdated);
         var first = await SubmitOnce(transaction, cancellation);
         if (first.Kind != FateKind.Lost) return first;
 
         // Nodes before version 0.3.0 read the rival's block after they have judged the transaction, and a reorganisation can come between.
         // The second answer is judged with that block in place.
         var second = await SubmitOnce(transaction, cancellation);
-        return second.Kind != FateKind.Lost || second.Block!.Hash == first.Block!.Hash ? second : new Fate(FateKind.Displaced);
+        return second.Kind != FateKind.Lost || second.Block!.Hash == first.Block!.Hash ? second : new Fate(transaction, FateKind.Displaced);
     }
 
     private async Task<Fate> SubmitOnce(Transaction transaction, CancellationToken cancellation)
@@ -64,40 +78,54 @@ internal sealed class PaymentWatch(IWalletNode node, PaymentRecord record)
         try
         {
             await node.Submit(transaction, cancellation);
-            return new Fate(FateKind.Pending);
+            return new Fate(transaction, FateKind.Pending);
         }
-        catch (NodeException refused) when (refused.Rival is not null || refused.Outcome == NodeException.Conflict)
+        catch (NodeException refused) when (refused.Rival is not null || refused.Outcome is not null)
         {
-            return refused.Rival?.IsFinal() == true ? new Fate(FateKind.Lost, refused.Rival) : new Fate(FateKind.Displaced);
+            return refused.Rival?.IsFinal() == true ? new Fate(transaction, FateKind.Lost, refused.Rival)
+                : refused.Rival is not null || refused.Outcome == NodeException.Conflict ? new Fate(transaction, FateKind.Displaced)
+                : new Fate(transaction, FateKind.Refused) { Refusal = refused };
         }
     }
 }
 
 /// <summary>What has become of a transaction.</summary>
+/// <param name="Transaction">The transaction.</param>
 /// <param name="Kind">The state.</param>
 /// <param name="Block">Its block; for a lost transaction, the block of its rival, or null if it is lost with an ancestor.</param>
 /// <param name="Fee">Its fee in units, if the node has said it.</param>
-internal sealed record Fate(FateKind Kind, BlockPlaceFacts? Block = null, ulong? Fee = null);
+internal sealed record Fate(Transaction Transaction, FateKind Kind, BlockPlaceFacts? Block = null, ulong? Fee = null)
+{
+    /// <summary>Why the node refuses it, or an ancestor of it; null for other kinds than <see cref="FateKind.Refused"/>.</summary>
+    public NodeException? Refusal { get; init; }
 
+    /// <summary>Whether the node has it, pending or in a block.</summary>
+    public bool IsAccepted => Kind <= FateKind.Contested;
+}
+
+/// <summary>The states of a transaction, from the best to the worst.</summary>
 internal enum FateKind
 {
+    Final,
+
+    /// <summary>It is in a block that is not final.</summary>
+    InBlock,
+
     /// <summary>It waits for a block.</summary>
     Pending,
 
     /// <summary>It waits for a block, and so does a rival at another node.</summary>
     Contested,
 
+    /// <summary>Unknown: it was not submitted, because another call has changed the record meanwhile.</summary>
+    Outdated,
+
     /// <summary>The node has a rival in its place, pending or in a block that is not final.</summary>
     Displaced,
 
-    /// <summary>It is in a block that is not final.</summary>
-    InBlock,
-
-    Final,
+    /// <summary>The node neither has nor accepts it, and names no rival. Another node may have it.</summary>
+    Refused,
 
     /// <summary>It can never be in a block.</summary>
     Lost,
-
-    /// <summary>Unknown: it was not submitted, because another call has changed the record meanwhile.</summary>
-    Outdated,
 }

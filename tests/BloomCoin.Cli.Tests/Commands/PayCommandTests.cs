@@ -303,8 +303,11 @@ public sealed class PayCommandTests : IDisposable
     public async Task Ten_payments_can_be_made_from_one_coin_at_the_same_time()
     {
         _node.Own(_key.Address, 25 * Bloom);
-        using var _ = await _app.Connect();   // starts the node
-        Assert.All(await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => Pay("2"))), code => Assert.Equal(0, code));
+        await Task.WhenAll(Enumerable.Range(0, 10).Select(async _ =>
+        {
+            using var app = new TestApp(_node);   // with a clock of its own, on which the others' pauses take no time
+            Assert.Equal(0, await app.RunInTime("pay", KeyPath, TestBlocks.Bob.ToString(), "2"));
+        }));
         Assert.Equal(10, _node.Waiting.Count);
         Assert.Equal(20 * Bloom, _node.Waiting.SelectMany(sent => sent.Outputs).Where(output => output.Address == TestBlocks.Bob).Aggregate(0ul, (sum, output) => sum + output.Amount));
 

@@ -59,9 +59,97 @@ public sealed class PayOnceTests : IDisposable
         Assert.Equal(4, await Pay("1", "--id", "a", "--journal", journal));
         Assert.Equal(1, await Pay("2", "--id", "a", "--journal", journal));
         Assert.EndsWith(
-            "bloom: a was paid before with other payees, and nobody may be paid twice", _app.Error.TrimEnd(), StringComparison.Ordinal);
+            "bloom: a has a payment with other payees or amounts, which is or may become final, and nobody may be paid twice",
+            _app.Error.TrimEnd(), StringComparison.Ordinal);
         Assert.Equal((4, 2), (await Pay("2", "--id", "b", "--journal", journal), Payments));
         Assert.False(File.Exists($"{KeyPath}.journal"));
+    }
+
+    [Fact]
+    public async Task All_links_to_a_key_or_a_table_share_its_journal()
+    {
+        await File.WriteAllTextAsync(_app.PathOf("payees.csv"), $"{TestBlocks.Bob},2\n");
+        Directory.CreateDirectory(_app.PathOf("one/two"));
+        Directory.CreateSymbolicLink(_app.PathOf("short"), "one/two");
+        File.CreateSymbolicLink(_app.PathOf("one/two/k"), "../../my.key");
+        File.CreateSymbolicLink(_app.PathOf("one/two/t"), "../../payees.csv");
+        foreach (var (key, table) in ((string, string)[])[("short/k", "short/t"), ("my.key", "payees.csv")])
+        {
+            Assert.Equal(4, await _app.RunInTime("pay", _app.PathOf(key), $"{TestBlocks.Bob}", "1", "--id", "r"));
+            Assert.Equal(0, await _app.RunInTime("pay", _app.PathOf(key), "--file", _app.PathOf(table), "--yes"));
+        }
+
+        Assert.Equal(2, Payments);
+    }
+
+    [Fact]
+    public async Task The_journals_that_version_0_3_0_has_kept_beside_links_still_count()
+    {
+        var (key, table) = (_app.PathOf("k"), _app.PathOf("t"));
+        await File.WriteAllTextAsync(table, $"{TestBlocks.Bob},2\n");
+        await Pay("1", "--id", "r", "--journal", $"{key}.journal");
+        await _app.RunInTime("pay", KeyPath, "--file", table, "--yes");
+        File.Move(table, _app.PathOf("payees.csv"));
+        File.CreateSymbolicLink(table, "payees.csv");
+        File.CreateSymbolicLink(key, "my.key");
+
+        Assert.Equal(4, await _app.RunInTime("pay", key, $"{TestBlocks.Bob}", "1", "--id", "r"));
+        Assert.Equal(0, await _app.RunInTime("pay", key, "--file", table, "--yes"));
+        Assert.Equal(2, Payments);
+    }
+
+    [Fact]
+    public async Task A_new_journal_is_announced_if_its_key_has_paid()
+    {
+        await Pay("1", "--id", "a");
+        await Pay("1", "--id", "b");
+        Assert.DoesNotContain("journal", _app.Error, StringComparison.Ordinal);
+        File.Delete($"{KeyPath}.journal");
+        await Pay("1", "--id", "a");
+        Assert.Contains($"the journal {KeyPath}.journal is new, but this key has paid before", _app.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_higher_fee_replaces_a_stored_payment_that_a_full_mempool_has_evicted_but_an_absurd_one_needs_a_confirmation()
+    {
+        Assert.Equal(4, await Pay("1", "--id", "a"));
+        var evicted = Assert.Single(_node.Waiting);
+        _node.Waiting.Clear();
+        _node.JudgeTransaction = sent => sent.Id == evicted.Id ? new(sent.Id, Abstractions.SubmitOutcome.FeeTooLow, 0, "it is full") : null;
+        Assert.Equal(1, await Pay("1", "--id", "a"));
+        Assert.Contains("with a higher --fee-rate", _app.Error, StringComparison.Ordinal);
+        Assert.Equal((1, 1), (await Pay("1", "--id", "a", "--fee-rate", "100000"), Payments));
+        Assert.Equal((4, 2), (await Pay("1", "--id", "a", "--fee-rate", "3"), Payments));
+        Assert.Equal(evicted.Inputs[0].Spends, Assert.Single(Assert.Single(_node.Waiting).Inputs).Spends);
+    }
+
+    [Fact]
+    public async Task Without_a_block_that_frees_its_coins_the_command_ends_after_a_minute_unless_it_is_to_wait()
+    {
+        await Pay("1");
+        _node.IsChainFull = true;
+        var begun = _app.Time.GetUtcNow();
+        Assert.Equal((1, 1), (await Pay("1"), Payments));
+        Assert.InRange((_app.Time.GetUtcNow() - begun).TotalSeconds, 60, 62);
+        Assert.Contains("bloom: nothing was sent within 60 s: the money is in pending payments", _app.Error, StringComparison.Ordinal);
+
+        using var stop = new CancellationTokenSource();
+        var waiting = _app.Run(stop.Token, "pay", KeyPath, $"{TestBlocks.Bob}", "1", "--wait");
+        await _app.Time.SkipPauses(until: () => waiting.IsCompleted || _app.Time.GetUtcNow() > begun.AddSeconds(130));
+        await stop.CancelAsync();
+        Assert.Equal(130, await waiting);
+    }
+
+    [Fact]
+    public async Task The_payee_can_be_a_key_file()
+    {
+        using var payee = PrivateKey.Generate();
+        KeyFile.Create(_app.PathOf("payee.key"), payee);
+        Assert.Equal(0, await _app.RunInTime("pay", KeyPath, _app.PathOf("payee.key"), "1"));
+        Assert.Equal(payee.Address, Assert.Single(_node.Waiting).Outputs[0].Address);
+
+        Assert.Equal(0, await _app.Run("pay", KeyPath, KeyPath, "1", "--reference", "INV-1", "--dry-run"));
+        Assert.Contains("the key's own address, which tills and shops do not count", _app.Error, StringComparison.Ordinal);
     }
 
     [Theory, InlineData("my.key", 1), InlineData("no folder/journal", 2), InlineData("", 2)]
@@ -73,7 +161,8 @@ public sealed class PayOnceTests : IDisposable
     }
 
     [Theory, InlineData("--id", ""), InlineData("--journal", "file"), InlineData("--id", "a", "--dry-run")]
-    public async Task An_id_that_would_not_be_remembered_exits_2(params string[] options) =>
+    [InlineData("--id", "\r"), InlineData("--id", "a", "--journal", ""), InlineData("--reference", "tr\ufffdger")]
+    public async Task An_id_or_a_reference_that_would_not_be_remembered_exits_2(params string[] options) =>
         Assert.Equal((2, 0), (await Pay("1", options), Payments));
 
     [Fact]

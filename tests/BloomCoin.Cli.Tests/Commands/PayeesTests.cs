@@ -47,6 +47,11 @@ public sealed class PayeesTests : IDisposable
 
         Assert.Equal(0, await Pay("--yes"));
         Assert.Equal(1, Payments);
+        Assert.DoesNotContain("paid", _app.Output, StringComparison.Ordinal);
+
+        _node.Add(TestBlocks.On(Chain[^1], 1, Assert.Single(_node.Waiting)).Bytes.ToArray());
+        _node.Waiting.Clear();
+        Assert.Equal((0, 1), (await Pay("--yes"), Payments));
         Assert.Contains($"paid before: to pay everybody again, delete {Journal}", _app.Output, StringComparison.Ordinal);
     }
 
@@ -119,7 +124,8 @@ public sealed class PayeesTests : IDisposable
         Save(("1.5", "INV-42"), ("2.5", ""), ("3.5", "new"));
         Assert.Equal(1, await Pay("--yes"));
         Assert.Equal(
-            $"bloom: {Table} was paid before with other payees, and nobody may be paid twice: put new payments into a new file, or delete {Journal} to pay all of this one",
+            "bloom: the table has a payment with other payees or amounts, which is or may become final, and nobody may be paid twice: "
+                + $"put new payments into a new file, or delete {Journal} to pay all of this one",
             _app.Error.TrimEnd().Split(Environment.NewLine)[^1]);
         Assert.Equal(1, Payments);
     }

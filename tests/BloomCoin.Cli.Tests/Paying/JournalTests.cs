@@ -45,7 +45,7 @@ public sealed class JournalTests : IDisposable
     {
         var whole = await WriteTwoEntries();
         var second = Array.LastIndexOf(whole, (byte)'\n', whole.Length - 2);
-        for (var length = 0; length < whole.Length; length++)
+        for (var length = Array.IndexOf(whole, (byte)'\n') + 1; length < whole.Length; length++)
         {
             await File.WriteAllBytesAsync(JournalPath, whole[..length]);
             string[] kept = length == whole.Length - 1 ? ["one", "two"] : length >= second ? ["one"] : [];
@@ -68,22 +68,51 @@ public sealed class JournalTests : IDisposable
     }
 
     [Fact]
-    public async Task Another_file_is_never_changed_and_a_deleted_journal_is_noticed()
+    public async Task Another_file_is_never_changed()
     {
         await File.WriteAllTextAsync(JournalPath, "a key");
         await Assert.ThrowsAsync<InvalidDataException>(() => new FileJournal(JournalPath).TryAppend("a", 0, "one", default));
         Assert.Equal("a key", await File.ReadAllTextAsync(JournalPath));
+    }
 
-        File.Delete(JournalPath);
+    [Fact]
+    public async Task A_journal_that_is_deleted_or_exchanged_is_noticed_and_not_created_again()
+    {
         var journal = new FileJournal(JournalPath);
-        await journal.TryAppend("a", 0, "one", default);
+        await journal.TryAppend("b", 0, "one", default);
         File.Delete(JournalPath);
-        await Assert.ThrowsAsync<InvalidDataException>(() => journal.Read("a", default));
+        await Assert.ThrowsAsync<InvalidDataException>(() => journal.Read("b", default));
+        await Assert.ThrowsAsync<InvalidDataException>(() => journal.TryAppend("c", 0, "one", default));
+        Assert.Empty(_folder.GetFiles());
+
+        await WriteTwoEntries();
+        await Assert.ThrowsAsync<InvalidDataException>(() => journal.Read("b", default));
+    }
+
+    [Theory, InlineData(""), InlineData("Bloom"), InlineData("\n")]
+    public async Task An_emptied_journal_is_refused_and_stays(string rest)
+    {
+        await File.WriteAllTextAsync(JournalPath, rest);
+        await File.WriteAllTextAsync(TableJournal.PathOf(Table), rest.ToLowerInvariant());
+        await Assert.ThrowsAsync<InvalidDataException>(() => new FileJournal(JournalPath).Read("a", default));
+        Assert.Throws<InvalidDataException>(() => new TableJournal(Table));
+        Assert.Equal([rest.Length, rest.Length], _folder.GetFiles().Select(file => file.Length));
+    }
+
+    [Fact]
+    public async Task Only_the_owner_can_read_a_journal()
+    {
+        await WriteTwoEntries();
+        using var journal = new TableJournal(Table);
+        await journal.TryAppend("", 0, "resumed", default);
+        if (OperatingSystem.IsWindows()) return;
+        Assert.Equal(2, _folder.GetFiles().Count(file => file.UnixFileMode == (UnixFileMode.UserRead | UnixFileMode.UserWrite)));
     }
 
     [Theory]
     [InlineData("\n", "\n"), InlineData("\n", ""), InlineData("\r\n", "\r\n"), InlineData("\n", "\n2 1 0100")]
     [InlineData("\r", "\r"), InlineData("\r", ""), InlineData("\r\n", "\r"), InlineData("\n", "\n2 1 01\0\0\0"), InlineData("\n", "\n2 ")]
+    [InlineData("\n", "\nreplacement 0 01")]
     public async Task The_journal_of_a_table_of_version_0_2_0_is_read_as_editors_and_crashes_leave_it(string lineBreak, string end)
     {
         var lines = Released.Split('\n', StringSplitOptions.RemoveEmptyEntries);
@@ -113,9 +142,16 @@ public sealed class JournalTests : IDisposable
     }
 
     [Fact]
-    public void A_table_is_paid_by_one_program_at_a_time()
+    public async Task A_table_is_paid_by_one_program_at_a_time_and_no_read_creates_its_journal()
     {
-        using (new TableJournal(Table)) Assert.Throws<IOException>(() => new TableJournal(Table));
+        using (TableJournal first = new(Table), second = new(Table))
+        {
+            Assert.Empty(_folder.GetFiles());
+            await first.TryAppend("", 0, "resumed", default);
+            await Assert.ThrowsAsync<IOException>(() => second.TryAppend("", 0, "resumed", default));
+            Assert.Throws<IOException>(() => new TableJournal(Table));
+        }
+
         Assert.False(File.Exists(TableJournal.PathOf(Table)));
     }
 

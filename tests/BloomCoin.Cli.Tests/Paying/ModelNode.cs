@@ -42,6 +42,9 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
     /// <summary>Whether the node seals its mempool before each look-up.</summary>
     public bool Seals { get; set; }
 
+    /// <summary>Whether the outputs of pending transactions can be spent only after the next block.</summary>
+    public bool IsChainFull { get; set; }
+
     /// <summary>Runs before and after each call has its effect, and may throw.</summary>
     public Action? Disturb { get; set; }
 
@@ -66,8 +69,10 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
             where output.Item.Address == address && !chain.Spent.Contains(place) && !spent.Contains(place)
             orderby output.Item.Amount descending
             select new AvailableOutputFacts(place.ToString(), output.Item.Amount, Pool.Contains(transaction))).ToList();
+        var all = coins.Aggregate(0ul, (sum, coin) => sum + coin.Amount);
+        coins.RemoveAll(coin => coin.Pending && IsChainFull);
         var sum = coins.Aggregate(0ul, (sum, coin) => sum + coin.Amount);
-        return new AvailableFacts(address.ToString(), 7, sum, 0, 0, [.. coins.Take(999)]) { FeeRate = chain.FeeRate };
+        return new AvailableFacts(address.ToString(), 7, sum, 0, all - sum, [.. coins.Take(999)]) { FeeRate = chain.FeeRate };
     });
 
     public Task Submit(Transaction transaction, CancellationToken cancellation) => Call(() =>

@@ -56,10 +56,26 @@ public sealed class ReceiptTests : IDisposable
 
     [Theory, InlineData(""), InlineData("null"), InlineData("[]"), InlineData("{}")]
     [InlineData("{\"index\": 1e99}"), InlineData("\u001b[2J")]
-    public async Task A_file_that_is_no_receipt_exits_1(string text)
+    public async Task A_file_that_is_no_receipt_exits_2(string text)
     {
-        Assert.Equal(1, await Verify(text, Definition));
-        Assert.Matches("^bloom: .* proves nothing: [ -~]+$", _app.Error.TrimEnd());
+        Assert.Equal(2, await Verify(text, Definition));
+        Assert.Matches("^bloom: cannot read [ -~]+$", _app.Error.TrimEnd());
+    }
+
+    [Theory, InlineData("\r\n"), InlineData(" "), InlineData("=3D")]
+    public async Task A_receipt_that_a_mail_program_has_wrapped_is_unreadable_and_not_false(string inserted)
+    {
+        Assert.Equal(2, await Verify(Vectors["receipt"]!.ToJsonString().Insert(40, inserted), Definition));
+        Assert.DoesNotContain("proves nothing", _app.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_receipt_that_JsonSerializer_has_saved_with_version_0_3_0_is_valid()
+    {
+        var json = Vectors["receipt"]!.ToJsonString();
+        foreach (var name in (string[])["Network", "Transaction", "Index", "Path", "Headers", "Height", "Votes", "Key", "Signature"])
+            json = json.Replace(name, name, StringComparison.OrdinalIgnoreCase);
+        Assert.Equal(0, await Verify(json, Definition));
     }
 
     [Fact]

@@ -47,6 +47,60 @@ public sealed class WalletTests : IDisposable
         Assert.Equal([Coin], _chain.PaidTo(TestBlocks.Bob));
     }
 
+    [Fact]
+    public async Task An_id_whose_order_was_refused_pays_the_corrected_one_and_then_no_other()
+    {
+        _chain.Fund(_key.Address, 50 * Coin);
+        _chain.FeeRate = 2;
+        var wrong = new WalletOrder(new Payee(TestBlocks.Bob, 10), new Payee(TestBlocks.Bob, 10)) { Fee = PaymentFee.PerByte(1) };
+        Assert.Equal(PaymentFailure.Refused, (await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("x", wrong))).Failure);
+        Assert.False((await _wallet.Pay("x", new Payee(TestBlocks.Bob, 1))).IsRepeated);
+        Assert.True((await _wallet.Pay("x", new Payee(TestBlocks.Bob, 1))).IsRepeated);
+        Assert.Equal(PaymentFailure.OtherOrder, (await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("x", wrong))).Failure);
+        Assert.Equal([1ul], _chain.PaidTo(TestBlocks.Bob));
+    }
+
+    [Theory]   // another node still has the first transaction, and a larger coin has arrived since
+    [InlineData(Coin, false, false), InlineData(Coin, false, true), InlineData(Coin, true, false)]
+    [InlineData((2 * Coin) - 156, false, false), InlineData((2 * Coin) - 156, false, true)]   // no change can pay the higher fee
+    public async Task A_stored_payment_whose_fee_has_become_too_low_is_replaced_with_the_same_coins(
+        ulong amount, bool paysAll, bool firstWins)
+    {
+        _chain.Fund(_key.Address, 2 * Coin);
+        var order = paysAll ? WalletOrder.All(new Payee(TestBlocks.Bob, 0)) : new WalletOrder(new Payee(TestBlocks.Bob, amount));
+        var other = new ModelNode(_chain);
+        using (var wallet = Open(other, _journal)) await wallet.Send("x", order, TimeSpan.Zero);
+        _chain.Fund(_key.Address, 50 * Coin);
+        (_chain.FeeRate, _node.Seals) = (5, false);
+
+        var dearer = (await _wallet.Send("x", order, TimeSpan.Zero)).Parts[0];
+        var first = Assert.Single(other.Pool);
+        Assert.Equal(first.Inputs[0].Spends, dearer.Transaction.Inputs[0].Spends);
+        Assert.Equal(5 * (ulong)dearer.Transaction.Bytes.Length, dearer.Fee);
+        (firstWins ? other : _node).Seal();
+        Assert.Equal(firstWins ? first.Id : dearer.Transaction.Id, (await _wallet.Pay("x", order)).Parts[0].Transaction.Id);
+        other.Seal();
+        _node.Seal();
+        Assert.Single(_chain.PaidTo(TestBlocks.Bob));
+    }
+
+    [Fact]
+    public async Task Without_blocks_Send_ends_after_a_minute_and_says_whether_anything_is_undecided()
+    {
+        _chain.Fund(_key.Address, 50 * Coin);
+        var order = new WalletOrder(new Payee(TestBlocks.Bob, Coin));
+        using (var wallet = Open(new ModelNode(_chain), _journal)) await wallet.Send("displaced", order, TimeSpan.Zero);
+        (_node.Seals, _node.IsChainFull) = (false, true);
+        await _wallet.Send("rival", order, TimeSpan.Zero);
+        foreach (var (id, isUndecided) in ((string, bool)[])[("new", false), ("displaced", true)])
+        {
+            var begun = _wallet.Time.GetTimestamp();
+            var late = await Assert.ThrowsAsync<PaymentException>(() => _wallet.Send(id, order, TimeSpan.Zero));
+            Assert.Equal((PaymentFailure.TimedOut, isUndecided), (late.Failure, late.Undecided is not null));
+            Assert.InRange(_wallet.Time.GetElapsedTime(begun).TotalSeconds, 60, 61);
+        }
+    }
+
     [Fact]   // also when the first one spends all coins, so that the others find too little
     public async Task Programs_that_pay_the_same_id_at_the_same_time_all_get_the_one_payment()
     {

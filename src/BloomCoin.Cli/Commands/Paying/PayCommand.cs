@@ -14,11 +14,12 @@ public sealed class PayCommand
     private const string Description = """
         Sends a payment: selects coins of the key, signs the transaction, submits it, and prints the txid, the fee and the change.
         Payments can be made at the same time, and small coins are joined first if there are too many. If another payment of the same
-        coins becomes final, the command pays again with other coins. It ends when the payment is final. Without --wait it waits for a
-        minute at most, on mainnet for a second, and then prints "final no".
+        coins becomes final, the command pays again with other coins. It ends when the payment is final. Without --wait it ends after a
+        minute, and then prints "final no" or says that nothing was sent; on mainnet it waits a second after sending. Only a payment
+        without --id that has a rival is followed until a block decides.
 
         In a script, give each payment an --id, and repeat the command until it ends with 0: the same id is never paid twice, and the exit
-        code is 4 while the payment is sent but not final.
+        code is 4 while the payment is sent but not final. If its fee has become too low, it is replaced with the same coins.
 
         With --file, the command pays everybody in a table with the columns address, amount and reference, saved as CSV. It says what it
         has read, and asks. Nobody is paid while a line has a fault. If the command is interrupted, repeat it: a file beside the table
@@ -35,7 +36,7 @@ public sealed class PayCommand
 
     private readonly Argument<PaymentRequest?> _address = new("ADDRESS")
     {
-        Description = "The 64 hexadecimal digits of the address, or a payment link that begins with bloom:.",
+        Description = "The 64 hexadecimal digits of the address, a payment link that begins with bloom:, or the payee's key file.",
         Arity = ArgumentArity.ZeroOrOne,
         CustomParser = RequestParser.Parse,
     };
@@ -55,7 +56,7 @@ public sealed class PayCommand
 
     private readonly Option<string?> _journal = new("--journal")
     {
-        Description = "The file that remembers the ids. [default: the key file's name with .journal]",
+        Description = "The file that remembers the ids. [default: beside the key file, with its name and .journal]",
         HelpName = "FILE",
     };
 
@@ -129,7 +130,8 @@ public sealed class PayCommand
             : result.GetValue(_dryRun) && result.GetValue(_wait) ? "--dry-run and --wait cannot be combined"
             : result.GetValue(_dryRun) && Has(_id) ? "--dry-run and --id cannot be combined: a dry run is not remembered"
             : Has(_journal) && !Has(_id) ? "--journal needs --id"
-            : result.GetResult(_id)?.Tokens is [{ Value.Length: 0 or > BloomWallet.MaxIdLength }]
+            : result.GetResult(_journal)?.Tokens is [{ Value: "" }] ? "--journal needs a file"
+            : result.GetResult(_id)?.Tokens is [{ Value: var id }] && id.Trim().Trim('\ufeff').Length is 0 or > BloomWallet.MaxIdLength
                 ? $"--id needs 1 to {BloomWallet.MaxIdLength} characters"
             : !Has(_table) && !hasAddress ? "name an address and an amount, a payment link, or a table of payees with --file"
             : Has(_table) && (hasAddress || Has(_reference) || Has(_fee) || Has(_id))
@@ -154,7 +156,7 @@ public sealed class PayCommand
                 : (PaymentFee?)null;
             var options = new PayOptions(
                 fee, parsed.GetValue(_dryRun), parsed.GetValue(_yes), parsed.GetValue(_wait), parsed.GetValue(_json));
-            var journal = parsed.GetValue(_journal) ?? $"{path}.journal";
+            var journal = parsed.GetValue(_journal) is { } named ? new FileJournal(named) : KeyJournal.Of(path);
             return await NodeCommand.Run(context, node, parsed, api =>
             {
                 var session = new PaySession(context, api, key, options);

@@ -13,6 +13,10 @@ internal sealed record PayOptions(PaymentFee? Fee, bool IsDry, bool IsAgreed, bo
 /// <summary>What one run of bloom pay works with, and how it asks and fails.</summary>
 internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateKey Key, PayOptions Options)
 {
+    public const string Repeat = "repeat the command, which pays nobody twice";
+
+    public const string FeeNotAgreed = "nothing was sent: answer y to pay this fee, or add --yes";
+
     /// <summary>How long to wait for finality without --wait. A network with sealers that needs longer needs its operators.</summary>
     private static readonly TimeSpan WaitForSealers = TimeSpan.FromMinutes(1);
 
@@ -29,6 +33,36 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
     public TimeSpan WaitOn(NetworkFacts network) =>
         Options.Waits ? Timeout.InfiniteTimeSpan : network.Sealers is null ? WaitForRivals : WaitForSealers;
 
+    /// <summary>Sends an order, and goes on after the wallet's time limit if the user waits, or could not repeat the command.</summary>
+    /// <param name="isRemembered">Whether the journal outlasts the command.</param>
+    public async Task<Payout> Send(
+        BloomWallet wallet, string id, WalletOrder order, TimeSpan wait, bool isRemembered, CancellationToken cancellation)
+    {
+        for (var isFirst = true; ; isFirst = false)
+        {
+            try
+            {
+                var payout = await wallet.Send(id, order, wait, cancellation);
+                return payout with { IsRepeated = payout.IsRepeated && isFirst };
+            }
+            catch (PaymentException late) when (late.Failure == PaymentFailure.TimedOut)
+            {
+                if (!Options.Waits && (isRemembered || late.Undecided is null)) throw;
+            }
+        }
+    }
+
+    /// <summary>Asks before an absurd fee is paid. Also an order that was sent before pays it, if it is replaced or lost.</summary>
+    public async Task<bool> IsFeeAgreed(WalletOrder order, CancellationToken cancellation) =>
+        await EstimateFee(order, cancellation) is not { IsFeeAbsurd: true } estimate || await IsAgreed(estimate);
+
+    /// <summary>Returns what an order costs if it is new; null if it has the network's fee.</summary>
+    public async Task<PayoutEstimate?> EstimateFee(WalletOrder order, CancellationToken cancellation)
+    {
+        using var wallet = OpenWallet(new MemoryJournal());
+        return order.Fee is null ? null : await wallet.Estimate("new", order, cancellation);
+    }
+
     /// <summary>Asks whether to pay, unless --yes has answered. Warns of an absurd fee in either case.</summary>
     public async Task<bool> IsAgreed(PayoutEstimate estimate)
     {
@@ -44,6 +78,19 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
             Note($"the fee is {Amount.Format(estimate.Fee)} {Context.Symbol}, and {Amount.Format(estimate.UsualFee)} would be enough");
     }
 
+    /// <summary>Returns "paid" only for what is final.</summary>
+    public static string VerbFor(Payout payout) => payout.IsFinal ? "paid" : "sent";
+
+    /// <summary>Returns what completes a remembered payment that is undecided. The same command does not help a vanished one.</summary>
+    public static string AdviceFor(PaymentException failure) => failure.Failure == PaymentFailure.Vanished
+        ? $"{Repeat}, with a higher --fee-rate, at another node, or after bloom pay KEY KEY all, which decides it"
+        : Repeat;
+
     /// <summary>Returns the exit code of a failure.</summary>
-    public static int CodeOf(PaymentException failure) => failure.Failure == PaymentFailure.NoAnswer ? ExitCode.Unusable : ExitCode.Refused;
+    public static int CodeOf(PaymentException failure) => failure switch
+    {
+        { Failure: PaymentFailure.NoAnswer } => ExitCode.Unusable,
+        { Failure: PaymentFailure.TimedOut, Undecided: not null } => ExitCode.NotFinal,
+        _ => ExitCode.Refused,
+    };
 }

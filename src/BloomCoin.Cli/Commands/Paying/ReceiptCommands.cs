@@ -38,7 +38,8 @@ public static class VerifyCommand
 {
     private const string Description = """
         Verifies a receipt without a node, and prints who was paid how much, what for, and when. The payer's change is among the payees.
-        Ends with 1 and the reason if the receipt is false. The same receipt can be shown twice: compare its reference with your order.
+        Ends with 1 and the reason if the receipt is false, and with 2 if the file cannot be read as a receipt. The same receipt can be
+        shown twice: compare its reference with your order.
         """;
 
     private const string Example = "bloom verify receipt.json shop/network.json";
@@ -69,8 +70,9 @@ public static class VerifyCommand
 
         var (network, unusable) = NetworkName.Read(definition);
         if (network is null) return context.End(ExitCode.Unusable, $"cannot use {definition}: {unusable ?? "there is no such file"}");
-        if (!Receipts.TryRead(content, out var receipt, out var fault) || !receipt.TryVerify(network, out var proof, out fault))
-            return context.End(ExitCode.Refused, $"{path} proves nothing: {fault}");
+        if (!Receipts.TryRead(content, out var receipt, out var fault))
+            return context.End(ExitCode.Unusable, $"cannot read {path}: {fault}; it may be damaged, so ask for the original file");
+        if (!receipt.TryVerify(network, out var proof, out fault)) return context.End(ExitCode.Refused, $"{path} proves nothing: {fault}");
 
         context.Symbol = network.Symbol;
         var facts = new VerifiedFacts(

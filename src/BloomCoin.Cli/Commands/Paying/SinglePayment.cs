@@ -6,15 +6,15 @@ namespace BloomCoin.Cli.Commands.Paying;
 /// <param name="session">The node, the key and the options.</param>
 /// <param name="payee">The order, without its fee.</param>
 /// <param name="id">The value of --id; null if the payment is not remembered.</param>
-/// <param name="journal">The file that remembers ids.</param>
-internal sealed class SinglePayment(PaySession session, WalletOrder payee, string? id, string journal)
+/// <param name="journal">The journal that remembers ids.</param>
+internal sealed class SinglePayment(PaySession session, WalletOrder payee, string? id, IPaymentJournal journal)
 {
     private readonly CommandContext _context = session.Context;
     private readonly PayOptions _options = session.Options;
     private readonly WalletOrder _order = payee with { Fee = session.Options.Fee };
     private readonly string _id = id ?? "this payment";
 
-    private string Advice => id is null ? "check it with bloom tx before you pay again" : "repeat the command, which pays nobody twice";
+    private string Advice => id is null ? "check it with bloom tx before you pay again" : PaySession.Repeat;
 
     /// <summary>
     /// Scripts without --id have always had 0 for a payment that was sent, and might answer any other code by paying again.
@@ -23,28 +23,29 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
 
     public async Task<int> Run(CancellationToken cancellation)
     {
-        using var wallet = session.OpenWallet(id is null ? new MemoryJournal() : new FileJournal(journal));
+        using var wallet = session.OpenWallet(id is null ? new MemoryJournal() : journal);
         try
         {
-            var estimate = _options.Fee is null ? null : await wallet.Estimate(_id, _order, cancellation);
+            if (_order.Payees[0] is { Reference: not null } to && to.Address == session.Key.Address)
+                session.Note("this pays the key's own address, which tills and shops do not count as a payment");
             if (_options.IsDry)
             {
                 var signed = await wallet.Sign(_order, cancellation);
-                if (estimate is not null) session.WarnOfFee(estimate);
+                if (await session.EstimateFee(_order, cancellation) is { } estimate) session.WarnOfFee(estimate);
                 return Print(new Payout([signed]), change: null, sheet => Write(sheet, signed));
             }
 
-            if (estimate is { IsFeeAbsurd: true } && !await session.IsAgreed(estimate))
-                return _context.End(ExitCode.Refused, "nothing was paid: answer y to pay this fee, or add --yes");
+            if (!await session.IsFeeAgreed(_order, cancellation)) return _context.End(ExitCode.Refused, PaySession.FeeNotAgreed);
             return _options.Waits && !_options.AsJson ? await PayAndWait(wallet, cancellation) : await Pay(wallet, cancellation);
         }
         catch (PaymentException failure)
         {
-            return _context.End(PaySession.CodeOf(failure), failure.Undecided is null ? failure.Message : $"{failure.Message}: {Advice}");
+            var advice = failure.Undecided is null ? "" : $": {(id is null ? Advice : PaySession.AdviceFor(failure))}";
+            return _context.End(PaySession.CodeOf(failure), failure.Message + advice);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            if (await wallet.ListTransactions(_id, CancellationToken.None) is not [var sent]) throw;
+            if (await wallet.ListTransactions(_id, CancellationToken.None) is not [.., var sent]) throw;
             return _context.End(ExitCode.Stopped, $"stopped, but the node may have accepted transaction {sent.Id}: {Advice}");
         }
         catch (InvalidDataException damaged)
@@ -53,18 +54,18 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
         }
         catch (Exception e) when (id is not null && e is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            return _context.End(ExitCode.Unusable, BlockFile.Describe("write", journal, e));
+            return _context.End(ExitCode.Unusable, BlockFile.Describe("write", $"{journal}", e));
         }
     }
 
     private async Task<int> Pay(BloomWallet wallet, CancellationToken cancellation)
     {
         var network = await session.GetNetwork(cancellation);
-        var payout = await wallet.Send(_id, _order, session.WaitOn(network), cancellation);
+        var payout = await session.Send(wallet, _id, _order, session.WaitOn(network), isRemembered: id is not null, cancellation);
         var txid = payout.Parts[0].Transaction.Id;
         if (!payout.IsFinal && network.Sealers is not null)
             session.Note($"{txid} is not final yet: {(id is null ? "see what becomes of it with bloom tx" : Advice)}");
-        Print(payout, $"paid: txid {txid}", sheet =>
+        Print(payout, $"{PaySession.VerbFor(payout)}: txid {txid}", sheet =>
         {
             Write(sheet, payout.Parts[0], payout.IsRepeated);
             sheet.Add("final", payout.IsFinal ? "yes" : "no");
@@ -75,9 +76,9 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
     /// <summary>Prints the payment as soon as the node has it, and its block when it is final.</summary>
     private async Task<int> PayAndWait(BloomWallet wallet, CancellationToken cancellation)
     {
-        var payout = await wallet.Send(_id, _order, TimeSpan.Zero, cancellation);
+        var payout = await session.Send(wallet, _id, _order, TimeSpan.Zero, isRemembered: id is not null, cancellation);
         var sent = payout.Parts[0];
-        _context.Report($"paid: txid {sent.Transaction.Id}", sheet => Write(sheet, sent, payout.IsRepeated));
+        _context.Report($"{PaySession.VerbFor(payout)}: txid {sent.Transaction.Id}", sheet => Write(sheet, sent, payout.IsRepeated));
         var isFinal = false;
         var code = await NodeCommand.UntilStopped(_context, async stop =>
         {
@@ -104,7 +105,7 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
         sheet.Add("txid", transaction.Id.ToString());
         sheet.Add(
             "state", _options.IsDry ? $"not sent" : part.Block is { } block ? $"in block {block.Height}" : (FormattableString)$"sent");
-        if (isRepeated) sheet.Add("repeated", "this id was paid before, and nothing more was paid");
+        if (isRepeated) sheet.Add("repeated", "this id was sent before, and nothing more was paid");
         sheet.Add("from", sheet.Address(session.Key.Address));
         sheet.Add("to", sheet.Address(to.Address));
         sheet.Add("amount", sheet.Coins(part.Amount));

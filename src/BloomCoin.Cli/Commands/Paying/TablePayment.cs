@@ -9,14 +9,13 @@ internal sealed class TablePayment(PaySession session, string path)
     /// <summary>The number of payees that the summary lists.</summary>
     private const int ListedPayees = 20;
 
-    private const string Repeat = "repeat the command, which pays nobody twice";
+    /// <summary>The wallet names the order by its id, and the journal ignores it.</summary>
+    private const string Id = "the table";
 
     private readonly CommandContext _context = session.Context;
     private readonly PayOptions _options = session.Options;
-    private readonly string _journal = TableJournal.PathOf(path);
 
-    /// <summary>The wallet names the order by its id, and the journal ignores it.</summary>
-    private readonly string _id = path.Length <= BloomWallet.MaxIdLength ? path : "the table";
+    private string Journal => TableJournal.PathOf(path);
 
     public async Task<int> Run(CancellationToken cancellation)
     {
@@ -33,8 +32,8 @@ internal sealed class TablePayment(PaySession session, string path)
             return _context.End(PaySession.CodeOf(failure), failure switch
             {
                 { Failure: PaymentFailure.OtherOrder } =>
-                    $"{failure.Message}: put new payments into a new file, or delete {_journal} to pay all of this one",
-                { Undecided: not null } => $"{failure.Message}: {Repeat}",
+                    $"{failure.Message}: put new payments into a new file, or delete {Journal} to pay all of this one",
+                { Undecided: not null } => $"{failure.Message}: {PaySession.AdviceFor(failure)}",
                 { Payees: > 0 } =>
                     $"{failure.Message}; {failure.Payees} payees have their transaction, and the same command pays the others",
                 _ => failure.Message,
@@ -42,23 +41,23 @@ internal sealed class TablePayment(PaySession session, string path)
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            return _context.End(ExitCode.Stopped, $"stopped: {Repeat}");
+            return _context.End(ExitCode.Stopped, $"stopped: {PaySession.Repeat}");
         }
         catch (InvalidDataException)
         {
             const string Advice = "compare it with bloom history before you delete it";
-            return _context.End(ExitCode.Refused, $"{_journal} is damaged, so nobody knows who was paid: {Advice}");
+            return _context.End(ExitCode.Refused, $"{Journal} is damaged or empty, so nobody knows who was paid: {Advice}");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return _context.End(ExitCode.Unusable, BlockFile.Describe("write", _journal, e));
+            return _context.End(ExitCode.Unusable, BlockFile.Describe("write", Journal, e));
         }
     }
 
     private async Task<int> Pay(BloomWallet wallet, PayeeFile table, NetworkFacts network, CancellationToken cancellation)
     {
         var order = new WalletOrder(table.Payees) { Fee = _options.Fee };
-        var estimate = await wallet.Estimate(_id, order, cancellation);
+        var estimate = await wallet.Estimate(Id, order, cancellation);
         if (estimate.Payees.Count > 0)
         {
             // With --json, the output has only the document.
@@ -69,20 +68,24 @@ internal sealed class TablePayment(PaySession session, string path)
             var isContinued = estimate.Payees.Count < table.Payees.Count && !_options.IsDry;
             if (estimate.Refusal is { } refusal && !isContinued) return _context.End(ExitCode.Refused, refusal);
             if (!_options.IsDry && !await session.IsAgreed(estimate))
-                return _context.End(ExitCode.Refused, "nobody was paid: answer y to pay, or add --yes");
+                return _context.End(ExitCode.Refused, "nothing was sent: answer y to pay, or add --yes");
+        }
+        else if (!_options.IsDry && !await session.IsFeeAgreed(order, cancellation))
+        {
+            return _context.End(ExitCode.Refused, PaySession.FeeNotAgreed);
         }
 
         if (_options.IsDry) return EndDryRun(estimate);
-        var payout = await wallet.Send(_id, order, session.WaitOn(network), cancellation);
-        if (!payout.IsFinal && network.Sealers is not null) session.Note($"not all payments are final yet: {Repeat}");
-        var change = $"paid: all payees in {path}";
+        var payout = await session.Send(wallet, Id, order, session.WaitOn(network), isRemembered: true, cancellation);
+        if (!payout.IsFinal && network.Sealers is not null) session.Note($"not all payments are final yet: {PaySession.Repeat}");
+        var change = $"{PaySession.VerbFor(payout)}: all payees in {path}";
         if (_options.AsJson)
             return _context.Report(change, PaidFacts.Of(payout, session.Key.Address, isDry: false), PayingJson.Default.PaidFacts);
         return _context.Report(change, sheet =>
         {
             foreach (var part in payout.Parts) sheet.Add("txid", $"{part.Transaction.Id} pays {part.Count}");
             sheet.Add(
-                "state", payout.IsRepeated ? $"paid before: to pay everybody again, delete {_journal}" : payout.IsFinal ? "final" : "sent");
+                "state", !payout.IsFinal ? "sent" : payout.IsRepeated ? $"paid before: to pay everybody again, delete {Journal}" : "final");
             sheet.Add("final", payout.IsFinal ? "yes" : "no");
         });
     }
@@ -93,7 +96,7 @@ internal sealed class TablePayment(PaySession session, string path)
         var facts = new PaidFacts(
             PaidFacts.NotSent, session.Key.Address.ToString(), estimate.Payees.Count, estimate.Amount, estimate.Fee, []);
         return _options.AsJson ? _context.Report(null, facts, PayingJson.Default.PaidFacts)
-            : estimate.Payees.Count == 0 ? _context.Show($"all payees in {path} are paid")
+            : estimate.Payees.Count == 0 ? _context.Show($"all payees in {path} have their transaction")
             : ExitCode.Done;
     }
 
@@ -105,7 +108,7 @@ internal sealed class TablePayment(PaySession session, string path)
             sheet.Add("payee", $"{sheet.Address(payee.Address)} {sheet.Coins(payee.Amount)} {payee.Reference}".TrimEnd());
         if (unpaid.Count > ListedPayees) sheet.Add("more", $"{unpaid.Count - ListedPayees} payees");
         sheet.Add("payees", $"{unpaid.Count}");
-        if (unpaid.Count < table.Payees.Count) sheet.Add("paid", $"{table.Payees.Count - unpaid.Count} before");
+        if (unpaid.Count < table.Payees.Count) sheet.Add("sent", $"{table.Payees.Count - unpaid.Count} before");
         sheet.Add("amount", sheet.Coins(estimate.Amount));
         if (estimate.Refusal is null) sheet.Add("fee", sheet.Coins(estimate.Fee));
     }
