@@ -84,7 +84,8 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     /// <summary>Returns how long a miner waits with its block after a bloom, so that sealers whose turn it is rather come first.</summary>
     /// <remarks>
     /// This is a policy and not a rule (spec/networks 2.9). Without it, the oscillators of miners that share their phases bloom together, and all of them
-    /// seal. Sealers without a block among the last 2n are probably down, and waiting for them would slow every block.
+    /// seal. Sealers without a block among the last 2n are probably down, and waiting for them would slow every block. The sealers of a new
+    /// network count as if they had sealed in the order of their keys just before block 1.
     /// </remarks>
     /// <param name="sealer">The miner's own key.</param>
     /// <param name="height">The height of the next block.</param>
@@ -92,11 +93,15 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     /// <returns>The time; null if the key may not seal this block.</returns>
     public TimeSpan? WaitAfterBloom(Hash256 sealer, int height, SealerHistory before)
     {
-        var (sealers, since) = (Network.SealersAt(height), before.BlocksSince(sealer));
-        if (!sealers.Contains(sealer) || since < OthersBetween(sealers.Count)) return null;
+        var sealers = Network.SealersAt(height);
+        if (!sealers.Contains(sealer) || before.BlocksSince(sealer) < OthersBetween(sealers.Count)) return null;
         var courtesy = TimeSpan.FromSeconds(Network.BlockTime) / 5;
-        var older = sealers.Count(other => before.BlocksSince(other) is var blocks && blocks > since && blocks < 2 * sealers.Count);
+        var own = AgeOf(sealer);
+        var older = sealers.Count(other => AgeOf(other) is var age && age > own && age < 2 * sealers.Count);
         return older * (courtesy < LongestCourtesy ? courtesy : LongestCourtesy);
+
+        long AgeOf(Hash256 key) =>
+            before.BlocksSince(key) is var since and < int.MaxValue ? since : height - 1L + sealers.Count(other => key < other);
     }
 
     /// <summary>

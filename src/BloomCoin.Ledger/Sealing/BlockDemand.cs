@@ -9,8 +9,8 @@ namespace BloomCoin.Ledger.Sealing;
 internal static class BlockDemand
 {
     /// <summary>
-    /// Returns the time until the next block is due; zero if it is. Without an idle time it always is. Otherwise it is due when there is something to confirm:
-    /// a payment that waits, or one that is not final.
+    /// Returns the time until the next block is due; zero if it is. Without an idle time it always is. Otherwise it is due at once when
+    /// there is a payment to confirm, and soon when a block is not final.
     /// </summary>
     /// <param name="network">The definition of the network.</param>
     /// <param name="end">The end of the chain.</param>
@@ -19,13 +19,23 @@ internal static class BlockDemand
     public static TimeSpan UntilDue(NetworkDefinition network, ChainEnd end, bool hasPayments, DateTimeOffset now)
     {
         if (network.IdleTime is not { } idle || hasPayments || !IsFinal(network, end)) return TimeSpan.Zero;
-        var left = DateTimeOffset.FromUnixTimeSeconds(end.Timestamp + (long)idle) - now;
+        if (end.Tip.Height == 0 && network.QuorumAt(1) > 1) return TimeSpan.Zero;   // block 1 shows that the sealers reach each other
+        var left = DateTimeOffset.FromUnixTimeSeconds(end.Timestamp + GetInterval(network, end, idle)) - now;
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 
     /// <summary>Returns how long the tip must have been the tip before a sealer seals on it, whatever makes a block due.</summary>
     public static TimeSpan GetPause(NetworkDefinition network, ChainEnd end) =>
         DueBlocks.GetPause(network, end.FinalHeight ?? 0, end.Tip.Height);
+
+    /// <summary>
+    /// Returns the seconds between the tip and the next empty block. After a split vote only a new block makes the tip final. The interval
+    /// doubles with each block that is not final, so sealers without a quorum soon return to the idle time (spec/finality 2.3).
+    /// </summary>
+    private static long GetInterval(NetworkDefinition network, ChainEnd end, uint idle) =>
+        DueBlocks.CountOpen(network, end.FinalHeight ?? 0, end.Tip.Height) is var open and > 0
+            ? (long)Math.Min(idle, Math.ScaleB(network.BlockTime, open))
+            : idle;
 
     /// <summary>Returns whether the last block with a payment is final.</summary>
     private static bool IsFinal(NetworkDefinition network, ChainEnd end)

@@ -45,7 +45,7 @@ internal sealed class PaceWatch(TimeProvider time)
         var (blocks, votes) = (HasPassed(_dueSince, LongestWait(network) + pause), HasPassed(_openSince, LongestWait(network)));
         (LacksBlocks, LacksVotes) = (blocks || votes) && await isSyncing() ? (false, false) : (blocks, votes);
         return LacksBlocks || LacksVotes ? new ChainPace(PaceState.Stalled)
-            : isIdle ? new ChainPace(PaceState.Idle, now + left)
+            : isIdle && pause == TimeSpan.Zero ? new ChainPace(PaceState.Idle, now + left)
             : new ChainPace(PaceState.Working);
 
         bool HasPassed(long? since, TimeSpan longest) => since is { } start && time.GetElapsedTime(start) > longest;

@@ -138,7 +138,7 @@ public sealed class SealedRulesTests
     public void A_miner_leaves_a_second_to_each_sealer_whose_last_block_is_older()
     {
         Assert.Null(Wait(0, 0));
-        Assert.Equal(TimeSpan.Zero, Wait(0));                       // nobody has sealed
+        Assert.Equal(TimeSpan.Zero, Wait(0));                       // none of the last blocks is known
         Assert.Equal(TimeSpan.Zero, Wait(2, 0, 1));
         Assert.Equal(TimeSpan.Zero, Wait(0, 0, 1, 2));
         Assert.Equal(TimeSpan.FromSeconds(1), Wait(1, 0, 1, 2));
@@ -149,6 +149,26 @@ public sealed class SealedRulesTests
 
         static TimeSpan? Wait(int sealer, params int[] before) =>
             ((SealedRules)Network.Rules).WaitAfterBloom(Keys[sealer].Address, 9, new SealerHistory(before.Select(i => Keys[i].Address)));
+    }
+
+    [Fact]   // spec/networks 2.9
+    public void The_sealers_of_a_new_network_take_turns_in_the_order_of_their_keys_and_never_have_the_same_wait()
+    {
+        var random = new Random(54);
+        for (var count = 1; count <= 21; count++)
+        {
+            Hash256[] keys = [.. Enumerable.Range(0, count).Select(_ => new Hash256(random.GetItems<byte>([0, 1, 128, 255], 32)))];
+            var rules = new SealedRules(Network.Definition! with { Sealers = keys }, default);
+            var (history, ascending) = (new SealerHistory(), keys.OrderBy(key => $"{key}", StringComparer.Ordinal).ToList());
+            for (var height = 1; height <= 3 * count; height++)
+            {
+                var waits = keys.ToDictionary(key => key, key => rules.WaitAfterBloom(key, height, history));
+                Assert.Distinct(waits.Values.OfType<TimeSpan>());
+                var first = ascending[(height - 1) % count];
+                Assert.Equal(TimeSpan.Zero, waits[first]);
+                history.Add(first);
+            }
+        }
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Sealing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Grains.Tests.Mining;
 
@@ -22,7 +23,7 @@ public sealed class BlockDemandTests
     public void A_block_is_due_when_there_is_something_to_confirm(int age, int? sincePayment, bool hasPayments, int left) =>
         Assert.Equal(TimeSpan.FromSeconds(left), UntilDue(IdleTime, age, sincePayment, hasPayments));
 
-    [Theory, InlineData(6, 0), InlineData(7, 50)]   // spec/finality 2.3
+    [Theory, InlineData(6, 0), InlineData(9, 50)]   // spec/finality 2.3
     public void With_votes_a_block_is_due_until_the_last_payment_is_final_whoever_has_sealed_since(int final, int left)
     {
         var end = new ChainEnd(new ChainTip(default, 9, default), 100, 0, [.. Network.Sealers])
@@ -33,6 +34,38 @@ public sealed class BlockDemandTests
         var network = Network with { IdleTime = IdleTime, Quorum = 2 };
         Assert.Equal(
             TimeSpan.FromSeconds(left), BlockDemand.UntilDue(network, end, hasPayments: false, DateTimeOffset.FromUnixTimeSeconds(110)));
+    }
+
+    [Theory, InlineData(0, 60), InlineData(1, 4), InlineData(2, 8), InlineData(4, 32), InlineData(5, 60), InlineData(5000, 60)]
+    public void A_block_that_is_not_final_makes_the_next_one_due_ever_later_up_to_the_idle_time(int open, int seconds)
+    {
+        var end = new ChainEnd(new ChainTip(default, 9 + open, default), 100, 0, []) { FinalHeight = 9 };
+        var network = Network with { BlockTime = 2, IdleTime = IdleTime, Quorum = 2 };
+        Assert.Equal(
+            TimeSpan.FromSeconds(seconds), BlockDemand.UntilDue(network, end, hasPayments: false, DateTimeOffset.FromUnixTimeSeconds(100)));
+    }
+
+    [Theory, InlineData(2, 0), InlineData(null, 60)]
+    public void Block_1_is_due_at_once_where_several_sealers_must_vote(int? quorum, int seconds)
+    {
+        var end = new ChainEnd(new ChainTip(default, 0, default), 100, 0, []);
+        var network = Network with { IdleTime = IdleTime, Quorum = quorum };
+        Assert.Equal(
+            TimeSpan.FromSeconds(seconds), BlockDemand.UntilDue(network, end, hasPayments: false, DateTimeOffset.FromUnixTimeSeconds(100)));
+    }
+
+    [Fact]
+    public async Task A_chain_whose_tip_is_not_final_is_not_idle()
+    {
+        var watch = new PaceWatch(new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(100)));
+        var end = new ChainEnd(new ChainTip(default, 9, default), 100, 0, []) { FinalHeight = 8 };
+        var network = Network with { IdleTime = IdleTime, Quorum = 2 };
+        Assert.Equal(new ChainPace(PaceState.Working), await watch.Judge(network, end, No, No));
+        Assert.Equal(
+            new ChainPace(PaceState.Idle, DateTimeOffset.FromUnixTimeSeconds(160)),
+            await watch.Judge(network, end with { FinalHeight = 9 }, No, No));
+
+        static Task<bool> No() => Task.FromResult(false);
     }
 
     [Fact]
