@@ -194,7 +194,8 @@ internal sealed partial class PeerConnection : IDisposable
                 {
                     if (_queue.IsFinished)
                     {
-                        if (_tls is not null) await _tls.Stream.ShutdownAsync();
+                        // TLS ends in the same way. SslStream.ShutdownAsync would use OpenSSL's connection without the lock that the
+                        // receive loop takes, and is the one call that does not report its failures as IOException.
                         _socket.Shutdown(SocketShutdown.Send);
                         return;
                     }
