@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Globalization;
+using BloomCoin.Chain;
 using BloomCoin.Cli.Commands;
 
 namespace BloomCoin.Cli.LocalNetwork;
@@ -20,26 +21,32 @@ internal sealed class NetworkRun(CommandContext context, string folder, string[]
 
     private readonly List<RunningNode> _nodes = [];
 
+    /// <summary>The numbers of the keys in the folder, in ascending order. Each node has the number of its key.</summary>
+    private int[] _numbers = [];
+
     private string Definition => Path.Combine(folder, NewNetwork.FileName);
 
     /// <summary>Runs the nodes until they have all ended, or stops them on cancellation. Returns the exit code.</summary>
     public async Task<int> Run(CancellationToken cancellation)
     {
         if (!File.Exists(Definition)) return Fail($"there is no {Definition}: bloom network new {folder} --sealers 3 --coins 1000000");
-        var count = Enumerable.Range(1, int.MaxValue).TakeWhile(number => File.Exists(NewNetwork.KeyPath(folder, number))).Count();
+        _numbers = FindKeys();
+        var count = _numbers.Length;
         if (count == 0) return Fail($"there is no {NewNetwork.KeyPath(folder, 1)}");
         if (NodeProgram.Find(context.Variable) is not { } program)
             return Fail($"bloomcoin is not installed: put it on the PATH, or name it in {NodeProgram.Variable}");
         if (ChoosePorts(count) is not { } first) return ExitCode.Refused;
+        WarnOfMissingKeys();
 
         try
         {
-            for (var number = 1; number <= count; number++)
-                _nodes.Add(new RunningNode([.. program, .. SettingsOf(number, first)], LogOf(number)));
-            if (await ReportWhenReady(first, cancellation) == 0) return Fail("no node has started");
+            for (var index = 0; index < count; index++)
+                _nodes.Add(new RunningNode([.. program, .. SettingsOf(index, first)], LogOf(_numbers[index])));
+            var running = await ReportWhenReady(first, cancellation);
+            if (running.Count == 0) return Fail("no node has started");
             Print($"Logs are in {folder}. Ctrl+C stops all.");
-            await Task.WhenAll(_nodes.Select(node => node.Ended)).WaitAsync(cancellation);
-            return ExitCode.Done;
+            await ReportEnds(running, cancellation);
+            return _nodes.TrueForAll(node => node.ExitCode == 0) ? ExitCode.Done : Fail("no node runs any more");
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
@@ -49,13 +56,31 @@ internal sealed class NetworkRun(CommandContext context, string folder, string[]
         }
         catch (Exception exception) when (exception is Win32Exception or IOException or UnauthorizedAccessException && _nodes.Count < count)
         {
-            return Fail($"cannot start node-{_nodes.Count + 1}: {exception.Message}");
+            return Fail($"cannot start node-{_numbers[_nodes.Count]}: {exception.Message}");
         }
         finally
         {
             _nodes.ForEach(node => node.Stop());
             foreach (var node in _nodes) await node.DisposeAsync();
         }
+    }
+
+    private int[] FindKeys() =>
+    [
+        .. from path in Directory.EnumerateFiles(folder, "sealer-*.key", new EnumerationOptions())
+           let digits = Path.GetFileNameWithoutExtension(path)["sealer-".Length..]
+           let number = int.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var parsed) ? parsed : 0
+           where number > 0 && Path.GetFileName(path) == Path.GetFileName(NewNetwork.KeyPath(folder, number))
+           orderby number
+           select number,
+    ];
+
+    /// <summary>Names the keys that the folder lacks. Their sealers may run on other machines, or have been replaced.</summary>
+    private void WarnOfMissingKeys()
+    {
+        var sealers = NetworkName.Read(Definition).Parameters?.Definition?.Sealers.Count ?? 0;   // the nodes report a faulty definition
+        foreach (var number in Enumerable.Range(1, sealers).Except(_numbers))
+            Warn($"there is no {NewNetwork.KeyPath(folder, number)}, so node-{number} does not run here");
     }
 
     /// <summary>Returns the ports of the first node; null, after a message, if there are none.</summary>
@@ -80,9 +105,9 @@ internal sealed class NetworkRun(CommandContext context, string folder, string[]
     }
 
     /// <summary>Returns the settings of a node, which connects to all nodes before it.</summary>
-    private string[] SettingsOf(int number, NetworkPorts first)
+    private string[] SettingsOf(int index, NetworkPorts first)
     {
-        var ports = first.After(number - 1);
+        var (number, ports) = (_numbers[index], first.After(index));
         return
         [
             $"--Bloom:Network={Definition}",
@@ -92,24 +117,24 @@ internal sealed class NetworkRun(CommandContext context, string folder, string[]
             $"--Bloom:Http:Listen=127.0.0.1:{ports.Http}",
             $"--Bloom:Cluster:SiloPort={ports.Silo}",
             $"--Bloom:Cluster:ClientPort={ports.Client}",
-            .. Enumerable.Range(0, number - 1).Select(other => $"--Bloom:Gateway:Connect:{other}=127.0.0.1:{first.After(other).Peers}"),
+            .. Enumerable.Range(0, index).Select(other => $"--Bloom:Gateway:Connect:{other}=127.0.0.1:{first.After(other).Peers}"),
             .. settings,
         ];
     }
 
-    /// <summary>Prints a line for each node when it is ready or has ended. Returns the number of those that are ready.</summary>
-    private async Task<int> ReportWhenReady(NetworkPorts first, CancellationToken cancellation)
+    /// <summary>Prints a line for each node when it is ready or has ended. Returns the indexes of those that are ready.</summary>
+    private async Task<List<int>> ReportWhenReady(NetworkPorts first, CancellationToken cancellation)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = ProbeTimeout };
-        var ready = 0;
-        for (var number = 1; number <= _nodes.Count; number++)
+        var ready = new List<int>();
+        foreach (var (index, node) in _nodes.Index())
         {
-            var (node, ports) = (_nodes[number - 1], first.After(number - 1));
+            var (number, ports) = (_numbers[index], first.After(index));
             var page = new Uri($"http://127.0.0.1:{ports.Http}/");
             if (await node.WaitUntilReady(http, page, cancellation))
             {
                 Print($"node-{number,-3} process {node.Id,-8} peers 127.0.0.1:{ports.Peers,-6} bloom --node {page}");
-                ready++;
+                ready.Add(index);
                 continue;
             }
 
@@ -118,6 +143,17 @@ internal sealed class NetworkRun(CommandContext context, string folder, string[]
         }
 
         return ready;
+    }
+
+    /// <summary>Prints a line for each of these nodes when it ends, and returns after the last one.</summary>
+    private async Task ReportEnds(List<int> running, CancellationToken cancellation)
+    {
+        var ends = running.ToDictionary(index => _nodes[index].Ended);
+        await foreach (var end in Task.WhenEach(ends.Keys).WithCancellation(cancellation))
+        {
+            var (node, number) = (_nodes[ends[end]], _numbers[ends[end]]);
+            Warn($"node-{number} ended with exit code {node.ExitCode}: see {LogOf(number)}");
+        }
     }
 
     private string LogOf(int number) => Path.Combine(folder, $"node-{number}.log");

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Runtime.InteropServices;
 using BloomCoin.Cli.Commands;
 
 namespace BloomCoin.Cli.LocalNetwork;
@@ -8,6 +9,7 @@ internal static class RunNetworkCommand
 {
     private static readonly string Description = $"""
         Runs a node for each sealer's key in a folder of bloom network new, until Ctrl+C.
+        The nodes also stop when bloom ends in another way, or its output loses its reader. It ends with 1 if they have died.
         Each node has the ports after those of the node before, and keeps its data and its log in the folder.
         {NetworkRun.OffsetVariable} is added to all ports. While one is in use, all nodes take ports that are {NetworkRun.PortStep} higher.
         {NodeProgram.Variable} names the node's program; by default it is the one installed with bloom, or bloomcoin on the PATH.
@@ -23,7 +25,13 @@ internal static class RunNetworkCommand
         {
             await Task.Yield();   // until this method has returned its task, a signal ends bloom without waiting for it
             var path = Path.TrimEndingDirectorySeparator(parsed.GetRequiredValue(folder));
-            return await new NetworkRun(context, path, parsed.GetValue(settings) ?? []).Run(cancellation);
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, context.ReaderExited);
+            using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
+            {
+                signal.Cancel = true;
+                stop.Cancel();
+            });
+            return await new NetworkRun(context, path, parsed.GetValue(settings) ?? []).Run(stop.Token);
         });
         return command;
     }

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Globalization;
 using System.Runtime.InteropServices;
 
 namespace BloomCoin.Cli.LocalNetwork;
@@ -10,6 +11,9 @@ internal sealed partial class RunningNode : IAsyncDisposable
     private const int TerminateSignal = 15;
 
     private const string SettingsVariable = "BLOOM_SETTINGS";
+
+    /// <summary>Stops the node if standard input closes without a line, as it does when bloom is killed.</summary>
+    private const string Guard = "trap '' HUP INT QUIT TERM; exec >/dev/null 2>&1; read -r _ || kill \"$0\"";
 
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(200);
 
@@ -44,13 +48,16 @@ internal sealed partial class RunningNode : IAsyncDisposable
         }
 
         _process.StandardInput.Close();
-        Ended = Task.WhenAll(CopyToLog(_process.StandardOutput), CopyToLog(_process.StandardError), _process.WaitForExitAsync());
+        Ended = Task.WhenAll(CopyToLog(_process.StandardOutput), CopyToLog(_process.StandardError), GuardUntilExit());
     }
 
     public int Id => _process.Id;
 
     /// <summary>Completes when the process has ended, and the log has all of its output.</summary>
     public Task Ended { get; }
+
+    /// <summary>The exit code of a node that has <see cref="Ended"/>; 128 plus the signal if one has ended it.</summary>
+    public int ExitCode => _process.ExitCode;
 
     /// <summary>Waits until the node is ready. Returns false if it ends before that.</summary>
     public async Task<bool> WaitUntilReady(HttpClient http, Uri page, CancellationToken cancellation)
@@ -96,6 +103,36 @@ internal sealed partial class RunningNode : IAsyncDisposable
 
     [LibraryImport("libc", EntryPoint = "kill")]
     private static partial int SendSignal(int process, int signal);
+
+    private async Task GuardUntilExit()
+    {
+        using var guard = StartGuard();
+        await _process.WaitForExitAsync();
+        if (guard is null) return;
+        try
+        {
+            await guard.StandardInput.WriteLineAsync();   // another process may get the node's number now
+        }
+        catch (IOException)
+        {
+            // Somebody has killed the guard.
+        }
+
+        await guard.WaitForExitAsync();
+    }
+
+    private Process? StartGuard()
+    {
+        try
+        {
+            string[] arguments = ["-c", Guard, Id.ToString(CultureInfo.InvariantCulture)];
+            return Process.Start(new ProcessStartInfo("/bin/sh", arguments) { UseShellExecute = false, RedirectStandardInput = true });
+        }
+        catch (Win32Exception)
+        {
+            return null;   // Windows and the container image have no such shell. There, a killed bloom leaves its nodes
+        }
+    }
 
     private async Task CopyToLog(StreamReader output)
     {

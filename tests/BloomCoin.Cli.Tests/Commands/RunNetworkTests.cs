@@ -40,6 +40,18 @@ public sealed class RunNetworkTests : IDisposable
             $"network: node-2 ended: see {Folder}/node-2.log\nnetwork: no node has started\n", _app.Error, StringComparison.Ordinal);
     }
 
+    [Fact, Trait("Needs", "Processes")]
+    public async Task Missing_keys_are_named_and_the_keys_after_them_get_their_nodes()
+    {
+        Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "4"));
+        File.Delete($"{Folder}/sealer-2.key");
+        File.Move($"{Folder}/sealer-4.key", $"{Folder}/sealer-old.key");
+        _app.Variables["BLOOM_PROGRAM"] = "/bin/echo";
+        await Fails($"there is no {Folder}/sealer-2.key, so node-2 does not run here\nnetwork: there is no {Folder}/sealer-4.key");
+        Assert.Matches(@"sealer-3\.key \S+/node-3 .* --Bloom:Gateway:Connect:0=127\.0\.0\.1:\d+\n", _app.Error);
+        Assert.Equal(2, Directory.GetFiles(Folder, "*.log").Length);
+    }
+
     private async Task Fails(string message)
     {
         Assert.Equal(1, await _app.Run("network", "run", $"{Folder}/"));
