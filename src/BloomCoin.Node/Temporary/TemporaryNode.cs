@@ -34,14 +34,17 @@ internal sealed class TemporaryNode : IDisposable
     private readonly TaskCompletionSource _stopRequested = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<PosixSignalRegistration> _signals;
     private readonly TemporaryFolder _folder;
+    private readonly Abandonment _abandonment = new();
+    private readonly ITimer? _watch;
 
     /// <exception cref="StartupException">The folder cannot be created.</exception>
     public TemporaryNode()
     {
         // A node handles signals only after it has opened its store. One that comes earlier must not leave the folder behind.
-        PosixSignal[] signals = [PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGQUIT];
+        PosixSignal[] signals = [PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGQUIT, PosixSignal.SIGHUP];
         _signals = [.. signals.Select(signal => PosixSignalRegistration.Create(signal, RequestStop))];
         _folder = new TemporaryFolder();
+        _watch = _abandonment.Watch(() => _stopRequested.TrySetResult());
     }
 
     private string NetworkFile => _folder.PathOf("network.json");
@@ -77,12 +80,14 @@ internal sealed class TemporaryNode : IDisposable
         var health = node.Application.Services.GetRequiredService<HealthCheckService>();
         while (!lifetime.ApplicationStopping.IsCancellationRequested && (await health.CheckHealthAsync()).Status == HealthStatus.Unhealthy)
             await Task.Delay(ReadyInterval, TimeProvider.System);
+        _abandonment.OnAnnounced();
         if (!lifetime.ApplicationStopping.IsCancellationRequested) Console.WriteLine(Describe(node.Application, address));
         return node;
     }
 
     public void Dispose()
     {
+        _watch?.Dispose();
         _folder.Dispose();
         _signals.ForEach(signal => signal.Dispose());
     }

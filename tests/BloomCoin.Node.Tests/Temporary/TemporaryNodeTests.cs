@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using System.Globalization;
 using System.Text.Json.Nodes;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
@@ -66,6 +68,36 @@ public sealed class TemporaryNodeTests : IDisposable
         else await process.Terminate();
         Assert.Equal(isKilled ? ChildProcess.Killed : 0, await process.Exit());
         await Eventually.True("the folder is gone", () => Folders.Length == 0);
+    }
+
+    [Fact]
+    public async Task It_ends_with_the_test_that_reads_its_output_and_survives_a_shell_that_leaves_it_to_later_steps()
+    {
+        await using var step = Script("\"$0\" --temporary >node.json 2>&1 & echo $!; until grep -s '^{' node.json; do sleep 0.1; done");
+        Assert.Equal(0, await step.Exit());
+        using var left = Process.GetProcessById(int.Parse(step.Output.First(), CultureInfo.InvariantCulture));
+        try
+        {
+            // The script closes the pipe after the first line, and waits.
+            await using var test = Script("read -r line < <(exec \"$0\" --temporary 2>log); echo \"$line\"; exec sleep 600");
+            await Answers(await test.Line("{"));
+            Assert.Equal(2, Folders.Length);
+
+            test.Kill();
+            await Eventually.True("the node of the killed test has ended", () => Folders.Length == 1);
+            await Answers(step.Output.Last());
+        }
+        finally
+        {
+            left.Kill();
+            await Eventually.True("the folders are gone", () => Folders.Length == 0);
+        }
+
+        ChildProcess Script(string text) => ChildProcess.StartCommand(
+            "script", ["bash", "-c", text, $"{AppContext.BaseDirectory}Temporary/bloomcoin"], _temp.FullName, [("TMPDIR", _temp.FullName)]);
+
+        static async Task Answers(string line) =>
+            Assert.Equal(0, (await Bloom.RunAt((string)JsonNode.Parse(line)!["http"]!, token: null, "tip")).Code);
     }
 
     [Fact]
