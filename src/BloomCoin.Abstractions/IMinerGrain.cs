@@ -62,6 +62,10 @@ public sealed record MinerState(
     [property: Id(7)] long Blocks,
     [property: Id(8)] long Merges)
 {
+    /// <summary>The number of miners that the miner's silo starts in the cluster; null from a silo before version 0.4.0.</summary>
+    [Id(9)]
+    public int? Miners { get; init; }
+
     /// <summary>The phases as numbers.</summary>
     [JsonIgnore]   // JSON cannot have a span, and the dashboard shows this record as JSON
     public ReadOnlySpan<ushort> Quantized => MemoryMarshal.Cast<byte, ushort>(Phases);

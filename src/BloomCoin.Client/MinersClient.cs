@@ -16,19 +16,21 @@ public interface IMinersClient
 public static class MinersClientExtensions
 {
     /// <summary>Returns the miners that are mining, by their numbers.</summary>
-    /// <remarks>A node numbers its miners without gaps, so they are queried eight at a time until the last of these is idle.</remarks>
+    /// <remarks>
+    /// A query activates the miner's grain, so only miners that exist are queried: the first one says how many there are. Earlier versions
+    /// do not, and are queried eight at a time until the last of these is idle.
+    /// </remarks>
     public static async Task<IReadOnlyList<KeyValuePair<int, MinerState>>> ListActive(
         this IMinersClient miners, CancellationToken cancellation = default)
     {
         const int MaxMiners = 64;
-        var states = new List<MinerState?>();
-        while (states is [] or [.., { IsMining: true }] && states.Count < MaxMiners)
-        {
-            var next = Enumerable.Range(states.Count, NodePoll.Miners).Select(number => miners.GetState(number, cancellation));
-            states.AddRange(await Task.WhenAll(next));
-        }
-
+        List<MinerState?> states = [await miners.GetState(0, cancellation)];
+        await QueryUpTo(states[0] is { } first ? first.Miners ?? NodePoll.Miners : 0);
+        while (states is [.., { IsMining: true, Miners: null }] && states.Count < MaxMiners) await QueryUpTo(states.Count + NodePoll.Miners);
         return [.. from one in states.Index() where one.Item is { IsMining: true } select KeyValuePair.Create(one.Index, one.Item!)];
+
+        async Task QueryUpTo(int count) => states.AddRange(await Task.WhenAll(
+            Enumerable.Range(0, Math.Clamp(count, 0, MaxMiners)).Skip(states.Count).Select(number => miners.GetState(number, cancellation))));
     }
 }
 

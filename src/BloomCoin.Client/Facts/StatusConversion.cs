@@ -182,9 +182,9 @@ public static class PhasesConversion
         public static async Task<PhasesFacts?> Read(IBloomClient node, int? height, CancellationToken cancellation = default)
         {
             if (await node.Phases.GetRound(height, cancellation) is { } round) return PhasesFacts.Of(round);
-            var miners = await Task.WhenAll(Enumerable.Range(0, NodePoll.Miners).Select(number => node.Miners.GetState(number, cancellation)));
-            var first = Array.FindIndex(miners, miner => miner is { IsMining: true, Phases.Length: > 0 } && miner.Height == (height ?? miner.Height));
-            return first < 0 ? null : Convert(first, miners[first]!);
+            var (number, first) = (await node.Miners.ListActive(cancellation))
+                .FirstOrDefault(miner => miner.Value.Phases.Length > 0 && miner.Value.Height == (height ?? miner.Value.Height));
+            return first is null ? null : Convert(number, first);
         }
 
         public static PhasesFacts Of(PhaseRound round) => new(

@@ -9,6 +9,7 @@ using BloomCoin.Ledger.Storage;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
+using Orleans.Dashboard;
 
 namespace BloomCoin.Grains.Chain;
 
@@ -98,6 +99,7 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
         return _mempool.FollowTip(readsStore: _local.Writer.Value is null);
     }
 
+    [NoProfiling]   // the dashboard would show the wait as the duration of a call
     public async Task<MiningWork> WaitForWork(Guid? known)
     {
         if (known == _version)

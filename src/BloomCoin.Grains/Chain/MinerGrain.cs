@@ -61,7 +61,11 @@ internal sealed class MinerGrain(
         await _run;
     }
 
-    public Task<MinerState> GetState() => Task.FromResult(_loop?.State() ?? _idle);
+    public Task<MinerState> GetState()
+    {
+        if (_loop is null) DeactivateOnIdle();   // only this question has activated it, and the dashboard would count it as a miner
+        return Task.FromResult((_loop?.State() ?? _idle) with { Miners = settings.Miners });
+    }
 
     public Task OnMerged(MergedPhases merged)
     {

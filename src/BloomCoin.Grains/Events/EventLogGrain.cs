@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Hosting;
 using Orleans.Concurrency;
+using Orleans.Dashboard;
 
 namespace BloomCoin.Grains.Events;
 
@@ -16,5 +17,6 @@ internal sealed class EventLogGrain(TimeProvider time) : Grain, IEventLogGrain
         return Task.CompletedTask;
     }
 
+    [NoProfiling]   // the dashboard would show the wait as the duration of a call
     public Task<EventPage> Read(EventPosition? after, int max) => _log.Read(after, max);
 }

@@ -8,4 +8,8 @@ namespace BloomCoin.Ledger.Sealing;
 /// <param name="Profile">The parameters of the oscillators.</param>
 /// <param name="RoundsPerSecond">Rounds per second of wall time; 0 for as many as the processor can compute.</param>
 /// <param name="GossipInterval">The time between merges with the phases of peers (spec/wire-protocol 4.5, phase_gossip_interval).</param>
-public sealed record MinerSettings(PrivateKey? Key, KuramotoProfile Profile, double RoundsPerSecond, TimeSpan GossipInterval);
+public sealed record MinerSettings(PrivateKey? Key, KuramotoProfile Profile, double RoundsPerSecond, TimeSpan GossipInterval)
+{
+    /// <summary>The number of miners that this silo starts in the cluster; 0 on a silo that does not mine.</summary>
+    public int Miners { get; init; }
+}

@@ -69,6 +69,7 @@ internal sealed record MiningPlan(int Miners, MinerSettings Settings)
         var settings = new MinerSettings(null, KuramotoProfile.Standard, mining.RoundsPerSecond, gossip.IntervalOn(parameters));
         var isEnabled = mining.Enabled ?? (parameters == ChainParameters.Devnet || mining.KeyFile is not null);
         if (!isEnabled || parameters.Definition is null || !roles.HasFlag(SiloRoles.Compute)) return new MiningPlan(0, settings);
-        return new MiningPlan(mining.Miners, settings with { Key = KeyFiles.ReadSealerKey(mining) ?? PrivateKey.OfDevnet() });
+        var key = KeyFiles.ReadSealerKey(mining) ?? PrivateKey.OfDevnet();
+        return new MiningPlan(mining.Miners, settings with { Key = key, Miners = mining.Miners });
     }
 }

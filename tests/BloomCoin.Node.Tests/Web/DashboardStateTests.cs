@@ -74,6 +74,36 @@ public sealed class DashboardStateTests(ApiNode api) : IDisposable
         Assert.Equal(["chain/0", "mempool/0"], writers.Order(StringComparer.Ordinal));
     }
 
+    [Fact]
+    public async Task One_miner_is_one_grain_whoever_asks_for_others()
+    {
+        await Eventually.True("the miner works", async () => (await Get("/api/v1/miners"))["miners"]!.AsArray().Count == 1);
+        Assert.Equal(1, (await Grains.GetGrain<IMinerGrain>(MinerName.Of(0)).GetState()).Miners);
+        Assert.False((await Grains.GetGrain<IMinerGrain>(MinerName.Of(5)).GetState()).IsMining);
+        await Eventually.True("only the miner has a grain", async () =>
+            (await Grains.GetGrain<IManagementGrain>(0).GetActiveGrains(GrainType.Create("miner"))).Count == 1);
+    }
+
+    [Fact]
+    public async Task Calls_that_wait_for_news_do_not_count_as_slow_calls()
+    {
+        var log = Grains.GetGrain<IEventLogGrain>(IEventLogGrain.Key);
+        foreach (var (grain, work, wait) in new[] { ("Chain.MempoolGrain", "OnTip", "WaitForWork"), ("Events.EventLogGrain", "Publish", "Read") })
+        {
+            var (name, methods) = ($"BloomCoin.Grains.{grain}", new JsonObject());
+            await Eventually.True($"the dashboard has three calls of {work}", async () =>
+            {
+                await log.Read(after: null, max: 1);
+                methods = (await Get($"/dashboard/GrainStats/{name}")).AsObject();
+                return methods[$"{name}.{work}"]?.AsObject().Sum(second => (long)second.Value!["count"]!) >= 3;
+            });
+            Assert.False(methods.ContainsKey($"{name}.{wait}"));
+        }
+    }
+
+    private async Task<JsonNode> Get(string path) =>
+        JsonNode.Parse(await _http.GetStringAsync(Browser.At(api.Node, path), TestContext.Current.CancellationToken))!;
+
     /// <summary>Asks as the page does. The answer is a string that contains JSON.</summary>
     private async Task<JsonNode> StateOf(string type, string key)
     {
