@@ -4,6 +4,7 @@ using BloomCoin.Chain;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
 using BloomCoin.Client.Facts;
+using BloomCoin.Keys;
 using static System.FormattableString;
 
 namespace BloomCoin.Cli.Commands;
@@ -171,12 +172,12 @@ internal static class ChangeNetwork
         using (var copy = File.Create(path + ".new"))
         {
             copy.Write(contents);
-            copy.Flush(flushToDisk: true);
+            DurableFile.Flush(copy);
         }
 
         file.Write(contents);
         file.SetLength(contents.Length);
-        file.Flush(flushToDisk: true);
+        DurableFile.Flush(file);
         File.Delete(path + ".new");
     }
 }

@@ -88,7 +88,9 @@ internal static class NewNetwork
             Directory.CreateDirectory(folder);
             for (var i = 0; i < keys.Count; i++) KeyFile.Create(KeyPath(folder, i + 1), keys[i]);
             if (coins.Treasury > 0) KeyFile.Create(Path.Combine(folder, TreasuryName), treasury);
-            using (var file = new FileStream(Path.Combine(folder, FileName), FileMode.CreateNew)) file.Write(json);
+            var path = Path.Combine(folder, FileName);
+            using (var file = new FileStream(path, FileMode.CreateNew)) DurableFile.Append(file, json);
+            DurableFile.FlushName(path);
 
             return context.Report($"created {folder} with the network definition and the keys of its sealers", sheet =>
             {
