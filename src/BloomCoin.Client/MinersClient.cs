@@ -26,11 +26,12 @@ public static class MinersClientExtensions
         const int MaxMiners = 64;
         List<MinerState?> states = [await miners.GetState(0, cancellation)];
         await QueryUpTo(states[0] is { } first ? first.Miners ?? NodePoll.Miners : 0);
-        while (states is [.., { IsMining: true, Miners: null }] && states.Count < MaxMiners) await QueryUpTo(states.Count + NodePoll.Miners);
+        while (states is [.., { IsMining: true, Miners: null }] && states.Count < MaxMiners)
+            await QueryUpTo(states.Count + NodePoll.Miners);
         return [.. from one in states.Index() where one.Item is { IsMining: true } select KeyValuePair.Create(one.Index, one.Item!)];
 
-        async Task QueryUpTo(int count) => states.AddRange(await Task.WhenAll(
-            Enumerable.Range(0, Math.Clamp(count, 0, MaxMiners)).Skip(states.Count).Select(number => miners.GetState(number, cancellation))));
+        async Task QueryUpTo(int count) => states.AddRange(await Task.WhenAll(Enumerable.Range(0, Math.Clamp(count, 0, MaxMiners))
+            .Skip(states.Count).Select(number => miners.GetState(number, cancellation))));
     }
 }
 

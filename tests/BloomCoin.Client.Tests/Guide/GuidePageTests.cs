@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace BloomCoin.Client.Tests.Guide;
 
-/// <summary>Checks that the examples in docs/client.md and in the README of the package are compiled.</summary>
+/// <summary>Checks that the examples of the manual and the packages are compiled. ClientPageTests runs those of docs/client.md.</summary>
 public sealed partial class GuidePageTests
 {
     private static readonly IReadOnlyList<string[]> Sources =
@@ -14,7 +14,7 @@ public sealed partial class GuidePageTests
             .Select(file => Lines(File.ReadAllText(file))),
     ];
 
-    [Theory, InlineData("docs/client.md", 5), InlineData("src/BloomCoin.Client/README.md", 1)]
+    [Theory, InlineData("docs/testing.md", 1), InlineData("src/BloomCoin.Client/README.md", 1)]
     [InlineData("docs/payments.md", 3), InlineData("docs/shop.md", 2), InlineData("src/BloomCoin.Wallet/README.md", 1)]
     public void Every_example_is_compiled(string page, int atLeast)
     {
@@ -33,7 +33,14 @@ public sealed partial class GuidePageTests
     /// <summary>Returns the lines without indentation, and without empty lines.</summary>
     private static string[] Lines(string text) => [.. text.Split('\n').Select(line => line.Trim()).Where(line => line.Length > 0)];
 
-    private static bool Holds(string[] source, string[] example) =>
+    /// <summary>Returns whether a file has the using directives of an example, and its other lines in a row.</summary>
+    private static bool Holds(string[] source, string[] example)
+    {
+        string[] usings = [.. example.TakeWhile(line => line.StartsWith("using ", StringComparison.Ordinal) && !line.Contains('='))];
+        return usings.All(source.Contains) && HasInARow(source, example[usings.Length..]);
+    }
+
+    private static bool HasInARow(string[] source, string[] example) =>
         Enumerable.Range(0, Math.Max(0, source.Length - example.Length + 1)).Any(at => source.AsSpan(at, example.Length).SequenceEqual(example));
 
     [GeneratedRegex(@"```csharp\n(?<code>.*?)```", RegexOptions.Singleline | RegexOptions.ExplicitCapture, 1000)]

@@ -6,7 +6,7 @@ using BloomCoin.Wallet;
 
 namespace BloomCoin.Node.Tests.Temporary;
 
-// The example of docs/client.md, line by line.
+// The example of docs/testing.md, line by line.
 public sealed class BloomNode : IAsyncLifetime
 {
     private readonly Process _node = Process.Start(

@@ -59,7 +59,8 @@ public sealed class NetworkRunTests : IDisposable
         node.Kill();
         Assert.Equal(1, await network.Exit());
         Assert.Equal(
-            ["network: node-1 ended with exit code 137: see shop/node-1.log", "network: no node runs any more"], network.Errors.TakeLast(2));
+            ["network: node-1 ended with exit code 137: see shop/node-1.log", "network: no node runs any more"],
+            network.Errors.TakeLast(2));
     }
 
     private static int IdOf(ChildProcess network) =>

@@ -88,7 +88,8 @@ public sealed class DashboardStateTests(ApiNode api) : IDisposable
     public async Task Calls_that_wait_for_news_do_not_count_as_slow_calls()
     {
         var log = Grains.GetGrain<IEventLogGrain>(IEventLogGrain.Key);
-        foreach (var (grain, work, wait) in new[] { ("Chain.MempoolGrain", "OnTip", "WaitForWork"), ("Events.EventLogGrain", "Publish", "Read") })
+        (string, string, string)[] grains = [("Chain.MempoolGrain", "OnTip", "WaitForWork"), ("Events.EventLogGrain", "Publish", "Read")];
+        foreach (var (grain, work, wait) in grains)
         {
             var (name, methods) = ($"BloomCoin.Grains.{grain}", new JsonObject());
             await Eventually.True($"the dashboard has three calls of {work}", async () =>

@@ -31,7 +31,7 @@ public sealed class DashboardTests(ApiNode api)
         await using var browser = await Browser.Open(1300, 900, token: ApiNode.Token);
         await browser.Page.GotoAsync(Browser.At(node, "/dashboard/").ToString());
         await Assertions.Expect(browser.Page.Locator("body")).ToContainTextAsync("ChainGrain");
-        await browser.Save("dashboard");
+        await browser.Save("dashboard", isForDocs: false);
         Assert.All(browser.Requests, request => Assert.Equal("127.0.0.1", request.Host));
     }
 

@@ -1,0 +1,71 @@
+using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Node.Tests.Verbs;
+
+namespace BloomCoin.Node.Tests.Documentation;
+
+/// <summary>Compiles each sample of docs/client.md as the only file of a console project, and runs it against a node.</summary>
+public sealed class ClientPageTests : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-samples-");
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Fact]
+    public async Task Each_sample_is_a_program_that_compiles_as_shown_and_runs()
+    {
+        string[] expected = ["mining: True", "Reputation: ", "TipMoved"];
+        var page = await File.ReadAllTextAsync(RepositoryFile.Path("docs", "client.md"), TestContext.Current.CancellationToken);
+        string[] samples = [.. page.Split("```csharp\n").Skip(1).Select(rest => rest.Split("```")[0])];
+        Assert.Equal(expected.Length, samples.Length);
+        await Build(samples);
+
+        using var store = NodeStore.Sqlite();
+        await using var node = await HostedNode.Start(new NodeSettings(store, Network: "devnet", RoundsPerSecond: 300));
+        await Eventually.True("the node has a block", async () =>
+            (await VerbOutput.Json(node, "tip")).GetProperty("height").GetInt32() > 0);
+        foreach (var (number, text) in expected.Index())
+        {
+            await using var sample = ChildProcess.StartCommand("sample",
+            [
+                "dotnet", $"{_folder}/{number}/bin/Debug/net10.0/sample{number}.dll",
+                $"--Bloom:Client:Gateways:0={node.Ports.ClientAddress}", "--Bloom:Client:ConnectTimeout=00:02:00",
+            ]);
+            var (code, lines) = await sample.ExitAndLines();
+            Assert.True(code == 0 && lines.Contains(text, StringComparison.Ordinal), lines);
+        }
+    }
+
+    /// <summary>Builds the samples with the libraries of the sample project, which are those that BloomCoin.Client brings.</summary>
+    private async Task Build(string[] samples)
+    {
+        var libraries = Path.Combine(AppContext.BaseDirectory, "sample");
+        foreach (var (number, sample) in samples.Index())
+        {
+            var folder = _folder.CreateSubdirectory($"{number}");
+            await File.WriteAllTextAsync($"{folder}/Program.cs", sample);
+            await File.WriteAllTextAsync($"{folder}/sample{number}.csproj", $"""
+                <Project Sdk="Microsoft.NET.Sdk">
+                  <PropertyGroup>
+                    <OutputType>Exe</OutputType>
+                    <TargetFramework>net10.0</TargetFramework>
+                    <Nullable>enable</Nullable>
+                    <ImplicitUsings>enable</ImplicitUsings>
+                    <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
+                    <UseAppHost>false</UseAppHost>
+                    <NuGetAudit>false</NuGetAudit>
+                  </PropertyGroup>
+                  <ItemGroup>
+                    <Reference Include="{libraries}/*.dll" Exclude="{libraries}/BloomCoin.Client.Sample.dll" />
+                  </ItemGroup>
+                </Project>
+                """);
+        }
+
+        var projects = samples.Select((_, number) => $"<Project Path=\"{number}/sample{number}.csproj\" />");
+        await File.WriteAllTextAsync($"{_folder}/samples.slnx", $"<Solution>{string.Concat(projects)}</Solution>");
+        await using var build = ChildProcess.StartCommand(
+            "build", ["dotnet", "build", "-v", "quiet", "-m:1", "--disable-build-servers"], _folder.FullName);
+        var (code, lines) = await build.ExitAndLines();
+        Assert.True(code == 0, lines);
+    }
+}
