@@ -50,7 +50,12 @@ public sealed record GatewayLoad(
     [property: Id(3)] long MessagesReceived,
     [property: Id(4)] long MessagesSent,
     [property: Id(5)] long BytesReceived,
-    [property: Id(6)] long BytesSent);
+    [property: Id(6)] long BytesSent)
+{
+    /// <summary>The number of received PHASE messages; null from a gateway before version 0.4.0.</summary>
+    [Id(7)]
+    public long? PhasesReceived { get; init; }
+}
 
 /// <summary>Connected peers.</summary>
 /// <param name="Peers">The requested peers in the requested order.</param>

@@ -165,7 +165,12 @@ public interface IPhaseHeightGrain : IGrainWithIntegerKey
 /// <param name="Contributors">At most 1000 contributions: those in the merge first, then those of untrusted peers, each by descending coherence.</param>
 [GenerateSerializer, Immutable, Alias("phase.round.v1")]
 public sealed record PhaseRound(
-    [property: Id(0)] MergedPhases Merged, [property: Id(1)] double MeanPhase, [property: Id(2)] PhaseContributor[] Contributors);
+    [property: Id(0)] MergedPhases Merged, [property: Id(1)] double MeanPhase, [property: Id(2)] PhaseContributor[] Contributors)
+{
+    /// <summary>The name of the silo on which the height's grain runs; null from a silo before version 0.4.0.</summary>
+    [Id(3)]
+    public string? Silo { get; init; }
+}
 
 /// <summary>A contribution to the phases of a height.</summary>
 /// <param name="Miner">The miner of this node that made it; null for a peer.</param>
@@ -179,7 +184,22 @@ public sealed record PhaseContributor(
     [property: Id(1)] ulong Network,
     [property: Id(2)] float Coherence,
     [property: Id(3)] double Share,
-    [property: Id(4)] TimeSpan Age);
+    [property: Id(4)] TimeSpan Age)
+{
+    /// <summary>Identifies the contributor, like <see cref="PhaseContribution.Peer"/>.</summary>
+    [Id(5)]
+    public ulong Peer { get; init; }
+
+    /// <summary>
+    /// The name of a trusted peer: "sealer" with the beginning of its address, or "node" with that of <see cref="Peer"/>. Otherwise null.
+    /// </summary>
+    [Id(6)]
+    public string? Name { get; init; }
+
+    /// <summary>The name of the gateway that has received a trusted peer's phases. Otherwise null.</summary>
+    [Id(7)]
+    public string? Gateway { get; init; }
+}
 
 /// <summary>
 /// Verifies and merges the phases of the caller's peers, and sends their sum to <see cref="IPhaseHeightGrain"/>. A stateless worker on the caller's

@@ -20,7 +20,14 @@ public sealed record PhasesFacts(
 /// <param name="Coherence">The order parameter r of the contributed phases, [0, 1].</param>
 /// <param name="Share">The share in the merge, [0, 1]; 0 for an untrusted peer.</param>
 /// <param name="Age">The age in seconds.</param>
-public sealed record ContributionFacts(string Origin, float Coherence, double Share, double Age);
+public sealed record ContributionFacts(string Origin, float Coherence, double Share, double Age)
+{
+    /// <summary>The name of a trusted peer, such as "sealer 1a2b3c4d"; null for other contributors.</summary>
+    public string? Name { get; init; }
+
+    /// <summary>The gateway that has received a trusted peer's phases; null for other contributors.</summary>
+    public string? Gateway { get; init; }
+}
 
 /// <summary>The coherence of the last two minutes, for a chart.</summary>
 /// <param name="Critical">z_c: oscillators with at least this coherence are in bloom.</param>

@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Client.Connection;
+using Orleans.Runtime.Placement;
 
 namespace BloomCoin.Client;
 
@@ -20,15 +21,20 @@ public interface ISilosClient
 /// <param name="Activations">The number of active grains.</param>
 /// <param name="Processor">The processor usage of its machine, [0, 1].</param>
 /// <param name="Memory">The memory in use, in bytes.</param>
-public sealed record SiloView(string Name, string Address, DateTimeOffset Started, int? Activations, double? Processor, long? Memory);
+public sealed record SiloView(string Name, string Address, DateTimeOffset Started, int? Activations, double? Processor, long? Memory)
+{
+    /// <summary>Gateway, Compute or All; null if they are unknown.</summary>
+    public string? Roles { get; init; }
+
+    /// <summary>The number of the node's active grains by their kind, such as Peer or PhaseHeight.</summary>
+    public IReadOnlyDictionary<string, int>? Grains { get; init; }
+}
 
 /// <inheritdoc cref="ISilosClient"/>
 internal sealed class SilosClient(IGrainFactory grains, NodeCalls calls, TimeProvider time) : ISilosClient
 {
     /// <summary>How long to wait for the figures of one silo, which may have stopped a moment ago.</summary>
     private static readonly TimeSpan FiguresTimeout = TimeSpan.FromSeconds(1);
-
-    private IManagementGrain Management => grains.GetGrain<IManagementGrain>(0);
 
     public async Task<IReadOnlyList<SiloView>> List(CancellationToken cancellation = default)
     {
@@ -45,34 +51,41 @@ internal sealed class SilosClient(IGrainFactory grains, NodeCalls calls, TimePro
     {
         if (OptionalGrain.OrNull(() => grains.GetGrain<ISilosGrain>(0)) is { } silos) return await silos.List();
         return Array.ConvertAll(
-            await Management.GetDetailedHosts(onlyActive: true),
+            await grains.GetGrain<IManagementGrain>(0).GetDetailedHosts(onlyActive: true),
             silo => new ActiveSilo(silo.SiloAddress, silo.SiloName, new DateTimeOffset(DateTime.SpecifyKind(silo.StartTime, DateTimeKind.Utc))));
     }
 
+    /// <summary>Leaves out the figures of a silo that does not answer, so that the others are still listed.</summary>
     private async Task<SiloView> View(ActiveSilo silo, CancellationToken cancellation)
     {
-        var statistics = await Statistics(silo.Address, cancellation);
-        var machine = statistics?.EnvironmentStatistics;
-        return new SiloView(
-            silo.Name,
-            silo.Address.Endpoint.ToString(),
-            silo.Started,
-            statistics?.ActivationCount,
-            machine?.FilteredCpuUsagePercentage / 100,
-            machine?.FilteredMemoryUsageBytes);
-    }
-
-    /// <summary>Returns null for a silo that does not answer, so that the others are still listed.</summary>
-    private async Task<SiloRuntimeStatistics?> Statistics(SiloAddress silo, CancellationToken cancellation)
-    {
+        var view = new SiloView(silo.Name, silo.Address.Endpoint.ToString(), silo.Started, null, null, null) { Roles = silo.Roles };
         try
         {
-            return (await Management.GetRuntimeStatistics([silo], cancellation).WaitAsync(FiguresTimeout, time, cancellation)) is [var one] ? one : null;
+            return await AddFigures(view, silo.Address, cancellation).WaitAsync(FiguresTimeout, time, cancellation);
         }
         catch (Exception failure) when (NodeCalls.IsTransient(failure))
         {
-            return null;
+            return view;
         }
+    }
+
+    /// <summary>Asks a management grain on the silo itself. With one for all, a silo that hangs would hide the figures of the others.</summary>
+    private async Task<SiloView> AddFigures(SiloView view, SiloAddress silo, CancellationToken cancellation)
+    {
+        RequestContext.Set(IPlacementDirector.PlacementHintKey, silo);
+        var management = grains.GetGrain<IManagementGrain>(silo.GetConsistentHashCode());
+        if (await management.GetRuntimeStatistics([silo], cancellation) is not [var statistics]) return view;
+        var kinds = from kind in await management.GetSimpleGrainStatistics([silo], cancellation)
+                    let type = kind.GrainType.Split(',')[0]
+                    where kind.ActivationCount > 0 && type.StartsWith("BloomCoin.", StringComparison.Ordinal)
+                    select KeyValuePair.Create(type.Split('.')[^1].Replace("Grain", "", StringComparison.Ordinal), kind.ActivationCount);
+        return view with
+        {
+            Activations = statistics.ActivationCount,
+            Processor = statistics.EnvironmentStatistics.FilteredCpuUsagePercentage / 100,
+            Memory = statistics.EnvironmentStatistics.FilteredMemoryUsageBytes,
+            Grains = kinds.ToDictionary(StringComparer.Ordinal),
+        };
     }
 }
 

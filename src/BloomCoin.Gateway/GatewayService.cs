@@ -8,6 +8,7 @@ using BloomCoin.Gateway.Sessions;
 using BloomCoin.Gateway.Transactions;
 using BloomCoin.Gateway.Votes;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Gateway;
@@ -76,7 +77,8 @@ internal sealed class GatewayService(
 
     public Task<Hash256?> GetCertificateHash(Guid secret) => Task.FromResult(credential.GetCertificateHash(secret));
 
-    public Task<PhaseRound> DescribePhases(int height) => context.Grains.GetGrain<IPhaseMergeGrain>(0).Describe(height);
+    public async Task<PhaseRound> DescribePhases(int height) =>
+        connected.NameContributors(await context.Grains.GetGrain<IPhaseMergeGrain>(0).Describe(height));
 
     public Task<string> Connect(string host, int port) => manual.Connect(host, port);
 
@@ -124,7 +126,24 @@ internal sealed class ConnectedPeers(GatewayContext context, SessionRegistry ses
     {
         var (traffic, outbound) = (context.Metrics.Traffic, sessions.AllEstablished.ToLookup(session => session.Outbound));
         return new GatewayLoad(
-            silo.Name, outbound[false].Count(), outbound[true].Count(), traffic.MessagesReceived, traffic.MessagesSent, traffic.BytesReceived, traffic.BytesSent);
+            silo.Name, outbound[false].Count(), outbound[true].Count(), traffic.MessagesReceived, traffic.MessagesSent, traffic.BytesReceived, traffic.BytesSent)
+        {
+            PhasesReceived = traffic.ReceivedOf(MessageType.Phase),
+        };
+    }
+
+    /// <summary>Names the trusted contributors. Everybody may read the names, so they contain no network address.</summary>
+    public PhaseRound NameContributors(PhaseRound round)
+    {
+        var sealers = sessions.AllEstablished.Where(session => session.Trust.Role == KeyRole.Sealer)
+            .ToLookup(session => phases.Peers.Find(session)?.Key, session => session.Trust.Key);
+        return round with { Contributors = Array.ConvertAll(round.Contributors, one => one.Network == 0 ? Named(one) : one) };
+
+        PhaseContributor Named(PhaseContributor one) => one with
+        {
+            Name = sealers[one.Peer].FirstOrDefault() is { } key ? $"sealer {key.ToString()[..8]}" : $"node {one.Peer >> 32:x8}",
+            Gateway = silo.Name,
+        };
     }
 
     /// <summary>Closes the connections of an address:port, or of all ports of an address or IPv6 /64. Returns their number.</summary>

@@ -26,6 +26,7 @@ internal sealed class PhaseHeightGrain : Grain, IPhaseHeightGrain, IPhaseHeightV
     private readonly GatewayClient _gateways;
     private readonly EventPublisher _events;
     private readonly PhaseMetrics _metrics;
+    private readonly string _silo;
 
     /// <summary>True once the first merge was published as an event.</summary>
     private bool _isPublished;
@@ -33,8 +34,11 @@ internal sealed class PhaseHeightGrain : Grain, IPhaseHeightGrain, IPhaseHeightV
     /// <summary>True if the grain was asked since the last upkeep.</summary>
     private bool _isAsked;
 
-    public PhaseHeightGrain(GatewayClient gateways, EventPublisher events, PhaseMetrics metrics, TimeProvider time) =>
-        (_gateways, _events, _metrics, _contributions, _sums) = (gateways, events, metrics, new PhaseContributions(time), new PhaseSums(time));
+    public PhaseHeightGrain(GatewayClient gateways, EventPublisher events, PhaseMetrics metrics, ILocalSiloDetails silo, TimeProvider time)
+    {
+        (_gateways, _events, _metrics, _silo) = (gateways, events, metrics, silo.Name);
+        (_contributions, _sums) = (new PhaseContributions(time), new PhaseSums(time));
+    }
 
     private int Height => (int)this.GetPrimaryKeyLong();
 
@@ -70,7 +74,7 @@ internal sealed class PhaseHeightGrain : Grain, IPhaseHeightGrain, IPhaseHeightV
         var contributors = rounds.OfType<PhaseRound>().Append(_contributions.Describe(Height)).SelectMany(round => round.Contributors);
         var (merged, weight) = Merge();
         var round = PhaseContributions.Describe(merged ?? MergedPhases.None(Height), weight, contributors);
-        return merged is null && round.Contributors.Length == 0 ? null : round;
+        return merged is null && round.Contributors.Length == 0 ? null : round with { Silo = _silo };
     }
 
     async Task<PhaseSummary> IPhaseHeightView.GetState() => PhaseSummary.Of(Height, await Describe());

@@ -56,5 +56,5 @@ public static class PhasesText
     }
 
     public static void WriteTo(this ContributionFacts facts, FactSheet sheet) =>
-        sheet.Add("contribution", $"{facts.Origin} coherence {facts.Coherence} share {facts.Share} age {facts.Age} s");
+        sheet.Add("contribution", $"{facts.Name ?? facts.Origin} coherence {facts.Coherence} share {facts.Share} age {facts.Age} s");
 }

@@ -199,7 +199,11 @@ public static class PhasesConversion
     extension(ContributionFacts)
     {
         public static ContributionFacts Of(PhaseContributor contributor) => new(
-            ContributionFacts.OriginOf(contributor), contributor.Coherence, Math.Round(contributor.Share, 4), Math.Round(contributor.Age.TotalSeconds, 1));
+            ContributionFacts.OriginOf(contributor), contributor.Coherence, Math.Round(contributor.Share, 4), Math.Round(contributor.Age.TotalSeconds, 1))
+        {
+            Name = contributor.Name,
+            Gateway = contributor.Gateway,
+        };
 
         /// <summary>Returns the miner's name, or the peer's network prefix.</summary>
         public static string OriginOf(PhaseContributor contributor) => contributor.Miner ?? NetworkPrefix.Format(contributor.Network);
