@@ -85,7 +85,7 @@ public sealed class LiveFeedTests : IAsyncDisposable
 
         await using var later = _feed.Watch(Cancellation).GetAsyncEnumerator(Cancellation);
         Assert.True(await later.MoveNextAsync());
-        Assert.Equal(new LiveFrame(null, null, null, null, null, null), later.Current);
+        Assert.Equal(new LiveFrame(null, null, null, null, null, null, null), later.Current);
     }
 
     public async ValueTask DisposeAsync()

@@ -21,6 +21,8 @@ public class SilentNode : DispatchProxy
 
     public ITransactionsClient? Transactions { get; set; }
 
+    public ISilosClient? Silos { get; set; }
+
     public IBloomClient Client => (IBloomClient)(object)this;
 
     public static SilentNode Make() => (SilentNode)(object)Create<IBloomClient, SilentNode>();
@@ -35,6 +37,7 @@ public class SilentNode : DispatchProxy
             $"get_{nameof(IBloomClient.Mempool)}" => Mempool,
             $"get_{nameof(IBloomClient.Ledger)}" => Ledger,
             $"get_{nameof(IBloomClient.Transactions)}" => Transactions,
+            $"get_{nameof(IBloomClient.Silos)}" => Silos,
             _ => null,
         };
         return part ?? throw new InvalidOperationException("the node is silent");

@@ -32,15 +32,15 @@ internal sealed class LiveFeed(
     /// <summary>Payments are read in at most every fourth frame, because that lists the mempool.</summary>
     private const int PaymentsEvery = 4;
 
-    private static readonly TimeSpan FrameInterval = TimeSpan.FromMilliseconds(250);
+    /// <summary>Listing peers costs a call for each, so it is left out for one frame for this many listed peers: at most for 5 s.</summary>
+    private const int PeersPerFrame = 50;
 
-    /// <summary>The shortest time between two runs of the health checks.</summary>
-    private static readonly TimeSpan HealthInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FrameInterval = TimeSpan.FromMilliseconds(250);
 
     /// <summary>How long a node may take to answer before the view reports it as lost.</summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
 
-    private static readonly LiveFrame Nothing = new(null, null, null, null, null, null);
+    private static readonly LiveFrame Nothing = new(null, null, null, null, null, null, null);
 
     private readonly NodePoll _poll = new(node);
     private readonly Lock _lock = new();
@@ -48,7 +48,7 @@ internal sealed class LiveFeed(
     private TaskCompletionSource _watched = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource<LiveFrame> _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private LiveFrame _latest = Nothing;
-    private int _viewers, _frames;
+    private int _viewers, _frames, _framesUntilPeers;
 
     /// <summary>The parts that must be read again.</summary>
     private Parts _changed;
@@ -56,10 +56,8 @@ internal sealed class LiveFeed(
     /// <summary>The tip at which the blocks were read.</summary>
     private Hash256 _tip;
 
-    /// <summary>The last run of the health checks. No frame waits for it, because a fault that viewers should see can make it slow.</summary>
-    private Task<HealthFacts>? _checking;
-
-    private long _checked;
+    /// <summary>The health checks and the silos; null until the first frame after a pause.</summary>
+    private BackgroundPart? _health, _cluster;
 
     [Flags]
     private enum Parts
@@ -76,7 +74,8 @@ internal sealed class LiveFeed(
     {
         lock (_lock)
         {
-            if (_viewers++ == 0) (_latest, _checking, _changed) = (Nothing, null, Parts.All);   // what is from before the pause is outdated
+            // What is from before a pause is outdated.
+            if (_viewers++ == 0) (_latest, _health, _cluster, _changed) = (Nothing, null, null, Parts.All);
             _watched.TrySetResult();
         }
 
@@ -170,15 +169,13 @@ internal sealed class LiveFeed(
         shown.SetResult(frame);
     }
 
-    private async Task<LiveFrame> Look(CancellationToken stopping) => await ReadNode(stopping) with { Health = ReadHealth(stopping) };
-
-    private string? ReadHealth(CancellationToken stopping)
+    private async Task<LiveFrame> Look(CancellationToken stopping) => await ReadNode(stopping) with
     {
-        var health = _checking is { IsCompletedSuccessfully: true } run ? Write(run.Result) : _latest.Health;
-        if (_checking is { IsCompleted: false } || (_checking is not null && time.GetElapsedTime(_checked) < HealthInterval)) return health;
-        (_checking, _checked) = (checks.Read(stopping), time.GetTimestamp());
-        return health;
-    }
+        Health = (_health ??= InBackground(cancellation => checks.Read(cancellation))).Poll(stopping),
+        Cluster = (_cluster ??= InBackground(new ClusterPoll(node, time).Read)).Poll(stopping),
+    };
+
+    private BackgroundPart InBackground<T>(Func<CancellationToken, Task<T>> read) => new(async end => Write(await read(end)), time);
 
     private async Task<LiveFrame> ReadNode(CancellationToken stopping)
     {
@@ -195,6 +192,7 @@ internal sealed class LiveFeed(
                 await ReadPayments(limit.Token),
                 await ReadPeers(limit.Token),
                 Health: null,
+                Cluster: null,
                 Lost: null);
         }
         catch (Exception failure) when (!stopping.IsCancellationRequested && failure is not OutOfMemoryException)
@@ -226,9 +224,14 @@ internal sealed class LiveFeed(
         return Write(new LivePayments(pending, await payments.Read(Payments, cancellation)));
     }
 
-    private async Task<string> ReadPeers(CancellationToken cancellation) => !ClearChanged(Parts.Peers) && _latest.Peers is { } known
-        ? known
-        : Write(LivePeers.Of(await node.Peers.List(PeerOrder.Age, descending: true, MaxPeers, cancellation)));
+    private async Task<string> ReadPeers(CancellationToken cancellation)
+    {
+        if (_latest.Peers is { } known && (--_framesUntilPeers > 0 || !ClearChanged(Parts.Peers))) return known;
+        var list = await node.Peers.List(PeerOrder.Age, descending: true, MaxPeers, cancellation);
+        _framesUntilPeers = list.Peers.Length / PeersPerFrame;
+        if (list.SilentGateways > 0) MarkChanged(Parts.Peers);   // no event says that a gateway answers again
+        return Write(LivePeers.Of(list));
+    }
 
     private string Write<T>(T value) => JsonSerializer.Serialize(value, json.Value.SerializerOptions);
 }

@@ -39,6 +39,9 @@ internal sealed record LiveState(
     /// <summary>Whether the chain goes on as it should; null if nobody expects blocks.</summary>
     public PaceFacts? Pace { get; init; }
 
+    /// <summary>The silo on which the grain of the working height merges the phases; null if there are none.</summary>
+    public string? MergedAt { get; init; }
+
     public static LiveState Of(NodeSnapshot node, DateTimeOffset now) => new(
         now,
         node.Network,
@@ -54,6 +57,7 @@ internal sealed record LiveState(
         [.. node.Miners.Select(miner => new LiveMiner(MinerFacts.Of(miner.Key, miner.Value), miner.Value.Quantized.ToArray()))])
     {
         Pace = node.Pace is { } pace ? PaceFacts.Of(pace) : null,
+        MergedAt = node.Round?.Silo,
     };
 }
 
@@ -85,6 +89,9 @@ internal sealed record LivePeers(int Total, int SilentGateways, IReadOnlyList<Li
 {
     public const int MaxNetworks = 12;
 
+    /// <summary>The number of the oldest peers, among which gateways and networks are counted.</summary>
+    public int Counted => Gateways.Sum(gateway => gateway.Inbound + gateway.Outbound);
+
     public static LivePeers Of(PeerList list) => new(
         list.Total,
         list.SilentGateways,
@@ -109,5 +116,7 @@ internal sealed record LivePeers(int Total, int SilentGateways, IReadOnlyList<Li
 /// <param name="Payments">A <see cref="LivePayments"/> as JSON.</param>
 /// <param name="Peers">A <see cref="LivePeers"/> as JSON.</param>
 /// <param name="Health">The <see cref="HealthFacts"/> of this silo as JSON; null before the first checks have ended.</param>
+/// <param name="Cluster">A <see cref="LiveCluster"/> as JSON; null before the first answer.</param>
 /// <param name="Lost">The reason why the node does not answer, as JSON; null while it answers.</param>
-internal sealed record LiveFrame(string? State, string? Blocks, string? Payments, string? Peers, string? Health, string? Lost);
+internal sealed record LiveFrame(
+    string? State, string? Blocks, string? Payments, string? Peers, string? Health, string? Cluster, string? Lost);

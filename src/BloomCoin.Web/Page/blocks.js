@@ -25,11 +25,12 @@ function row(block) {
     make("td", { className: "sealed confirmed" }, confirmationsOf(block)));
 }
 
-function paymentsOf({ height, payments, transactions }) {
-  const shown = payments.slice(0, MaxPayments), more = Math.max(payments.length, transactions - 1) - shown.length;
+// The node sends only the first payments of a block, and a transaction can have many, so their number is unknown.
+function paymentsOf({ height, payments }) {
+  const shown = payments.slice(0, MaxPayments);
   return [
     ...shown.map(payment => make("span", { className: "payment" }, paymentLink(payment.txid, payment.amount), " to ", addressLink(payment.to))),
-    more > 0 && blockLink(height, `and ${more} more`),
+    payments.length > shown.length && blockLink(height, "and more"),
   ];
 }
 

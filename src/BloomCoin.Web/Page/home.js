@@ -4,12 +4,13 @@ import { showBlocks } from "./blocks.js";
 import { bloomOf } from "./certificate.js";
 import { Chart } from "./chart.js";
 import { Circle, orderOf } from "./circle.js";
+import { showMerge, showSilos } from "./cluster.js";
 import { element, make, replace, text } from "./dom.js";
 import { pendingBadge } from "./facts.js";
 import { on } from "./live.js";
 import { addressLink, ago, duration, number, paymentLink, percent, references, secondsSince } from "./values.js";
 
-const Merge = "merge", Settling = 3000, BloomShown = 1200, MaxNetworks = 5;
+const Merge = "merge", Settling = 3000, BloomShown = 1200, MaxNetworks = 5, MaxContributions = 6;
 
 let circle, chart, state, chosen, thresholds, merge = { contributors: 0, contributions: [] }, newBlockAt = 0, newest, bloomUntil = 0;
 
@@ -26,7 +27,9 @@ export function show() {
   on("blocks", showInterval);
   on("blocks", showBloom);
   on("payments", showPayments);
-  on("peers", showPeers);
+  on("peers", showNetworks);
+  on("cluster", showPeers);
+  on("cluster", showSilos);
   setInterval(() => { if (state) text("age", duration(secondsSince(state.tip_time))); }, 1000);
 }
 
@@ -102,8 +105,9 @@ function showContributions() {
   const own = state.miners.map(miner => ({ origin: miner.facts.name, coherence: miner.facts.coherence }));
   const all = merge.contributions.length > 0 ? merge.contributions : own;
   text("contributors", number(Math.max(merge.contributors, own.length)));
-  replace(element("contributions"), all.map(one => make("tr", null,
-    make("td", null, one.origin), make("td", null, one.coherence.toFixed(2)), make("td", null, one.share === undefined ? "–" : percent(one.share)))));
+  replace(element("contributions"), all.slice(0, MaxContributions).map(one => make("tr", null,
+    make("td", null, one.name ?? one.origin), make("td", null, one.coherence.toFixed(2)), make("td", null, one.share ? percent(one.share) : "–"))));
+  showMerge(merge);
 }
 
 function showSync(sync) {
@@ -130,9 +134,15 @@ function showPayments({ pending, payments }) {
     references(payment.references))));
 }
 
-function showPeers({ total, networks }) {
-  text("peers", number(total));
-  element("no-peers").hidden = total > 0;
+function showPeers({ silos }) {
+  const counts = silos?.filter(silo => silo.is_gateway).map(silo => silo.peers);
+  text("peers", !counts || counts.includes(undefined) ? "–" : number(counts.reduce((sum, count) => sum + count, 0)));
+}
+
+function showNetworks({ total, counted, silent_gateways, networks }) {
+  text("peers-note", silent_gateways > 0 ? "A gateway does not answer, so its peers are unknown."
+    : total === 0 ? "No other node is connected."
+    : total > counted ? `Among the ${number(counted)} oldest connections.` : "");
   const most = Math.max(1, ...networks.map(network => network.peers));
   replace(element("networks"), networks.slice(0, MaxNetworks).map(({ prefix, peers }) => make("li", null,
     make("span", null, prefix), make("span", { className: "note" }, number(peers)), make("meter", { max: most, value: peers, "aria-hidden": "true" }))));

@@ -4,7 +4,7 @@ import { setClock } from "./values.js";
 
 const RetryAfter = 2000, SilentAfter = 5000;
 
-const handlers = { hello: [], state: [], blocks: [], payments: [], peers: [], health: [], lost: [] };
+const handlers = { hello: [], state: [], blocks: [], payments: [], peers: [], health: [], cluster: [], lost: [] };
 let events = null, lastEvent = 0;
 
 // Calls a function, which may be asynchronous, with the data of each event of a kind.

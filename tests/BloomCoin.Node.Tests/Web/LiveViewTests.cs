@@ -36,6 +36,8 @@ public sealed class LiveViewTests
         await IsOtherThan(browser, Newest, await Read(browser, Newest));
         await Assertions.Expect(browser.Page.Locator("#contributors")).ToHaveTextAsync("2");
         await Assertions.Expect(browser.Page.Locator("#contributions tr")).ToHaveCountAsync(2);
+        await Assertions.Expect(browser.Page.Locator("#contributions")).ToContainTextAsync($"sealer {network.Keys[1].Address.ToString()[..8]}");
+        await Assertions.Expect(browser.Page.Locator("#cluster")).ToBeHiddenAsync();
         await Assertions.Expect(browser.Page.Locator("#networks li")).ToHaveCountAsync(1);
         await Assertions.Expect(browser.Page.Locator("#peers")).ToHaveTextAsync("1");
 
@@ -79,6 +81,23 @@ public sealed class LiveViewTests
         await using var again = await HostedNode.Start(settings, node.Ports);
         await Assertions.Expect(browser.Page.Locator("#status")).ToHaveAttributeAsync("data-state", "live");
         await Eventually.True("the page shows the blocks that were mined in the meantime", async () => await HeightOf(browser) > reached);
+    }
+
+    [Fact]
+    public async Task The_page_claims_nothing_that_the_node_has_not_said()
+    {
+        using var store = NodeStore.Sqlite();
+        await using var node = await HostedNode.Start(Mining(store));
+        await using var browser = await Browser.Open(1400, 900);
+        var payment = $$"""{"txid":"{{new string('a', 64)}}","to":"{{new string('b', 64)}}","amount":1}""";
+        var block = $$"""{"height":0,"hash":"0","time":"2026-01-01T00:00:00Z","transactions":2,"payments":[{{payment}},{{payment}},{{payment}}]}""";
+        await browser.Page.RouteAsync("**/live", route =>
+            route.FulfillAsync(new() { ContentType = "text/event-stream", Body = $"event: blocks\ndata: [{block}]\n\n" }));
+        await browser.Page.GotoAsync(Browser.At(node).ToString());
+
+        await Assertions.Expect(browser.Page.Locator("#blocks .paid > a")).ToHaveTextAsync("and more");   // a transaction can pay any number
+        Assert.DoesNotContain("Nobody has paid", await browser.Page.InnerTextAsync("#latest"), StringComparison.Ordinal);
+        Assert.Equal("Not known yet.", await browser.Page.InnerTextAsync("#peers-note"));
     }
 
     private static NodeSettings Mining(NodeStore store) => Sharing(new NodeSettings(store, Network: "devnet", RoundsPerSecond: 150));

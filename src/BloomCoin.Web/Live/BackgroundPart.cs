@@ -1,0 +1,25 @@
+namespace BloomCoin.Web.Live;
+
+/// <summary>
+/// A part of the live view that is read at most once a second. No frame waits for it, because a fault that viewers should see can make it
+/// slow. Not thread-safe.
+/// </summary>
+/// <param name="read">Reads the part, and returns it as JSON.</param>
+/// <param name="time">The clock.</param>
+internal sealed class BackgroundPart(Func<CancellationToken, Task<string>> read, TimeProvider time)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private Task<string>? _reading;
+    private long _began;
+    private string? _latest;
+
+    /// <summary>Returns the newest result, or null before the first, and begins the next reading if it is due.</summary>
+    public string? Poll(CancellationToken stopping)
+    {
+        if (_reading is { IsCompleted: false }) return _latest;
+        if (_reading is { IsCompletedSuccessfully: true }) _latest = _reading.Result;
+        if (_reading is null || time.GetElapsedTime(_began) >= Interval) (_reading, _began) = (read(stopping), time.GetTimestamp());
+        return _latest;
+    }
+}

@@ -1,0 +1,157 @@
+// The picture of a cluster: peers send phases to gateways, and their sums flow to the compute silo that merges the next block.
+import { element, make, replace, text } from "./dom.js";
+import { number } from "./values.js";
+import { Wires } from "./wires.js";
+
+/**
+ * @typedef {{ name: string, is_gateway: boolean, grains?: Record<string, number>, peers?: number, phases?: number }} Silo
+ * @typedef {{ origin: string, name?: string, gateway?: string, coherence: number, share: number }} Contribution
+ * @typedef {{ working_height?: number, coherence?: number, merged_at?: string, contributors: number, contributions: Contribution[] }} Merge
+ */
+
+/** How long a silo that has left stays in the picture, in milliseconds. */
+const GoneShown = 20_000;
+
+/** How long a grain that has come to a silo stands out, in milliseconds. */
+const ArrivalShown = 8000;
+
+const MaxSenders = 5;
+
+/** The grains that the design is made of. They come first. */
+const MainGrains = ["Peer", "PhaseHeight", "ChainSegment", "Reputation", "PhaseMerge"];
+
+/** The grains of which a node has one, and which therefore move when their silo fails. Other helpers are not shown. */
+const SingleGrains = ["Chain", "Mempool", "Miner", "Sync", "BanList", "AddressBook"];
+
+/** @type {Map<string, { silo: Silo, goneAt?: number, arrivals: Map<string, number> }>} */
+const known = new Map();
+
+/** @type {Merge} */
+let merge = { contributors: 0, contributions: [] };
+
+const section = /** @type {HTMLElement} */ (element("cluster")), wires = new Wires(/** @type {Element} */ (element("wires")));
+
+/** @param {{ silos?: Silo[] }} cluster Has no silos if the node could not list them. */
+export function showSilos({ silos }) {
+  text("cluster-note", silos
+    ? "To its peers this is one node. Gateways hold the connections and verify phases; grains on compute silos hold the state."
+    : "The silos do not answer. This is what was known last.");
+  if (!silos) return;
+  const now = Date.now(), isFirst = known.size === 0;
+  for (const [name, entry] of known) {
+    if (silos.some(silo => silo.name === name)) continue;
+    entry.goneAt ??= now;
+    if (now - entry.goneAt > GoneShown) known.delete(name);
+  }
+
+  for (const silo of silos) {
+    const before = known.get(silo.name)?.arrivals;
+    const arrivals = silo.grains && new Map(Object.keys(silo.grains).map(kind => [kind, before?.get(kind) ?? (isFirst ? 0 : now)]));
+    known.set(silo.name, { silo, arrivals: arrivals ?? before ?? new Map() });
+  }
+
+  if (known.size > 1) section.hidden = false;
+  draw();
+}
+
+/** @param {Merge} next */
+export function showMerge(next) {
+  merge = next;
+  draw();
+}
+
+function draw() {
+  if (section.hidden) return;
+  const names = [...known.keys()].sort((one, other) => one.localeCompare(other, "en", { numeric: true }));
+  const silos = names.flatMap(name => known.get(name)?.silo ?? []), gateways = silos.filter(silo => silo.is_gateway);
+  const peers = gateways.reduce((sum, silo) => sum + (isGone(silo) ? 0 : silo.peers ?? 0), 0);
+  const cards = new Map(silos.map(silo => [silo.name, siloCard(silo, peers)]));
+  const senders = merge.contributions.filter(one => one.name).sort((one, other) => `${one.name}`.localeCompare(`${other.name}`))
+    .slice(0, MaxSenders).map(one => ({ gateway: one.gateway, card: senderCard(one) }));
+  const everybody = make("li", { className: "box" }, make("b", null, "all peers"),
+    make("span", { className: "note" }, "Phases of strangers are verified, and not merged."));
+  const result = mergeCard();
+
+  replace(element("senders"), [...senders.map(sender => sender.card), everybody]);
+  replace(element("gateways"), gateways.map(silo => cards.get(silo.name)));
+  replace(element("compute"), silos.filter(silo => !silo.is_gateway).map(silo => cards.get(silo.name)));
+  replace(element("merged"), [result]);
+
+  const answering = (/** @type {string | undefined} */ name) => cards.get(`${name}`)?.dataset.state === "up" ? cards.get(`${name}`) : undefined;
+  const merging = answering(merge.merged_at), summing = new Set(senders.map(sender => sender.gateway));
+  wires.show([
+    ...gateways.map(silo => ({ from: everybody, to: answering(silo.name), kind: silo.phases ? "verified" : "idle" })),
+    ...senders.map(sender => ({ from: sender.card, to: answering(sender.gateway), kind: "merged" })),
+    ...gateways.filter(silo => summing.has(silo.name)).map(silo => ({ from: answering(silo.name), to: merging, kind: "merged" })),
+    { from: merging, to: result, kind: merge.contributors > 0 ? "merged" : "idle" },
+  ]);
+}
+
+/** @param {Silo} silo */
+function isGone(silo) {
+  return known.get(silo.name)?.goneAt !== undefined;
+}
+
+/**
+ * @param {Silo} silo
+ * @param {number} peers The connections of all gateways.
+ * @returns {HTMLElement}
+ */
+function siloCard(silo, peers) {
+  const state = isGone(silo) ? "gone" : silo.grains ? "up" : "silent", isUp = state === "up";
+  return make("li", { className: "box silo", "data-silo": silo.name, "data-state": state },
+    make("b", null, silo.name),
+    !isUp && make("span", { className: "note" }, state === "gone" ? "has left the cluster" : "does not answer"),
+    isUp && silo.is_gateway && [
+      make("span", { className: "count" }, silo.peers === undefined ? "peers unknown" : counted(silo.peers, "peer")),
+      bar((silo.peers ?? 0) / Math.max(1, peers)),
+      make("span", { className: "note" }, `${silo.phases === undefined ? "–" : number(Math.round(silo.phases))} phases/s`),
+    ],
+    isUp && make("ul", { className: "grains" }, [...MainGrains, ...SingleGrains].map(kind => grainChip(silo, kind))));
+}
+
+/**
+ * @param {Silo} silo
+ * @param {string} kind
+ */
+function grainChip(silo, kind) {
+  const count = silo.grains?.[kind], isMain = MainGrains.includes(kind);
+  if (!count) return undefined;
+  const hasArrived = !isMain && Date.now() - (known.get(silo.name)?.arrivals.get(kind) ?? 0) < ArrivalShown;
+  return make("li", { className: isMain ? "main" : hasArrived ? "arrived" : undefined, "data-grain": kind },
+    isMain || count > 1 ? `${kind} ${number(count)}` : kind);
+}
+
+/**
+ * @param {Contribution} contribution
+ * @returns {HTMLElement}
+ */
+function senderCard({ name, coherence }) {
+  return make("li", { className: "box sender" },
+    make("b", null, name), bar(coherence), make("span", { className: "note" }, `coherence ${coherence.toFixed(2)}`));
+}
+
+/** @returns {HTMLElement} */
+function mergeCard() {
+  if (merge.coherence === undefined) return make("li", { className: "box note" }, "No phases for the next block yet.");
+  return make("li", { className: "box result" },
+    make("b", null, `for block ${number(merge.working_height)}`),
+    make("span", { className: "count" }, merge.coherence.toFixed(2)),
+    bar(merge.coherence),
+    make("span", { className: "note" }, `coherence of ${counted(merge.contributors, "contributor")}`));
+}
+
+/** @param {number} part From 0 to 1. */
+function bar(part) {
+  const filled = make("i");
+  filled.style.width = `${100 * part}%`;
+  return make("span", { className: "share" }, filled);
+}
+
+/**
+ * @param {number} count
+ * @param {string} noun
+ */
+function counted(count, noun) {
+  return `${number(count)} ${noun}${count === 1 ? "" : "s"}`;
+}
