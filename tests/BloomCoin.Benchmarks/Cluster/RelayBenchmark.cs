@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using BloomCoin.Benchmarks.Sockets;
 using BloomCoin.Chain;
+using BloomCoin.Crowd;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing;
 
@@ -65,7 +66,7 @@ internal static class RelayBenchmark
         var (heardAfter, heldAfter) = (new Latencies(Measured), new Latencies(Measured));
         foreach (var (block, height) in chain.Blocks.Select((block, height) => (block, height)).Skip(1).Take(Warmup + Measured))
         {
-            var frame = PeerSockets.Encode(new BlockMessage(block.Bytes.Span));
+            var frame = LightPeer.Encode(new BlockMessage(block.Bytes.Span));
             heard.Await(block.Hash, others.Count);
             senders[0].Send(frame);
             var (lastHeard, lastHeld) = await heard.Last(Patience);
@@ -122,7 +123,7 @@ internal static class RelayBenchmark
                 _asking.Add(peer);
             }
 
-            peer.Send(PeerSockets.Encode(new GetBlocksMessage(new ItemList<ReadOnlySpan<byte>, HashLayout>(hash.ToArray()))));
+            peer.Send(LightPeer.Encode(new GetBlocksMessage(new ItemList<ReadOnlySpan<byte>, HashLayout>(hash.ToArray()))));
         }
 
         public async Task<(long Heard, long Held)> Last(TimeSpan patience) => await _all.WaitAsync(patience)

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using BloomCoin.Abstractions;
 using BloomCoin.Benchmarks.Sockets;
+using BloomCoin.Crowd;
 using BloomCoin.Gateway.Phases;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing;
@@ -24,7 +25,7 @@ internal static class AcknowledgementBenchmark
         Console.WriteLine("| path | load | p50, ms | p99, ms | maximum, ms | acknowledged/s | relative to the baseline | us of a core each |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|");
         double baseline;
-        using (var bare = new BareServer(PeerSockets.Encode(Answer()), PeerSockets.Phase.Length))
+        using (var bare = new BareServer(LightPeer.Encode(Answer()), PeerSockets.Phase.Length))
         {
             await ShowFull("bare server", bare.Port);
             baseline = await ShowFlatOut("bare server", bare.Port, null, null);

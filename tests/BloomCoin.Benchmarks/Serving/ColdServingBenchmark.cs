@@ -1,6 +1,7 @@
 using System.Globalization;
 using BloomCoin.Benchmarks.Sockets;
 using BloomCoin.Chain;
+using BloomCoin.Crowd;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing;
 
@@ -57,8 +58,8 @@ internal static class ColdServingBenchmark
 
     /// <summary>Encodes the answer of the baseline: the same header 2 000 times, or the blocks.</summary>
     private static byte[] Encoded(Block[] blocks, bool isHeaders) => isHeaders
-        ? PeerSockets.Encode(new HeadersMessage(1, new ItemList<ReadOnlySpan<byte>, HeaderLayout>([.. Enumerable.Repeat(blocks[0].Bytes[..BlockHeader.Length].ToArray(), HeadersMessage.MaxCount).SelectMany(header => header)])))
-        : [.. blocks.SelectMany(block => PeerSockets.Encode(new BlockMessage(block.Bytes.Span)))];
+        ? LightPeer.Encode(new HeadersMessage(1, new ItemList<ReadOnlySpan<byte>, HeaderLayout>([.. Enumerable.Repeat(blocks[0].Bytes[..BlockHeader.Length].ToArray(), HeadersMessage.MaxCount).SelectMany(header => header)])))
+        : [.. blocks.SelectMany(block => LightPeer.Encode(new BlockMessage(block.Bytes.Span)))];
 
     private static void Print(string what, string store, int peers, string way, ReadingPeers.Figures figures, ReadingPeers.Figures least) =>
         Console.WriteLine(string.Create(CultureInfo.InvariantCulture,

@@ -1,4 +1,5 @@
 using BloomCoin.Benchmarks.Sockets;
+using BloomCoin.Crowd;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Benchmarks.Serving;
@@ -10,10 +11,10 @@ internal sealed record Questions(IReadOnlyList<byte[]> Frames, int Items)
     public int Length => Frames[0].Length;
 
     public static Questions OfHeaders(int from, int to) => new(
-        [.. Starts(from, to, HeadersMessage.MaxCount).Select(start => PeerSockets.Encode(new GetHeadersMessage((uint)start, HeadersMessage.MaxCount)))], HeadersMessage.MaxCount);
+        [.. Starts(from, to, HeadersMessage.MaxCount).Select(start => LightPeer.Encode(new GetHeadersMessage((uint)start, HeadersMessage.MaxCount)))], HeadersMessage.MaxCount);
 
     public static Questions OfBlocks(BenchChain chain, int from, int to) => new(
-        [.. Starts(from, to, GetBlocksMessage.MaxCount).Select(start => PeerSockets.Encode(new GetBlocksMessage(new ItemList<ReadOnlySpan<byte>, HashLayout>(
+        [.. Starts(from, to, GetBlocksMessage.MaxCount).Select(start => LightPeer.Encode(new GetBlocksMessage(new ItemList<ReadOnlySpan<byte>, HashLayout>(
             [.. Enumerable.Range(start, GetBlocksMessage.MaxCount).SelectMany(height => chain.Blocks[height].Hash.ToArray())]))))], GetBlocksMessage.MaxCount);
 
     /// <summary>Returns the first height of each request that gets a full answer.</summary>

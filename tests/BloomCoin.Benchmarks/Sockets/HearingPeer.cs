@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Net.Sockets;
+using BloomCoin.Crowd;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Benchmarks.Sockets;
@@ -62,7 +63,7 @@ internal sealed class HearingPeer : IDisposable
         while (FrameReader.TryRead(received[taken..], out var frame, out _) == FrameStatus.Complete)
         {
             taken += frame.Length;
-            if (frame.Type == MessageType.Ping) Send(PeerSockets.Encode(new PongMessage(PingMessage.TryRead(frame.Payload, out var ping, out _) ? ping.Nonce : 0)));
+            if (frame.Type == MessageType.Ping) Send(LightPeer.Encode(new PongMessage(PingMessage.TryRead(frame.Payload, out var ping, out _) ? ping.Nonce : 0)));
             else _heard(this, frame, at);
         }
 

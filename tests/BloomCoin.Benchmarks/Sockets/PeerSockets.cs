@@ -1,11 +1,9 @@
-using System.Buffers;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using BloomCoin.Peering.Protocol;
-using BloomCoin.Phases;
 using BloomCoin.Testing.Peers;
+using static BloomCoin.Crowd.LightPeer;
 
 namespace BloomCoin.Benchmarks.Sockets;
 
@@ -18,7 +16,7 @@ internal static class PeerSockets
     private const int AtOnce = 64;
 
     /// <summary>The frame of a PHASE with a valid claim: 151 bytes.</summary>
-    public static byte[] Phase { get; } = PhaseAt(1);
+    public static byte[] Phase { get; } = PhaseAt(height: 1, seed: 1);
 
     /// <summary>The frames of VERSION and VERACK.</summary>
     public static byte[] Greeting { get; } = [.. Encode(Version()), .. Encode(default(VerackMessage))];
@@ -82,10 +80,6 @@ internal static class PeerSockets
         return sockets;
     }
 
-    /// <summary>Returns an address of this machine for each peer, because a node has budgets and scores for each address. Each /16 network has one peer in 200.</summary>
-    public static IPAddress AddressOf(int peer) =>
-        new([127, (byte)(1 + (peer % 200)), (byte)(peer / 200 % 250), (byte)(1 + (peer / 50_000))]);
-
     private static async Task Greet(Stream stream)
     {
         await stream.WriteAsync(Encode(Version()));
@@ -122,22 +116,4 @@ internal static class PeerSockets
         UserAgent = "/bench:1/"u8,
         StartHeight = 0,
     };
-
-    /// <summary>Returns the frame of a valid PHASE for a height.</summary>
-    public static byte[] PhaseAt(uint height)
-    {
-        var random = new Random(1);
-        Span<ushort> phases = stackalloc ushort[Oscillators.Count];
-        foreach (ref var phase in phases) phase = (ushort)random.Next(20_000);
-        return Encode(new PhaseMessage(height, (float)OrderParameter.Of(phases).R, MemoryMarshal.AsBytes(phases)));
-    }
-
-    /// <summary>Encodes a message as a frame.</summary>
-    public static byte[] Encode<TMessage>(scoped TMessage message)
-        where TMessage : IMessage, allows ref struct
-    {
-        var output = new ArrayBufferWriter<byte>();
-        FrameWriter.Write(output, message);
-        return output.WrittenSpan.ToArray();
-    }
 }

@@ -1,0 +1,134 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
+using BloomCoin.Peering.Protocol;
+using BloomCoin.Phases;
+
+namespace BloomCoin.Crowd;
+
+/// <summary>
+/// A stranger without a chain, at a loopback address of its own. It follows the announced height, sends a valid PHASE every 10 s, and makes
+/// a new connection every 10 minutes, and whenever it loses one.
+/// </summary>
+/// <param name="number">Determines its address and its phases.</param>
+/// <param name="choosePort">Returns the port on 127.0.0.1 for the next connection.</param>
+internal class LightPeer(int number, Func<int> choosePort)
+{
+    private static readonly TimeSpan PhaseEvery = TimeSpan.FromSeconds(10), Lifetime = TimeSpan.FromMinutes(10);
+
+    private static readonly TimeSpan Redial = TimeSpan.FromSeconds(1);
+
+    private static readonly byte[] Verack = Encode(default(VerackMessage));
+
+    /// <summary>The port of the gateway with which its handshake is complete; null while it has none.</summary>
+    public int? Port { get; private set; }
+
+    /// <summary>The highest height that it has heard of.</summary>
+    protected uint Height { get; set; }
+
+    /// <summary>
+    /// Returns an address of this machine for each peer, because a node has budgets and scores for each address. Each /16 network has one
+    /// peer in 200.
+    /// </summary>
+    public static IPAddress AddressOf(int peer) =>
+        new([127, (byte)(1 + (peer % 200)), (byte)(peer / 200 % 250), (byte)(1 + (peer / 50_000))]);
+
+    /// <summary>Returns the frame of a valid PHASE. The seed determines its phases.</summary>
+    public static byte[] PhaseAt(uint height, int seed)
+    {
+        var random = new Random(seed);
+        Span<ushort> phases = stackalloc ushort[Oscillators.Count];
+        foreach (ref var phase in phases) phase = (ushort)random.Next(20_000);
+        return Encode(new PhaseMessage(height, (float)OrderParameter.Of(phases).R, MemoryMarshal.AsBytes(phases)));
+    }
+
+    /// <summary>Encodes a message as a frame.</summary>
+    public static byte[] Encode<TMessage>(scoped TMessage message)
+        where TMessage : IMessage, allows ref struct
+    {
+        var output = new ArrayBufferWriter<byte>();
+        FrameWriter.Write(output, message);
+        return output.WrittenSpan.ToArray();
+    }
+
+    public async Task Run(CancellationToken end)
+    {
+        var lifetime = Lifetime * new Random(number).NextDouble();   // so that connections end evenly from the start
+        for (; !end.IsCancellationRequested; lifetime = Lifetime)
+        {
+            using var timeout = new CancellationTokenSource(lifetime, TimeProvider.System);
+            using var connection = CancellationTokenSource.CreateLinkedTokenSource(end, timeout.Token);
+            await Hold(choosePort(), connection).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Port = null;
+            await Task.Delay(Redial, TimeProvider.System, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Returns the VERSION that begins a connection. It names no network, so every node accepts it.</summary>
+    protected virtual VersionMessage Greet() => new()
+    {
+        Version = VersionMessage.CurrentVersion,
+        Services = NodeServices.Phases,
+        Timestamp = 0,
+        Receiver = default,
+        Sender = default,
+        Nonce = (ulong)number + 1,
+        UserAgent = "/crowd:1/"u8,
+        StartHeight = 0,
+    };
+
+    /// <summary>Handles a message of the gateway. Returns the frame of the answer; null for none.</summary>
+    protected virtual byte[]? AnswerTo(Frame frame)
+    {
+        switch (frame.Type)
+        {
+            case MessageType.Verack:
+                return Verack;
+            case MessageType.Ping:
+                return Encode(new PongMessage(BinaryPrimitives.ReadUInt64LittleEndian(frame.Payload)));
+            case MessageType.GetHeaders when GetHeadersMessage.TryRead(frame.Payload, out var asked, out _):
+                return Encode(new HeadersMessage(asked.StartHeight, default));
+            case MessageType.Headers when HeadersMessage.TryRead(frame.Payload, out var news, out _) && news.Headers.Count > 0:
+                Height = Math.Max(Height, news.StartHeight + (uint)news.Headers.Count - 1);
+                return null;
+            default:
+                return null;
+        }
+    }
+
+    private async Task Hold(int port, CancellationTokenSource connection)
+    {
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        socket.Bind(new IPEndPoint(AddressOf(number), 0));
+        await socket.ConnectAsync(IPAddress.Loopback, port, connection.Token);
+        await socket.SendAsync(Encode(Greet()), connection.Token);
+        await Task.WhenAny(Receive(socket, port, connection.Token), SendPhases(socket, connection.Token));
+        await connection.CancelAsync();
+    }
+
+    private async Task SendPhases(Socket socket, CancellationToken end)
+    {
+        using var timer = new PeriodicTimer(PhaseEvery);
+        while (await timer.WaitForNextTickAsync(end)) await socket.SendAsync(PhaseAt(Height + 1, number), end);
+    }
+
+    /// <summary>Ends with the connection, and at a frame that does not fit into the buffer.</summary>
+    private async Task Receive(Socket socket, int port, CancellationToken end)
+    {
+        var buffer = new byte[16 * 1024];
+        for (var count = 0; await socket.ReceiveAsync(buffer.AsMemory(count), end) is > 0 and var read;)
+        {
+            count += read;
+            while (FrameReader.TryRead(buffer.AsSpan(0, count), out var frame, out _) == FrameStatus.Complete)
+            {
+                if (frame.Type == MessageType.Verack) Port = port;
+                var (length, answer) = (frame.Length, AnswerTo(frame));
+                buffer.AsSpan(length..count).CopyTo(buffer);
+                count -= length;
+                if (answer is not null) await socket.SendAsync(answer, end);
+            }
+        }
+    }
+}
