@@ -5,10 +5,10 @@ using BloomCoin.Node.Tests.Processes;
 
 namespace BloomCoin.Node.Tests.Cluster;
 
-/// <summary>The cluster that <c>./dev cluster</c> starts: PostgreSQL, compute-1, compute-2, gateway-1 and gateway-2.</summary>
+/// <summary>The cluster that <c>./dev cluster</c> starts: PostgreSQL, two compute silos, two gateways and, by default, two other nodes.</summary>
 internal sealed class LocalCluster : IAsyncDisposable
 {
-    private const int Ports = 19;
+    private const int Ports = 51;
 
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-local-");
     private readonly int _port = FreePorts();
@@ -36,11 +36,16 @@ internal sealed class LocalCluster : IAsyncDisposable
         }
     }
 
+    public string Folder => _folder.FullName;
+
+    /// <summary>The process of the script.</summary>
+    public ChildProcess Script => _script;
+
     /// <summary>Returns the HTTP address of a silo.</summary>
     public string HttpAddress(string silo) => Columns(silo)[3];
 
     /// <summary>Returns the address of PostgreSQL.</summary>
-    public string DatabaseAddress => Columns("postgres")[^1];
+    public string DatabaseAddress => Columns("postgres")[4];
 
     /// <summary>The address that opens the dashboard.</summary>
     public Uri DashboardLogin => new(Columns("Logs,")[^1]);
@@ -52,6 +57,18 @@ internal sealed class LocalCluster : IAsyncDisposable
         Assert.Equal(0, await script.Exit());
         return script.Output;
     }
+
+    /// <summary>Runs a command that must fail, and returns its message.</summary>
+    public async Task<string> Refuse(params string[] command)
+    {
+        await using var script = Launch(command);
+        Assert.Equal(1, await script.Exit());
+        return Assert.Single(script.Errors);
+    }
+
+    /// <summary>Returns the command lines of the processes that use a folder.</summary>
+    public static List<string> ProcessesIn(string folder) =>
+        [.. Directory.GetDirectories("/proc").Select(CommandLineOf).Where(line => line.Contains(folder, StringComparison.Ordinal))];
 
     /// <summary>Sends Ctrl+C and waits until all processes have ended.</summary>
     /// <returns>The exit code.</returns>
@@ -68,8 +85,20 @@ internal sealed class LocalCluster : IAsyncDisposable
         _folder.Delete(recursive: true);
     }
 
+    private static string CommandLineOf(string process)
+    {
+        try
+        {
+            return File.ReadAllText(Path.Combine(process, "cmdline"));
+        }
+        catch (IOException)
+        {
+            return "";   // it has ended, or the folder is not that of a process
+        }
+    }
+
     private string[] Columns(string name) =>
-        _script.Output.First(line => line.StartsWith(name + " ", StringComparison.Ordinal)).Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        _script.Output.Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)).First(words => words is [_, _, _, _, ..] && words[0] == name);
 
     private ChildProcess Launch(string[] arguments) => ChildProcess.StartCommand(
         "cluster",
