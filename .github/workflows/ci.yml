@@ -4,6 +4,8 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 5 * * 1"   # advisories appear without a commit
 
 permissions:
   contents: read
@@ -29,3 +31,16 @@ jobs:
         run: |
           sudo git config --system --add safe.directory "$PWD"
           sudo env CI=true "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" bash .ci/run
+
+  # A job of its own, so that an advisory hides no result of the tests.
+  audit:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      - run: ./dev audit
