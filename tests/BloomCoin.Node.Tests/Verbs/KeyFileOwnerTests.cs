@@ -27,13 +27,19 @@ public sealed class KeyFileOwnerTests : IDisposable
         await Command("chmod", mode, file);
         await Command("chmod", "755", _folder.FullName);
 
+        // The clone may be in a home folder that other users cannot enter.
+        await Command("cp", "--recursive", "--no-preserve=mode", Path.Combine(AppContext.BaseDirectory, "cli"), _folder.FullName);
+        await Command("chmod", "--recursive", "a+rX", Path.Combine(_folder.FullName, "cli"));
+
         using var nobody = new ClosedPort();
         await using var pay = ChildProcess.Start(
-            "cli/bloom", ["--node", $"{nobody}", "pay", file, "712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b", "1"],
+            Path.Combine(_folder.FullName, "cli", "bloom"),
+            ["--node", $"{nobody}", "pay", file, "712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b", "1"],
             under: ["setpriv", $"--reuid={User}", $"--regid={User}", "--clear-groups"]);
 
         // With an accepted key, the command fails later, when it connects.
-        Assert.Equal(isAccepted, !(await pay.ExitAndLines()).Lines.Contains("others may read or write it", StringComparison.Ordinal));
+        var (_, lines) = await pay.ExitAndLines();
+        Assert.Contains(isAccepted ? $"{nobody}" : "others may read or write it", lines, StringComparison.Ordinal);
     }
 
     [Fact]   // after chmod 600 the service could not read its key
