@@ -43,7 +43,7 @@ public sealed partial class CommandTests : IDisposable
             case ["./dev", var verb, ..]:
                 Assert.Contains($"\n./dev {verb}", File.ReadAllText(RepositoryFile.Path("dev")), StringComparison.Ordinal);
                 break;
-            case ["dotnet", "run", "--project", var project, ..]:
+            case ["dotnet", "run", "--project", var project, ..] when !project.StartsWith("../", StringComparison.Ordinal):   // the reader's
                 Assert.True(Directory.Exists(RepositoryFile.Path(project)), $"{page}: there is no {project}");
                 break;
         }
