@@ -1,5 +1,6 @@
 using System.Data.Common;
 using BloomCoin.Chain;
+using BloomCoin.Keys;
 using Microsoft.Data.Sqlite;
 using Npgsql;
 
@@ -265,8 +266,7 @@ internal sealed class DataDirectoryLock : IDisposable
         try
         {
             Directory.CreateDirectory(directory);
-            return new DataDirectoryLock(new FileStream(
-                Path.Combine(directory, FileName), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None));
+            return new DataDirectoryLock(DurableFile.OpenLocked(Path.Combine(directory, FileName), FileMode.OpenOrCreate));
         }
         catch (IOException e) when (e.HResult is LinuxInUse or MacInUse or WindowsInUse)
         {

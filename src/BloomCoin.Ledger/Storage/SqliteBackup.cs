@@ -1,4 +1,5 @@
 using System.Globalization;
+using BloomCoin.Keys;
 using Microsoft.Data.Sqlite;
 
 namespace BloomCoin.Ledger.Storage;
@@ -71,10 +72,11 @@ public static class SqliteBackup
         var (file, copy) = (Path.Combine(directory, ChainStorage.ChainFile), Path.Combine(directory, CopyFile));
         try
         {
-            await using (var target = CreatePrivate(copy))
+            File.Delete(copy);   // one that a crash has left would keep its mode
+            await using (var target = DurableFile.OpenLocked(copy, FileMode.CreateNew))
             {
                 await write(target);
-                target.Flush(flushToDisk: true);
+                DurableFile.Flush(target);
                 if (!IsSqlite(target)) throw new InvalidDataException("it has no database of SQLite; deploy/postgresql/restore restores those of PostgreSQL");
             }
 
@@ -82,21 +84,13 @@ public static class SqliteBackup
             SetAside(Path.Combine(directory, ChainStorage.MempoolFile));
             var former = SetAside(file);
             File.Move(copy, file);
+            DurableFile.FlushName(file);
             return File.Exists(former) ? former : null;
         }
         finally
         {
             File.Delete(copy);
         }
-    }
-
-    /// <summary>Creates a file that only its owner can read, like the backup, whatever the umask of the operator's shell.</summary>
-    private static FileStream CreatePrivate(string file)
-    {
-        File.Delete(file);   // an existing file would keep its mode
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.None };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        return new FileStream(file, options);
     }
 
     private static void MarkRestored(string file)

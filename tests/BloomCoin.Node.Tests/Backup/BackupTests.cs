@@ -91,6 +91,22 @@ public sealed class BackupTests(PostgreSqlServer server) : IDisposable
         Assert.Equal([chain, former], Directory.GetFiles(store.Directory, "chain.*").Order(StringComparer.Ordinal));
     }
 
+    [Theory, InlineData("fsync", "EIO", "", "has not stored its name"), InlineData("flock", "ENOLCK", "node.lock", "cannot be locked")]
+    public async Task A_restore_reports_a_disk_that_fails(string call, string error, string file, string said)
+    {
+        if (!File.Exists("/usr/bin/strace")) Assert.Skip(MissingTool.SkipReason("strace is not installed"));
+        using var store = NodeStore.Sqlite();
+        await using (var node = await HostedNode.Start(new NodeSettings(store)))
+            Assert.Equal(0, (await Bloom.Run(node, "backup", DumpFile)).Code);
+
+        await using var restore = ChildProcess.Start(
+            "BloomCoin.Node", ["--restore", DumpFile, "--Bloom:Network=mainnet", .. store.Arguments],
+            under: ["strace", "-fo", "/dev/null", "-P", Path.Combine(store.Directory, file), $"--inject={call}:error={error}"]);
+
+        Assert.Equal(2, await restore.Exit());
+        Assert.Contains(said, restore.Errors.Last(), StringComparison.Ordinal);
+    }
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     /// <summary>Restores a backup for a network, and returns what the program has printed.</summary>
