@@ -124,7 +124,7 @@ public sealed partial class AzureOverlayTests
     private static IEnumerable<string> Section(string title) =>
         Readme.Split('\n').SkipWhile(line => line != title).Skip(1).TakeWhile(line => !line.StartsWith("##", StringComparison.Ordinal));
 
-    [GeneratedRegex(@"^\| `(?<name>\w+)` \|", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"(^\||,) `(?<name>\w+)`(?=,| \|)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
     private static partial Regex Row();
 
     [GeneratedRegex(@"(?<name>[a-z-]+)=(?<file>[a-z]+\.(crt|key))", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]

@@ -13,9 +13,13 @@ internal sealed class Manifests
     {
         _all = [.. Documents(yaml).Select(StrictYaml.Read)];
         Workloads = [.. _all.Select(Workload.Of).OfType<Workload>()];
+        Jobs = [.. Of<V1CronJob>().Select(job => new Workload(job.Kind, job.Metadata.Name, 1, new(), job.Spec.JobTemplate.Spec.Template))];
     }
 
     public IReadOnlyList<Workload> Workloads { get; }
+
+    /// <summary>The CronJobs, whose pods run only on request.</summary>
+    public IReadOnlyList<Workload> Jobs { get; }
 
     public IEnumerable<Workload> Silos => Workloads.Where(workload => workload.IsSilo);
 
@@ -31,10 +35,11 @@ internal sealed class Manifests
     public Workload WorkloadNamed(string name) => Workloads.Single(workload => workload.Name == name);
 
     /// <summary>Returns the workloads whose pods a selector matches.</summary>
-    public IReadOnlyList<Workload> Selected(V1LabelSelector selector) => [.. Workloads.Where(workload => selector.Matches(workload.Labels))];
+    public IReadOnlyList<Workload> Selected(V1LabelSelector selector) =>
+        [.. Workloads.Concat(Jobs).Where(workload => selector.Matches(workload.Labels))];
 }
 
-/// <summary>A Deployment or StatefulSet.</summary>
+/// <summary>A Deployment, StatefulSet or CronJob.</summary>
 /// <param name="Replicas">Null if an autoscaler sets the number of pods.</param>
 internal sealed record Workload(string Kind, string Name, int? Replicas, V1LabelSelector Selector, V1PodTemplateSpec Template)
 {

@@ -14,7 +14,13 @@ public sealed class PageTests
 {
     private const string Aks = "deploy/kubernetes/overlays/aks";
 
-    public static TheoryData<string> Commands => [.. GuidePage.Kubernetes.Commands];
+    public static TheoryData<string> Commands =>
+    [
+        .. GuidePage.Kubernetes.Commands.Union(
+            GuidePage.Azure.Commands.Where(command => command.Split(' ') is ["kubectl", "apply", ..]
+                or ["kubectl", "--namespace", _, not ("get" or "patch"), ..]),
+            StringComparer.Ordinal),
+    ];
 
     private static Manifests Local => Overlay.Local.Manifests;
 
@@ -45,6 +51,18 @@ public sealed class PageTests
             case ["kubectl", "apply", "-f", var file]:
                 Assert.IsType<V1Pod>(StrictYaml.Read(File.ReadAllText(RepositoryFile.Path(file))));
                 break;
+            case ["kubectl", "--namespace", _, "create", "job", _, "--from", var template]:
+                Assert.Contains(Local.Jobs, job => $"{job}".Equals(template, StringComparison.OrdinalIgnoreCase));
+                break;
+            case ["kubectl", "--namespace", _, "wait" or "logs" or "exec", ['j', 'o', 'b', '/', .. var job], ..]:
+                AssertCreated(job);   // JobRehearsalTests runs what follows exec
+                break;
+            case ["kubectl", "--namespace", _, "delete", "job", var name]:
+                AssertCreated(name);
+                break;
+            case ["kubectl", "--namespace", _, "delete", "deployment", .. var names, "--cascade=foreground"]:
+                Assert.Equal(Local.Silos.Select(silo => silo.Name), names);
+                break;
             case ["kubectl", "--namespace", var space, "exec", var target, .. var rest]:
                 Assert.Contains(space, Local.Namespaces);
                 if (target != "client") Assert.Equal(Local.WorkloadNamed(target.Split('/')[1]).Silo.Name, rest[Array.IndexOf(rest, "--container") + 1]);
@@ -68,6 +86,21 @@ public sealed class PageTests
     }
 
     [Fact]
+    public void Both_pages_lead_to_the_dashboard_with_its_password_and_to_a_client_application()
+    {
+        var silo = new PodEnvironment(Local, "pod", "10.0.0.1", new Dictionary<string, string>()).Variables(Local.Silos.First().Silo);
+        Assert.Contains($"the password: `{silo["Bloom__Http__Token"]}`", GuidePage.Kubernetes.Text.ReplaceLineEndings(" "));
+        var secret = Overlay.Aks.Manifests.Silos.First().Silo.Env.Single(variable => variable.Name == "Bloom__Http__Token");
+        Assert.Contains($"show --vault-name \"$(out keyVaultName)\" --name {secret.ValueFrom.SecretKeyRef.Key} ", GuidePage.Azure.Text);
+        Assert.All([GuidePage.Kubernetes, GuidePage.Azure], page =>
+        {
+            Assert.Contains("<http://127.0.0.1:8080/dashboard>", page.Text);
+            Assert.Contains("kubectl --namespace bloomcoin port-forward service/http 8080:80", page.Commands);
+            Assert.Contains(page.Commands, command => command.Contains("apply -f deploy/kubernetes/client/", StringComparison.Ordinal));
+        });
+    }
+
+    [Fact]
     public void An_organisation_without_a_key_joins_with_the_edits_on_the_page()
     {
         using var copy = Overlay.CopyWithNetworks();
@@ -81,8 +114,10 @@ public sealed class PageTests
         var rendered = Overlay.Render(copy.Path(Aks));
 
         Assert.Empty(MistakeTests.Findings(rendered));
-        Assert.DoesNotContain("sealer", rendered.Replace("\"sealers\"", "", StringComparison.Ordinal), StringComparison.Ordinal);
+        Assert.DoesNotMatch("[-/]sealer|sealer[-.]key|name: sealer|Bloom__Mining", rendered);
     }
+
+    private static void AssertCreated(string job) => Assert.Contains($" create job {job} --from ", GuidePage.Kubernetes.Text);
 
     private static IEnumerable<string> Parse(IEnumerable<string> arguments)
     {

@@ -22,7 +22,7 @@ internal static class SilentMistakes
     /// <summary>Returns one line for each mistake: the object and what is wrong.</summary>
     public static IEnumerable<string> In(Manifests manifests) =>
     [
-        .. manifests.Workloads.SelectMany(Pods),
+        .. manifests.Workloads.Concat(manifests.Jobs).SelectMany(Pods),
         .. manifests.Workloads.SelectMany(workload => Scaling(workload, manifests)),
         .. manifests.Of<V1Service>().SelectMany(service => Service(service, manifests)),
         .. manifests.Of<ServiceMonitor>().SelectMany(monitor => Monitor(monitor, manifests)),

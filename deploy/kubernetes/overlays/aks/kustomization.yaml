@@ -13,6 +13,7 @@ resources:
 components:
   - ../../components/tls
   - ../../components/sealer
+  - ../../components/jobs
 configMapGenerator:
   - name: bloomcoin-network
     files:
@@ -22,6 +23,10 @@ patches:
     target:
       kind: Deployment
       labelSelector: app.kubernetes.io/component in (compute, gateway)
+  - path: job.yaml
+    target:
+      kind: CronJob
+      labelSelector: app.kubernetes.io/component=job
   - path: compute.yaml
   - path: gateway.yaml
   - path: peers.yaml

@@ -1,4 +1,4 @@
-# Only silos may connect to the database and to an OpenTelemetry collector in the cluster (Bloom:Telemetry:Otlp).
+# Only silos and jobs may connect to the database and to an OpenTelemetry collector in the cluster (Bloom:Telemetry:Otlp).
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -8,7 +8,7 @@ spec:
     matchExpressions:
       - key: app.kubernetes.io/component
         operator: In
-        values: [compute, gateway]
+        values: [compute, gateway, job]
   policyTypes: [Egress]
   egress:
     - to:

@@ -12,7 +12,7 @@ data:
   keyVaultName: example-vault
   siloClientId: 00000000-0000-0000-0000-000000000001
   kedaClientId: 00000000-0000-0000-0000-000000000002
-  prometheusEndpoint: https://example.westeurope.prometheus.monitor.azure.com
+  prometheusEndpoint: https://example.swedencentral.prometheus.monitor.azure.com
   resourceGroup: bloomcoin
   peerAddressName: bloomcoin-peers
   # The public address and port at which peers connect.

@@ -9,6 +9,7 @@ resources:
   - network-policies.yaml
 components:
   - ../../components/sealer
+  - ../../components/jobs
 configMapGenerator:
   - name: bloomcoin-network
     files:

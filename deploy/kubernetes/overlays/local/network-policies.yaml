@@ -1,4 +1,4 @@
-# Only silos may connect to the database.
+# Only silos and jobs may connect to the database.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -14,7 +14,7 @@ spec:
             matchExpressions:
               - key: app.kubernetes.io/component
                 operator: In
-                values: [compute, gateway]
+                values: [compute, gateway, job]
       ports:
         - port: postgres
 ---
@@ -27,7 +27,7 @@ spec:
     matchExpressions:
       - key: app.kubernetes.io/component
         operator: In
-        values: [compute, gateway]
+        values: [compute, gateway, job]
   policyTypes: [Egress]
   egress:
     - to:

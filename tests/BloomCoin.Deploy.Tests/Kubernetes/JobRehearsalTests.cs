@@ -1,0 +1,184 @@
+using BloomCoin.Chain;
+using BloomCoin.Ledger.Blocks;
+using BloomCoin.Ledger.Storage;
+using BloomCoin.Testing;
+using BloomCoin.Testing.Processes;
+using Npgsql;
+
+namespace BloomCoin.Deploy.Tests.Kubernetes;
+
+/// <summary>
+/// Runs the commands of the jobs in overlays/aks as processes on PostgreSQL, with the variables and files of their pods. The login is no
+/// superuser, and the database has the layout of version 0.2.0.
+/// </summary>
+public sealed class JobRehearsalTests : IAsyncLifetime
+{
+    private readonly PostgreSqlServer _server = PostgreSqlServer.Own();
+    private readonly RepositoryCopy _pod = new();
+    private string _database = "", _maintenance = "";
+
+    private static Manifests Manifests => Overlay.Aks.Manifests;
+
+    private PodEnvironment Environment =>
+        new(Manifests, "job", "10.0.0.1", new Dictionary<string, string>
+        {
+            ["postgres-connection-string"] = _database,
+            ["dashboard-token"] = "",
+        });
+
+    private string[] Backups => [.. Directory.GetFiles(_pod.Path("backups")).Order(StringComparer.Ordinal)];
+
+    public async ValueTask InitializeAsync()
+    {
+        _maintenance = await _server.CreateDatabase();
+        _database = new NpgsqlConnectionStringBuilder(_maintenance) { Database = "shop", Username = "silo", Password = "a;b" }.ToString();
+        await _server.Make(_database);
+        await Sql("ALTER ROLE silo CREATEDB", _maintenance);
+        foreach (var job in Manifests.Jobs)
+            foreach (var (path, text) in Environment.Files(job, job.Pod.Containers.Single())) _pod.Write(path[1..], text);
+        Directory.CreateDirectory(_pod.Path("backups"));
+        var mode = Manifests.Jobs[0].Pod.Volumes.Single(volume => volume.Name == "scripts").ConfigMap.DefaultMode;
+        GuidePage.Run("chmod", [Convert.ToString(mode!.Value, 8), .. Directory.GetFiles(_pod.Path("scripts"))]);
+
+        await Plant(NetworkName.Read(_pod.Path("network/network.json")).Parameters!);
+        await Sql("CREATE TABLE note AS SELECT 'before' AS text");
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _server.DisposeAsync();
+        _pod.Dispose();
+    }
+
+    [Fact]
+    public async Task A_backup_is_made_beside_silos_and_restored_without_them_and_the_former_database_stays()
+    {
+        Assert.Contains("has no backup", await Fail("restore"));
+        await using (var silo = await ChainStorage.OpenPostgreSql(_database))
+        {
+            await Succeed("backup");
+            await Sql("UPDATE note SET text = 'after'");
+            Assert.Contains("stop all silos first", await Fail("restore"));
+        }
+
+        var lines = await Succeed("restore");
+
+        Assert.Equal("before", await Sql("SELECT text FROM note"));
+        Assert.Equal("after", await Sql("SELECT text FROM note", $"{_database};Database={lines.Split(' ')[^1]}"));
+        await using var again = await ChainStorage.OpenPostgreSql(_database);
+        Assert.True((await again.Votes.ReadState()).IsRestored);
+    }
+
+    [Fact]
+    public async Task A_damaged_or_foreign_backup_changes_nothing_and_a_lost_database_is_restored()
+    {
+        await Succeed("backup");
+        var whole = await File.ReadAllBytesAsync(Backups[0]);
+        await File.WriteAllBytesAsync(Backups[0], [.. whole[..900], (byte)~whole[900], .. whole[901..]]);
+        Assert.Contains("is damaged", await Fail("restore"));
+        await File.WriteAllBytesAsync(Backups[0], whole);
+
+        await Sql("DROP DATABASE shop WITH (FORCE)", _maintenance);
+        await Sql("CREATE DATABASE shop OWNER silo", _maintenance);
+        await Plant(ChainParameters.Mainnet);
+        await AwaitNoSession();
+        Assert.Contains("belongs to another network", await Fail("restore"));
+        Assert.Equal("shop", await Sql("SELECT string_agg(datname, ' ') FROM pg_database WHERE datname LIKE 'shop%'"));
+
+        await Sql("DROP DATABASE shop WITH (FORCE)", _maintenance);
+        await Succeed("restore");
+        Assert.Equal("before", await Sql("SELECT text FROM note"));
+    }
+
+    [Fact]
+    public async Task The_newest_seven_backups_and_other_files_stay()
+    {
+        string[] old = [.. Enumerable.Range(1, 7).Select(day => $"2020010{day}T003000Z.dump")];
+        foreach (var file in old.Append("mine.dump").Append("20200108T003000Z.dump.partial")) _pod.Write($"backups/{file}", "");
+
+        var lines = await Succeed("backup");
+
+        Assert.Equal([.. old[1..], "mine.dump"], Backups.Where(file => !lines.Contains(file)).Select(Path.GetFileName));
+    }
+
+    [Fact]
+    public async Task A_database_that_has_lost_blocks_displaces_no_backup()
+    {
+        await Sql("UPDATE tip SET height = 70");
+        await Succeed("backup");
+        await Sql("UPDATE tip SET height = 0");
+
+        Assert.Contains("has the chain up to height 70, and the database only up to height 0", await Fail("backup"));
+        var (good, server) = (Assert.Single(Backups), new NpgsqlConnectionStringBuilder(_database));
+        var (code, lines) = await Run("console", _pod.Path("scripts/backup"), $"postgresql://silo@{server.Host}:{server.Port}/shop", good);
+
+        Assert.Equal(1, code);
+        Assert.EndsWith("so the file was kept", lines);
+        Assert.Contains(" height=70 ", await File.ReadAllTextAsync(Assert.Single(Backups)));
+    }
+
+    [Fact]
+    public async Task The_database_is_compacted()
+    {
+        Assert.Equal("the database is compact", await Succeed("compact"));
+        Assert.Equal(true, await Sql("SELECT to_regclass('maker') IS NOT NULL"));
+    }
+
+    [Fact]
+    public async Task The_command_of_the_azure_page_marks_a_server_other_than_that_of_the_silos()
+    {
+        var (real, host) = (_database, new NpgsqlConnectionStringBuilder(_database).Host!);
+        var command = GuidePage.Azure.Commands.Single(command => command.Contains(" exec job/console -- ")).Split(" -- /")[1];
+        _database += ";Host=/nowhere";
+
+        var (code, lines) = await Run("console", "sh", "-c", _pod.Path(command).Replace("NEW.postgres.database.azure.com", host));
+
+        Assert.True(code == 0, lines);
+        await using var silo = await ChainStorage.OpenPostgreSql(real);
+        Assert.True((await silo.Votes.ReadState()).IsRestored);
+    }
+
+    private async Task Plant(ChainParameters network)
+    {
+        await using var storage = await ChainStorage.OpenPostgreSql(_database, null, null, Compaction.Never, default);
+        await GenesisBlock.Plant(storage.Chain, network, default);
+    }
+
+    private Task AwaitNoSession() => Eventually.True("the server has ended the closed sessions", async () =>
+        await Sql("SELECT count(*) FROM pg_stat_activity WHERE usename = 'silo'", _maintenance) is 0L);
+
+    private async Task<string> Succeed(string job)
+    {
+        if (job != "backup") await AwaitNoSession();
+        var (code, lines) = await Run(job);
+        Assert.True(code == 0, lines);
+        return lines;
+    }
+
+    private async Task<string> Fail(string job)
+    {
+        var (code, lines) = await Run(job);
+        Assert.True(code == 1, lines);
+        return lines;
+    }
+
+    /// <summary>Runs the command of a job, or another one in its container. A folder takes the place of the pod's file system.</summary>
+    private async Task<(int Code, string Lines)> Run(string job, params string[] other)
+    {
+        var container = Manifests.Jobs.Single(one => one.Name == job).Pod.Containers.Single();
+        var variables = Environment.Variables(container).Select(variable => (variable.Key, InPod(variable.Value)));
+        await using var process = container.Command is { } command
+            ? ChildProcess.StartCommand(job, other is [] ? [.. command.Select(InPod)] : other, environment: variables)
+            : ChildProcess.Start("BloomCoin.Node", container.Args, environment: variables);
+        return await process.ExitAndLines();
+
+        string InPod(string value) => value.StartsWith('/') ? _pod.Path(value[1..]) : value;
+    }
+
+    private async Task<object?> Sql(string sql, string? database = null)
+    {
+        await using var source = NpgsqlDataSource.Create(database ?? _database);
+        await using var command = source.CreateCommand(sql);
+        return await command.ExecuteScalarAsync();
+    }
+}
