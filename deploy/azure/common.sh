@@ -28,7 +28,7 @@ confirm() {
     local answer=
     printf '%s Type %s to go on: ' "$1" "$2" >&2
     read -r answer || true
-    [ "$answer" = "$2" ] || fail "nothing was changed"
+    [ "$answer" = "$2" ] || fail "nothing was created or deleted"
 }
 
 # has_group GROUP NAME: prints true if the resource group exists, and false if not. Fails if its tag is not that of the cluster NAME.
@@ -37,7 +37,8 @@ has_group() {
     exists="$(az group exists --name "$1" --output json)"
     if [ "$exists" = true ]; then
         tag="$(az group show --name "$1" --query tags.bloomcoin --output tsv)"
-        [ "$tag" = "$2" ] || fail "the resource group $1 was not created by up with the keys on this machine; name another with --group"
+        [[ -n "$2" && "$tag" = "$2" ]] ||
+            fail "the resource group $1 was not created by up with the keys on this machine; name another with --group"
     fi
     printf '%s\n' "$exists"
 }

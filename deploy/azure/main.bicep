@@ -20,6 +20,8 @@ param operator principal
 param operatorAddresses string[]
 
 param clusterTier 'Free' | 'Standard' | 'Premium' = size == 'trial' ? 'Free' : 'Standard'
+
+@description('Keeps the cluster on a minor version, such as 1.34. Without it, AKS also upgrades to later ones.')
 param kubernetesVersion string?
 param systemPool pool = size == 'trial'
   ? { size: 'Standard_D4as_v5', min: 1, max: 3 }
@@ -40,6 +42,9 @@ param postgresTier 'Burstable' | 'GeneralPurpose' | 'MemoryOptimized' = size == 
 param postgresSize string = size == 'trial' ? 'Standard_B2s' : 'Standard_D4ds_v5'
 param postgresStorageGb int = size == 'trial' ? 32 : 256
 param postgresGeoRedundantBackup bool = false
+
+@description('The server that a restore to a point in time has created. It takes the place of the first one.')
+param postgresName string?
 
 @description('The maximum number of database connections of one silo. All silos together must stay below the limit of the database.')
 @minValue(10)
@@ -130,7 +135,7 @@ module registry 'modules/registry.bicep' = {
 
 module postgres 'modules/postgres.bicep' = {
   params: {
-    name: '${name}-${suffix}'
+    name: postgresName ?? '${name}-${suffix}'
     location: location
     login: postgresLogin
     password: postgresPassword
@@ -197,6 +202,7 @@ output siloClientId string = silo.outputs.clientId
 output kedaClientId string = keda.outputs.clientId
 output prometheusEndpoint string = monitoring.outputs.queryEndpoint
 output postgresHost string = postgres.outputs.host
+output postgresName string = postgres.outputs.name
 output addressSpace string = addressSpace
 output peerAddressName string = network.outputs.peerAddressName
 output peerAddress string = network.outputs.peerAddress

@@ -55,7 +55,8 @@ resource cluster 'Microsoft.ContainerService/managedClusters@2026-08-01' = {
       workloadIdentity: { enabled: true }
       imageCleaner: { enabled: true, intervalHours: 168 }
     }
-    autoUpgradeProfile: { upgradeChannel: 'patch', nodeOSUpgradeChannel: 'NodeImage' }
+    // A minor version is supported for about a year. A later deployment of a given version would fail if AKS had left it.
+    autoUpgradeProfile: { upgradeChannel: kubernetesVersion == null ? 'stable' : 'patch', nodeOSUpgradeChannel: 'NodeImage' }
     networkProfile: {
       networkPlugin: 'azure'
       networkPluginMode: 'overlay'

@@ -54,5 +54,6 @@ resource logs 'Microsoft.Insights/diagnosticSettings@2021-05-01-preview' = {
   }
 }
 
+output name string = server.name
 output host string = server.properties.fullyQualifiedDomainName
 output database string = server::database.name

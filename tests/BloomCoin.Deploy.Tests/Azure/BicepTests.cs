@@ -41,7 +41,7 @@ public sealed partial class BicepTests
     {
         var (code, output, errors) = await Bicep.Run(
             "snapshot", Path.Combine(Bicep.Folder, "main.bicepparam"), "--mode", "validate",
-            "--resource-group", "bloomcoin", "--location", "westeurope", "--subscription-id", Guid.Empty.ToString());
+            "--resource-group", "bloomcoin", "--location", "swedencentral", "--subscription-id", Guid.Empty.ToString());
         Assert.True(code == 0, $"{errors}{output}\n{Renewal}");
     }
 
@@ -55,8 +55,15 @@ public sealed partial class BicepTests
         var parameters = Readme.Split('\n').SkipWhile(line => line != "## Parameters").TakeWhile(line => line != "## Scale")
             .Where(line => line.StartsWith("| `", StringComparison.Ordinal)).SelectMany(line => Code().Matches(line.Split('|')[1]));
         Assert.Equal(Names(template, "parameters"), Sorted(parameters));
-        Assert.Equal(Names(template, "outputs"), Sorted(Output().Matches(Readme)).Distinct(StringComparer.Ordinal));
+        var settings = Readme.Split('\n').Where(line => line.EndsWith("| the output of that name |", StringComparison.Ordinal))
+            .SelectMany(line => Code().Matches(line));
+        Assert.Equal(Names(template, "outputs"), Sorted(Output().Matches(Readme).Concat(settings)).Distinct(StringComparer.Ordinal));
     }
+
+    [Fact]
+    public void The_readme_defines_its_function_for_both_ways_to_a_cluster() => Assert.InRange(
+        Readme.IndexOf("\nout() {", StringComparison.Ordinal), 0,
+        Math.Min(Output().Match(Readme).Index, Readme.IndexOf("## Create a cluster step by step", StringComparison.Ordinal)));
 
     private static IEnumerable<string> Names(JsonElement template, string section) =>
         template.GetProperty(section).EnumerateObject().Select(entry => entry.Name).Order(StringComparer.Ordinal);

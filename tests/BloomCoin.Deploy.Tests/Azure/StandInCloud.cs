@@ -9,6 +9,13 @@ internal sealed class StandInCloud : IDisposable
 {
     private static readonly string[] Programs = ["az", "kubectl", "kubelogin", "curl", "docker", "podman", "sleep", "bloom"];
 
+    /// <summary>The calls that neither cost money nor change a resource.</summary>
+    private static readonly string[] Harmless =
+    [
+        "az account ", "az ad ", "curl ", "az group exists", "az group show", "az provider register", "az vm list-",
+        "az postgres flexible-server list",
+    ];
+
     private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("bloom-azure-");
 
     public StandInCloud()
@@ -16,6 +23,8 @@ internal sealed class StandInCloud : IDisposable
         Directory.CreateDirectory(PathOf("bin"));
         var script = RepositoryFile.Path("tests", "BloomCoin.Deploy.Tests", "Azure", "stand-in");
         foreach (var program in Programs) File.CreateSymbolicLink(PathOf($"bin/{program}"), script);
+
+        File.Copy(Path.Combine(Path.GetDirectoryName(script)!, "offers.json"), PathOf("offers.json"));
 
         // Exactly the outputs that the template has.
         var outputs = File.ReadLines(Path.Combine(Bicep.Folder, "main.bicep"))
@@ -74,6 +83,18 @@ internal sealed class StandInCloud : IDisposable
         Assert.True(code == 0, lines);
         return lines;
     }
+
+    /// <summary>Runs a script that must fail with a text, before it has created or changed anything.</summary>
+    public async Task Refuse(string command, string said, string answer = "")
+    {
+        var (code, lines) = await Run(command, answer);
+        Assert.NotEqual(0, code);
+        Assert.True(lines.Contains(said, StringComparison.Ordinal), lines);
+        Assert.All(Calls, call => Assert.Contains(Harmless, start => call.StartsWith(start, StringComparison.Ordinal)));
+    }
+
+    /// <summary>Changes a file of the state with a filter of jq.</summary>
+    public void Change(string file, string filter) => this[file] = GuidePage.Run("jq", [filter, PathOf(file)]);
 
     public void Dispose() => _root.Delete(recursive: true);
 

@@ -10,8 +10,6 @@ namespace BloomCoin.Deploy.Tests.Azure;
 /// <summary>deploy/azure/up and down, against stand-ins that record their calls.</summary>
 public sealed class UpAndDownTests : IDisposable
 {
-    private static readonly string[] Reads = ["az account show", "az ad ", "curl ", "az group exists", "az group show"];
-
     private readonly StandInCloud _cloud = new();
 
     public void Dispose() => _cloud.Dispose();
@@ -46,14 +44,16 @@ public sealed class UpAndDownTests : IDisposable
         var secrets = new HashSet<(string Name, string Text)>();
         for (var run = 0; await _cloud.Run("up --yes") is (not 0, var lines); run++)
         {
-            Assert.True(_cloud.Has("failing") && run < 40, lines);
+            Assert.True(_cloud.Has("failing") && run < 50, lines);
             Assert.Contains("the connection was lost", lines, StringComparison.Ordinal);
-            foreach (var file in (string[])["group", "parameters.json", "vault/silo-crt", "vault/sealer-key", "manifests.yaml"])
+            foreach (var file in (string[])["group", "vault/silo-crt", "vault/sealer-key", "manifests.yaml"])
                 if (_cloud.Has(file)) secrets.Add((file, _cloud[file]));
+            foreach (var name in (string[])["name", "postgresPassword", "dashboardToken"])
+                if (_cloud.Has("parameters.json")) secrets.Add((name, _cloud.Parameter(name)!));
         }
 
         Assert.False(_cloud.Has("failing"), "a run has succeeded although a call failed");
-        Assert.InRange(_cloud["flaky"].Split('\n').Length, 18, 40);
+        Assert.InRange(_cloud["flaky"].Split('\n').Length, 18, 50);
         Assert.Distinct(secrets.Select(secret => secret.Name));
         Assert.Equal(_cloud[Kept("network/network.json")], _cloud["manifests.yaml"]);
         Assert.Equal(_cloud[Kept("network/sealer-1.key")], _cloud["vault/sealer-key"]);
@@ -70,7 +70,7 @@ public sealed class UpAndDownTests : IDisposable
     [InlineData("down --yes", "has created no cluster")]
     public async Task Without_a_yes_or_with_a_wrong_option_nothing_is_created(string command, string said)
     {
-        await AssertRefused(command, said);
+        await _cloud.Refuse(command, said);
         Assert.False(_cloud.Has("home"));
     }
 
@@ -78,15 +78,15 @@ public sealed class UpAndDownTests : IDisposable
     public async Task A_resource_group_that_up_has_not_created_is_neither_changed_nor_deleted()
     {
         _cloud["group"] = "";
-        await AssertRefused("up --yes", "was not created by up");
+        await _cloud.Refuse("up --yes", "was not created by up");
         File.Delete(_cloud.PathOf("group"));
         await _cloud.Succeed("up --yes");
 
         _cloud["group"] = "";
-        await AssertRefused("down --yes", "was not created by up");
+        await _cloud.Refuse("down --yes", "was not created by up");
         _cloud["subscription"] = "second";
-        await AssertRefused("down --yes", "az account set --subscription first");
-        await AssertRefused("up --yes", "az account set --subscription first");
+        await _cloud.Refuse("down --yes", "az account set --subscription first");
+        await _cloud.Refuse("up --yes", "az account set --subscription first");
     }
 
     [Fact]
@@ -97,7 +97,7 @@ public sealed class UpAndDownTests : IDisposable
         Assert.Contains(
             _cloud.Calls, call => call.StartsWith("docker push output-registryLoginServer/bloomcoin:", StringComparison.Ordinal));
         Assert.Contains(_cloud.Calls, call => call.EndsWith("/overlays/aks", StringComparison.Ordinal));
-        await AssertRefused("up --size trial", "cannot change");
+        await _cloud.Refuse("up --size trial", "cannot change");
 
         await _cloud.Succeed("up");
         Assert.DoesNotContain(_cloud.Calls, call => call.Contains("main.bicep", StringComparison.Ordinal));
@@ -107,6 +107,47 @@ public sealed class UpAndDownTests : IDisposable
         await _cloud.Succeed("up --address 198.51.100.0/24");
         Assert.Equal(("production", "512"), (_cloud.Parameter("size"), _cloud.Parameter("postgresStorageGb")));
         Assert.Equal("[\"198.51.100.0/24\"]", _cloud.Parameter("operatorAddresses"));
+    }
+
+    [Fact]
+    public async Task A_disk_that_has_grown_keeps_its_size()
+    {
+        await _cloud.Succeed("up --yes");
+        _cloud.Change("servers.json", ".[0].storage.storageSizeGb = 128");
+        _cloud[Kept("parameters.json")] = """{ "postgresStorageGb": 64 }""";
+
+        await _cloud.Succeed("up");
+
+        Assert.Equal("128", _cloud.Parameter("postgresStorageGb"));
+    }
+
+    [Fact]
+    public async Task A_restored_server_takes_the_place_of_the_first_and_a_wrong_name_creates_no_empty_one()
+    {
+        await _cloud.Succeed("up --yes");
+        var restored = $"{_cloud.Parameter("name")}-restored";
+        _cloud.Change("servers.json", $$""". + [{ name: "{{restored}}", storage: { storageSizeGb: 64 } }]""");
+
+        _cloud[Kept("parameters.json")] = """{ "postgresName": "mistyped" }""";
+        Assert.Contains($"-abcdefghijk23, {restored}", (await _cloud.Run("up")).Lines, StringComparison.Ordinal);
+        Assert.DoesNotContain("mistyped", _cloud["servers.json"], StringComparison.Ordinal);
+
+        _cloud[Kept("parameters.json")] = $$"""{ "postgresName": "{{restored}}" }""";
+        await _cloud.Succeed("up");
+        Assert.Equal((restored, "64"), (_cloud.Parameter("postgresName"), _cloud.Parameter("postgresStorageGb")));
+    }
+
+    [Fact]
+    public async Task A_build_that_fails_for_its_sources_is_not_repeated_with_docker()
+    {
+        _cloud["broken-sources"] = "";
+
+        var (code, lines) = await _cloud.Run("up --yes");
+
+        Assert.Equal(1, code);
+        Assert.Contains("error CS1002", lines, StringComparison.Ordinal);
+        Assert.DoesNotContain("ACR Tasks", lines, StringComparison.Ordinal);
+        Assert.DoesNotContain(_cloud.Calls, call => call.StartsWith("docker", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -128,11 +169,11 @@ public sealed class UpAndDownTests : IDisposable
     {
         await _cloud.Succeed("up --yes");
         var (name, key) = (_cloud.Parameter("name"), _cloud[Kept("network/treasury.key")]);
-        await AssertRefused("down", "nothing was changed", answer: "yes");
+        await _cloud.Refuse("down", "nothing was created or deleted", answer: "yes");
         _cloud["flaky"] = "az account show\naz group exists\naz group show\n";
         Assert.NotEqual(0, (await _cloud.Run("down", answer: "bloomcoin")).Code);
         File.Delete(_cloud.PathOf("flaky"));
-        await AssertRefused("up --yes", "run deploy/azure/down");
+        await _cloud.Refuse("up --yes", "run deploy/azure/down");
 
         await _cloud.Succeed("down");
 
@@ -145,6 +186,8 @@ public sealed class UpAndDownTests : IDisposable
     [Fact]
     public async Task The_parameters_of_a_trial_give_one_small_pool_and_a_database_without_a_standby()
     {
+        Directory.CreateDirectory(_cloud.PathOf(Kept()));
+        _cloud[Kept("parameters.json")] = """{ "postgresName": "restored", "kubernetesVersion": "1.36" }""";
         await _cloud.Succeed("up --yes");
         using var copy = new RepositoryCopy("deploy/azure", "deploy/prometheus");
         var names = JsonElement.Parse(_cloud["parameters.json"]).GetProperty("parameters").EnumerateObject().Select(given => given.Name);
@@ -154,7 +197,7 @@ public sealed class UpAndDownTests : IDisposable
 
         var (code, output, errors) = await Bicep.Run(
             "snapshot", copy.Path("deploy/azure/trial.bicepparam"), "--mode", "overwrite",
-            "--resource-group", "bloomcoin", "--location", "westeurope", "--subscription-id", Guid.Empty.ToString());
+            "--resource-group", "bloomcoin", "--location", "swedencentral", "--subscription-id", Guid.Empty.ToString());
 
         Assert.True(code == 0, errors + output);
         var resources = JsonElement.Parse(await File.ReadAllBytesAsync(copy.Path("deploy/azure/trial.snapshot.json")))
@@ -166,20 +209,16 @@ public sealed class UpAndDownTests : IDisposable
         Assert.Empty(resources["Microsoft.ContainerService/managedClusters/agentPools"]);
         var server = Assert.Single(resources["Microsoft.DBforPostgreSQL/flexibleServers"]);
         Assert.Equal(("\"Burstable\"", "\"Disabled\""), (server.At("sku.tier"), server.At("properties.highAvailability.mode")));
-    }
 
-    private async Task AssertRefused(string command, string said, string answer = "")
-    {
-        var (code, lines) = await _cloud.Run(command, answer);
-        Assert.NotEqual(0, code);
-        Assert.Contains(said, lines, StringComparison.Ordinal);
-        Assert.All(_cloud.Calls, call => Assert.Contains(Reads, read => call.StartsWith(read, StringComparison.Ordinal)));
+        // AKS must not leave a version that the next deployment would ask for again.
+        var cluster = resources["Microsoft.ContainerService/managedClusters"].Single();
+        Assert.Equal(("restored", "\"patch\""), (server.Name(), cluster.At("properties.autoUpgradeProfile.upgradeChannel")));
     }
 
     private void CheckManifests(string yaml)
     {
         Assert.Empty(MistakeTests.Findings(yaml));
-        Assert.All(["example", "00000000-", "203.0.113.", "10.20.0.0", "from-settings"],
+        Assert.All(["example.", "example-", "00000000-", "203.0.113.", "10.20.0.0", "from-settings"],
             text => Assert.DoesNotContain(text, yaml, StringComparison.Ordinal));
         var manifests = new Manifests(yaml);
         Assert.All(manifests.Silos, silo => Assert.Null(silo.Pod.NodeSelector));
