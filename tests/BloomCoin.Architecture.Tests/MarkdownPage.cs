@@ -15,6 +15,7 @@ internal sealed partial class MarkdownPage
     public MarkdownPage(string path)
     {
         Text = File.ReadAllText(Path.Combine(Repository.Root.FullName, path));
+        _anchors.UnionWith(NamedAnchor().Matches(Text).Select(anchor => anchor.Groups["id"].Value));
         var (section, block) = ("", (string?)null);
         foreach (var line in Text.Split('\n'))
         {
@@ -68,6 +69,9 @@ internal sealed partial class MarkdownPage
 
     [GeneratedRegex(@"^#{1,5} (?<title>((?<number>\d+(\.\d+)*)\.? )?.*)$", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Heading();
+
+    [GeneratedRegex("""<a id="(?<id>[^"]+)">""", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex NamedAnchor();
 
     [GeneratedRegex("^([0-9a-f]{2}( |$))+", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex HexBytes();
