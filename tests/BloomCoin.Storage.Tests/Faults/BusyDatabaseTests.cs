@@ -46,7 +46,7 @@ public sealed partial class BusyDatabaseTests(PostgreSqlServer server)
         await using var administrator = new NpgsqlConnection(database);
         await administrator.OpenAsync();
         var login = $"{administrator.Database}_login";
-        var steps = SqlBlock().Matches(await File.ReadAllTextAsync(RepositoryFile.Path("docs", "operations.md")))
+        var steps = SqlBlock().Matches(await File.ReadAllTextAsync(RepositoryFile.Path("docs", "postgresql.md")))
             .Select(block => block.Groups["sql"].Value.Replace("bloomcoin", login, StringComparison.Ordinal)).ToList();
         await Run(administrator, $"CREATE ROLE {login} LOGIN; ALTER DATABASE {administrator.Database} OWNER TO {login}");
         await using (var old = await ChainStorage.OpenPostgreSql(As(login)))
