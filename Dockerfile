@@ -1,5 +1,5 @@
 # The image for silos of all roles, with the bloom client: docker build -t bloomcoin .
-# docs/operations.md explains how to run it, and deploy/verify-image tests it.
+# docs/install.md explains how to run it, and deploy/verify-image tests it.
 # It uses no feature of BuildKit, such as FROM --platform or TARGETARCH, because az acr build has none.
 ARG DOTNET=10.0
 
