@@ -71,7 +71,8 @@ function row(transaction, isOwn) {
   const isRefundable = isOwn && final && sent === 0 && other && !andOthers && payments?.length <= MaxReferences;
   const refunds = isRefundable && leftOf(transaction).map((left, i) => left <= 0
     ? make("span", { className: "note refund" }, "refunded")
-    : refundButton(left === received ? "Refund" : `Refund ${bloom(left)}`, other, payments[i].output, left));
+    : refundButton(left === received ? "Refund" : `Refund ${bloom(left)}`,
+      { payer: other, output: payments[i].output, refunded: payments[i].amount - left }, left));
   return make("tr", null,
     make("td", { className: change > 0 ? "amount received" : "amount" },
       `${change < 0 ? "−" : change > 0 ? "+" : ""}${bloom(change < 0 ? -change : change)}`,

@@ -2,6 +2,9 @@
 // An error has a sentence that says what is wrong, the HTTP status unless the node did not answer, and why a transaction was rejected.
 const Prefix = "api/v1/";
 
+// A bookmark may have the token in its URL. The browser remembers it; but fetch refuses such URLs, and links and codes must not show it.
+document.querySelector("base").href = Object.assign(new URL(document.baseURI), { username: "", password: "" }).href;
+
 // The node gives up a request after 10 s. Without a limit here, a connection that has died silently would be awaited for minutes.
 const Timeout = 30_000;
 

@@ -1,12 +1,13 @@
 // The screens of every payment: what is asked, with one button; its progress; and that it is final.
 import { get } from "./api.js";
 import { onChange } from "./changes.js";
-import { make, replace } from "./dom.js";
+import { make, replace, urlWith } from "./dom.js";
 import * as journal from "./journal.js";
 import { keySetup, passwordInput } from "./keySetup.js";
 import { NotPaid } from "./order.js";
 import { quote } from "./payment.js";
 import { receiving } from "./receiving.js";
+import { conditionsOf, isRefund, sumRefunds } from "./refunds.js";
 import { fault, largeAmount, party, quoted, receiptButton, sentence, ticket, verdict } from "./screen.js";
 import { send } from "./sending.js";
 import { network, number, parseAmount, price, symbol, transactionLink } from "./values.js";
@@ -27,6 +28,7 @@ const Steps = {
   in_block: ["pending", "Paying…", "It is in a block, which is not final yet."],
   unreachable: ["unsure", "No answer yet", "It may be paid already. Do not pay again: this page keeps trying, also after a reload."],
   contested: ["unsure", "Not decided yet", "Another payment of your key uses the same coins. Do not pay again: this page sorts it out."],
+  too_cheap: ["unsure", "Not decided yet", "The network wants a higher fee now, but another node may have the payment. Do not pay again."],
   rejected: ["unsure", "Not decided yet", "This node does not accept the payment now, but another one may have it. Do not pay again."],
 };
 
@@ -36,9 +38,14 @@ const MaxListed = 1000;
 /**
  * Returns the order of a request that has an amount.
  * @param {Request} request
+ * @param {Request} asked What its link says without the payer's additions.
  * @returns {Order}
  */
-export const orderOf = ({ address, amount = 0, reference, outputs = [] }) => ({ payees: [{ address, amount, reference }], outputs });
+export function orderOf({ address, amount = 0, reference, outputs = [] }, asked) {
+  const order = { payees: [{ address, amount, reference }], outputs }, refunded = new URLSearchParams(location.search).get("refunded");
+  if (isRefund(order)) return { ...order, refundedBefore: refunded === null ? undefined : Number(refunded) };
+  return { ...order, isRequest: asked.amount !== undefined && asked.reference !== undefined };
+}
 
 /** @param {Order} order */
 const sumOf = order => order.payees.reduce((sum, payee) => sum + BigInt(payee.amount), 0n);
@@ -52,6 +59,9 @@ const whom = payees => [
 
 /** @param {Child[]} children */
 const heading = (...children) => make("div", { className: "asked" }, make("h1", null, "Pay"), ...children);
+
+/** @param {StoredOrder} paid */
+const timeOf = paid => new Date(paid.block?.time ?? paid.signedAt).toLocaleString("en", { dateStyle: "medium", timeStyle: "short" });
 
 /** Leads back to the till from which a refund was opened, or to the wallet. */
 function exitUrl() {
@@ -69,10 +79,13 @@ export class Checkout {
   #cancel;
 
   /**
-   * Checks the funds of the order that is shown; undefined on other screens.
+   * Brings the screen up to date when the key's address has changed; undefined on screens that do not depend on it.
    * @type {(() => Promise<void>) | undefined}
    */
-  #checkFunds;
+  #refresh;
+
+  /** Counts the payments that were shown. One that is still followed must not draw over a later screen. */
+  #turn = 0;
 
   /**
    * @param {Key} key
@@ -80,7 +93,7 @@ export class Checkout {
    */
   constructor(key, cancel = () => location.assign(exitUrl())) {
     [this.#key, this.#cancel] = [key, cancel];
-    onChange(async () => this.element.isConnected && await this.#checkFunds?.());
+    onChange(async () => this.element.isConnected && await this.#refresh?.());
   }
 
   /**
@@ -96,14 +109,14 @@ export class Checkout {
 
   /** @param {Request} request */
   async openRequest(request) {
-    if (request.amount !== undefined) return this.open(orderOf(request));
+    if (request.amount !== undefined) return this.open(orderOf(request, request));
     const amount =
       make("input", { id: "amount", className: "sum", required: true, inputMode: "decimal", autocomplete: "off", placeholder: "0" });
     const problem = fault(), onsubmit = async (/** @type {Event} */ event) => {
       event.preventDefault();
       try {
-        await this.open(
-          orderOf(await get(`payment-request?${new URLSearchParams({ to: request.link, amount: parseAmount(amount.value) })}`)));
+        const query = new URLSearchParams({ to: request.link, amount: parseAmount(amount.value) });
+        await this.open(orderOf(await get(`payment-request?${query}`), request));
       } catch (failure) {
         problem.textContent = /** @type {Error} */ (failure).message;
       }
@@ -114,27 +127,28 @@ export class Checkout {
   }
 
   /**
-   * Shows an order, or what has become of it if it was sent before.
+   * Shows an order. An earlier payment with the same contents is decided first. For a request, that is the result; any other order may be
+   * meant again, so the payer is asked.
    * @param {Order} order
    * @param {Child} [notes] What the payer must know before paying.
    */
   async open(order, notes) {
-    const id = await journal.idOf(this.#key.address, order), stored = await journal.read(id);
-    if (stored) this.resume(stored);
-    else await this.#ask(id, order, notes);
+    const { latest, nextId } = await journal.lookUp(this.#key.address, order);
+    if (!latest || (latest.block && !order.isRequest)) await this.#ask(nextId, order, notes, latest);
+    else this.#pay({ ...latest, order }, undefined, paid => this.#meetEarlier(paid, order, notes));
   }
 
   /**
    * Asks the node about a stored order, also about one that was final: a network can have been restored since.
    * @param {StoredOrder} stored
    */
-  resume({ id, order, amount, block }) {
-    this.#pay(id, order, amount, undefined, block ? "Already paid" : "Paid");
+  resume(stored) {
+    this.#pay(stored, undefined, paid => this.#showPaid(paid, stored.block !== undefined));
   }
 
   /** @param {Child[]} children */
   #render(...children) {
-    this.#checkFunds = undefined;
+    this.#refresh = undefined;
     replace(this.element, children);
   }
 
@@ -143,16 +157,37 @@ export class Checkout {
   }
 
   /**
+   * @param {StoredOrder} paid A final payment with the contents of the order, which this screen has not made.
+   * @param {Order} order
+   * @param {Child} [notes]
+   */
+  #meetEarlier(paid, order, notes) {
+    return order.isRequest ? this.#showPaid(paid, true) : this.#askAgain(paid, order, notes);
+  }
+
+  /**
+   * @param {StoredOrder} paid
+   * @param {Order} order
+   * @param {Child} [notes]
+   */
+  async #askAgain(paid, order, notes) {
+    const { latest = paid, nextId } = await journal.lookUp(this.#key.address, order);
+    await (latest.id === paid.id ? this.#ask(nextId, order, notes, paid) : this.open(order, notes));
+  }
+
+  /**
    * @param {string} id
    * @param {Order} order
    * @param {Child} [notes]
-   * @param {StoredOrder} [repeated] The final payment of the same order, if the payer wants to make it again.
+   * @param {StoredOrder} [earlier] The final payment of an order with the same contents.
    */
-  async #ask(id, order, notes, repeated) {
+  async #ask(id, order, notes, earlier) {
     const key = this.#key, password = key.unlock && passwordInput("unlock"), problem = fault(), lack = fault();
     const top = make("div", { className: "steps" });
     const button = make("button", { id: "confirm", className: "primary", disabled: true }, "Pay");
     const topUp = make("div", { className: "top-up", hidden: true }, receiving(key.address));
+    const isOwn = order.payees.some(payee => payee.address === key.address);
+    const ownRequest = isOwn && order.isRequest ? "This request is your own. The till does not count what its own key pays." : undefined;
     let amount = sumOf(order), isBusy = false;
     const onsubmit = async (/** @type {Event} */ event) => {
       event.preventDefault();
@@ -160,81 +195,99 @@ export class Checkout {
       isBusy = true;
       try {
         const signer = key.unlock ? await key.unlock(password.value) : key;
-        if (repeated) await journal.changeIfSame(repeated, () => journal.remove(id));
-        this.#pay(id, order, amount, signer);
+        this.#pay({ id, payer: key.address, order, amount }, signer, paid => this.#meetEarlier(paid, order, notes));
       } catch (failure) {
         [problem.textContent, isBusy] = [/** @type {Error} */ (failure).message, false];
       }
     };
-    const checkFunds = async () => {
-      const funds = await get(`addresses/${key.address}/available`), cost = quote(order, funds, key.address);
+    const refresh = async () => {
+      const [funds, conditions] = await Promise.all([get(`addresses/${key.address}/available`), conditionsOf(key.address, order)]);
+      const cost = quote(order, funds, key.address, conditions.required), obstacle = ownRequest ?? conditions.fault;
       amount = cost.amount;
       replace(top, [heading(largeAmount(amount)), ticket([
         ...whom(order.payees),
         ["Fee", cost.mustJoin ? "a little, to join many small coins" : cost.fee > 0 && price(cost.fee)],
         ["You have", !cost.isShort && price(funds.available)],
       ])]);
-      [button.textContent, button.disabled] = [`Pay ${price(amount)}`, cost.fault !== undefined];
-      [lack.textContent, topUp.hidden] = [cost.fault ?? "", !cost.isShort];
+      [button.textContent, button.disabled] = [`Pay ${price(amount)}${earlier ? " more" : ""}`, (obstacle ?? cost.fault) !== undefined];
+      [lack.textContent, topUp.hidden] = [obstacle ?? cost.fault ?? "", obstacle !== undefined || !cost.isShort];
     };
-    await checkFunds();
-    const isOwn = order.payees.some(payee => payee.address === key.address);
-    this.#render(top, order.payees.length > 1 && listPayees(order), notes, isOwn && sentence("This pays your own address."),
+    await refresh();
+    this.#turn++;
+    this.#render(top, order.payees.length > 1 && listPayees(order), notes, isOwn && !ownRequest && sentence("This pays your own address."),
+      earlier && make("p", { id: "earlier", className: "sentence warning" },
+        `You paid ${price(earlier.amount)} with the same order on ${timeOf(earlier)}. This is another payment.`),
       make("form", { onsubmit }, password && make("label", null, "Password of your key", password), problem, lack, button),
       topUp, this.#cancelButton());
-    this.#checkFunds = checkFunds;
+    this.#refresh = refresh;
   }
 
   /**
-   * @param {string} id
-   * @param {Order} order
-   * @param {bigint} amount
+   * @param {Parameters<typeof send>[0]} wanted
    * @param {Signer | undefined} signer
-   * @param {"Paid" | "Already paid"} [result]
+   * @param {(paid: StoredOrder) => Promise<void>} showOther Shows a final payment that another tab or an earlier visit has signed.
    */
-  async #pay(id, order, amount, signer, result = "Paid") {
+  async #pay(wanted, signer, showOther) {
+    const { id, order, amount } = wanted, turn = ++this.#turn, request = document.URL;
     let shown = "";
 
     /** @type {import("./order.js").Means["report"]} */
     const report = (progress, reason) => {
-      // From now on a reload shows this payment, and not the request.
-      if (progress !== "sending") history.replaceState(null, "", `${location.pathname}${location.search}#order=${id}`);
-      if (shown === progress) return;
+      if (turn !== this.#turn || shown === progress) return;
       shown = progress;
-      const [tone, headline, words] = Steps[progress], isRejected = progress === "rejected";
+      if (progress !== "sending") history.replaceState(null, "", urlWith(`order=${id}`));   // a reload shows this payment, not the request
+      const [tone, headline, words] = Steps[progress], isRefused = progress === "rejected" || progress === "too_cheap";
+      const raise = () => this.#ask(id, order, sentence("This replaces the payment that waits. Only one of them can be made."));
       this.#render(verdict(tone, headline, largeAmount(amount), sentence(words)), ticket(whom(order.payees)),
-        isRejected && make("p", { className: "note" }, reason),
-        isRejected && make("button", { type: "button", id: "abandon", className: "quiet", onclick: () => abandon(id) }, "Stop trying"));
+        isRefused && make("p", { className: "note" }, reason),
+        progress === "too_cheap" && !signer && make("button", { id: "raise", className: "primary", onclick: raise }, "Pay a higher fee"),
+        isRefused && make("button", { type: "button", id: "abandon", className: "quiet", onclick: () => abandon(id) }, "Stop trying"));
     };
-    const request = location.href;
+    if (signer) report("sending");
+    else this.#render(make("div", { className: "asked" }, largeAmount(amount), sentence("Checking…")));
     try {
-      if (signer) report("sending");
-      else this.#render(make("div", { className: "asked" }, largeAmount(amount), sentence("Checking…")));
-      this.#showPaid(await send({ id, payer: this.#key.address, order }, signer, report), result);
+      const { paid, isSignedHere } = await send(wanted, signer, report);
+      if (turn !== this.#turn) return;
+      history.replaceState(null, "", isSignedHere ? urlWith(`order=${id}`) : request);
+      await (isSignedHere ? this.#showPaid(paid, false) : showOther(paid));
     } catch (failure) {
-      const isCertain = failure instanceof NotPaid, { message } = /** @type {Error} */ (failure);
-      if (isCertain) history.replaceState(null, "", request);
-      this.#render(
-        verdict(isCertain ? "undone" : "unsure", isCertain ? "Not paid" : "Not decided yet", largeAmount(amount), sentence(message)),
-        ticket(whom(order.payees)),
-        make("button", { type: "button", id: "retry", className: "primary", onclick: () => this.open(order) }, "Try again"),
-        this.#cancelButton());
+      if (turn !== this.#turn) return;
+      if (failure instanceof NotPaid) history.replaceState(null, "", request);
+      this.#showFailure(order, amount, /** @type {Error} */ (failure));
     }
   }
 
   /**
-   * @param {StoredOrder} stored
-   * @param {"Paid" | "Already paid"} headline
+   * @param {Order} order
+   * @param {bigint} amount
+   * @param {Error} failure
    */
-  #showPaid(stored, headline) {
-    const { id, order, amount, fee, txid, block } = stored;
-    const again = () => this.#ask(id, order, sentence("You have paid this before."), stored);
-    const time = new Date(block?.time ?? stored.signedAt).toLocaleString("en", { dateStyle: "medium", timeStyle: "short" });
-    this.#render(
-      verdict("paid", headline, largeAmount(amount), sentence("The payment is final.")),
-      ticket([...whom(order.payees), ["Fee", fee > 0 && price(fee)], ["Time", time], ["Payment", transactionLink(txid)]]),
+  #showFailure(order, amount, failure) {
+    const isCertain = failure instanceof NotPaid, why = sentence(failure.message);
+    const retry = () => this.open(order).catch(again => why.textContent = again.message);
+    this.#render(verdict(isCertain ? "undone" : "unsure", isCertain ? "Not paid" : "Not decided yet", largeAmount(amount), why),
+      ticket(whom(order.payees)), make("button", { type: "button", id: "retry", className: "primary", onclick: retry }, "Try again"),
+      this.#cancelButton());
+  }
+
+  /**
+   * Looks unlike the till's result, because a payee must not trust the payer's screen.
+   * @param {StoredOrder} paid
+   * @param {boolean} isEarlier
+   */
+  async #showPaid(paid, isEarlier) {
+    const { order, amount, fee, txid } = paid, top = make("div");
+    const draw = (/** @type {number} */ back) => replace(top, [back >= amount
+      ? verdict("refunded", "Refunded", largeAmount(amount), sentence("The payment was sent back to you."))
+      : verdict("sent", isEarlier ? "You paid before" : "You paid", largeAmount(amount),
+        sentence(back > 0 ? `${price(back)} of it was sent back to you.` : "It is final. The payee sees it on their own screen."))]);
+    draw(await sumRefunds(paid).catch(() => 0));
+    const again = () => this.#askAgain(paid, order);
+    this.#render(top,
+      ticket([...whom(order.payees), ["Fee", fee > 0 && price(fee)], ["Time", timeOf(paid)], ["Payment", transactionLink(txid)]]),
       make("a", { id: "done", className: "button primary", href: exitUrl() }, "Done"), receiptButton(txid),
-      headline !== "Paid" && make("button", { type: "button", id: "again", className: "quiet", onclick: again }, "Pay this a second time"));
+      isEarlier && make("button", { type: "button", id: "again", className: "quiet", onclick: again }, "Pay this a second time"));
+    this.#refresh = async () => draw(await sumRefunds(paid));
   }
 }
 
@@ -247,6 +300,6 @@ const listPayees = ({ payees }) => make("ol", { className: "payees", tabIndex: 0
 /** @param {string} id */
 async function abandon(id) {
   if (!confirm("This payment can still be made, by a node that has it. If you pay again, you may pay twice. Stop trying?")) return;
-  await journal.exclusively(() => journal.remove(id));
+  await journal.abandon(id);
   location.assign("wallet");
 }

@@ -18,6 +18,9 @@ export function replace(parent, children) {
   parent.replaceChildren(...children.flat().filter(child => child !== undefined && child !== null && child !== false));
 }
 
+// Returns the URL of this page with another part after #. Unlike location.href it keeps a token, without which history refuses it.
+export const urlWith = fragment => Object.assign(new URL(document.URL), { hash: fragment }).href;
+
 export function text(id, words) {
   const node = element(id);
   if (node.textContent !== words) node.textContent = words;

@@ -28,6 +28,7 @@ export const saveKeyButton = (key, properties) => make("a", {
 export function keySetup(purpose) {
   const steps = make("div", { className: "steps" }), problem = fault(), password = passwordInput("password");
   let text = "";
+  const use = async (/** @type {Key} */ key) => save(key) ? await reload() : replace(steps, otherKeyStep());
   const open = () => fromFile(text, password.value).then(use, failure => problem.textContent = failure.message);
   const locked = make("form", { hidden: true, onsubmit: (/** @type {Event} */ event) => {
     event.preventDefault();
@@ -41,7 +42,7 @@ export function keySetup(purpose) {
     if (locked.hidden) await open();
     else password.focus();
   } });
-  const begin = async () => replace(steps, saveStep(await newKey()));
+  const begin = async () => replace(steps, saveStep(await newKey(), use));
   replace(steps, [
     sentence(purpose),
     make("button", { type: "button", id: "make", className: "primary", onclick: begin }, "Make a key"),
@@ -51,8 +52,11 @@ export function keySetup(purpose) {
   return steps;
 }
 
-/** @param {Key} key */
-function saveStep(key) {
+/**
+ * @param {Key} key
+ * @param {(key: Key) => void} use
+ */
+function saveStep(key, use) {
   const next = make("button", { type: "button", id: "saved", disabled: true, onclick: () => use(key) }, "I have saved it");
   const saving = saveKeyButton(key, { className: "button primary", onclick: () => {
     [saving.className, next.className, next.disabled] = ["button", "primary", false];
@@ -60,14 +64,19 @@ function saveStep(key) {
   return [
     make("h2", null, "Save your key first"),
     sentence("A browser can forget its data at any time. Then this file is the only way back to your coins."),
+    sentence("The file is saved on this device, and would be lost with it. Put a copy somewhere else."),
     saving, next,
     make("p", { className: "note" }, "Whoever has the file, or can use this browser, can spend your coins."),
   ];
 }
 
-/** @param {Key} key */
-async function use(key) {
-  save(key);
+const otherKeyStep = () => [
+  make("h2", null, "You have a key already"),
+  sentence("Another tab has given this browser a key, which stays. To use a different one, remove it in the wallet first."),
+  make("button", { type: "button", id: "continue", className: "primary", onclick: reload }, "Continue with that key"),
+];
+
+async function reload() {
   await Promise.race([navigator.storage?.persist?.(), new Promise(resume => setTimeout(resume, 500))]);   // Firefox asks its user
   location.reload();
 }

@@ -1,5 +1,6 @@
 // Ed25519 keys (RFC 8032) in the browser. A key is kept in localStorage as the text of a key file, which the bloom command reads too. An encrypted one stays
 // encrypted there: it has an address, and unlock(password) returns the key that signs.
+import { fromBase64, fromHex, toHex } from "./bytes.js";
 import { decrypt } from "./pkcs8.js";
 
 const Stored = "bloomcoin.key", SeedLength = 32;
@@ -27,7 +28,7 @@ export const fromSeed = seed => fromPkcs8(new Uint8Array([...Pkcs8, ...seed]));
 
 async function fromPkcs8(bytes) {
   const key = await crypto.subtle.importKey("pkcs8", bytes, "Ed25519", true, ["sign"]);
-  const { x, d } = await crypto.subtle.exportKey("jwk", key), [address, seed] = [x, d].map(part => Uint8Array.fromBase64(part, { alphabet: "base64url" }).toHex());
+  const { x, d } = await crypto.subtle.exportKey("jwk", key), [address, seed] = [x, d].map(part => toHex(fromBase64(part)));
   return {
     address,
     file: `# BloomCoin key: anyone who has the seed can spend what the address owns\naddress ${address}\nseed ${seed}\n`,
@@ -53,14 +54,14 @@ export const isEncrypted = text => text.includes("BEGIN ENCRYPTED PRIVATE KEY");
 export async function fromFile(text, password) {
   const address = lineOf(text, "address"), pem = /-----BEGIN (ENCRYPTED )?PRIVATE KEY-----([^-]+)-----END/.exec(text);
   if (pem) {
-    const bytes = Uint8Array.fromBase64(pem[2]), key = await (pem[1] ? decrypt(bytes, password, fromPkcs8) : fromPkcs8(bytes));
+    const bytes = fromBase64(pem[2]), key = await (pem[1] ? decrypt(bytes, password, fromPkcs8) : fromPkcs8(bytes));
     if (address && key.address !== address) throw new Error("The key in this file does not belong to its address.");
     return pem[1] ? locked(key.address, address ? text : `address ${key.address}\n${text}`) : key;
   }
 
   const seed = lineOf(text, "seed"), missing = !seed ? "seed" : !address ? "address" : undefined;
   if (missing) throw new Error(`This is not a key file: it has no line "${missing}" with 64 hexadecimal digits.`);
-  const key = await fromSeed(Uint8Array.fromHex(seed));
+  const key = await fromSeed(fromHex(seed));
   if (key.address !== address) throw new Error("The seed in this file does not belong to its address.");
   return key;
 }
@@ -68,12 +69,22 @@ export async function fromFile(text, password) {
 const locked = (address, file) => ({
   address,
   file,
-  unlock: password => decrypt(Uint8Array.fromBase64(/KEY-----([^-]+)-----END/.exec(file)[1]), password, fromPkcs8),
+  unlock: password => decrypt(fromBase64(/KEY-----([^-]+)-----END/.exec(file)[1]), password, fromPkcs8),
 });
 
-export const save = key => localStorage.setItem(Stored, key.file);
+// Another tab may have stored another key since this one was drawn. That key may be the only way to its coins, so it stays.
+const hasOtherKey = key => (lineOf(localStorage.getItem(Stored) ?? "", "address") ?? key.address) !== key.address;
 
-export const forget = () => localStorage.removeItem(Stored);
+// Returns false if the browser has another key.
+export function save(key) {
+  if (hasOtherKey(key)) return false;
+  localStorage.setItem(Stored, key.file);
+  return true;
+}
+
+export function forget(key) {
+  if (!hasOtherKey(key)) localStorage.removeItem(Stored);
+}
 
 export async function load() {
   const text = localStorage.getItem(Stored);

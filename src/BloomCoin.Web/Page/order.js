@@ -4,6 +4,9 @@
  * @typedef {object} Signed A signed transaction.
  * @property {string} hex
  * @property {string} txid
+ * @property {bigint} amount
+ * @property {bigint} fee
+ * @property {Signed[]} [others] Versions with other fees, newest first. All spend the same coins, so one at most becomes final.
  *
  * @typedef {object} Block A block as the API describes it.
  * @property {number} height
@@ -12,7 +15,9 @@
  *
  * @typedef {Error & { status?: number, outcome?: string, rival?: Block }} Failure An answer that is not 200, or no answer.
  *
- * @typedef {"sending" | "pending" | "contested" | "in_block" | "unreachable" | "rejected"} Progress
+ * @typedef {"sending" | "pending" | "contested" | "in_block" | "unreachable" | "too_cheap" | "rejected"} Progress
+ *
+ * @typedef {{ version: Signed, state: Progress | "final" | "lost", block?: Block, reason?: string }} Fate
  *
  * @typedef {object} Entry The stored transaction of one order.
  * @property {() => Promise<Signed | undefined>} read
@@ -23,6 +28,7 @@
  * @typedef {object} Means
  * @property {Entry} entry
  * @property {() => Promise<Signed>} sign Signs the order with the coins that are available now.
+ * @property {(cheap: Signed) => Promise<Signed | undefined>} raise Signs a version with the same coins and today's fee, if that is more.
  * @property {(hex: string) => Promise<unknown>} submit
  * @property {(txid: string) => Promise<{ block?: Block, contested?: boolean }>} find
  * @property {() => Promise<void>} pause Waits until it is worth asking again.
@@ -32,27 +38,41 @@
 /** How often to sign when other payments of the key keep taking its coins. */
 const MaxAttempts = 10;
 
+/** The states in which another version may be further, from the best to the worst. */
+const Missing = ["unreachable", "contested", "too_cheap", "rejected", "lost"];
+
 /** Says that the order is not paid, and that no transaction of it can ever become final. */
 export class NotPaid extends Error {}
 
 /** @param {Block | undefined} block */
 const isFinal = block => block !== undefined && (block.confirmations === undefined || block.confirmations.final === true);
 
+/** @type {(failure: Error) => Promise<never>} */
+const notPaid = failure => Promise.reject(new NotPaid(failure.message));
+
+/** @type {(signed: Signed) => Signed[]} */
+export const versionsOf = ({ hex, txid, amount, fee, others = [] }) => [{ hex, txid, amount, fee }, ...others];
+
+/** @type {(version: Signed, signed: Signed) => Signed} */
+const withOthers = (version, signed) => ({ ...version, others: versionsOf(signed).filter(({ txid }) => txid !== version.txid) });
+
 /**
  * Pays an order, or continues with its stored transaction. Returns when that is final, which may be never.
  * @param {Means} means
- * @returns {Promise<{ txid: string, block: Block }>}
+ * @returns {Promise<{ signed: Signed, block: Block }>}
  * @throws {NotPaid}
  */
 export async function pay(means) {
   const { entry } = means;
   while (true) {
     const signed = await entry.exclusively(async () => await entry.read() ?? await begin(means));
-    const block = await follow(signed, means);
-    if (block) return { txid: signed.txid, block };
-
-    // Another tab may have replaced the lost transaction already.
-    await entry.exclusively(async () => (await entry.read())?.txid === signed.txid ? entry.remove() : undefined);
+    const { version, block } = await follow(signed, means);
+    if (version && block) return { signed: withOthers(version, signed), block };
+    await entry.exclusively(async () => {
+      const stored = await entry.read();
+      if (stored && stored.txid !== signed.txid) return;   // another tab was faster
+      await (version ? entry.write(withOthers(version, signed)) : entry.remove());
+    });
   }
 }
 
@@ -64,8 +84,8 @@ export async function pay(means) {
 async function begin({ entry, sign, submit, pause, report }) {
   for (let attempt = 1; ; attempt++) {
     report("sending");
-    const signed = await sign().catch(failure => Promise.reject(new NotPaid(failure.message)));
-    await entry.write(signed);
+    const signed = await sign().catch(notPaid);
+    await entry.write(signed).catch(notPaid);
     const failure = await failureOf(submit(signed.hex));
     if (!failure || !isRefusal(failure) || failure.rival) return signed;
     await entry.remove();
@@ -76,26 +96,59 @@ async function begin({ entry, sign, submit, pause, report }) {
 }
 
 /**
- * Looks a transaction up, and submits it whenever the node does not have it.
+ * Follows all versions of a transaction, until something has to be stored.
  * @param {Signed} signed
  * @param {Means} means
- * @returns {Promise<Block | undefined>} Its final block; undefined if a rival is final.
+ * @returns {Promise<{ version?: Signed, block?: Block }>} The final version with its block, a new version, or nothing if all are lost.
  */
-async function follow({ hex, txid }, { submit, find, pause, report }) {
-  for (; ; await pause()) {
-    const found = await find(txid).catch(failure => /** @type {Failure} */ (failure));
-    if (!(found instanceof Error)) {
-      if (isFinal(found.block)) return found.block;
-      report(found.block ? "in_block" : found.contested ? "contested" : "pending");
-      continue;
-    }
-
-    const failure = found.status === 404 ? await failureOf(submit(hex)) : found;
-    if (isFinal(failure?.rival)) return undefined;
-    if (!failure) report("pending");
-    else if (failure.rival || failure.outcome === "Conflict") report("contested");
-    else report(isRefusal(failure) ? "rejected" : "unreachable", failure.message);
+async function follow(signed, means) {
+  for (; ; await means.pause()) {
+    const { version, state, block, reason } = await askAll(signed, means);
+    if (state === "final") return { version, block };
+    if (state === "lost") return {};
+    const dearer = state === "too_cheap" && await means.raise(version).catch(() => undefined);   // the next round tries again
+    if (dearer) return { version: dearer };
+    means.report(state, reason);
   }
+}
+
+/**
+ * Returns the fate of the version that the node has, or else the best one.
+ * @param {Signed} signed
+ * @param {Means} means
+ * @returns {Promise<Fate>}
+ */
+async function askAll(signed, means) {
+  const fates = [];
+  for (const version of versionsOf(signed)) {
+    const fate = await ask(version, means);
+    if (!Missing.includes(fate.state)) return fate;
+    fates.push(fate);
+  }
+
+  return fates.sort((a, b) => Missing.indexOf(a.state) - Missing.indexOf(b.state))[0];
+}
+
+/**
+ * Looks a transaction up, and submits it if the node does not have it.
+ * @param {Signed} version
+ * @param {Means} means
+ * @returns {Promise<Fate>}
+ */
+async function ask(version, { submit, find }) {
+  const found = await find(version.txid).catch(failure => /** @type {Failure} */ (failure));
+  if (!(found instanceof Error)) {
+    const { block, contested } = found;
+    return { version, block, state: isFinal(block) ? "final" : block ? "in_block" : contested ? "contested" : "pending" };
+  }
+
+  const failure = found.status === 404 ? await failureOf(submit(version.hex)) : found;
+  const state = !failure ? "pending"
+    : isFinal(failure.rival) ? "lost"
+    : failure.rival || failure.outcome === "Conflict" ? "contested"
+    : failure.outcome === "FeeTooLow" ? "too_cheap"
+    : isRefusal(failure) ? "rejected" : "unreachable";
+  return { version, state, reason: failure?.message };
 }
 
 /**

@@ -35,8 +35,10 @@ export function paying(checkOut) {
 
   const readOrder = async () => {
     const isAll = amount.value.trim().toLowerCase() === "all";
-    if (isAll && (await read()).amount !== undefined) throw new Error("The link asks for an amount of its own.");
-    return { ...orderOf(await read({ amount: isAll ? coins(1) : parseAmount(amount.value), reference: reference.value })), isAll };
+    const asked = await read();
+    if (isAll && asked.amount !== undefined) throw new Error("The link asks for an amount of its own.");
+    const typed = await read({ amount: isAll ? coins(1) : parseAmount(amount.value), reference: reference.value });
+    return { ...orderOf(typed, asked), isAll };
   };
   return make("section", null, make("h2", null, "Pay"),
     make("form", { id: "pay", onsubmit: submitting(result, async () => checkOut(await readOrder())) },

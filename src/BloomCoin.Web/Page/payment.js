@@ -1,5 +1,6 @@
 // Builds and signs payments as the bloom command does (spec/chain 4).
 import { get, post } from "./api.js";
+import { fromHex, toHex } from "./bytes.js";
 import { price, UnitsPerBloom } from "./values.js";
 
 const FixedLength = 16, InputLength = 100, OutputLength = 40, SignatureLength = 64;
@@ -8,8 +9,8 @@ const MaxLength = 100_000, MaxAmount = 21_000_000n * BigInt(UnitsPerBloom);
 // The most coins that the node lists, which is what a payment with one payee can spend.
 const MaxListed = 999;
 
-// How often to join coins, or to wait for a block that frees some, before a payment is given up.
-const MaxRounds = 100;
+// How long to join coins, or to wait for a block that frees some, before a payment is given up, in milliseconds.
+const MaxWait = 60_000;
 
 // The fee rate of a network that names none, in units a byte.
 const DefaultRate = 1;
@@ -31,17 +32,25 @@ const usable = (coins, rate) => coins.filter(coin => coin.amount > rate * InputL
 const transaction = (inputs, outputs, amount) =>
   ({ version: crypto.getRandomValues(new Uint32Array(1))[0], inputs, outputs, amount, fee: BigInt(sumOf(inputs) - sumOf(outputs)) });
 
-// Returns a payment with some outputs and change, or undefined if the coins do not suffice. Spends the change of pending payments only if it needs to.
-export const choose = (coins, outputs, from, rate = DefaultRate) =>
-  chooseFrom(coins.filter(coin => !coin.pending), outputs, from, rate) ?? chooseFrom(coins, outputs, from, rate);
+const nameOf = ({ txid, index }) => `${txid}:${index}`;
 
-function chooseFrom(coins, paid, from, rate) {
+const coinOf = ({ output, ...coin }) => ({ txid: output.split(":")[0], index: Number(output.split(":")[1]), ...coin });
+
+// Returns a payment with some outputs and change, or undefined if the coins do not suffice. Spends the required coins in any case, and the
+// change of pending payments only if it needs to.
+export function choose(coins, outputs, from, rate = DefaultRate, required = []) {
+  const names = new Set(required.map(nameOf)), others = usable(coins, rate).filter(coin => !names.has(nameOf(coin)));
+  const chooseWith = more => chooseFrom([...required, ...more], required.length, outputs, from, rate);
+  return chooseWith(others.filter(coin => !coin.pending)) ?? chooseWith(others);
+}
+
+function chooseFrom(coins, least, paid, from, rate) {
   const inputs = [], amount = sumOf(paid);
   let sum = 0n;
-  for (const coin of usable(coins, rate).slice(0, mostInputs(paid))) {
+  for (const coin of coins.slice(0, mostInputs(paid))) {
     inputs.push(coin);
     sum += BigInt(coin.amount);
-    if (sum < amount + feeFor(rate, inputs.length, paid.length)) continue;
+    if (inputs.length < least || sum < amount + feeFor(rate, inputs.length, paid.length)) continue;
 
     // What an output for the change would cost more than it is worth goes to the miner.
     const change = sum - amount - feeFor(rate, inputs.length, paid.length + 1);
@@ -62,24 +71,24 @@ function sweep(inputs, [{ address }, ...texts], rate) {
 }
 
 // Returns the payment of an order or, if it needs more coins than fit, a transaction that joins them first.
-function plan({ outputs: paid, isAll }, { outputs, available, fee_rate: rate = DefaultRate }, from) {
-  const listed = outputs.map(({ output, ...coin }) => ({ txid: output.split(":")[0], index: Number(output.split(":")[1]), ...coin }));
-  const coins = usable(listed, rate);
+function plan({ outputs: paid, isAll }, { outputs, available, fee_rate: rate = DefaultRate }, from, required = []) {
+  const coins = usable(outputs.map(coinOf), rate);
   const unlisted = coins.length >= MaxListed ? BigInt(available) - sumOf(coins) : 0n;
   const isTooMany = coins.length > mostInputs(paid) || unlisted > 0;
-  const payment = !isAll ? choose(coins, paid, from, rate) : isTooMany ? undefined : sweep(coins, paid, rate);
+  const payment = !isAll ? choose(coins, paid, from, rate, required.map(coinOf)) : isTooMany ? undefined : sweep(coins, paid, rate);
   const mayJoin = !payment && isTooMany && coins.length > 1 && (isAll || sumOf(coins) + unlisted > sumOf(paid));
   // With room for several outputs.
   return { payment, join: mayJoin ? sweep(coins.slice(0, MaxListed - 4), [{ address: from }], rate) : undefined };
 }
 
-// Returns what an order costs with the funds of GET /addresses/{address}/available, or why it cannot be paid. While coins must be joined,
-// the fee is not known.
-export function quote(order, funds, from) {
-  const { available, immature, waiting } = funds, amount = order.isAll ? BigInt(available) : sumOf(order.outputs);
+// Returns what an order costs with the funds of GET /addresses/{address}/available, or why it cannot be paid. While coins must be joined
+// or wait for a block, the fee is not known.
+export function quote(order, funds, from, required) {
+  const { available, immature, waiting } = funds, amount = order.isAll ? BigInt(available) + BigInt(waiting) : sumOf(order.outputs);
+  if (order.isAll && waiting > 0) return { amount, fee: 0n };
   if (mostInputs(order.outputs) < 1)
     return { amount, fee: 0n, fault: "These are too many for one payment. Pay in parts, or with the command bloom pay --file." };
-  const { payment, join } = plan(order, funds, from);
+  const { payment, join } = plan(order, funds, from, required);
   if (payment || join) return { amount: payment?.amount ?? amount, fee: payment?.fee ?? 0n, mustJoin: !payment };
   const fault = [
     order.isAll
@@ -91,28 +100,50 @@ export function quote(order, funds, from) {
   return { amount, fee: 0n, isShort: true, fault: fault.filter(Boolean).join(" ") };
 }
 
-// Signs an order with the coins that are available now. Joins small ones first, which needs no care: that pays nobody else. Throws an error
-// that says what is missing.
-export async function signOrder(key, order, pause) {
-  for (let round = 1; ; round++) {
-    const funds = await get(`addresses/${key.address}/available`), { payment, join } = plan(order, funds, key.address);
-    const mustWait = funds.waiting > 0 && round < MaxRounds && (order.isAll || !payment);
-    if (payment && !mustWait)
-      return { hex: await sign(payment, key), txid: await txidOf(payment), amount: payment.amount, fee: payment.fee };
-    if (!join && !mustWait) throw new Error(quote(order, funds, key.address).fault);
-    if (round === MaxRounds) throw new Error("Your coins are very small, and not all of them are joined yet.");
+// Signs an order with the coins that are available now, and those that its conditions require. Joins small ones first, which needs no care:
+// that pays nobody else. Throws an error that says what is missing.
+export async function signOrder(key, order, pause, readConditions) {
+  for (const end = Date.now() + MaxWait; Date.now() < end;) {
+    const { required, fault } = await readConditions();
+    if (fault) throw new Error(fault);
+    const funds = await get(`addresses/${key.address}/available`), { payment, join } = plan(order, funds, key.address, required);
+    const mustWait = !required || (funds.waiting > 0 && (order.isAll || !payment));
+    if (payment && !mustWait) return complete(payment, key);
+    if (!join && !mustWait) throw new Error(quote(order, funds, key.address, required).fault);
     const pauseIfEarly = failure => ["Conflict", "NotRelayed"].includes(failure.outcome) ? pause() : Promise.reject(failure);
     await (join ? post("transactions", { hex: await sign(join, key) }).catch(pauseIfEarly) : pause());
   }
+
+  throw new Error("Nothing was sent: your coins have waited a minute for the next block.");
+}
+
+// Signs an order again with the coins of a transaction whose fee is too low, and more if it needs them. Returns undefined if the network
+// asks for no more than that fee, or if the coins are not there.
+export async function raiseFee(key, order, cheap) {
+  const { outputs, fee_rate: rate = DefaultRate } = await get(`addresses/${key.address}/available`), bytes = fromHex(cheap.hex);
+  const spent = new Set(spentBy(bytes)), coins = outputs.map(coinOf), same = coins.filter(coin => spent.has(nameOf(coin)));
+  if (same.length < spent.size || cheap.fee >= BigInt(rate) * BigInt(bytes.length)) return undefined;
+  const payment = order.isAll ? sweep(same, order.outputs, rate) : choose(coins, order.outputs, key.address, rate, same);
+  return payment && complete(payment, key);
 }
 
 // Returns the signed transaction as hexadecimal digits. All inputs belong to the key, and so have the same signature.
 export async function sign(payment, key) {
-  return write(payment, await key.sign(write(payment, []))).toHex();
+  return toHex(write(payment, await key.sign(write(payment, []))));
 }
 
 const txidOf = async payment =>
-  new Uint8Array(await crypto.subtle.digest("SHA-256", await crypto.subtle.digest("SHA-256", write(payment, [])))).toHex();
+  toHex(new Uint8Array(await crypto.subtle.digest("SHA-256", await crypto.subtle.digest("SHA-256", write(payment, [])))));
+
+const complete = async (payment, key) =>
+  ({ hex: await sign(payment, key), txid: await txidOf(payment), amount: payment.amount, fee: payment.fee });
+
+// Returns the outputs that a signed transaction spends, as txid:index.
+function spentBy(bytes) {
+  const view = new DataView(bytes.buffer);
+  return Array.from({ length: view.getUint32(4, true) }, (_, input) => 8 + input * InputLength)
+    .map(at => nameOf({ txid: toHex(bytes.subarray(at, at + 32)), index: view.getUint32(at + 32, true) }));
+}
 
 // Writes a transaction, or its signed bytes if the signature is empty.
 function write({ version, inputs, outputs }, signature) {
@@ -124,7 +155,7 @@ function write({ version, inputs, outputs }, signature) {
   u32(version);
   u32(inputs.length);
   for (const { txid, index } of inputs) {
-    raw(Uint8Array.fromHex(txid));
+    raw(fromHex(txid));
     u32(index);
     raw(signature);
   }
@@ -133,7 +164,7 @@ function write({ version, inputs, outputs }, signature) {
   for (const { amount, address } of outputs) {
     view.setBigUint64(at, BigInt(amount), true);
     at += 8;
-    raw(Uint8Array.fromHex(address));
+    raw(fromHex(address));
   }
 
   u32(0);   // locktime

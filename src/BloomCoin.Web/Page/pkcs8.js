@@ -1,4 +1,6 @@
 // Decrypts a private key that openssl or the bloom command has encrypted with a password: PBES2 with PBKDF2 and AES (RFC 8018).
+import { toHex } from "./bytes.js";
+
 const hashes = { "2a864886f70d0207": "SHA-1", "2a864886f70d0209": "SHA-256", "2a864886f70d020a": "SHA-384", "2a864886f70d020b": "SHA-512" };
 const lengths = { "608648016503040102": 128, "60864801650304012a": 256 };
 const Pbkdf2 = "2a864886f70d01050c", Sequence = 0x30;
@@ -26,9 +28,11 @@ const partsOf = element => elementsOf(element.content);
 function read(bytes) {
   const [scheme, data] = partsOf(elementsOf(bytes)[0]), [derivation, cipher] = partsOf(partsOf(scheme)[1]);
   const [name, settings] = partsOf(derivation), [salt, iterations, ...more] = partsOf(settings), [kind, iv] = partsOf(cipher);
-  const random = more.find(element => element.tag === Sequence), hash = hashes[random ? partsOf(random)[0].content.toHex() : "2a864886f70d0207"], length = lengths[kind.content.toHex()];
-  if (name.content.toHex() !== Pbkdf2 || !hash || !length) return undefined;
-  return { data: data.content, salt: salt.content, iterations: parseInt(iterations.content.toHex(), 16), hash, length, iv: iv.content };
+  const random = more.find(element => element.tag === Sequence);
+  const hash = hashes[random ? toHex(partsOf(random)[0].content) : "2a864886f70d0207"];
+  const length = lengths[toHex(kind.content)];
+  if (toHex(name.content) !== Pbkdf2 || !hash || !length) return undefined;
+  return { data: data.content, salt: salt.content, iterations: parseInt(toHex(iterations.content), 16), hash, length, iv: iv.content };
 }
 
 // Returns the key that open makes of the decrypted bytes (PKCS #8). Throws an error that says what is wrong.

@@ -2,7 +2,7 @@
 import { format } from "./addressText.js";
 import { make, replace } from "./dom.js";
 import { devnetKey } from "./keys.js";
-import { copyButton, fault, qrCode } from "./screen.js";
+import { copyButton, fault, paymentCode } from "./screen.js";
 import { send } from "./sending.js";
 import { refundReference } from "./tally.js";
 import { bloom, coins, network, UnitsPerBloom } from "./values.js";
@@ -16,7 +16,7 @@ export function receiving(address, ...actions) {
     make("p", { className: "note" }, "Give this address to whoever wants to pay you."),
     make("p", { id: "address", className: "hash whole" }, format(address)),
     make("div", { className: "actions" }, copyButton("Copy", format(address)),
-      make("button", { type: "button", onclick: () => replace(code, code.firstChild ? [] : [qrCode(`bloom:${format(address)}`)]) },
+      make("button", { type: "button", onclick: () => replace(code, code.firstChild ? [] : paymentCode(`bloom:${format(address)}`)) },
         "QR code"),
       isDevnet && make("button",
         { type: "button", id: "gift", onclick: event => give(address, event.target, result) }, `Get ${bloom(Gift)}`),
@@ -33,7 +33,7 @@ async function give(address, button, result) {
   replace(result, [state]);
   try {
     const key = await devnetKey();
-    await send({ id: crypto.randomUUID(), payer: key.address, order: { payees: outputs, outputs } }, key, () => {});
+    await send({ id: crypto.randomUUID(), payer: key.address, order: { payees: outputs, outputs }, amount: Gift }, key, () => {});
     [state.className, state.textContent] = ["state final", `${bloom(Gift)} have arrived, and are final.`];
   } catch (failure) {
     replace(result, [fault(failure.message)]);
@@ -42,9 +42,11 @@ async function give(address, button, result) {
   }
 }
 
-// A refund is an ordinary payment link. The checkout knows whether it was paid before, and then leads back to the till's request, if there
-// is one.
-export function refundButton(label, payer, output, amount, tillRequest) {
+// A refund is an ordinary payment link. The checkout pays it only if no other refund of the payment has come between, and then leads back
+// to the till's request, if there is one.
+export function refundButton(label, payment, amount, tillRequest) {
+  const { payer, output, refunded = 0 } = payment;
   const link = `bloom:${payer}?reference=${encodeURIComponent(refundReference(output))}&amount=${coins(amount)}`;
-  return make("a", { className: "button refund", href: `wallet${tillRequest ? `?till=${tillRequest}` : ""}#${link}` }, label);
+  const query = new URLSearchParams({ refunded, ...tillRequest && { till: tillRequest } });
+  return make("a", { className: "button refund", href: `wallet?${query}#${link}` }, label);
 }

@@ -1,5 +1,6 @@
 // The requests of the till. They are kept in the browser, so that a reload or a restart does not lose them.
 import { get } from "./api.js";
+import { readHistory } from "./history.js";
 import { findPayments } from "./tally.js";
 
 /**
@@ -25,12 +26,15 @@ const Alphabet = "0123456789ABCDEFGHJKMNPQRSTVWXYZ", CodeLength = 8;
 /** @param {TillRequest} request */
 const save = request => localStorage.setItem(Prefix + request.code, JSON.stringify(request));
 
-/** @type {(code: string) => TillRequest | null} */
-export const loadRequest = code => JSON.parse(localStorage.getItem(Prefix + code) ?? "null");
-
 /** @returns {TillRequest[]} Newest first. */
-export const listRequests = () => Object.keys(localStorage).filter(name => name.startsWith(Prefix))
-  .flatMap(name => loadRequest(name.slice(Prefix.length)) ?? []).sort((a, b) => b.madeAt - a.madeAt);
+const listAll = () => Object.keys(localStorage).filter(name => name.startsWith(Prefix))
+  .flatMap(name => JSON.parse(localStorage.getItem(name) ?? "[]")).sort((a, b) => b.madeAt - a.madeAt);
+
+/** Returns the requests of this network, newest first. Another one may have had the same URL. */
+export async function listRequests() {
+  const { genesis } = await get("network");
+  return listAll().filter(({ link }) => new URL(link).searchParams.get("network") === genesis.slice(0, 8));
+}
 
 /**
  * @param {string} address
@@ -50,28 +54,24 @@ export async function createRequest(address, amount, purpose) {
   const since = rows.find(row => row.final)?.height ?? (rows.at(-1)?.height ?? 0) - MaxUndone;
   const { reference, link } = asked;
   const request = { code, address, amount: asked.amount, reference, link, since, madeAt: Date.now(), payments: [] };
-  for (const old of listRequests().slice(MaxKept - 1)) localStorage.removeItem(Prefix + old.code);
+  for (const old of listAll().slice(MaxKept - 1)) localStorage.removeItem(Prefix + old.code);
   save(request);
   return request;
 }
 
 /**
- * Reads the payments of a request, and saves them in it.
- * @param {TillRequest} request
+ * Reads the payments of requests to one address, and saves them in each.
+ * @param {TillRequest[]} requests
  */
-export async function refreshRequest(request) {
-  /** @type {Map<string, import("./tally.js").Row>} */
-  const rows = new Map();
-  for (let next = `addresses/${request.address}/history?limit=100`; next;) {
-    const page = await get(next);
-    for (const row of page.transactions) rows.set(row.txid, row);
-    next = page.transactions.at(-1)?.height <= request.since ? undefined : page.next;
+export async function refreshRequests(requests) {
+  const since = Math.min(...requests.map(request => request.since));
+  const rows = await readHistory(requests[0].address, row => (row.height ?? Infinity) <= since);
+  for (const request of requests) {
+    const found = findPayments(rows, request.reference);
+    const missing = request.payments.filter(seen => !found.some(payment => payment.output === seen.output));
+    request.payments = [...await Promise.all(missing.map(lookUp)), ...found];
+    save(request);
   }
-
-  const found = findPayments([...rows.values()], request.reference);
-  const missing = request.payments.filter(seen => !found.some(payment => payment.output === seen.output));
-  request.payments = [...await Promise.all(missing.map(lookUp)), ...found];
-  save(request);
 }
 
 /**

@@ -8,6 +8,7 @@ import { priceDigits, short, symbol } from "./values.js";
 /** The path of each result's sign. Results differ in sign, colour and words, so that colour is never the only difference. */
 const Signs = {
   paid: "M14 25l7 7 13-15",
+  sent: "M17 31l14-14M20 17h11v11",
   pending: "M24 14v11l7 4",
   short: "M15 24h18",
   over: "M15 24h18M24 15v18",
@@ -112,12 +113,24 @@ export function copyButton(label, text) {
  */
 export const checkoutUrl = link => new URL(`wallet#${link}`, document.baseURI).href;
 
-/** @param {string} link */
-export const qrCode = link => make("img", {
-  className: "code",
-  alt: "QR code of the payment link",
-  src: `api/v1/payment-request/qr?link=${encodeURIComponent(checkoutUrl(link))}`,
-});
+/**
+ * Returns the QR code of a link, which opens the checkout. Phones keep no keys for pages over HTTP, so a code would lead them nowhere.
+ * @param {string} link
+ */
+export function paymentCode(link) {
+  if (!isSecureContext) {
+    return [
+      sentence("There is no code, because phones can pay only on pages with HTTPS. The command bloom pay takes this link:"),
+      make("p", { className: "hash whole" }, link),
+    ];
+  }
+
+  const src = `api/v1/payment-request/qr?link=${encodeURIComponent(checkoutUrl(link))}`;
+  return [
+    make("a", { id: "link", href: checkoutUrl(link) }, make("img", { className: "code", alt: "QR code of the payment link", src })),
+    location.protocol === "http:" && make("p", { className: "note" }, "Phones can use this code only with HTTPS."),
+  ];
+}
 
 /**
  * Returns a button that saves the receipt of a final transaction. It appears when the node has said that it has one.

@@ -2,8 +2,9 @@
 import { get, post } from "./api.js";
 import { nextChange } from "./changes.js";
 import * as journal from "./journal.js";
-import { pay } from "./order.js";
-import { signOrder } from "./payment.js";
+import { pay, versionsOf } from "./order.js";
+import { raiseFee, signOrder } from "./payment.js";
+import { conditionsOf } from "./refunds.js";
 
 /**
  * @typedef {{ address: string, sign: (bytes: Uint8Array) => Promise<Uint8Array> }} Signer
@@ -15,36 +16,54 @@ const FirstPause = 1000, LongestPause = 10_000;
 
 /**
  * Pays an order, or continues to, and returns it when it is final.
- * @param {Pick<StoredOrder, "id" | "payer" | "order">} wanted
+ * @param {Pick<StoredOrder, "id" | "payer" | "order" | "amount">} wanted With the amount to which the payer has agreed.
  * @param {Signer | undefined} signer Without one, only the stored transaction is followed.
  * @param {import("./order.js").Means["report"]} report
- * @returns {Promise<StoredOrder>}
+ * @returns {Promise<{ paid: StoredOrder, isSignedHere: boolean }>}
  * @throws {import("./order.js").NotPaid}
  */
-export async function send({ id, payer, order }, signer, report) {
-  /** @type {StoredOrder | undefined} */
-  let stored;
+export async function send({ id, payer, order, amount }, signer, report) {
+  /** @type {import("./journal.js").Facts} */
+  let facts = { id, payer, order, signedAt: 0 };
   let wait = FirstPause, change = nextChange();
   const pause = async () => {
     await Promise.race([change, new Promise(resume => setTimeout(resume, wait))]);
     [wait, change] = [Math.min(LongestPause, 1.5 * wait), nextChange()];
   };
-  const { txid, block } = await pay({
+  const written = new Set();
+  const { signed, block } = await pay({
     entry: {
-      read: async () => stored = await journal.read(id),
-      write: async () => void await journal.write(/** @type {StoredOrder} */ (stored)),
+      read: async () => {
+        const stored = await journal.read(id);
+        facts = stored ?? facts;
+        return stored;
+      },
+      write: async one => {
+        await journal.write({ ...facts, block: undefined, others: [], ...one });
+        written.add(one.txid);
+      },
       remove: () => journal.remove(id),
       exclusively: journal.exclusively,
     },
     sign: async () => {
       if (!signer) throw new Error("Another payment of your key has used the same coins first.");
-      return stored = { id, payer, order, signedAt: Date.now(), ...await signOrder(signer, order, pause) };
+      facts = { id, payer, order, network: (await get("network")).genesis, signedAt: Date.now() };
+      const one = await signOrder(signer, order, pause, () => conditionsOf(payer, order));
+      if (one.amount > amount) throw new Error("More coins have arrived since the amount was shown.");
+      return one;
     },
+    raise: async cheap => signer && raiseFee(signer, order, cheap),
     submit: hex => post("transactions", { hex }),
-    find: wantedTxid => get(`transactions/${wantedTxid}`),
+    find: txid => get(`transactions/${txid}`),
     pause,
     report,
   });
-  await journal.changeIfSame({ id, txid }, known => journal.write({ ...known, block }));
-  return { .../** @type {StoredOrder} */ (stored), block };
+
+  // The payment is final even if this fails. The next visit then asks the node again.
+  const paid = { ...facts, ...signed, block };
+  await journal.exclusively(async () => {
+    const stored = await journal.read(id);
+    if (!stored || versionsOf(stored).some(({ txid }) => txid === paid.txid)) await journal.write(paid);
+  }).catch(() => undefined);
+  return { paid, isSignedHere: versionsOf(signed).some(({ txid }) => written.has(txid)) };
 }

@@ -9,6 +9,7 @@
  * @property {number} [refunded] The units that the till's key has sent back, final or not.
  *
  * @typedef {object} Row A transaction of the history, as the API describes it.
+ * @property {string} txid
  * @property {number} sent
  * @property {number} [height]
  * @property {boolean} [final]

@@ -2,12 +2,12 @@
 // key.
 import { get } from "./api.js";
 import { onChange, watchAddress } from "./changes.js";
-import { element, make, replace } from "./dom.js";
+import { element, make, replace, urlWith } from "./dom.js";
 import { load, obstacle } from "./keys.js";
 import { keySetup } from "./keySetup.js";
 import { refundButton } from "./receiving.js";
-import { createRequest, listRequests, loadRequest, refreshRequest } from "./requests.js";
-import { checkoutUrl, copyButton, fault, largeAmount, party, qrCode, quoted, sentence, ticket, verdict } from "./screen.js";
+import { createRequest, listRequests, refreshRequests } from "./requests.js";
+import { checkoutUrl, copyButton, fault, largeAmount, party, paymentCode, quoted, sentence, ticket, verdict } from "./screen.js";
 import { netOf, tally } from "./tally.js";
 import { coins, parseAmount, price, priceDigits, symbol } from "./values.js";
 
@@ -34,13 +34,17 @@ const States = { pending: "pending", contested: "contested", in_block: "not fina
 
 const Keys = ["1", "2", "3", "4", "5", "6", "7", "8", "9", ".", "0", "⌫"], MaxEarlier = 20;
 
+const Prompt = isSecureContext ? "Scan to pay" : "To pay";
+
 const screen = make("section", { className: "terminal", id: "till" });
 
 export async function show() {
   document.title = "Till · BloomCoin";
   addEventListener("hashchange", () => location.reload());
   const reason = await obstacle(), own = reason ? undefined : (await load())?.address;
-  const named = new URLSearchParams(location.search).get("address"), request = loadRequest(location.hash.slice(1));
+  const requests = await listRequests(), request = requests.find(({ code }) => `#${code}` === location.hash);
+  const named = new URLSearchParams(location.search).get("address");
+  if (named === "") throw new Error("The address of this till is empty.");
   const address = request?.address ?? (named ? (await get(`payment-request?to=${encodeURIComponent(named)}`)).address : own);
   replace(element("page"), [screen]);
   if (!address) {
@@ -50,14 +54,15 @@ export async function show() {
 
   watchAddress(address);
   if (request) follow(request, address === own);
-  else askAmount(address, made => follow(made, address === own));
+  else askAmount(address, requests.filter(one => one.address === address).slice(0, MaxEarlier), made => follow(made, address === own));
 }
 
 /**
  * @param {string} address
+ * @param {TillRequest[]} earlier
  * @param {(request: TillRequest) => void} begin
  */
-function askAmount(address, begin) {
+function askAmount(address, earlier, begin) {
   const amount = make("input", { id: "asked", className: "sum", inputMode: "none", autocomplete: "off", placeholder: "0", maxLength: 17 });
   const purpose =
     make("input", { id: "purpose", autocomplete: "off", "aria-label": "What for", placeholder: "What for? Everybody can read it." });
@@ -73,7 +78,7 @@ function askAmount(address, begin) {
     button.disabled = true;
     try {
       const request = await createRequest(address, parseAmount(amount.value), purpose.value);
-      history.pushState(null, "", `${location.pathname}${location.search}#${request.code}`);
+      history.pushState(null, "", urlWith(request.code));
       begin(request);
     } catch (failure) {
       [problem.textContent, button.disabled] = [/** @type {Error} */ (failure).message, false];
@@ -84,18 +89,28 @@ function askAmount(address, begin) {
   replace(screen, [
     make("form", { onsubmit },
       make("div", { className: "asked" }, make("label", null, amount, `Amount in ${symbol}`)), keypad, purpose, problem, button),
-    listEarlier(address),
+    earlier.length > 0 && listEarlier(earlier),
   ]);
   amount.focus();
 }
 
-/** @param {string} address */
-function listEarlier(address) {
-  const earlier = listRequests().filter(request => request.address === address).slice(0, MaxEarlier);
-  return earlier.length > 0 && make("details", null, make("summary", null, "Earlier requests, as last seen"),
-    make("ul", { className: "payees" }, earlier.map(({ code, amount, reference, payments }) => make("li", null,
-      make("a", { href: `till${location.search}#${code}` }, price(amount)),
-      make("span", { className: "note" }, Headlines[tally(amount, payments).outcome]), quoted(reference)))));
+/**
+ * Lists requests with their present state, which is read only while the list is open.
+ * @param {TillRequest[]} earlier
+ */
+function listEarlier(earlier) {
+  const list = make("ul", { className: "payees" });
+  const draw = (/** @type {boolean} */ isChecked) => replace(list, earlier.map(({ code, amount, reference, payments }) => make("li", null,
+    make("a", { href: `till${location.search}#${code}` }, price(amount)),
+    make("span", { className: "note" }, isChecked ? Headlines[tally(amount, payments).outcome] : "Checking…"), quoted(reference))));
+  const details = make("details", null, make("summary", null, "Earlier requests"), list);
+  details.ontoggle = onChange(async () => {
+    if (!details.open || !details.isConnected) return draw(false);
+    await refreshRequests(earlier);
+    draw(true);
+  });
+  draw(false);
+  return details;
 }
 
 /**
@@ -107,7 +122,7 @@ function follow(request, canRefund) {
   let shown = "";
   replace(screen, [make("div", { className: "asked" }, largeAmount(request.amount), sentence("Checking…"))]);
   onChange(async () => {
-    await refreshRequest(request);
+    await refreshRequests([request]);
     const now = JSON.stringify(request.payments);
     if (now !== shown) replace(screen, await describe(request, canRefund));
     shown = now;
@@ -140,10 +155,10 @@ async function describe(request, canRefund) {
   screen.dataset.outcome = outcome;
   return [
     outcome === "waiting"
-      ? make("div", { className: "asked", role: "status" }, make("h1", null, "Scan to pay"), largeAmount(amount))
+      ? make("div", { className: "asked", role: "status" }, make("h1", null, Prompt), largeAmount(amount))
       : verdict(outcome, Headlines[outcome], !isOpen && largeAmount(figure), sentence(words)),
-    outcome !== "waiting" && isOpen && make("p", { className: "rest" }, "Scan to pay ", make("b", null, price(figure))),
-    isOpen && make("a", { id: "link", href: checkoutUrl(link) }, qrCode(link)),
+    outcome !== "waiting" && isOpen && make("p", { className: "rest" }, `${Prompt} `, make("b", null, price(figure))),
+    isOpen && paymentCode(link),
     ticket([["For", quoted(reference)], ["To", isOpen && party(address)]]),
     payments.length > 0 && make("ul", { className: "parts", "aria-label": "Payments" },
       payments.map(payment => describePayment(request, payment, canRefund, outcome === "over" ? final - amount : 0))),
@@ -170,6 +185,6 @@ function describePayment({ code, payments }, payment, canRefund, excess) {
       make("span", null, make("a", { className: "amount", href: `tx/${output.split(":")[0]}` }, price(amount)), " ",
         make("span", { className: "note" }, refunded === 0 ? States[state] : net === 0 ? "refunded" : `${priceDigits(refunded)} refunded`)),
       isRefundable && make("span", { className: "refunds" },
-        hasExcess && refundButton(`Refund ${priceDigits(excess)}`, payer, output, excess, code),
-        (!hasExcess || isPart) && refundButton(isPart ? "All" : "Refund", payer, output, net, code))));
+        hasExcess && refundButton(`Refund ${priceDigits(excess)}`, payment, excess, code),
+        (!hasExcess || isPart) && refundButton(isPart ? "All" : "Refund", payment, net, code))));
 }

@@ -29,7 +29,7 @@ export async function show() {
   if (wanted && !id) return showLink(wanted, key, reason);
   if (!key)
     return showOnly(terminal(make("h1", null, "Wallet"), reason ? sentence(reason) : keySetup("To receive and to pay, you need a key.")));
-  const stored = id && await journal.read(id);
+  const found = id && await journal.read(id), [stored] = await journal.onThisNetwork(found ? [found] : []);
   if (stored?.payer !== key.address) return showKey(key);
   const checkout = new Checkout(key);
   checkout.resume(stored);
@@ -84,11 +84,11 @@ function continuing(stored) {
 function keeping(key) {
   const how = key.unlock ? "encrypted with your password" : "and is not encrypted";
   return make("section", null, make("h2", null, "Your key"),
-    make("p", { className: "note" }, `The key is stored in this browser, ${how}. Keep its file safe; the command bloom can use it too.`),
+    make("p", { className: "note" }, `The key is stored in this browser, ${how}. Keep a copy of its file on another device.`),
     make("div", { className: "actions" }, saveKeyButton(key),
       make("button", { type: "button", id: "remove", className: "danger", onclick: () => {
         if (!confirm("Remove the key from this browser? Without a saved file, its coins are lost.")) return;
-        forget();
+        forget(key);
         location.reload();
       } }, "Remove from this browser")));
 }

@@ -11,8 +11,6 @@ namespace BloomCoin.Node.Tests.Web;
 [Collection<ShopNode>]
 public sealed class CheckoutTests(ShopNode shop) : IDisposable
 {
-    private const string Submissions = "**/api/v1/transactions", LookUps = "**/api/v1/transactions/*";
-
     private const ulong Coin = ShopNode.Coin;
 
     private readonly PrivateKey _guest = PrivateKey.Generate(), _owner = PrivateKey.Generate();
@@ -50,6 +48,7 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         await Assertions.Expect(phone.Page.GetByRole(AriaRole.Searchbox)).ToBeHiddenAsync();
         await phone.SaveBothSchemes("checkout", isForDocs: true);
         await phone.Confirm();
+        await Assertions.Expect(phone.Page.Locator("[data-tone=paid]")).ToHaveCountAsync(0);   // only the till looks so
         await SavesTheReceipt(phone);
         await phone.SaveBothSchemes("checkout-paid", isForDocs: true);
 
@@ -60,6 +59,7 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         await till.Confirm();
         await till.Page.Locator("#done").ClickAsync();
         await till.Says("Refunded");
+        await phone.Says("Refunded");
         await till.SaveBothSchemes("till-refunded");
         Assert.Equal((20, 0), (await shop.BalanceOf(guest), await shop.BalanceOf(_owner.Address)));   // this network has no fees
 
@@ -85,12 +85,12 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         await using var phone = await shop.OpenPhone(_guest, url);
         var page = phone.Page;
         await page.Locator("#confirm").WaitForAsync();
-        var tab = await page.RunAndWaitForPopupAsync(() => page.EvaluateAsync("void window.open(location.href)"));
+        var tab = await phone.OpenTab();
         await tab.Locator("#confirm").WaitForAsync();
 
         var unavailable = new RouteFulfillOptions { Status = 503, Body = """{"status": 503, "detail": "the standby is away"}""" };
-        await page.RouteAsync(LookUps, route => route.FulfillAsync(unavailable));
-        await page.RouteAsync(Submissions, async route =>
+        await page.RouteAsync(WalletSteps.LookUps, route => route.FulfillAsync(unavailable));
+        await page.RouteAsync(WalletSteps.Submissions, async route =>
         {
             await route.FetchAsync();
             await route.FulfillAsync(unavailable);
@@ -106,10 +106,10 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         await phone.SaveBothSchemes("wallet-undecided");
 
         await tab.Locator("#confirm").ClickAsync();
-        await Assertions.Expect(tab.Locator(".terminal h1")).ToHaveTextAsync("Paid");
+        await Assertions.Expect(tab.Locator(".terminal h1")).ToHaveTextAsync("You paid before");
         await page.UnrouteAllAsync();
         await page.GotoAsync(Browser.At(shop.Node, url).AbsoluteUri);
-        await phone.Says("Already paid");
+        await phone.Says("You paid before");
         Assert.Equal(2, await shop.BalanceOf(_owner.Address));
 
         await page.Locator("#again").ClickAsync();
@@ -178,7 +178,7 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
         await phone.Page.Locator("#cancel").ClickAsync();
         await Check($"address\tamount\n{_owner.Address}\t0.1\n{_owner.Address}\t0.4");
         await phone.Page.Locator("#confirm").DblClickAsync();
-        await phone.Says("Paid");
+        await phone.Says("You paid");
         Assert.Equal((0.5m, 0), (await shop.BalanceOf(_owner.Address), await shop.BalanceOf(deleted.Address)));
 
         async Task Check(string table)

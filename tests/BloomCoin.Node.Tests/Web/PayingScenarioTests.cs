@@ -33,6 +33,7 @@ public sealed class PayingScenarioTests(ExplorerNode explorer)
                 exclusively: work => work(),
               },
               sign: async () => ({ hex: `tx${++signed}`, txid: `tx${signed}` }),
+              raise: async () => undefined,
               submit: hex => post("transactions", { hex }),
               find: txid => get(`transactions/${txid}`),
               pause: async () => ++pauses < 12 || (end("undecided"), never),

@@ -38,10 +38,12 @@ public sealed class ShopNode : ICollectionFixture<ShopNode>, IAsyncLifetime
 
     internal Task<ApiDocument> Document => field ??= ApiDocument.Read(Api);
 
-    internal Hash256 Treasury => _network.Keys[0].Address;
+    internal PrivateKey TreasuryKey => _network.Keys[0];
+
+    internal Hash256 Treasury => TreasuryKey.Address;
 
     /// <summary>Pays with the treasury, and waits until that is final.</summary>
-    internal async Task Pay(params Payee[] payees) => await Api.AwaitFinal(await Api.Pay(_network.Keys[0], payees));
+    internal async Task Pay(params Payee[] payees) => await Api.AwaitFinal(await Api.Pay(TreasuryKey, payees));
 
     internal async Task<decimal> BalanceOf(Hash256 address) =>
         (decimal)(await Api.Get($"addresses/{address}/available", BloomCoin.Api.ApiJson.Default.AvailableFacts)).Available / Coin;

@@ -2,6 +2,7 @@ using System.Runtime.Versioning;
 using System.Text.Json;
 using BloomCoin.Api;
 using BloomCoin.Keys;
+using BloomCoin.Node.Tests.Processes;
 using Microsoft.Playwright;
 
 namespace BloomCoin.Node.Tests.Web;
@@ -110,6 +111,42 @@ public sealed class TillTests(ShopNode shop) : IDisposable
         await wallet.Confirm();
         await wallet.Page.Locator("#done").ClickAsync();
         await Assertions.Expect(wallet.Page.Locator(".history .refund")).ToHaveTextAsync(["refunded", "Refund"]);
+    }
+
+    [Fact]
+    public async Task Over_plain_HTTP_the_till_shows_no_code_and_an_empty_address_is_not_the_wallets()
+    {
+        await using var till = await shop.OpenPhone(_owner, "/till?address=");
+        await till.Shows(".failure", "is empty");
+        await till.Page.AddInitScriptAsync("Object.defineProperty(window, 'isSecureContext', { value: false })");
+        await till.Page.GotoAsync(Browser.At(shop.Node, $"/till?address={_owner.Address}").AbsoluteUri);
+        await till.Page.Locator("#asked").FillAsync("1");
+        await till.Page.Locator("#charge").ClickAsync();
+        await till.Shows("#till", "phones can pay only on pages with HTTPS");
+        await Assertions.Expect(till.Page.Locator(".code")).ToHaveCountAsync(0);
+        await till.SaveBothSchemes("till-http");
+    }
+
+    [Fact]
+    public async Task With_the_token_of_a_private_network_in_their_bookmarks_till_and_checkout_work_and_the_code_lacks_it()
+    {
+        const string Token = "the-secret-of-the-till";
+        using var store = NodeStore.Sqlite();
+        using var network = new OwnNetwork(sealers: 1, allocation: 10 * Coin, change: own => own with { Members = [], Quorum = 1 });
+        var settings = network.Sealer(0, store, roundsPerSecond: 2000);
+        await using var node = await HostedNode.Start(settings with { More = [.. settings.More, $"--Bloom:Http:Token={Token}"] });
+        await using Browser till = await Browser.Open(390, 720), phone = await Browser.Open(390, 720);
+        var bookmark = $"http://till:{Token}@{node.Ports.HttpEndpoint}";
+        await till.Page.GotoAsync($"{bookmark}/till?address={_owner.Address}");
+        var request = await till.Charge("1", "");
+        Assert.DoesNotContain(Token, await till.Page.ContentAsync(), StringComparison.Ordinal);
+
+        await phone.Page.GotoAsync($"{bookmark}/wallet#{request}");
+        await phone.Page.Locator("#file").SetInputFilesAsync(network.KeyPath(0));
+        await phone.Confirm();
+        await till.Says("Paid");
+        await till.Page.Locator("#next").ClickAsync();
+        await till.Charge("2", "");
     }
 
     private static Payee Part(PaymentRequest request, ulong coins) => new(request.Address, coins * Coin, request.Reference);

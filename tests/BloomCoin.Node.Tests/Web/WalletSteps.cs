@@ -7,6 +7,8 @@ namespace BloomCoin.Node.Tests.Web;
 /// <summary>What people do and see on the pages of the wallet.</summary>
 internal static class WalletSteps
 {
+    public const string Submissions = "**/api/v1/transactions", LookUps = "**/api/v1/transactions/*";
+
     public static Task Shows(this Browser browser, string selector, string text) =>
         Assertions.Expect(browser.Page.Locator(selector)).ToContainTextAsync(text);
 
@@ -32,18 +34,24 @@ internal static class WalletSteps
     }
 
     /// <summary>Fills in the wallet's form, which leads to the checkout.</summary>
-    public static async Task Order(this Browser browser, Hash256 payee, string amount)
+    public static Task Order(this Browser browser, Hash256 payee, string amount) => browser.Page.Order(payee, amount);
+
+    public static async Task Order(this IPage page, Hash256 payee, string amount)
     {
-        await browser.Page.Locator("#to").FillAsync(payee.ToString());
-        await browser.Page.Locator("#amount").FillAsync(amount);
-        await browser.Page.Keyboard.PressAsync("Enter");
+        await page.Locator("#to").FillAsync(payee.ToString());
+        await page.Locator("#amount").FillAsync(amount);
+        await page.Keyboard.PressAsync("Enter");
     }
 
-    /// <summary>Presses the checkout's button, and waits until the payment is final.</summary>
-    public static async Task Confirm(this Browser browser)
+    /// <summary>Opens the same URL in another tab.</summary>
+    public static Task<IPage> OpenTab(this Browser browser) =>
+        browser.Page.RunAndWaitForPopupAsync(() => browser.Page.EvaluateAsync("void window.open(location.href)"));
+
+    /// <summary>Presses the checkout's button, and waits for a headline: by default, that the payment is final.</summary>
+    public static async Task Confirm(this Browser browser, string headline = "You paid")
     {
         await browser.Page.Locator("#confirm").ClickAsync();
-        await browser.Says("Paid");
+        await browser.Says(headline);
     }
 
     /// <summary>Types an amount at the till, and returns the request that its code holds.</summary>

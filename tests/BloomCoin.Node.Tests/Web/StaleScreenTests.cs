@@ -1,0 +1,112 @@
+using System.Runtime.Versioning;
+using BloomCoin.Keys;
+using Microsoft.Playwright;
+
+namespace BloomCoin.Node.Tests.Web;
+
+/// <summary>What a button does when the world has changed since its screen was drawn.</summary>
+[UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Collection<ShopNode>]
+public sealed class StaleScreenTests(ShopNode shop) : IDisposable
+{
+    private const ulong Coin = ShopNode.Coin;
+
+    private readonly PrivateKey _guest = PrivateKey.Generate(), _owner = PrivateKey.Generate();
+
+    public void Dispose()
+    {
+        _guest.Dispose();
+        _owner.Dispose();
+    }
+
+    [Fact]   // neither device sees the other's refund when it signs, and a larger coin arrives between the two
+    public async Task Of_two_refunds_of_one_payment_from_two_devices_one_is_paid()
+    {
+        await shop.Pay(new Payee(_guest.Address, 13 * Coin));
+        await using var till = await shop.OpenPhone(_owner, "/till");
+        var request = await till.Charge("10", "");
+        await shop.Api.Pay(_guest, new Payee(_owner.Address, (13 * Coin) - 1000, request.Reference));
+        await till.Says("Paid too much");
+        var all = await till.Page.GetByText("All", new() { Exact = true }).GetAttributeAsync("href");
+        await using var other = await shop.OpenPhone(_owner, $"/{all}");
+        await using var late = await shop.OpenPhone(_owner, $"/{all}");
+
+        await till.Page.RouteAsync(WalletSteps.Submissions, route => route.AbortAsync());
+        await till.Page.Locator(".refund").First.ClickAsync();
+        await till.Confirm("No answer yet");
+        await shop.Pay(new Payee(_owner.Address, 100 * Coin));
+        await other.Confirm();
+        await till.Page.UnrouteAllAsync();
+        await till.Says("Not paid");
+        await till.Shows(".verdict", "is refunded by now");
+        await late.Shows(".fault:visible", "is refunded by now");
+        await Assertions.Expect(late.Page.Locator("#confirm")).ToBeDisabledAsync();
+        Assert.Equal(100, await shop.BalanceOf(_owner.Address));
+    }
+
+    [Fact]
+    public async Task A_tab_neither_replaces_nor_removes_the_key_of_another_tab()
+    {
+        await using var phone = await shop.OpenPhone(null, "/wallet");
+        var tab = await phone.OpenTab();
+        await tab.Locator("#make").ClickAsync();
+        await Assertions.Expect(tab.Locator(".terminal")).ToContainTextAsync("Put a copy somewhere else");
+        await phone.MakeKey();
+        var first = await phone.Page.Locator("#address").TextContentAsync();
+        await tab.RunAndWaitForDownloadAsync(() => tab.Locator("#save").ClickAsync());
+        await tab.Locator("#saved").ClickAsync();
+        await tab.Locator("#continue").ClickAsync();
+        await Assertions.Expect(tab.Locator("#address")).ToHaveTextAsync(first!);
+
+        phone.Page.Context.Dialog += (_, dialog) => _ = dialog.AcceptAsync();
+        await phone.Page.Locator("#remove").ClickAsync();
+        await phone.MakeKey();
+        await tab.Locator("#remove").ClickAsync();
+        await Assertions.Expect(tab.Locator("#address")).ToHaveTextAsync((await phone.Page.Locator("#address").TextContentAsync())!);
+    }
+
+    [Fact]
+    public async Task All_pays_again_on_another_day_but_never_more_than_it_has_shown()
+    {
+        await shop.Pay(new Payee(_guest.Address, 120 * Coin));
+        await using var phone = await shop.OpenPhone(_guest, "/wallet");
+        await phone.Page.RouteAsync(WalletSteps.LookUps, route => route.AbortAsync());   // so the page does not learn that it is final
+        await phone.Order(_owner.Address, "all");
+        await phone.Confirm("No answer yet");
+        await shop.Pay(new Payee(_guest.Address, 75 * Coin));
+        await phone.Page.GotoAsync(Browser.At(shop.Node, "/wallet").AbsoluteUri);
+        await phone.Order(_owner.Address, "all");
+        await phone.Says("No answer yet");
+        await phone.Page.UnrouteAllAsync();
+        await phone.Shows("#earlier", "You paid 120 SHOP");
+        await phone.Shows("#confirm", "Pay 75 SHOP more");
+        await phone.SaveBothSchemes("checkout-again");
+
+        await phone.Page.RouteAsync("**/api/v1/network", async route =>
+        {
+            await shop.Pay(new Payee(_guest.Address, 5 * Coin));   // between the click and the signature
+            await route.ContinueAsync();
+        }, new() { Times = 1 });
+        await phone.Confirm("Not paid");
+        await phone.Page.Locator("#retry").ClickAsync();
+        await phone.Shows("#confirm", "Pay 80 SHOP more");
+        await phone.Confirm();
+        Assert.Equal(200, await shop.BalanceOf(_owner.Address));
+    }
+
+    [Fact]
+    public async Task The_list_of_the_till_shows_what_was_paid_after_its_code_was_gone_and_its_own_key_cannot_pay()
+    {
+        await using var till = await shop.OpenPhone(_owner, "/till");
+        var request = await till.Charge("10", "");
+        await till.Page.Locator("#next").ClickAsync();
+        await till.Page.GetByText("Earlier requests").ClickAsync();
+        await Assertions.Expect(till.Page.Locator("details .payees .note")).ToHaveTextAsync("Not paid yet");
+        await shop.Pay(new Payee(_owner.Address, 10 * Coin, request.Reference));
+        await Assertions.Expect(till.Page.Locator("details .payees .note")).ToHaveTextAsync("Paid");
+
+        await till.Page.GotoAsync(Browser.At(shop.Node, $"/wallet#{request}").AbsoluteUri);
+        await till.Shows(".fault:visible", "This request is your own");
+        await Assertions.Expect(till.Page.Locator("#confirm")).ToBeDisabledAsync();
+    }
+}
