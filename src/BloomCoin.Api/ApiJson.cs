@@ -61,16 +61,24 @@ public sealed partial class ApiJson : JsonSerializerContext
 /// <param name="Rule">The rule that a block or transaction breaks (spec/chain 7); null or 0 if it breaks none.</param>
 /// <param name="Outcome">Why a transaction was rejected: Invalid, Conflict, FeeTooLow or NotRelayed.</param>
 /// <param name="Height">The height of the block that was rejected in an import.</param>
-public sealed record ProblemFacts(int? Status, string? Title, string? Detail, int? Rule, string? Outcome, int? Height)
+public sealed record ProblemFacts(
+    [property: JsonPropertyName("status")] int? Status,
+    [property: JsonPropertyName("title")] string? Title,
+    [property: JsonPropertyName("detail")] string? Detail,
+    [property: JsonPropertyName("rule")] int? Rule,
+    [property: JsonPropertyName("outcome")] string? Outcome,
+    [property: JsonPropertyName("height")] int? Height)
 {
     /// <summary>
     /// The block that spends an output of a rejected transaction, or of one on which it depends, in another transaction. Once this block is final, the rejected
     /// transaction can never be in a block. Null if there is no such block.
     /// </summary>
+    [JsonPropertyName("rival")]
     public BlockPlaceFacts? Rival { get; init; }
 
     /// <summary>
     /// The right that the request needs and its token lacks: read, pay or operate. Null if the node does not know the token.
     /// </summary>
+    [JsonPropertyName("right")]
     public string? Right { get; init; }
 }

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace BloomCoin.Api;
 
 /// <summary>The tip: the last block of the node's best chain.</summary>
@@ -7,13 +9,22 @@ namespace BloomCoin.Api;
 /// <param name="Work">The total work of the chain.</param>
 /// <param name="Network">The name of the network.</param>
 /// <param name="Supply">The sum of all unspent outputs; null if it was not requested.</param>
-public sealed record TipFacts(int Height, string Hash, string Time, string Work, string Network, SupplyFacts? Supply);
+public sealed record TipFacts(
+    [property: JsonPropertyName("height")] int Height,
+    [property: JsonPropertyName("hash")] string Hash,
+    [property: JsonPropertyName("time")] string Time,
+    [property: JsonPropertyName("work")] string Work,
+    [property: JsonPropertyName("network")] string Network,
+    [property: JsonPropertyName("supply")] SupplyFacts? Supply);
 
 /// <summary>The number and the sum of all unspent outputs.</summary>
 /// <param name="Height">The height of the tip for which they were computed.</param>
 /// <param name="Outputs">The number of outputs.</param>
 /// <param name="Total">The sum in units.</param>
-public sealed record SupplyFacts(int Height, long Outputs, ulong Total);
+public sealed record SupplyFacts(
+    [property: JsonPropertyName("height")] int Height,
+    [property: JsonPropertyName("outputs")] long Outputs,
+    [property: JsonPropertyName("total")] ulong Total);
 
 /// <summary>The fields of a block header (spec/chain 2.1).</summary>
 /// <param name="Height">The height on its branch.</param>
@@ -29,23 +40,25 @@ public sealed record SupplyFacts(int Height, long Outputs, ulong Total);
 /// <param name="MeanPhase">The mean phase of the bloom, in radians.</param>
 /// <param name="Oscillators">The number of oscillators.</param>
 public sealed record HeaderFacts(
-    int Height,
-    string Hash,
-    string Branch,
-    uint Version,
-    string Previous,
-    string MerkleRoot,
-    string Time,
-    string Difficulty,
-    uint Nonce,
-    float OrderParameter,
-    float MeanPhase,
-    uint Oscillators);
+    [property: JsonPropertyName("height")] int Height,
+    [property: JsonPropertyName("hash")] string Hash,
+    [property: JsonPropertyName("branch")] string Branch,
+    [property: JsonPropertyName("version")] uint Version,
+    [property: JsonPropertyName("previous")] string Previous,
+    [property: JsonPropertyName("merkle_root")] string MerkleRoot,
+    [property: JsonPropertyName("time")] string Time,
+    [property: JsonPropertyName("difficulty")] string Difficulty,
+    [property: JsonPropertyName("nonce")] uint Nonce,
+    [property: JsonPropertyName("order_parameter")] float OrderParameter,
+    [property: JsonPropertyName("mean_phase")] float MeanPhase,
+    [property: JsonPropertyName("oscillators")] uint Oscillators);
 
 /// <summary>A page of headers of the best chain.</summary>
 /// <param name="Headers">The headers, oldest first. A page ends at the end of a segment of 2000 heights, and at the tip.</param>
 /// <param name="Next">The path of the next page; null if this page is empty.</param>
-public sealed record HeaderPage(IReadOnlyList<HeaderFacts> Headers, string? Next);
+public sealed record HeaderPage(
+    [property: JsonPropertyName("headers")] IReadOnlyList<HeaderFacts> Headers,
+    [property: JsonPropertyName("next")] string? Next);
 
 /// <summary>A block in a list.</summary>
 /// <param name="Height">The height on its branch.</param>
@@ -59,21 +72,23 @@ public sealed record HeaderPage(IReadOnlyList<HeaderFacts> Headers, string? Next
 /// <param name="Interval">The seconds since the previous block's timestamp; null for the genesis block.</param>
 /// <param name="Payments">Up to 3 payments in the block; null if it has none.</param>
 public sealed record BlockSummaryFacts(
-    int Height,
-    string Hash,
-    string Time,
-    int Transactions,
-    int Bytes,
-    float OrderParameter,
-    string? Sealer,
-    ConfirmationFacts? Confirmations,
-    int? Interval = null,
-    IReadOnlyList<PaymentFacts>? Payments = null);
+    [property: JsonPropertyName("height")] int Height,
+    [property: JsonPropertyName("hash")] string Hash,
+    [property: JsonPropertyName("time")] string Time,
+    [property: JsonPropertyName("transactions")] int Transactions,
+    [property: JsonPropertyName("bytes")] int Bytes,
+    [property: JsonPropertyName("order_parameter")] float OrderParameter,
+    [property: JsonPropertyName("sealer")] string? Sealer,
+    [property: JsonPropertyName("confirmations")] ConfirmationFacts? Confirmations,
+    [property: JsonPropertyName("interval")] int? Interval = null,
+    [property: JsonPropertyName("payments")] IReadOnlyList<PaymentFacts>? Payments = null);
 
 /// <summary>A page of blocks of the best chain.</summary>
 /// <param name="Blocks">The blocks, newest first.</param>
 /// <param name="Next">The path of the next page; null for the last one.</param>
-public sealed record BlockPage(IReadOnlyList<BlockSummaryFacts> Blocks, string? Next);
+public sealed record BlockPage(
+    [property: JsonPropertyName("blocks")] IReadOnlyList<BlockSummaryFacts> Blocks,
+    [property: JsonPropertyName("next")] string? Next);
 
 /// <summary>A block: header, certificate and transactions.</summary>
 /// <param name="Header">The header.</param>
@@ -87,27 +102,31 @@ public sealed record BlockPage(IReadOnlyList<BlockSummaryFacts> Blocks, string? 
 /// <param name="Interval">The seconds since the previous block's timestamp; null for the genesis block and on side branches.</param>
 /// <param name="Next">The path of the next transactions; null if there are no more.</param>
 public sealed record BlockFacts(
-    HeaderFacts Header,
-    string Work,
-    int Bytes,
-    CertificateFacts Certificate,
-    IReadOnlyList<TransactionFacts> Transactions,
-    ConfirmationFacts? Confirmations,
-    int TransactionCount = 0,
-    string? Sealer = null,
-    int? Interval = null,
-    string? Next = null);
+    [property: JsonPropertyName("header")] HeaderFacts Header,
+    [property: JsonPropertyName("work")] string Work,
+    [property: JsonPropertyName("bytes")] int Bytes,
+    [property: JsonPropertyName("certificate")] CertificateFacts Certificate,
+    [property: JsonPropertyName("transactions")] IReadOnlyList<TransactionFacts> Transactions,
+    [property: JsonPropertyName("confirmations")] ConfirmationFacts? Confirmations,
+    [property: JsonPropertyName("transaction_count")] int TransactionCount = 0,
+    [property: JsonPropertyName("sealer")] string? Sealer = null,
+    [property: JsonPropertyName("interval")] int? Interval = null,
+    [property: JsonPropertyName("next")] string? Next = null);
 
 /// <summary>How many sealers have sealed a block or one after it (spec/networks 2.7).</summary>
 /// <param name="Sealers">The number of these sealers.</param>
 /// <param name="Total">The number of all sealers.</param>
 /// <param name="Majority">The number from which on a minority of the sealers cannot undo the block.</param>
-public sealed record ConfirmationFacts(int Sealers, int Total, int Majority)
+public sealed record ConfirmationFacts(
+    [property: JsonPropertyName("sealers")] int Sealers,
+    [property: JsonPropertyName("total")] int Total,
+    [property: JsonPropertyName("majority")] int Majority)
 {
     /// <summary>Whether the block is final.</summary>
     /// <remarks>
     /// Derived from the numbers, which say the same, so that it is also right in the answers of nodes before version 0.3.0.
     /// </remarks>
+    [JsonPropertyName("final")]
     public bool Final => Sealers >= Majority;
 }
 
@@ -117,11 +136,20 @@ public sealed record ConfirmationFacts(int Sealers, int Total, int Majority)
 /// <param name="Threshold">The order parameter r that every round must reach.</param>
 /// <param name="LeastR">The lowest r of all rounds.</param>
 /// <param name="LastR">The r of the last round.</param>
-public sealed record CertificateFacts(uint BloomStart, uint BloomEnd, float Threshold, float LeastR, float LastR);
+public sealed record CertificateFacts(
+    [property: JsonPropertyName("bloom_start")] uint BloomStart,
+    [property: JsonPropertyName("bloom_end")] uint BloomEnd,
+    [property: JsonPropertyName("threshold")] float Threshold,
+    [property: JsonPropertyName("least_r")] float LeastR,
+    [property: JsonPropertyName("last_r")] float LastR);
 
 /// <summary>The result of an import of blocks.</summary>
 /// <param name="Blocks">The number of received blocks.</param>
 /// <param name="New">The number of them that were not on the best chain before.</param>
 /// <param name="Height">The height of the tip after the import.</param>
 /// <param name="Hash">The hash of the tip.</param>
-public sealed record ImportFacts(int Blocks, int New, int Height, string Hash);
+public sealed record ImportFacts(
+    [property: JsonPropertyName("blocks")] int Blocks,
+    [property: JsonPropertyName("new")] int New,
+    [property: JsonPropertyName("height")] int Height,
+    [property: JsonPropertyName("hash")] string Hash);

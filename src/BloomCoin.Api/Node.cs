@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace BloomCoin.Api;
 
 /// <summary>The state of a node and of its parts.</summary>
@@ -16,34 +18,39 @@ namespace BloomCoin.Api;
 /// <param name="Health">Whether the silo that answers is ready, and why not.</param>
 /// <param name="Version">The version of the silo that answers.</param>
 public sealed record StatusFacts(
-    string Network,
-    int Height,
-    string Hash,
-    string Time,
-    SyncFacts Sync,
-    int WorkingHeight,
-    float? Coherence,
-    int Contributors,
-    IReadOnlyList<MinerFacts> Miners,
-    int Waiting,
-    IReadOnlyList<GatewayFacts> Gateways,
-    IReadOnlyList<SiloFacts> Silos,
-    HealthFacts? Health = null,
-    string? Version = null)
+    [property: JsonPropertyName("network")] string Network,
+    [property: JsonPropertyName("height")] int Height,
+    [property: JsonPropertyName("hash")] string Hash,
+    [property: JsonPropertyName("time")] string Time,
+    [property: JsonPropertyName("sync")] SyncFacts Sync,
+    [property: JsonPropertyName("working_height")] int WorkingHeight,
+    [property: JsonPropertyName("coherence")] float? Coherence,
+    [property: JsonPropertyName("contributors")] int Contributors,
+    [property: JsonPropertyName("miners")] IReadOnlyList<MinerFacts> Miners,
+    [property: JsonPropertyName("waiting")] int Waiting,
+    [property: JsonPropertyName("gateways")] IReadOnlyList<GatewayFacts> Gateways,
+    [property: JsonPropertyName("silos")] IReadOnlyList<SiloFacts> Silos,
+    [property: JsonPropertyName("health")] HealthFacts? Health = null,
+    [property: JsonPropertyName("version")] string? Version = null)
 {
     /// <summary>Whether the chain goes on as it should; null if nobody expects blocks, as on mainnet.</summary>
+    [JsonPropertyName("pace")]
     public PaceFacts? Pace { get; init; }
 }
 
 /// <summary>Whether a chain goes on as it should.</summary>
 /// <param name="State">"idle" while there is nothing to confirm, "working" while a block is due, "stalled" if it has been due for more than ten block times.</param>
 /// <param name="NextBlockBy">When the next block of an idle chain is due at the latest.</param>
-public sealed record PaceFacts(string State, string? NextBlockBy = null);
+public sealed record PaceFacts(
+    [property: JsonPropertyName("state")] string State,
+    [property: JsonPropertyName("next_block_by")] string? NextBlockBy = null);
 
 /// <summary>The health of a silo, as at /health/ready.</summary>
 /// <param name="Status">"Healthy"; "Degraded" if it works with a limitation; "Unhealthy" if it cannot serve peers and requests.</param>
 /// <param name="Reasons">One sentence for each fault; empty if it is healthy.</param>
-public sealed record HealthFacts(string Status, IReadOnlyList<string> Reasons);
+public sealed record HealthFacts(
+    [property: JsonPropertyName("status")] string Status,
+    [property: JsonPropertyName("reasons")] IReadOnlyList<string> Reasons);
 
 /// <summary>The connections of a gateway, and its traffic since it started.</summary>
 /// <param name="Name">The name of its silo.</param>
@@ -53,7 +60,14 @@ public sealed record HealthFacts(string Status, IReadOnlyList<string> Reasons);
 /// <param name="MessagesSent">The number of messages sent to peers.</param>
 /// <param name="BytesReceived">The number of bytes received from peers.</param>
 /// <param name="BytesSent">The number of bytes sent to peers.</param>
-public sealed record GatewayFacts(string Name, int Inbound, int Outbound, long MessagesReceived, long MessagesSent, long BytesReceived, long BytesSent);
+public sealed record GatewayFacts(
+    [property: JsonPropertyName("name")] string Name,
+    [property: JsonPropertyName("inbound")] int Inbound,
+    [property: JsonPropertyName("outbound")] int Outbound,
+    [property: JsonPropertyName("messages_received")] long MessagesReceived,
+    [property: JsonPropertyName("messages_sent")] long MessagesSent,
+    [property: JsonPropertyName("bytes_received")] long BytesReceived,
+    [property: JsonPropertyName("bytes_sent")] long BytesSent);
 
 /// <summary>A silo of the node.</summary>
 /// <param name="Name">The silo's name.</param>
@@ -62,7 +76,13 @@ public sealed record GatewayFacts(string Name, int Inbound, int Outbound, long M
 /// <param name="Activations">The number of active grains; null if the silo did not report it.</param>
 /// <param name="Processor">The processor usage of its machine, [0, 1].</param>
 /// <param name="Memory">The memory in use, in bytes.</param>
-public sealed record SiloFacts(string Name, string Address, string Started, int? Activations, double? Processor, long? Memory);
+public sealed record SiloFacts(
+    [property: JsonPropertyName("name")] string Name,
+    [property: JsonPropertyName("address")] string Address,
+    [property: JsonPropertyName("started")] string Started,
+    [property: JsonPropertyName("activations")] int? Activations,
+    [property: JsonPropertyName("processor")] double? Processor,
+    [property: JsonPropertyName("memory")] long? Memory);
 
 /// <summary>The state of the block download from the node's peers.</summary>
 /// <param name="Running">Whether blocks are being downloaded.</param>
@@ -71,7 +91,13 @@ public sealed record SiloFacts(string Name, string Address, string Started, int?
 /// <param name="Peers">The number of peers that can provide blocks.</param>
 /// <param name="StoreFault">Why the store cannot write blocks, for example because the disk is full; null if it can.</param>
 /// <param name="Source">The peer from which blocks are downloaded; null if there is none, and without the node's token.</param>
-public sealed record SyncFacts(bool Running, int Height, int HeaderHeight, int Peers, string? StoreFault, string? Source = null);
+public sealed record SyncFacts(
+    [property: JsonPropertyName("running")] bool Running,
+    [property: JsonPropertyName("height")] int Height,
+    [property: JsonPropertyName("header_height")] int HeaderHeight,
+    [property: JsonPropertyName("peers")] int Peers,
+    [property: JsonPropertyName("store_fault")] string? StoreFault,
+    [property: JsonPropertyName("source")] string? Source = null);
 
 /// <summary>A network: what its definition says and what follows from it (spec/networks 1).</summary>
 /// <param name="Name">The name that is shown to people.</param>
@@ -82,32 +108,46 @@ public sealed record SyncFacts(bool Running, int Height, int HeaderHeight, int P
 /// <param name="Changes">The later sets of sealers.</param>
 /// <param name="Seeds">The first peers of a node.</param>
 public sealed record NetworkFacts(
-    string Name, string Genesis, string GenesisTime, uint BlockTime, SealersFacts? Sealers, IReadOnlyList<SealersFacts> Changes, IReadOnlyList<string> Seeds)
+    [property: JsonPropertyName("name")] string Name,
+    [property: JsonPropertyName("genesis")] string Genesis,
+    [property: JsonPropertyName("genesis_time")] string GenesisTime,
+    [property: JsonPropertyName("block_time")] uint BlockTime,
+    [property: JsonPropertyName("sealers")] SealersFacts? Sealers,
+    [property: JsonPropertyName("changes")] IReadOnlyList<SealersFacts> Changes,
+    [property: JsonPropertyName("seeds")] IReadOnlyList<string> Seeds)
 {
     /// <summary>What people read after amounts.</summary>
     /// <remarks>Older nodes do not send it.</remarks>
+    [JsonPropertyName("symbol")]
     public string Symbol { get => field ?? "BLOOM"; init; }
 
     /// <summary>What each block creates, in units; null for the reward of mainnet, which halves.</summary>
+    [JsonPropertyName("reward")]
     public ulong? Reward { get; init; }
 
     /// <summary>The keys of the nodes that may connect beside the sealers; null unless the network is private.</summary>
+    [JsonPropertyName("members")]
     public IReadOnlyList<string>? Members { get; init; }
 
     /// <summary>The coins that exist from the start; null if there are none.</summary>
+    [JsonPropertyName("allocations")]
     public IReadOnlyList<AllocationFacts>? Allocations { get; init; }
 
     /// <summary>The seconds between two blocks while there is nothing to confirm; null if blocks never pause.</summary>
+    [JsonPropertyName("idle_time")]
     public uint? IdleTime { get; init; }
 
     /// <summary>The least fee that mempools accept, in units a byte, until a change replaces it; null if the network sets none.</summary>
+    [JsonPropertyName("fee_rate")]
     public ulong? FeeRate { get; init; }
 }
 
 /// <summary>Coins that exist from the start of a network.</summary>
 /// <param name="Address">The owner.</param>
 /// <param name="Amount">The amount in units.</param>
-public sealed record AllocationFacts(string Address, ulong Amount);
+public sealed record AllocationFacts(
+    [property: JsonPropertyName("address")] string Address,
+    [property: JsonPropertyName("amount")] ulong Amount);
 
 /// <summary>The sealers from a height on.</summary>
 /// <param name="Height">The first height at which they seal.</param>
@@ -115,21 +155,29 @@ public sealed record AllocationFacts(string Address, ulong Amount);
 /// <param name="Needed">
 /// How many of them must run for payments to become final: the quorum, or more than half. As many keys control the network.
 /// </param>
-public sealed record SealersFacts(int Height, IReadOnlyList<string> Keys, int Needed)
+public sealed record SealersFacts(
+    [property: JsonPropertyName("height")] int Height,
+    [property: JsonPropertyName("keys")] IReadOnlyList<string> Keys,
+    [property: JsonPropertyName("needed")] int Needed)
 {
     /// <summary>The number of sealers whose votes make a block final from this height on; null if there are no votes.</summary>
+    [JsonPropertyName("quorum")]
     public int? Quorum { get; init; }
 
     /// <summary>How many sealers may lie, or have their key stolen, without undoing a final block; null if there are no votes.</summary>
+    [JsonPropertyName("may_lie")]
     public int? MayLie { get; init; }
 
     /// <summary>The block before this height, which the operators have declared final; null if they have not.</summary>
+    [JsonPropertyName("parent")]
     public string? Parent { get; init; }
 
     /// <summary>What each block creates from this height on, in units; null if that does not change here.</summary>
+    [JsonPropertyName("reward")]
     public ulong? Reward { get; init; }
 
     /// <summary>The least fee from this height on, in units a byte; null if that does not change here.</summary>
+    [JsonPropertyName("fee_rate")]
     public ulong? FeeRate { get; init; }
 }
 
@@ -141,7 +189,14 @@ public sealed record SealersFacts(int Height, IReadOnlyList<string> Keys, int Ne
 /// <param name="Height">The height of a new tip.</param>
 /// <param name="Hash">The hash of a new tip.</param>
 /// <param name="Txids">The transactions that were accepted.</param>
-public sealed record EventFacts(string Position, string Time, string Kind, string Text, int? Height = null, string? Hash = null, IReadOnlyList<string>? Txids = null)
+public sealed record EventFacts(
+    [property: JsonPropertyName("position")] string Position,
+    [property: JsonPropertyName("time")] string Time,
+    [property: JsonPropertyName("kind")] string Kind,
+    [property: JsonPropertyName("text")] string Text,
+    [property: JsonPropertyName("height")] int? Height = null,
+    [property: JsonPropertyName("hash")] string? Hash = null,
+    [property: JsonPropertyName("txids")] IReadOnlyList<string>? Txids = null)
 {
     public override string ToString() => $"{Time} {Kind} {Text}";
 }
@@ -153,8 +208,15 @@ public sealed record EventFacts(string Position, string Time, string Kind, strin
 /// <param name="Amount">The amount in units.</param>
 /// <param name="Reference">What the payment is for; null if it has no reference.</param>
 /// <param name="Height">The height of its block; null if it is in none.</param>
-public sealed record PaymentEventFacts(string Position, string State, string Output, ulong Amount, string? Reference, int? Height)
+public sealed record PaymentEventFacts(
+    [property: JsonPropertyName("position")] string Position,
+    [property: JsonPropertyName("state")] string State,
+    [property: JsonPropertyName("output")] string Output,
+    [property: JsonPropertyName("amount")] ulong Amount,
+    [property: JsonPropertyName("reference")] string? Reference,
+    [property: JsonPropertyName("height")] int? Height)
 {
     /// <summary>The address that paid; null if several addresses paid together. An undone payment may lack it.</summary>
+    [JsonPropertyName("payer")]
     public string? Payer { get; init; }
 }

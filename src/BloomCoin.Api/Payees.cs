@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace BloomCoin.Api;
 
 /// <summary>Whom to pay, how much and what for. Amounts are in units.</summary>
@@ -6,11 +8,16 @@ namespace BloomCoin.Api;
 /// <param name="Reference">What the payment is for; null if nobody has said it.</param>
 /// <param name="Link">The payment link (spec/payments 3). It names the network of the node.</param>
 /// <param name="Outputs">The outputs with which a transaction pays it, those that hold the reference included; null without an amount.</param>
-public sealed record PaymentRequestFacts(string Address, ulong? Amount, string? Reference, string Link, IReadOnlyList<OutputFacts>? Outputs);
+public sealed record PaymentRequestFacts(
+    [property: JsonPropertyName("address")] string Address,
+    [property: JsonPropertyName("amount")] ulong? Amount,
+    [property: JsonPropertyName("reference")] string? Reference,
+    [property: JsonPropertyName("link")] string Link,
+    [property: JsonPropertyName("outputs")] IReadOnlyList<OutputFacts>? Outputs);
 
 /// <summary>A table of payees to read, such as copied cells of a spreadsheet.</summary>
 /// <param name="Table">The rows, with the columns address, amount and reference. A row names them, or they have this order.</param>
-public sealed record PayeeTable(string? Table);
+public sealed record PayeeTable([property: JsonPropertyName("table")] string? Table);
 
 /// <summary>What a table of payees says. Amounts are in units.</summary>
 /// <param name="Count">The number of payees.</param>
@@ -19,17 +26,24 @@ public sealed record PayeeTable(string? Table);
 /// <param name="Faults">What is wrong, one line of the table each. Nobody should be paid while there is any.</param>
 /// <param name="Repeated">Lines that pay the same amount to the same address for the same reference as an earlier one.</param>
 public sealed record PayeesFacts(
-    int Count, ulong Amount, IReadOnlyList<OutputFacts> Outputs, IReadOnlyList<string> Faults, IReadOnlyList<string> Repeated)
+    [property: JsonPropertyName("count")] int Count,
+    [property: JsonPropertyName("amount")] ulong Amount,
+    [property: JsonPropertyName("outputs")] IReadOnlyList<OutputFacts> Outputs,
+    [property: JsonPropertyName("faults")] IReadOnlyList<string> Faults,
+    [property: JsonPropertyName("repeated")] IReadOnlyList<string> Repeated)
 {
     /// <summary>The payees as they were understood, in the order of the table.</summary>
+    [JsonPropertyName("payees")]
     public IReadOnlyList<PayeeFacts> Payees { get; init; } = [];
 
     /// <summary>Says in one sentence what was read from which column; empty if the text is no table of payees.</summary>
+    [JsonPropertyName("columns")]
     public string Columns { get; init; } = "";
 
     /// <summary>
     /// What the table has beside the payees: each further column, and each line of a title. Show it before anybody is paid.
     /// </summary>
+    [JsonPropertyName("ignored")]
     public IReadOnlyList<string> Ignored { get; init; } = [];
 }
 
@@ -37,4 +51,7 @@ public sealed record PayeesFacts(
 /// <param name="Address">The address to pay.</param>
 /// <param name="Amount">The amount in units.</param>
 /// <param name="Reference">What the payment is for; null if the table does not say it.</param>
-public sealed record PayeeFacts(string Address, ulong Amount, string? Reference);
+public sealed record PayeeFacts(
+    [property: JsonPropertyName("address")] string Address,
+    [property: JsonPropertyName("amount")] ulong Amount,
+    [property: JsonPropertyName("reference")] string? Reference);

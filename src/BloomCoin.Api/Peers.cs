@@ -1,10 +1,15 @@
+using System.Text.Json.Serialization;
+
 namespace BloomCoin.Api;
 
 /// <summary>The connected peers of all gateways.</summary>
 /// <param name="Total">The number of peers on the gateways that answered.</param>
 /// <param name="SilentGateways">The number of gateways that did not answer. Their peers are missing.</param>
 /// <param name="Peers">The listed peers, in the requested order.</param>
-public sealed record PeersFacts(int Total, int SilentGateways, IReadOnlyList<PeerFacts> Peers);
+public sealed record PeersFacts(
+    [property: JsonPropertyName("total")] int Total,
+    [property: JsonPropertyName("silent_gateways")] int SilentGateways,
+    [property: JsonPropertyName("peers")] IReadOnlyList<PeerFacts> Peers);
 
 /// <summary>A connected peer.</summary>
 /// <param name="Address">The remote address and port; "hidden" without the node's token.</param>
@@ -21,24 +26,26 @@ public sealed record PeersFacts(int Total, int SilentGateways, IReadOnlyList<Pee
 /// <param name="Age">The duration of the connection in seconds.</param>
 /// <param name="Gateway">The name of the silo that has the connection.</param>
 public sealed record PeerFacts(
-    string Address,
-    string Direction,
-    string Agent,
-    uint Version,
-    ulong Services,
-    uint Height,
-    float? Coherence,
-    double Score,
-    double? Ping,
-    long BytesReceived,
-    long BytesSent,
-    double Age,
-    string Gateway)
+    [property: JsonPropertyName("address")] string Address,
+    [property: JsonPropertyName("direction")] string Direction,
+    [property: JsonPropertyName("agent")] string Agent,
+    [property: JsonPropertyName("version")] uint Version,
+    [property: JsonPropertyName("services")] ulong Services,
+    [property: JsonPropertyName("height")] uint Height,
+    [property: JsonPropertyName("coherence")] float? Coherence,
+    [property: JsonPropertyName("score")] double Score,
+    [property: JsonPropertyName("ping")] double? Ping,
+    [property: JsonPropertyName("bytes_received")] long BytesReceived,
+    [property: JsonPropertyName("bytes_sent")] long BytesSent,
+    [property: JsonPropertyName("age")] double Age,
+    [property: JsonPropertyName("gateway")] string Gateway)
 {
     /// <summary>The public key that the peer has proved, in hexadecimal digits; null if it has proved none.</summary>
+    [JsonPropertyName("key")]
     public string? Key { get; init; }
 
     /// <summary>Whether the connection is encrypted with TLS.</summary>
+    [JsonPropertyName("encrypted")]
     public bool Encrypted { get; init; }
 }
 
@@ -56,36 +63,40 @@ public sealed record PeerFacts(
 /// <param name="Violations">The number of invalid blocks, headers and phases, and of protocol violations.</param>
 /// <param name="LastDisconnect">Why the last connection ended; null if unknown.</param>
 public sealed record KnownPeerFacts(
-    string Address,
-    string Connection,
-    string Agent,
-    string? FirstSeen,
-    string? LastSeen,
-    long Connections,
-    double? Latency,
-    int? Height,
-    long Blocks,
-    long Transactions,
-    long Violations,
-    string? LastDisconnect);
+    [property: JsonPropertyName("address")] string Address,
+    [property: JsonPropertyName("connection")] string Connection,
+    [property: JsonPropertyName("agent")] string Agent,
+    [property: JsonPropertyName("first_seen")] string? FirstSeen,
+    [property: JsonPropertyName("last_seen")] string? LastSeen,
+    [property: JsonPropertyName("connections")] long Connections,
+    [property: JsonPropertyName("latency")] double? Latency,
+    [property: JsonPropertyName("height")] int? Height,
+    [property: JsonPropertyName("blocks")] long Blocks,
+    [property: JsonPropertyName("transactions")] long Transactions,
+    [property: JsonPropertyName("violations")] long Violations,
+    [property: JsonPropertyName("last_disconnect")] string? LastDisconnect);
 
 /// <summary>A peer to connect to.</summary>
 /// <param name="Address">A host name or IP address, and a port; port 8333 by default.</param>
-public sealed record PeerToConnect(string? Address);
+public sealed record PeerToConnect([property: JsonPropertyName("address")] string? Address);
 
 /// <summary>A new connection.</summary>
 /// <param name="Address">The address and port of the peer that answered.</param>
-public sealed record ConnectedFacts(string Address);
+public sealed record ConnectedFacts([property: JsonPropertyName("address")] string Address);
 
 /// <summary>The result of disconnecting a peer.</summary>
 /// <param name="Closed">The number of closed connections.</param>
 /// <param name="Address">The address and port of the connection, or the address whose connections were closed.</param>
-public sealed record DisconnectedFacts(int Closed, string Address);
+public sealed record DisconnectedFacts(
+    [property: JsonPropertyName("closed")] int Closed,
+    [property: JsonPropertyName("address")] string Address);
 
 /// <summary>The banned addresses.</summary>
 /// <param name="Bans">The bans, ordered by when they end.</param>
 /// <param name="Next">The path of the next page; null for the last one.</param>
-public sealed record BansFacts(IReadOnlyList<BanFacts> Bans, string? Next = null);
+public sealed record BansFacts(
+    [property: JsonPropertyName("bans")] IReadOnlyList<BanFacts> Bans,
+    [property: JsonPropertyName("next")] string? Next = null);
 
 /// <summary>A banned address.</summary>
 /// <param name="Address">An IPv4 address, or an IPv6 /64.</param>
@@ -93,13 +104,21 @@ public sealed record BansFacts(IReadOnlyList<BanFacts> Bans, string? Next = null
 /// <param name="Since">When the ban began.</param>
 /// <param name="Kind">"manual" if an operator banned the address, "score" if its reputation score fell too low.</param>
 /// <param name="Reason">The reason in words.</param>
-public sealed record BanFacts(string Address, string Until, string Since, string Kind, string Reason);
+public sealed record BanFacts(
+    [property: JsonPropertyName("address")] string Address,
+    [property: JsonPropertyName("until")] string Until,
+    [property: JsonPropertyName("since")] string Since,
+    [property: JsonPropertyName("kind")] string Kind,
+    [property: JsonPropertyName("reason")] string Reason);
 
 /// <summary>An address to ban. An existing ban is replaced.</summary>
 /// <param name="Address">An IPv4 address, an IPv6 address or an IPv6 /64. An IPv6 address selects its whole /64. A port is ignored.</param>
 /// <param name="Seconds">The duration in seconds, at most 30 days; 24 hours by default.</param>
 /// <param name="Reason">The reason to show to operators, at most 200 characters.</param>
-public sealed record AddressToBan(string? Address, int? Seconds = null, string? Reason = null);
+public sealed record AddressToBan(
+    [property: JsonPropertyName("address")] string? Address,
+    [property: JsonPropertyName("seconds")] int? Seconds = null,
+    [property: JsonPropertyName("reason")] string? Reason = null);
 
 /// <summary>The size of the address book and a page of its addresses.</summary>
 /// <param name="Tried">The number of addresses at which a node has answered.</param>
@@ -107,7 +126,12 @@ public sealed record AddressToBan(string? Address, int? Seconds = null, string? 
 /// <param name="Terrible">The number of unreliable addresses among both. The node no longer announces them to peers.</param>
 /// <param name="Addresses">The listed addresses: first by the time of the last answer, then by when they were last seen.</param>
 /// <param name="Next">The path of the next page; null for the last one.</param>
-public sealed record AddressesFacts(int Tried, int New, int Terrible, IReadOnlyList<KnownAddressFacts> Addresses, string? Next = null);
+public sealed record AddressesFacts(
+    [property: JsonPropertyName("tried")] int Tried,
+    [property: JsonPropertyName("new")] int New,
+    [property: JsonPropertyName("terrible")] int Terrible,
+    [property: JsonPropertyName("addresses")] IReadOnlyList<KnownAddressFacts> Addresses,
+    [property: JsonPropertyName("next")] string? Next = null);
 
 /// <summary>A known address of another node.</summary>
 /// <param name="Address">The address and port.</param>
@@ -119,4 +143,11 @@ public sealed record AddressesFacts(int Tried, int New, int Terrible, IReadOnlyL
 /// <param name="Failures">The number of failed attempts since it last answered.</param>
 /// <param name="Source">The address of the peer that announced it.</param>
 public sealed record KnownAddressFacts(
-    string Address, bool Tried, ulong Services, string LastSeen, string? LastSuccess, string? LastTry, int Failures, string Source);
+    [property: JsonPropertyName("address")] string Address,
+    [property: JsonPropertyName("tried")] bool Tried,
+    [property: JsonPropertyName("services")] ulong Services,
+    [property: JsonPropertyName("last_seen")] string LastSeen,
+    [property: JsonPropertyName("last_success")] string? LastSuccess,
+    [property: JsonPropertyName("last_try")] string? LastTry,
+    [property: JsonPropertyName("failures")] int Failures,
+    [property: JsonPropertyName("source")] string Source);

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace BloomCoin.Api;
 
 /// <summary>The proof that a transaction is final, for somebody who has only the definition of the network (spec/payments 6).</summary>
@@ -9,15 +11,17 @@ namespace BloomCoin.Api;
 /// <param name="Height">The height of that last block.</param>
 /// <param name="Votes">The sealers' commits of that block.</param>
 public sealed record Receipt(
-    string Network,
-    string Transaction,
-    int Index,
-    IReadOnlyList<string> Path,
-    IReadOnlyList<string> Headers,
-    int Height,
-    IReadOnlyList<ReceiptVote> Votes);
+    [property: JsonPropertyName("network")] string Network,
+    [property: JsonPropertyName("transaction")] string Transaction,
+    [property: JsonPropertyName("index")] int Index,
+    [property: JsonPropertyName("path")] IReadOnlyList<string> Path,
+    [property: JsonPropertyName("headers")] IReadOnlyList<string> Headers,
+    [property: JsonPropertyName("height")] int Height,
+    [property: JsonPropertyName("votes")] IReadOnlyList<ReceiptVote> Votes);
 
 /// <summary>A sealer's commit.</summary>
 /// <param name="Key">The sealer's public key.</param>
 /// <param name="Signature">Its Ed25519 signature, as 128 hexadecimal digits.</param>
-public sealed record ReceiptVote(string Key, string Signature);
+public sealed record ReceiptVote(
+    [property: JsonPropertyName("key")] string Key,
+    [property: JsonPropertyName("signature")] string Signature);

@@ -1,5 +1,7 @@
+using System.Text.Json.Serialization;
+
 namespace BloomCoin.Api;
 
 /// <summary>The answer to POST /resume.</summary>
 /// <param name="Resumed">Whether the sealer was waiting. If not, nothing has changed.</param>
-public sealed record ResumedFacts(bool Resumed);
+public sealed record ResumedFacts([property: JsonPropertyName("resumed")] bool Resumed);

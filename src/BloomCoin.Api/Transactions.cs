@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace BloomCoin.Api;
 
 /// <summary>A transaction.</summary>
@@ -9,21 +11,34 @@ namespace BloomCoin.Api;
 /// <param name="LockTime">The lowest height of a block that may contain it.</param>
 /// <param name="Fee">The fee in units; null for a coinbase, and if an amount is unknown.</param>
 public sealed record TransactionFacts(
-    string Txid, int Bytes, bool Coinbase, IReadOnlyList<InputFacts> Inputs, IReadOnlyList<OutputFacts> Outputs, uint LockTime, ulong? Fee = null);
+    [property: JsonPropertyName("txid")] string Txid,
+    [property: JsonPropertyName("bytes")] int Bytes,
+    [property: JsonPropertyName("coinbase")] bool Coinbase,
+    [property: JsonPropertyName("inputs")] IReadOnlyList<InputFacts> Inputs,
+    [property: JsonPropertyName("outputs")] IReadOnlyList<OutputFacts> Outputs,
+    [property: JsonPropertyName("lock_time")] uint LockTime,
+    [property: JsonPropertyName("fee")] ulong? Fee = null);
 
 /// <summary>An output that a transaction spends.</summary>
 /// <param name="Output">The output as txid:index.</param>
 /// <param name="Amount">The amount in units; null if the node does not know the output, as on a side branch.</param>
 /// <param name="Address">The owner, who pays; null if the node does not know the output.</param>
-public sealed record InputFacts(string Output, ulong? Amount = null, string? Address = null);
+public sealed record InputFacts(
+    [property: JsonPropertyName("output")] string Output,
+    [property: JsonPropertyName("amount")] ulong? Amount = null,
+    [property: JsonPropertyName("address")] string? Address = null);
 
 /// <summary>An output of a transaction.</summary>
 /// <param name="Amount">The amount in units.</param>
 /// <param name="Address">The owner, who is paid.</param>
 /// <param name="Change">Whether it returns to an address that paid the transaction.</param>
-public sealed record OutputFacts(ulong Amount, string Address, bool Change = false)
+public sealed record OutputFacts(
+    [property: JsonPropertyName("amount")] ulong Amount,
+    [property: JsonPropertyName("address")] string Address,
+    [property: JsonPropertyName("change")] bool Change = false)
 {
     /// <summary>What the payment is for; null if it has no reference. The outputs of amount 0 after this one then hold the text instead of addresses.</summary>
+    [JsonPropertyName("reference")]
     public string? Reference { get; init; }
 }
 
@@ -31,11 +46,15 @@ public sealed record OutputFacts(ulong Amount, string Address, bool Change = fal
 /// <param name="Transaction">The transaction.</param>
 /// <param name="Block">The block that contains it; null if it is pending.</param>
 /// <param name="Received">When the node received it; null if it is in a block.</param>
-public sealed record FoundTransactionFacts(TransactionFacts Transaction, BlockPlaceFacts? Block, string? Received = null)
+public sealed record FoundTransactionFacts(
+    [property: JsonPropertyName("transaction")] TransactionFacts Transaction,
+    [property: JsonPropertyName("block")] BlockPlaceFacts? Block,
+    [property: JsonPropertyName("received")] string? Received = null)
 {
     /// <summary>
     /// True if a pending transaction can still be lost, because another node has accepted one that spends the same output; otherwise null.
     /// </summary>
+    [JsonPropertyName("contested")]
     public bool? Contested { get; init; }
 }
 
@@ -44,39 +63,54 @@ public sealed record FoundTransactionFacts(TransactionFacts Transaction, BlockPl
 /// <param name="Hash">The block hash.</param>
 /// <param name="Confirmations">Who has confirmed the block; null on mainnet.</param>
 /// <param name="Time">The timestamp.</param>
-public sealed record BlockPlaceFacts(int Height, string Hash, ConfirmationFacts? Confirmations, string? Time = null);
+public sealed record BlockPlaceFacts(
+    [property: JsonPropertyName("height")] int Height,
+    [property: JsonPropertyName("hash")] string Hash,
+    [property: JsonPropertyName("confirmations")] ConfirmationFacts? Confirmations,
+    [property: JsonPropertyName("time")] string? Time = null);
 
 /// <summary>A transaction to submit.</summary>
 /// <param name="Hex">The transaction as hexadecimal digits, for at most 100 000 bytes.</param>
-public sealed record SignedTransaction(string? Hex);
+public sealed record SignedTransaction([property: JsonPropertyName("hex")] string? Hex);
 
 /// <summary>The result of a submission.</summary>
 /// <param name="Txid">The transaction id.</param>
 /// <param name="WasHeld">Whether the node already had the transaction.</param>
 /// <param name="Height">The height of the block that contains it; null if it is pending.</param>
-public sealed record SubmittedFacts(string Txid, bool WasHeld, int? Height);
+public sealed record SubmittedFacts(
+    [property: JsonPropertyName("txid")] string Txid,
+    [property: JsonPropertyName("was_held")] bool WasHeld,
+    [property: JsonPropertyName("height")] int? Height);
 
 /// <summary>Transactions to submit in one request.</summary>
 /// <param name="Hex">1 to 1000 transactions as hexadecimal digits. One that spends an output of another comes after it.</param>
-public sealed record SignedTransactions(IReadOnlyList<string>? Hex);
+public sealed record SignedTransactions([property: JsonPropertyName("hex")] IReadOnlyList<string>? Hex);
 
 /// <summary>The results of a request with several transactions.</summary>
 /// <param name="Transactions">A result for each, in the same order.</param>
-public sealed record SubmittedListFacts(IReadOnlyList<SubmissionFacts> Transactions);
+public sealed record SubmittedListFacts([property: JsonPropertyName("transactions")] IReadOnlyList<SubmissionFacts> Transactions);
 
 /// <summary>What has become of one of several submitted transactions.</summary>
 /// <param name="Txid">The transaction id; null if the digits are no transaction.</param>
 /// <param name="Outcome">Accepted, AlreadyHeld or Confirmed if the node has it; otherwise Invalid, Conflict, FeeTooLow or NotRelayed.</param>
 /// <param name="Height">The height of the block that contains it; null if there is none.</param>
 /// <param name="Detail">Why it was rejected, in one sentence; null if the node has it.</param>
-public sealed record SubmissionFacts(string? Txid, string Outcome, int? Height, string? Detail);
+public sealed record SubmissionFacts(
+    [property: JsonPropertyName("txid")] string? Txid,
+    [property: JsonPropertyName("outcome")] string Outcome,
+    [property: JsonPropertyName("height")] int? Height,
+    [property: JsonPropertyName("detail")] string? Detail);
 
 /// <summary>The mempool and its transactions with the highest fee rates.</summary>
 /// <param name="Count">The number of pending transactions.</param>
 /// <param name="Bytes">The memory that they use, in bytes.</param>
 /// <param name="MaxBytes">The memory limit in bytes. Beyond it, the transactions with the lowest fee rate are evicted.</param>
 /// <param name="Transactions">The listed transactions, highest fee rate first.</param>
-public sealed record MempoolFacts(int Count, long Bytes, long MaxBytes, IReadOnlyList<WaitingFacts> Transactions);
+public sealed record MempoolFacts(
+    [property: JsonPropertyName("count")] int Count,
+    [property: JsonPropertyName("bytes")] long Bytes,
+    [property: JsonPropertyName("max_bytes")] long MaxBytes,
+    [property: JsonPropertyName("transactions")] IReadOnlyList<WaitingFacts> Transactions);
 
 /// <summary>A pending transaction.</summary>
 /// <param name="Txid">The transaction id.</param>
@@ -86,11 +120,18 @@ public sealed record MempoolFacts(int Count, long Bytes, long MaxBytes, IReadOnl
 /// <param name="Received">When the node received it.</param>
 /// <param name="Local">Whether a client of this node submitted it, and not a peer.</param>
 /// <param name="DependsOn">The pending transactions whose outputs it spends.</param>
-public sealed record WaitingFacts(string Txid, int Bytes, ulong Fee, double FeeRate, string Received, bool Local, IReadOnlyList<string> DependsOn);
+public sealed record WaitingFacts(
+    [property: JsonPropertyName("txid")] string Txid,
+    [property: JsonPropertyName("bytes")] int Bytes,
+    [property: JsonPropertyName("fee")] ulong Fee,
+    [property: JsonPropertyName("fee_rate")] double FeeRate,
+    [property: JsonPropertyName("received")] string Received,
+    [property: JsonPropertyName("local")] bool Local,
+    [property: JsonPropertyName("depends_on")] IReadOnlyList<string> DependsOn);
 
 /// <summary>The latest payments.</summary>
 /// <param name="Payments">The payments: pending ones first, then those of the newest blocks.</param>
-public sealed record PaymentsFacts(IReadOnlyList<PaymentFacts> Payments);
+public sealed record PaymentsFacts([property: JsonPropertyName("payments")] IReadOnlyList<PaymentFacts> Payments);
 
 /// <summary>A payment: an output of a transaction that pays another address than those that paid the transaction.</summary>
 /// <param name="Txid">The transaction id.</param>
@@ -98,13 +139,20 @@ public sealed record PaymentsFacts(IReadOnlyList<PaymentFacts> Payments);
 /// <param name="Amount">The amount in units.</param>
 /// <param name="Height">The height of its block; null if it is pending.</param>
 /// <param name="Time">The timestamp of its block, or when the node received it.</param>
-public sealed record PaymentFacts(string Txid, string To, ulong Amount, int? Height, string Time)
+public sealed record PaymentFacts(
+    [property: JsonPropertyName("txid")] string Txid,
+    [property: JsonPropertyName("to")] string To,
+    [property: JsonPropertyName("amount")] ulong Amount,
+    [property: JsonPropertyName("height")] int? Height,
+    [property: JsonPropertyName("time")] string Time)
 {
     /// <summary>What it is for; null if it has no reference. Several outputs of a transaction to the same address can have one each.</summary>
+    [JsonPropertyName("references")]
     public IReadOnlyList<string>? References { get; init; }
 
     /// <summary>
     /// True if a pending transaction can still be lost, because another node has accepted one that spends the same output; otherwise null.
     /// </summary>
+    [JsonPropertyName("contested")]
     public bool? Contested { get; init; }
 }
