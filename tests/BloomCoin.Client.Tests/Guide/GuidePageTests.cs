@@ -9,13 +9,11 @@ public sealed partial class GuidePageTests
     [
         .. Directory.GetFiles(Path.Combine(Repository.Root, "tests/BloomCoin.Client.Tests/Guide"), "*.cs")
             .Concat(Directory.GetFiles(Path.Combine(Repository.Root, "src/BloomCoin.Client.Sample"), "*.cs"))
-            .Append(Path.Combine(Repository.Root, "tests/BloomCoin.Node.Tests/Documentation/WalletExamples.cs"))
             .Append(Path.Combine(Repository.Root, "tests/BloomCoin.Node.Tests/Temporary/FixtureExample.cs"))
             .Select(file => Lines(File.ReadAllText(file))),
     ];
 
     [Theory, InlineData("docs/testing.md", 1), InlineData("src/BloomCoin.Client/README.md", 1)]
-    [InlineData("docs/payments.md", 3), InlineData("docs/shop.md", 2), InlineData("src/BloomCoin.Wallet/README.md", 1)]
     public void Every_example_is_compiled(string page, int atLeast)
     {
         var examples = Example().Matches(File.ReadAllText(Path.Combine(Repository.Root, page))).Select(match => match.Groups["code"].Value).ToList();

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Runtime.Versioning;
-using System.Threading.Channels;
 using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Client;
@@ -11,7 +10,7 @@ using BloomCoin.Wallet;
 
 namespace BloomCoin.Node.Tests.Documentation;
 
-/// <summary>Runs what docs/payments.md and docs/shop.md say about paying, on a network with votes and a fee rate.</summary>
+/// <summary>Runs what docs/payments.md says about paying, on a network with votes and a fee rate.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClassFixture<PayingPagesTests.VotingNode>, IDisposable
 {
@@ -34,49 +33,39 @@ public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClas
     public async Task One_library_pays_and_the_other_continues_its_journal_and_both_return_a_valid_receipt(bool beginsWithOrleans)
     {
         await using var client = await Bloom.Connect(shared.Node);
+        var refund = new Payee(_other.Address, 150_000_000, "Refund of INV-42");
         var (first, second) = (await Pay(beginsWithOrleans), await Pay(!beginsWithOrleans));
         Assert.Equal((false, true), (first.IsRepeated, second.IsRepeated));
         Assert.Equal(FeeRate * (ulong)first.Parts[0].Transaction.Bytes.Length, first.Parts[0].Fee);
         Assert.Equal(150_000_000ul, (await client.Node.Ledger.GetBalance(_other.Address)).Total);
         foreach (var payout in (Payout[])[first, second])
         {
-            await using var log = new StringWriter();
-            WalletExamples.Verify(payout.Receipt!, shared.Network.Network, log);
-            Assert.StartsWith($"{_other.Address} got 1.50000000 for Refund of INV-42", log.ToString(), StringComparison.Ordinal);
+            Assert.True(payout.Receipt!.TryVerify(NetworkName.Read(shared.Network.Network).Parameters!, out var proof, out var fault), fault);
+            Assert.Equal(refund, proof.Payees[0]);
         }
 
         using var payee = client.Node.OpenWallet(_other, new MemoryJournal());
         var payment = await payee.Follow("0").FirstAsync().AsTask().WaitAsync(Eventually.Limit);
         Assert.Equal(($"{first.Parts[0].Transaction.Id}:0", Treasury.Address.ToString()), (payment.Output, payment.Payer));
 
-        Task<Payout> Pay(bool usesOrleans) => (usesOrleans
-            ? WalletExamples.PayThroughOrleans(client.Node, Treasury, PathOf("journal"), _other.Address)
-            : WalletExamples.PayOnce(Url, Treasury, PathOf("journal"), _other.Address)).WaitAsync(Eventually.Limit);
+        async Task<Payout> Pay(bool usesOrleans)
+        {
+            using var api = new NodeApi(Url);
+            var journal = new FileJournal(PathOf("journal"));
+            using var wallet = usesOrleans ? client.Node.OpenWallet(Treasury, journal) : new BloomWallet(api, Treasury, journal);
+            return await wallet.Pay("refund-42", refund).WaitAsync(Eventually.Limit);
+        }
     }
 
     [Fact]
-    public async Task The_shop_adds_up_parts_and_refunds_a_surplus_once_however_often_it_restarts()
+    public async Task Through_Orleans_too_a_new_journal_is_announced_if_its_key_has_paid()
     {
-        KeyFile.Create(PathOf("shop.key"), _other);
-        using var api = new NodeApi(Url);
-        using var customer = new BloomWallet(api, Treasury, new MemoryJournal());
-        var refunds = new HashSet<string>();
-        foreach (var payments in (ulong[][])[[6 * Coin, 7 * Coin], []])
-        {
-            var lines = Channel.CreateUnbounded<string>();
-            using var stop = new CancellationTokenSource(Eventually.Limit);
-            var shop = WalletExamples.RunShop(
-                Url, _folder, new() { ["INV-1"] = 10 * Coin }, line => lines.Writer.TryWrite(line), stop.Token);
-            Assert.True(PaymentRequest.TryParse(await lines.Reader.ReadAsync(stop.Token), out var link, out _));
-            foreach (var amount in payments) await customer.Pay($"{amount}", new Payee(link.Address, amount, link.Reference), stop.Token);
-            Assert.Equal("deliver INV-1", await lines.Reader.ReadAsync(stop.Token));
-            refunds.Add(await lines.Reader.ReadAsync(stop.Token));
-            await stop.CancelAsync();
-            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => shop);
-        }
-
-        Assert.StartsWith("refunded 3.00000000 of INV-1 in ", Assert.Single(refunds), StringComparison.Ordinal);
-        Assert.Equal((10 * Coin) - (236 * FeeRate), await BalanceOf(api, _other.Address));
+        await using var client = await Bloom.Connect(shared.Node);
+        using (var first = client.Node.OpenWallet(Treasury, new MemoryJournal())) await first.Pay("a", new Payee(_other.Address, 1));
+        var notes = new List<string>();
+        using var wallet = client.Node.OpenWallet(Treasury, new FileJournal(PathOf("journal")), notes.Add);
+        await wallet.Pay("b", new Payee(_other.Address, 1));
+        Assert.Contains("is new, but this key has paid before", notes[0], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -87,8 +76,8 @@ public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClas
         var first = await PythonPayer.Run(Url, _folder, order);
         Assert.Equal(0, first.Code);
         Assert.Matches("^[0-9a-f]{64} is final$", first.Lines);
-        Assert.Equal(first, await PythonPayer.Run(Url, _folder, order));
-        Assert.Equal((1, "refund-42 was paid before with another order"), await PythonPayer.Run(Url, _folder, [.. order[..2], "1"]));
+        Assert.Equal(first, await PythonPayer.Run(Url, _folder, ["refund-42\r", .. order[1..]]));
+        Assert.Equal((1, "refund-42 has a payment with another order"), await PythonPayer.Run(Url, _folder, [.. order[..2], "1"]));
         using var api = new NodeApi(Url);
         Assert.Equal(150_000_000ul, await BalanceOf(api, _other.Address));
     }

@@ -1,0 +1,171 @@
+using System.Net;
+using System.Runtime.Versioning;
+using BloomCoin.Keys;
+using BloomCoin.Node.Tests.Web;
+using BloomCoin.Wallet;
+using Microsoft.Playwright;
+
+namespace BloomCoin.Node.Tests.Documentation;
+
+/// <summary>Runs the shop of docs/shop.md.</summary>
+[UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Collection<ShopNode>]
+public sealed class ShopTests(ShopNode network)
+{
+    private const ulong Coin = ShopNode.Coin;
+
+    [Fact]
+    public async Task A_customer_orders_pays_at_the_checkout_and_gets_a_voucher_and_the_second_payment_back()
+    {
+        await using var shop = new RunningShop(network);
+        using var customer = PrivateKey.Generate();
+        await network.Pay(new Payee(customer.Address, 20 * Coin));
+        await using var phone = await network.OpenPhone(customer, "/wallet");
+        await phone.Page.GotoAsync(await shop.Start());
+        await phone.Page.GetByText("Buy a voucher").ClickAsync();
+        var (checkout, order) = ((await phone.Page.GetByRole(AriaRole.Link).GetAttributeAsync("href"))!, phone.Page.Url);
+
+        await phone.Page.GotoAsync(checkout);
+        await phone.Confirm();
+        await phone.Page.ReloadAsync();
+        await phone.Page.Locator("#again").ClickAsync();
+        await phone.Page.Locator("#confirm").ClickAsync();
+        await phone.Says("Refunded");
+        await phone.Page.GotoAsync(order);
+        await phone.Shows("p", "Your voucher");
+        Assert.Equal((10, 10), (await network.BalanceOf(customer.Address), await network.BalanceOf(shop.Key.Address)));
+    }
+
+    [Fact]
+    public async Task Killed_at_any_line_the_shop_delivers_once_and_refunds_once()
+    {
+        const int AtOnce = 4;
+        if (!File.Exists("/usr/bin/strace")) Assert.Skip(MissingTool.SkipReason("strace is not installed"));
+        using var node = new NodeApi(Browser.At(network.Node));
+        using var customer = new BloomWallet(node, network.TreasuryKey, new MemoryJournal());
+        var survived = await Task.WhenAll(Enumerable.Range(1, AtOnce).Select(async effect =>
+        {
+            while (await Buy(customer, effect)) effect += AtOnce;
+            return effect;
+        }));
+        Report.Line($"killed after each of the first {survived.Min() - 1} effects");
+        Assert.True(survived.Min() > 20, $"four files, a journal's entry and their requests need more than {survived.Min() - 1} effects");
+    }
+
+    /// <summary>Pays 13 for a voucher of 10, and returns whether the shop has come as far as the effect after which it is killed.</summary>
+    private async Task<bool> Buy(BloomWallet customer, int effect)
+    {
+        await using var shop = new RunningShop(network);
+        await shop.Start(killAfter: effect);
+        var order = (await shop.Ask(HttpMethod.Post, "orders")).Location;
+        var link = WebUtility.HtmlDecode((await shop.Ask(HttpMethod.Get, order)).Page.Split("href=\"")[1].Split('"')[0]);
+        Assert.True(PaymentRequest.TryParse(link, out var request, out var fault), fault);
+        await customer.Pay(request.Reference!, new Payee(request.Address, 13 * Coin, request.Reference));
+        await Eventually.True("the refund is recorded", async () =>
+        {
+            await shop.Revive();
+            return shop.Files("*.refund").Length > 0;
+        });
+
+        var voucher = await File.ReadAllTextAsync(Assert.Single(shop.Files("*.voucher")));
+        Assert.Contains($"<b>{voucher}</b>", (await shop.Ask(HttpMethod.Get, order)).Page, StringComparison.Ordinal);
+        Assert.Equal((20, 10), (voucher.Length, await network.BalanceOf(shop.Key.Address)));
+        return shop.WasKilled;
+    }
+
+    /// <summary>A shop with a key of its own, and a supervisor that starts it again.</summary>
+    private sealed class RunningShop(ShopNode network) : IAsyncDisposable
+    {
+        /// <summary>
+        /// The system calls by which the shop changes its files, and reaches the node and its customers. A kill after each of them in turn
+        /// leaves every state that a kill at any line can leave.
+        /// </summary>
+        private const string Effects = "pwrite64,?link,linkat,?unlink,unlinkat,sendto,sendmsg";
+
+        private static readonly HttpClient Http = new(new SocketsHttpHandler { AllowAutoRedirect = false });
+
+        private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-shop-");
+        private ChildProcess? _process;
+        private Task _killing = Task.CompletedTask;
+        private volatile bool _isEnding;
+        private string _url = "";
+
+        public PrivateKey Key { get; } = PrivateKey.Generate();
+
+        public bool WasKilled { get; private set; }
+
+        public string[] Files(string pattern) => Directory.GetFiles(Path.Combine(_folder.FullName, "orders"), pattern);
+
+        /// <summary>Starts the shop, and returns its address.</summary>
+        /// <param name="killAfter">The number of the effect after which the shop is killed; null to let it run.</param>
+        public async Task<string> Start(int? killAfter = null)
+        {
+            if (_process is null) KeyFile.Create(Path.Combine(_folder.FullName, "shop.key"), Key);
+            else await End();
+            string[] settings = ["--urls=http://127.0.0.1:0", $"--Shop:Node={Browser.At(network.Node)}"];
+            string[] pausing = ["strace", "-D", "-f", "-e", $"trace={Effects}", "-e", $"inject={Effects}:signal=STOP"];
+            _process = ChildProcess.Start(
+                "BloomCoin.Shop", settings, _folder.FullName, killAfter is null ? null : pausing, [("DOTNET_EnableDiagnostics", "0")]);
+            if (killAfter is { } effect) _killing = Kill(_process, effect);
+            await Eventually.True("the shop listens", () => _process.HasExited || _process.Says("Now listening"));
+            if (_process.HasExited) await Revive();
+            else _url = $"{(await _process.Line("Now listening")).Split(' ')[^1]}/";
+            return _url;
+        }
+
+        /// <summary>Starts the shop again if it was killed.</summary>
+        public async Task Revive()
+        {
+            if (!_process!.HasExited) return;
+            Assert.Equal((ChildProcess.Killed, false), (await _process.Exit(), WasKilled));
+            WasKilled = true;
+            await Start();
+        }
+
+        /// <summary>Repeats a request until it is answered.</summary>
+        public async Task<(string Location, string Page)> Ask(HttpMethod method, string path)
+        {
+            try
+            {
+                using var request = new HttpRequestMessage(method, _url + path);
+                using var answer = await Http.SendAsync(request);
+                return ($"{answer.Headers.Location}", await answer.Content.ReadAsStringAsync());
+            }
+            catch (HttpRequestException)
+            {
+                await _process!.Exit();
+                await Revive();
+                return await Ask(method, path);
+            }
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            await End();
+            Key.Dispose();
+            _folder.Delete(recursive: true);
+        }
+
+        private async Task End()
+        {
+            _isEnding = true;
+            await _killing;
+            if (_process is not null) await _process.DisposeAsync();
+        }
+
+        /// <summary>strace pauses the shop after each effect, and says so. Lets it go on until the pause with a number.</summary>
+        private async Task Kill(ChildProcess shop, int effect)
+        {
+            for (var pause = 1; pause <= effect; pause++)
+            {
+                await Eventually.True("the shop has an effect", () => _isEnding || Pauses() >= pause);
+                if (_isEnding) return;
+                if (pause < effect) await shop.Continue();
+            }
+
+            shop.Kill();
+
+            int Pauses() => shop.Errors.Count(line => line.Contains("--- SIGSTOP", StringComparison.Ordinal));
+        }
+    }
+}
