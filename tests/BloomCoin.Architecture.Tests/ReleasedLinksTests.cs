@@ -1,0 +1,31 @@
+namespace BloomCoin.Architecture.Tests;
+
+/// <summary>
+/// Operators keep the alerts, messages and man pages of their release for years, so the links in them must go on leading somewhere. Add
+/// those of each new release.
+/// </summary>
+public sealed class ReleasedLinksTests
+{
+    public static TheoryData<string> Pages =>
+    [
+        "deploy/azure/README.md", "docs/configuration.md", "docs/getting-started.md", "docs/operations.md", "docs/own-network.md",
+        "docs/upgrading.md",
+    ];
+
+    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.3.0.</summary>
+    public static TheoryData<string> Runbooks =>
+    [
+        "bloomcallsslow", "bloomdeepreorganisation", "bloomfilesnearlimit", "bloominternalerrors", "bloommanybans", "bloommanyviolations",
+        "bloommemorynearlimit", "bloommempoolfull", "bloomminingstopped", "bloomneedsattention", "bloomnopeers", "bloomnosilo",
+        "bloomnowriter", "bloomqueuedropping", "bloomqueuenearbound", "bloomsilodown", "bloomsilolost", "bloomsilonotready",
+        "bloomsilosdisagree", "bloomstoreerrors", "bloomstoreslow", "bloomsyncstuck", "bloomtiptooold",
+    ];
+
+    [Theory, MemberData(nameof(Pages))]
+    public void A_page_that_a_released_message_names_exists(string page) =>
+        Assert.True(File.Exists(Path.Combine(Repository.Root.FullName, page)), $"{page} is gone");
+
+    [Theory, MemberData(nameof(Runbooks))]
+    public void The_runbook_of_a_released_alert_exists(string anchor) =>
+        Assert.Contains($"<a id=\"{anchor}\"></a>", new MarkdownPage("docs/operations.md").Text, StringComparison.Ordinal);
+}
