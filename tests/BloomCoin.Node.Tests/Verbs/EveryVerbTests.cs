@@ -116,7 +116,7 @@ public sealed class EveryVerbTests
             new("watch", ["--for", "2s"]) { HasJson = true }, new("top", ["--count", "2"]) { HasJson = true }, new("events", ["--count", "1"]) { HasJson = true },
             new("keygen", [key]), new("address", [key]) { HasJson = true }, new("request", [key, "1"]) { HasJson = true },
             new("pay", [key, Address, "1", "--dry-run"], 1), new("send", ["00"], 1),
-            new("receipt", [reward], 0, 1) { HasJson = true }, new("verify", [key, "devnet"], 1),
+            new("receipt", [reward], 0, 1) { HasJson = true }, new("verify", [key, "devnet"], 2),
             new("export", [blocks]), new("import", [blocks]), new("backup", [blocks + ".backup"], 1) { IsRestricted = true },
             new("resume", ["--yes"]) { IsRestricted = true }, new("completion", ["bash"]), new("network", ["show"]) { HasJson = true },
         ];
