@@ -128,7 +128,7 @@ public sealed class FileJournal(string path) : IPaymentJournal
     {
         var start = ReadAt(file, 0, Title.Length);
         if (!Title.StartsWith(start))
-            throw new InvalidDataException($"{path} is no journal of payments, or another program has changed it");
+            throw new InvalidDataException($"{path} is no journal of payments, or another program has changed it, if only its line breaks");
         _indexed = start.Length == Title.Length ? start.Length : throw Lost("is empty");
     }
 

@@ -40,7 +40,8 @@ public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClas
         Assert.Equal(150_000_000ul, (await client.Node.Ledger.GetBalance(_other.Address)).Total);
         foreach (var payout in (Payout[])[first, second])
         {
-            Assert.True(payout.Receipt!.TryVerify(NetworkName.Read(shared.Network.Network).Parameters!, out var proof, out var fault), fault);
+            var network = NetworkName.Read(shared.Network.Network).Parameters!;
+            Assert.True(payout.Receipt!.TryVerify(network, out var proof, out var fault), fault);
             Assert.Equal(refund, proof.Payees[0]);
         }
 

@@ -104,7 +104,8 @@ public sealed class StoredOrderTests(ShopNode shop) : IDisposable
         await phone.Order(_owner.Address, "all");
         await phone.Shows("#confirm", "Pay 1 SHOP");
         await phone.Page.RunAndWaitForRequestFinishedAsync(
-            () => phone.Confirm("Paying…"), new() { Predicate = request => request.Url.EndsWith("/available", StringComparison.Ordinal) });
+            () => phone.Confirm("Paying…"),
+            new() { Predicate = request => request.Url.EndsWith("/available", StringComparison.Ordinal) });
         await phone.Page.Clock.FastForwardAsync(61_000);
         await phone.Shows(".verdict", "Nothing was sent");
     }
