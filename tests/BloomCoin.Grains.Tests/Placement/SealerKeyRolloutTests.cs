@@ -20,7 +20,7 @@ public sealed class SealerKeyRolloutTests
         await using var cluster = await ChainCluster.Start();
         var (old, management) = (cluster.Silos.Single(), cluster.Grains.GetGrain<IManagementGrain>(0));
         var miner = cluster.Grains.GetGrain<IMinerGrain>(MinerName.Of(0));
-        await miner.GetState();   // as the live view does
+        await miner.Stop();   // activates it on the silo without a key
 
         var keyed = await cluster.Add(key);
         await Until(() => cluster.Silos.All(one => cluster.Silos.All(

@@ -113,8 +113,11 @@ public sealed class ReadmeTests
     private static async Task MovesGrains(LocalCluster cluster, IPage page)
     {
         var commands = CommandsOf("Watch the dashboard");
-        using var http = new HttpClient();
-        Assert.Contains("<html", await http.GetStringAsync((await cluster.Script.Line("Orleans dashboard:")).Split(' ')[^1]), StringComparison.Ordinal);
+        var dashboard = (await cluster.Script.Line("Orleans dashboard:")).Split(' ')[^1];
+
+        // The node takes this process for a proxy, because other tests listen on ports.
+        await using (var curl = ChildProcess.StartCommand("curl", ["curl", "--fail", "--silent", "--noproxy", "*", dashboard]))
+            Assert.Contains("<html", (await curl.ExitAndLines()).Lines, StringComparison.Ordinal);
 
         await Assertions.Expect(page.Locator("[data-silo=compute-1] [data-grain=Chain]")).ToBeVisibleAsync();
         Assert.Equal(["compute-1 is killed"], await cluster.Do(commands[0]));
