@@ -19,7 +19,6 @@ internal static class BlockDemand
     public static TimeSpan UntilDue(NetworkDefinition network, ChainEnd end, bool hasPayments, DateTimeOffset now)
     {
         if (network.IdleTime is not { } idle || hasPayments || !IsFinal(network, end)) return TimeSpan.Zero;
-        if (end.Tip.Height == 0 && network.QuorumAt(1) > 1) return TimeSpan.Zero;   // block 1 shows that the sealers reach each other
         var left = DateTimeOffset.FromUnixTimeSeconds(end.Timestamp + GetInterval(network, end, idle)) - now;
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }

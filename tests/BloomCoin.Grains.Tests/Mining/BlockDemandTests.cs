@@ -45,15 +45,6 @@ public sealed class BlockDemandTests
             TimeSpan.FromSeconds(seconds), BlockDemand.UntilDue(network, end, hasPayments: false, DateTimeOffset.FromUnixTimeSeconds(100)));
     }
 
-    [Theory, InlineData(2, 0), InlineData(null, 60)]
-    public void Block_1_is_due_at_once_where_several_sealers_must_vote(int? quorum, int seconds)
-    {
-        var end = new ChainEnd(new ChainTip(default, 0, default), 100, 0, []);
-        var network = Network with { IdleTime = IdleTime, Quorum = quorum };
-        Assert.Equal(
-            TimeSpan.FromSeconds(seconds), BlockDemand.UntilDue(network, end, hasPayments: false, DateTimeOffset.FromUnixTimeSeconds(100)));
-    }
-
     [Fact]
     public async Task A_chain_whose_tip_is_not_final_is_not_idle()
     {

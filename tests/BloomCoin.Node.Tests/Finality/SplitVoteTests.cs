@@ -9,7 +9,8 @@ public sealed class SplitVoteTests
     [Fact]
     public async Task Sealers_that_each_voted_for_a_block_1_of_their_own_reach_finality_without_a_payment()
     {
-        await using var network = new RelayedNetwork(nodes: 3);
+        // The first idle time is over.
+        await using var network = new RelayedNetwork(nodes: 3, all => all with { GenesisTime = all.GenesisTime - all.IdleTime!.Value });
         network.Divide();
         await network.Start(network.All);
         foreach (var node in network.All)
