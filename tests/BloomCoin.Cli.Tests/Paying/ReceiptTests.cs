@@ -76,6 +76,10 @@ public sealed class ReceiptTests : IDisposable
         foreach (var name in (string[])["Network", "Transaction", "Index", "Path", "Headers", "Height", "Votes", "Key", "Signature"])
             json = json.Replace(name, name, StringComparison.OrdinalIgnoreCase);
         Assert.Equal(0, await Verify(json, Definition));
+
+        // The program that has saved it reads it again.
+        Assert.Equal(0, await Verify(JsonSerializer.Serialize(JsonSerializer.Deserialize<Receipt>(json)), Definition));
+        Assert.Throws<JsonException>(() => JsonSerializer.Deserialize<Receipt>(json.Replace("Height", "Hight", StringComparison.Ordinal)));
     }
 
     [Fact]
