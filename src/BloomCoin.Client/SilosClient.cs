@@ -1,6 +1,5 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Client.Connection;
-using Orleans.Runtime.Placement;
 
 namespace BloomCoin.Client;
 
@@ -36,6 +35,8 @@ internal sealed class SilosClient(IGrainFactory grains, NodeCalls calls, TimePro
     /// <summary>How long to wait for the figures of one silo, which may have stopped a moment ago.</summary>
     private static readonly TimeSpan FiguresTimeout = TimeSpan.FromSeconds(1);
 
+    private IManagementGrain Management => grains.GetGrain<IManagementGrain>(0);
+
     public async Task<IReadOnlyList<SiloView>> List(CancellationToken cancellation = default)
     {
         var silos = await calls.Retry(ListActive, cancellation);
@@ -51,7 +52,7 @@ internal sealed class SilosClient(IGrainFactory grains, NodeCalls calls, TimePro
     {
         if (OptionalGrain.OrNull(() => grains.GetGrain<ISilosGrain>(0)) is { } silos) return await silos.List();
         return Array.ConvertAll(
-            await grains.GetGrain<IManagementGrain>(0).GetDetailedHosts(onlyActive: true),
+            await Management.GetDetailedHosts(onlyActive: true),
             silo => new ActiveSilo(silo.SiloAddress, silo.SiloName, new DateTimeOffset(DateTime.SpecifyKind(silo.StartTime, DateTimeKind.Utc))));
     }
 
@@ -69,13 +70,10 @@ internal sealed class SilosClient(IGrainFactory grains, NodeCalls calls, TimePro
         }
     }
 
-    /// <summary>Asks a management grain on the silo itself. With one for all, a silo that hangs would hide the figures of the others.</summary>
     private async Task<SiloView> AddFigures(SiloView view, SiloAddress silo, CancellationToken cancellation)
     {
-        RequestContext.Set(IPlacementDirector.PlacementHintKey, silo);
-        var management = grains.GetGrain<IManagementGrain>(silo.GetConsistentHashCode());
-        if (await management.GetRuntimeStatistics([silo], cancellation) is not [var statistics]) return view;
-        var kinds = from kind in await management.GetSimpleGrainStatistics([silo], cancellation)
+        if (await Management.GetRuntimeStatistics([silo], cancellation) is not [var statistics]) return view;
+        var kinds = from kind in await Management.GetSimpleGrainStatistics([silo], cancellation)
                     let type = kind.GrainType.Split(',')[0]
                     where kind.ActivationCount > 0 && type.StartsWith("BloomCoin.", StringComparison.Ordinal)
                     select KeyValuePair.Create(type.Split('.')[^1].Replace("Grain", "", StringComparison.Ordinal), kind.ActivationCount);

@@ -112,7 +112,10 @@ internal sealed class PhaseContributions(TimeProvider time)
     {
         var (sums, count) = Merge();
         return Describe(MergedPhases.Of(height, count, sums), sums.Weight, _entries.Take(Count).Select(entry =>
-            new PhaseContributor(entry.Miner, entry.Network, entry.Coherence, 0, time.GetElapsedTime(entry.Arrived)) { Peer = entry.Peer }));
+            new PhaseContributor(entry.Miner, entry.Network, entry.Coherence, 0, time.GetElapsedTime(entry.Arrived))
+            {
+                Peer = entry.Peer,
+            }));
     }
 
     /// <summary>Returns a merge and its most coherent contributions, with their shares in the weight of the merge.</summary>

@@ -77,7 +77,8 @@ function draw() {
   replace(element("compute"), silos.filter(silo => !silo.is_gateway).map(silo => cards.get(silo.name)));
   replace(element("merged"), [result]);
 
-  const answering = (/** @type {string | undefined} */ name) => cards.get(`${name}`)?.dataset.state === "up" ? cards.get(`${name}`) : undefined;
+  /** @param {string | undefined} name */
+  const answering = name => cards.get(`${name}`)?.dataset.state === "up" ? cards.get(`${name}`) : undefined;
   const merging = answering(merge.merged_at), summing = new Set(senders.map(sender => sender.gateway));
   wires.show([
     ...gateways.map(silo => ({ from: everybody, to: answering(silo.name), kind: silo.phases ? "verified" : "idle" })),
