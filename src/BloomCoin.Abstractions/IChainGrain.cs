@@ -82,6 +82,14 @@ public sealed record ChainEnd(
     /// <summary>Whether this node must not seal now, for example because it was restored. Its conditions say why.</summary>
     [Id(7)]
     public bool IsSealingHeld { get; init; }
+
+    /// <summary>Whether another sealer asks for a new block, which ends its wait (spec/finality 4).</summary>
+    [Id(8)]
+    public bool IsBlockRequested { get; init; }
+
+    /// <summary>The hash of the block at <see cref="FinalHeight"/>; null without one, and from a silo of version 0.3.0.</summary>
+    [Id(9)]
+    public Hash256? FinalBlock { get; init; }
 }
 
 /// <summary>Whether a sealed chain goes on as it should.</summary>

@@ -49,7 +49,12 @@ public interface IFinalityGrain : IGrainWithIntegerKey
 /// <param name="IsTipFinal">False while the tip waits for votes. The greeting is then repeated every two seconds.</param>
 [GenerateSerializer, Immutable, Alias("finality.view.v1")]
 public sealed record FinalityView(
-    [property: Id(0)] VoteScope Scope, [property: Id(1)] VoteSet[] Greeting, [property: Id(2)] bool IsTipFinal);
+    [property: Id(0)] VoteScope Scope, [property: Id(1)] VoteSet[] Greeting, [property: Id(2)] bool IsTipFinal)
+{
+    /// <summary>Whether this node's sealer waits for a new final block, so that the gateways ask the other sealers for one.</summary>
+    [Id(3)]
+    public bool NeedsBlock { get; init; }
+}
 
 /// <summary>Votes that gateways send to their peers (spec/finality 3).</summary>
 /// <param name="Scope">Where the node stands now.</param>

@@ -38,6 +38,14 @@ public sealed record GatewayPeers([property: Id(0)] SiloAddress Gateway, [proper
     /// <summary>Whether one of its configured peers or seeds is not connected.</summary>
     [Id(3)]
     public bool MissesPeers { get; init; }
+
+    /// <summary>Whether a node that has started earlier is connected with the key of this node's sealer.</summary>
+    [Id(4)]
+    public bool IsKeyShared { get; init; }
+
+    /// <summary>Whether a sealer has just asked for a new block (spec/finality 4).</summary>
+    [Id(5)]
+    public bool IsBlockRequested { get; init; }
 }
 
 /// <summary>A peer to sync from.</summary>
@@ -65,6 +73,10 @@ public sealed record SyncPeer(
     /// <summary>Whether the peer accepts requests at the rate of a fast sync (spec/networks 5).</summary>
     [Id(7)]
     public bool OffersFastSync { get; init; }
+
+    /// <summary>Identifies the node beyond its restarts: the key that it has proved, or else its address without the port.</summary>
+    [Id(8)]
+    public string? Name { get; init; }
 }
 
 /// <summary>The progress of the sync.</summary>
@@ -94,4 +106,20 @@ public sealed record SyncStatus(
     /// <summary>Whether all of them have answered too.</summary>
     [Id(8)]
     public bool HasAllChains { get; init; }
+
+    /// <summary>The <see cref="SyncPeer.Name"/> of each peer that has shown all its headers; null if there is none.</summary>
+    [Id(9)]
+    public string[]? Examined { get; init; }
+
+    /// <summary>Whether blocks of a trusted or dialled peer are arriving, and more are to come.</summary>
+    [Id(10)]
+    public bool IsBehind { get; init; }
+
+    /// <inheritdoc cref="GatewayPeers.IsKeyShared"/>
+    [Id(11)]
+    public bool IsKeyShared { get; init; }
+
+    /// <inheritdoc cref="GatewayPeers.IsBlockRequested"/>
+    [Id(12)]
+    public bool IsBlockRequested { get; init; }
 }

@@ -49,10 +49,12 @@ internal sealed class KeyConditions(
         return isRefused ? $"the other nodes of the private network refuse this one: {remedy}. If they have it, compare the clocks" : null;
     }
 
+    /// <summary>Also decides whether this node's sealer must stop, because it is the later one of the two.</summary>
     private string? DescribeKeyOnTwoNodes(NetworkKeys keys)
     {
         var own = context.Membership.Credential?.Key;
         string? text = null;
+        var mustYield = false;
         foreach (var same in sessions.AllEstablished.Where(session => session.Trust.Role == KeyRole.Sealer)
             .GroupBy(session => session.Trust.Key))
         {
@@ -61,11 +63,15 @@ internal sealed class KeyConditions(
             if (CountNodes(same) < needed || keys.RoleOf(same.Key) != KeyRole.Sealer) continue;
             foreach (var session in same.Where(session => session.Connection.Silence >= PingAfter)) session.Keepalive.Ping();
             if (CountNodes(same.Where(KeepsAnswering)) < needed) continue;
+            mustYield |= same.Key == own && same.Where(KeepsAnswering)
+                .Any(session => NodeNonce.MustYield(context.Nonce, session.Peer!.Nonce, context.Time.GetUtcNow()));
             text = same.Key == own
                 ? $"Another node is connected with this node's key {own}. Stop one of the two: a sealer's key belongs to one node"
                 : text ?? $"Two nodes are connected with the key of the sealer {same.Key}. Ask its owner to stop one of them";
         }
 
+        (var wasShared, context.IsKeyShared) = (context.IsKeyShared, mustYield);
+        if (mustYield != wasShared) sessions.SignalChange();
         return text;
     }
 

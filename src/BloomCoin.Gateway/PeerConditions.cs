@@ -17,6 +17,9 @@ internal sealed class PeerConditions(
     /// <summary>The time for which a peer may be missing. A restart takes less, and a configured peer is dialled every 15 s.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
+    /// <summary>The time in which the first dial of a seed begins.</summary>
+    private static readonly TimeSpan Margin = TimeSpan.FromSeconds(2);
+
     /// <summary>The largest harmless difference between clocks on a network whose rules allow more, as in Bitcoin Core.</summary>
     private static readonly TimeSpan MaxClockDifference = TimeSpan.FromMinutes(10);
 
@@ -36,9 +39,9 @@ internal sealed class PeerConditions(
     public (bool IsDialling, bool MissesPeers) GetReach()
     {
         var (seeds, connected) = (outbound.Seeds.Others.ToList(), Math.Max(sessions.Nodes.Count(), admission.Others));
-        var unanswered = seeds.Except(outbound.Seeds.Missing.Select(seed => seed.Name)).Count();
-        var awaitsSeeds = unanswered > sessions.Nodes.Count(session => session.IsChosen)
-            && context.Time.GetElapsedTime(_started) < Dialer.Timeout;
+        var hasFailedOnce = outbound.Seeds.Missing.Any(seed => !seed.IsRepeated && seeds.Contains(seed.Name));
+        var awaitsSeeds = seeds.Count > sessions.Nodes.Count(session => session.IsChosen)
+            && context.Time.GetElapsedTime(_started) < (hasFailedOnce ? Patience : Dialer.Timeout + Margin);
         return (configured.IsDialling || awaitsSeeds, configured.Missing.Any() || connected < seeds.Count);
     }
 

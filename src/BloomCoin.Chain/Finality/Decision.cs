@@ -232,11 +232,12 @@ internal sealed class Decision(
         {
             // A node that has followed a network without votes has nothing to forget.
             var isSafe = _schedule.FirstHeight is null && _tip.Height > 0 && _state.Wait is null;
-            var wait = isSafe ? null : new SealerWait(_state.Wait?.Cause ?? WaitCause.NewKey, circumstances.Now);
+            var earlier = _state.Wait?.Cause == WaitCause.SharedKey ? null : _state.Wait?.Cause;   // that was about the former key
+            var wait = isSafe ? null : new SealerWait(earlier ?? WaitCause.NewKey, circumstances.Now);
             _state = _state with { Key = signer.Key, OwnPrepare = null, OwnCommit = null, Wait = wait };
         }
 
-        if (circumstances.Doubt is { } cause && _state.Key is not null)
+        if (circumstances.Doubt is { } cause && _state.Key is not null && _state.Wait?.Cause != WaitCause.SharedKey)
             _state = _state with { Wait = new SealerWait(cause, circumstances.Now) };
     }
 
@@ -252,6 +253,7 @@ internal sealed class Decision(
             WaitGoal.PeersTried => circumstances.Peers != PeerContact.Trying || (_schedule.FirstHeight is null && isLong),
             WaitGoal.FinalBlock => await IsFinalWithout(signer.Key, wait.NewAfter),
             WaitGoal.Chains => circumstances.Peers == PeerContact.Complete,
+            WaitGoal.Operator => false,
             _ => circumstances.Peers == PeerContact.Complete || isLong,
         };
         if (isOver) _state = _state with { Wait = null };

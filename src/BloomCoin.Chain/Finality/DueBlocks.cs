@@ -6,6 +6,9 @@ internal static class DueBlocks
     /// <summary>The longest pause before a block, in seconds.</summary>
     public const int MaxPause = 60;
 
+    /// <summary>The idle time, in seconds, while a sealer that waits asks for a block. Its request is noticed for less than that.</summary>
+    public const uint RequestedIdleTime = 10;
+
     /// <summary>Returns the number of blocks above the final one, at heights with a quorum.</summary>
     public static int CountOpen(NetworkDefinition network, int finalHeight, int tipHeight) =>
         SealerSchedule.Of(network).FirstHeight is { } first ? Math.Max(0, tipHeight - Math.Max(finalHeight, first - 1)) : 0;

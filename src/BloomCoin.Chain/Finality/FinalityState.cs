@@ -43,6 +43,12 @@ internal sealed record FinalityState(BlockId Final, BlockId Anchor)
     /// <summary>A quorum that contradicts the final block; null if the node has seen none.</summary>
     public Contradiction? Contradiction { get; init; }
 
+    /// <summary>Where the store lived when this state was written; null if that is not recorded, as by version 0.3.0.</summary>
+    public string? Place { get; init; }
+
+    /// <summary>The nodes whose chains this sealer needs after a restore; null if there are none.</summary>
+    public IReadOnlyList<KnownNode>? KnownNodes { get; init; }
+
     /// <summary>Returns the state of a node that has seen no votes.</summary>
     public static FinalityState Initial(Hash256 genesis) => new(new BlockId(0, genesis), new BlockId(0, genesis));
 

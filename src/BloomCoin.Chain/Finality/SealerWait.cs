@@ -22,7 +22,13 @@ internal sealed record SealerWait(WaitCause Cause, DateTimeOffset Since)
     /// <param name="inCharge">The lists in charge of the next block; none at heights without votes.</param>
     public WaitGoal GetGoal(Hash256 key, IReadOnlyList<SealerList> inCharge) =>
         Cause == WaitCause.NewKey ? WaitGoal.PeersTried
-        : inCharge.Count == 0 ? WaitGoal.ChainsOrTimeout
+        : Cause == WaitCause.SharedKey ? WaitGoal.Operator
+        : GetGoalAfterRestore(key, inCharge);
+
+    /// <summary>Returns what would end the wait of a sealer that is restored.</summary>
+    /// <inheritdoc cref="GetGoal"/>
+    public static WaitGoal GetGoalAfterRestore(Hash256 key, IReadOnlyList<SealerList> inCharge) =>
+        inCharge.Count == 0 ? WaitGoal.ChainsOrTimeout
         : inCharge.Any(list => list.Contains(key) && list.MayFail == 0) ? WaitGoal.Chains
         : WaitGoal.FinalBlock;
 }
@@ -41,6 +47,12 @@ internal enum WaitCause
 
     /// <summary>The store has lost writes that the node cannot repeat.</summary>
     LostWrites,
+
+    /// <summary>The store is not where it was at the last step, so it may be a copy or a standby that lagged.</summary>
+    Moved,
+
+    /// <summary>A node that has started earlier has the same key.</summary>
+    SharedKey,
 }
 
 /// <summary>What ends the wait of a sealer.</summary>
@@ -57,6 +69,9 @@ internal enum WaitGoal
 
     /// <summary>The same on a network without votes, or a minute has passed.</summary>
     ChainsOrTimeout,
+
+    /// <summary>The operator ends it. A node cannot tell whether another one has stopped, or is only cut off.</summary>
+    Operator,
 }
 
 /// <summary>How far a node has come with the other nodes that it knows.</summary>

@@ -238,6 +238,9 @@ internal sealed class Seeds(
         return true;
     }
 
+    /// <summary>Returns whether a seed has resolved to an address.</summary>
+    public bool Contains(NetworkAddress address) => _found.Any(seed => seed.Value.Contains(address));
+
     /// <summary>Records why an address could not be dialled, in case a seed resolved to it.</summary>
     public void Failed(IPEndPoint address, CloseCause cause)
     {
@@ -249,7 +252,8 @@ internal sealed class Seeds(
     }
 
     private void Miss(DnsEndPoint seed, CloseCause cause) => _missing.AddOrUpdate(
-        seed, _ => new MissingPeer(seed, context.Time.GetTimestamp(), cause), (_, before) => before with { Cause = cause });
+        seed, _ => new MissingPeer(seed, context.Time.GetTimestamp(), cause),
+        (_, before) => before with { Cause = cause, IsRepeated = true });
 
     private async Task Ask(DnsEndPoint seed, CancellationToken stopping)
     {

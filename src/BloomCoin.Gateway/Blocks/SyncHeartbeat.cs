@@ -14,6 +14,9 @@ internal sealed class SyncHeartbeat(
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long a sealer's request for a block counts. It is repeated every two seconds.</summary>
+    private static readonly TimeSpan RequestCounts = TimeSpan.FromSeconds(3);
+
     private volatile bool _isWithdrawn;
 
     public async Task Run(CancellationToken stopping)
@@ -23,7 +26,13 @@ internal sealed class SyncHeartbeat(
             try
             {
                 var (isDialling, missesPeers) = context.Reach();   // first, so that a peer that it counts is in the list
-                var peers = new GatewayPeers(context.Silo, [.. Candidates()]) { IsDialling = isDialling, MissesPeers = missesPeers };
+                var peers = new GatewayPeers(context.Silo, [.. Candidates()])
+                {
+                    IsDialling = isDialling,
+                    MissesPeers = missesPeers,
+                    IsKeyShared = context.IsKeyShared,
+                    IsBlockRequested = context.BlockRequested is { } at && context.Time.GetElapsedTime(at) < RequestCounts,
+                };
                 var headers = await context.Grains.GetGrain<ISyncGrain>(0).Announce(peers);
                 var before = context.Tip.Current;
                 var tip = await context.Grains.GetGrain<IChainGrain>(0).GetTip();
@@ -89,6 +98,7 @@ internal sealed class SyncHeartbeat(
         return new SyncPeer(session.Key, session.Connection.Id, height, announced, session.IsTrusted)
         {
             Node = session.IsIdentified ? session.Node : null,
+            Name = session.Trust.Key?.ToString() ?? session.Account,
             IsChosen = session.IsChosen,
             OffersFastSync = session.OffersFastSync,
         };

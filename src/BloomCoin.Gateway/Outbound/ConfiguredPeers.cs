@@ -62,7 +62,7 @@ internal sealed class ConfiguredPeers(GatewayContext context, SessionHost host, 
     /// <summary>The peers that are not connected, although they were dialled.</summary>
     public IEnumerable<MissingPeer> Missing => _connectors.Select(connector => connector.Missing).OfType<MissingPeer>();
 
-    /// <summary>Whether the first attempt to connect to one of the peers has not ended.</summary>
+    /// <summary>Whether one of the peers was never connected, and has not failed often enough to count as absent.</summary>
     public bool IsDialling => !Array.TrueForAll(_connectors, connector => connector.WasTried);
 
     public Task Run(CancellationToken stopping) => Task.WhenAll(_connectors.Select(connector => connector.Run(stopping)));
@@ -77,8 +77,15 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionHost host, Ga
     /// <summary>Why the peer is not connected; null while it is, and before the first attempt has failed.</summary>
     public MissingPeer? Missing => _missing;
 
-    /// <summary>Whether the first attempt has failed or succeeded.</summary>
-    public bool WasTried { get; private set; }
+    /// <summary>
+    /// Whether the peer has been connected, or several attempts have failed over the time of one dial. A sealer with an empty store must
+    /// not take one lost packet, or a peer that starts a moment later, for a new network (spec/finality 4).
+    /// </summary>
+    public bool WasTried
+    {
+        get => field || (_missing is { IsRepeated: true } missing && context.Time.GetElapsedTime(missing.Since) >= Dialer.Timeout);
+        private set;
+    }
 
     public async Task Run(CancellationToken stopping)
     {
@@ -129,7 +136,7 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionHost host, Ga
     }
 
     private void Miss(long since, CloseCause cause) =>
-        (_missing, WasTried) = (new MissingPeer(target, _missing?.Since ?? since, cause), true);
+        _missing = new MissingPeer(target, _missing?.Since ?? since, cause) { IsRepeated = _missing is not null };
 
     /// <summary>Connects to the first address of the target that answers; returns null if all of them are this node's own.</summary>
     private async Task<Socket?> Dial(CancellationToken stopping)

@@ -50,6 +50,10 @@ internal sealed class OutboundPeers
     private readonly IPEndPoint[] _configured;
     private readonly ConcurrentDictionary<NetworkAddress, OutboundDial> _dials = new();
     private readonly ConcurrentQueue<(OutboundDial Dial, TimeSpan Connected)> _ended = new();
+
+    /// <summary>The addresses at which a sealer has answered.</summary>
+    private readonly RecentSet<NetworkAddress> _sealers = new(DialBackoffs.Limit);
+
     private Queue<IPEndPoint>? _anchors;
     private NetworkDefinition? _definition;
 
@@ -138,7 +142,18 @@ internal sealed class OutboundPeers
     /// <summary>Starts the backoff of every address whose dial has ended.</summary>
     private void ProcessEnded()
     {
-        while (_ended.TryDequeue(out var ended)) _backoffs.Ended(ended.Dial.Address, ended.Connected);
+        while (_ended.TryDequeue(out var ended))
+        {
+            if (ended.Dial.Session?.Trust.Role == KeyRole.Sealer) _sealers.Add(ended.Dial.Address);
+            BackOff(ended.Dial.Address, ended.Connected);
+        }
+    }
+
+    /// <summary>Dials sealers, and the seeds of their network, as often as configured peers: payments wait for them.</summary>
+    private void BackOff(NetworkAddress address, TimeSpan connected)
+    {
+        _backoffs.Ended(address, connected);
+        if (_sealers.Contains(address) || (!_context.Membership.Keys.IsEmpty && Seeds.Contains(address))) _backoffs.Shorten(address);
     }
 
     /// <summary>
@@ -253,7 +268,7 @@ internal sealed class OutboundPeers
         var dial = new OutboundDial(address, kind);
         if (!(kind == OutboundKind.Chosen ? MayChoose(address) : MayDial(address)) || !_dials.TryAdd(dial.Address, dial))
         {
-            _backoffs.Ended(dial.Address, TimeSpan.Zero);
+            BackOff(dial.Address, TimeSpan.Zero);
             return false;
         }
 

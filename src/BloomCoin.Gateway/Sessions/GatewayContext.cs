@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Peering;
@@ -14,6 +13,8 @@ internal sealed class GatewayContext : IDisposable
 {
     /// <summary>The category of all log messages of a gateway.</summary>
     private const string LogCategory = "BloomCoin.Gateway";
+
+    private long _blockRequested;
 
     /// <param name="network">The network of this node.</param>
     /// <param name="silo">The silo that holds the sockets.</param>
@@ -35,9 +36,11 @@ internal sealed class GatewayContext : IDisposable
         Rates = PeerRates.With(RateLimitsAttribute.Parse(options.Value.RateLimits));
         Budgets = new AddressBudgets(grains, silo, Rates, time, Log);
         Bandwidth = new BandwidthPacer(options.Value.BandwidthOn(network), time);
+        TlsPace = new TlsPace(trusted, time);
         LogFailedAnswer = new OncePerMinute(time);
         LogOutdatedCredential = new OncePerMinute(time);
         Membership = new Membership(network, () => NetworkKeys.FinalHeightOf(network.Definition, Tip.Height, Finality?.FinalHeight));
+        Nonce = NodeNonce.Create(network.Definition is null ? null : time.GetUtcNow());
         IsOurs = nonce => nonce == Nonce || Cluster.Holds(nonce);
         if (options.Value.ExternalAddress is { } external) ExternalAddress = NetworkAddress.From(EndpointAttribute.Parse(external));
     }
@@ -48,6 +51,16 @@ internal sealed class GatewayContext : IDisposable
     /// Returns how far the gateway has come with its configured peers and seeds. A sealer that may have forgotten waits for them.
     /// </summary>
     public Func<(bool IsDialling, bool MissesPeers)> Reach { get; set; } = () => (true, true);
+
+    /// <inheritdoc cref="Abstractions.GatewayPeers.IsKeyShared"/>
+    public bool IsKeyShared { get; set; }
+
+    /// <summary>The timestamp at which a sealer last asked for a new block; null if none has.</summary>
+    public long? BlockRequested
+    {
+        get => Interlocked.Read(ref _blockRequested) is var at and not 0 ? at : null;
+        set => Interlocked.Exchange(ref _blockRequested, value ?? 0);
+    }
 
     /// <summary>The network as VERSION names it.</summary>
     public NetworkIdentity Identity { get; }
@@ -73,7 +86,7 @@ internal sealed class GatewayContext : IDisposable
     /// The nonce in every VERSION that this gateway sends. A gateway that joins others takes over theirs before its first connection, because peers count
     /// connections with the same nonce as one node.
     /// </summary>
-    public ulong Nonce { get; set; } = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
+    public ulong Nonce { get; set; }
 
     /// <summary>The address that this gateway announces to peers; all zero when none is configured.</summary>
     public NetworkAddress ExternalAddress { get; }
@@ -89,6 +102,9 @@ internal sealed class GatewayContext : IDisposable
 
     /// <summary>Limits the bytes that all connections send together.</summary>
     public BandwidthPacer Bandwidth { get; }
+
+    /// <summary>Limits the TLS handshakes of inbound connections.</summary>
+    public TlsPace TlsPace { get; }
 
     /// <summary>The end of the best chain, as far as this gateway knows.</summary>
     public TipView Tip { get; } = new();

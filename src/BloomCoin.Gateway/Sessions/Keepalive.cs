@@ -19,6 +19,13 @@ internal sealed class Keepalive(PeerConnection connection, bool outbound, TimePr
     /// <summary>The silence after a PING that ends the connection (spec/wire-protocol 6.2).</summary>
     public static readonly TimeSpan GiveUpAfter = TimeSpan.FromSeconds(90);
 
+    /// <summary>
+    /// The same three times between two sealers, whose votes cannot wait. Each side must notice the loss by itself: the side that dials
+    /// again does not know that a payment waits at the other.
+    /// </summary>
+    private static readonly TimeSpan SealerPingAfter = TimeSpan.FromSeconds(2), SealerPingAfterOutbound = TimeSpan.FromSeconds(3),
+        SealerGiveUpAfter = TimeSpan.FromSeconds(5);
+
     private readonly Lock _lock = new();
     private ulong _nonce;
 
@@ -26,6 +33,9 @@ internal sealed class Keepalive(PeerConnection connection, bool outbound, TimePr
     private long _pinged;
 
     private long _best;
+
+    /// <summary>When the peer was last seen to read a backlog, behind which a PING waits.</summary>
+    private long? _reading;
 
     /// <summary>The last measured round trip; null before the first.</summary>
     public TimeSpan? RoundTrip { get; private set; }
@@ -52,13 +62,17 @@ internal sealed class Keepalive(PeerConnection connection, bool outbound, TimePr
     }
 
     /// <summary>Sends a PING if the peer has been silent for long. Returns true if the peer stayed silent after the last one.</summary>
-    public bool IsLost()
+    /// <param name="isBetweenSealers">Whether both nodes are sealers of a network with votes.</param>
+    public bool IsLost(bool isBetweenSealers = false)
     {
         lock (_lock)
         {
-            var silence = connection.Silence;
-            if (_pinged != 0) return silence >= GiveUpAfter && time.GetElapsedTime(_pinged) >= GiveUpAfter;
-            if (silence < (outbound ? PingAfterOutbound : PingAfter)) return false;
+            var (silence, limit) = (connection.Silence, isBetweenSealers ? SealerGiveUpAfter : GiveUpAfter);
+            if (isBetweenSealers && connection.Unsent > 0 && !(connection.SendAge >= limit)) _reading = time.GetTimestamp();
+            if (_pinged != 0) return silence >= limit && time.GetElapsedTime(Math.Max(_pinged, _reading ?? _pinged)) >= limit;
+            var pingAfter = isBetweenSealers ? (outbound ? SealerPingAfterOutbound : SealerPingAfter)
+                : outbound ? PingAfterOutbound : PingAfter;
+            if (silence < pingAfter) return false;
             Begin();
         }
 

@@ -144,6 +144,9 @@ internal sealed class PeerSession : IFrameSink
     /// <summary>True while neither side waits for an answer and everything queued is sent.</summary>
     public bool IsSettled => _answers is null or { IsIdle: true } && Connection.Unsent == 0 && Array.TrueForAll(_messages.Features, feature => feature.IsSettled(this));
 
+    private bool IsBetweenSealers => Trust.Role == KeyRole.Sealer && Context.Membership.Keys.RoleOf(_shown?.Key) == KeyRole.Sealer
+        && Context.Network.Definition?.QuorumAt(int.MaxValue) is not null;
+
     private bool OffersTls => Peer?.Services.HasFlag(NodeServices.Tls) == true;
 
     /// <summary>Runs the session until its connection ends, and returns why it ended.</summary>
@@ -151,9 +154,14 @@ internal sealed class PeerSession : IFrameSink
     public async Task<CloseCause> Run(bool dialsTls = false)
     {
         if (Outbound ? dialsTls : await Connection.BeginsWithTls() && PeerTls.IsAvailable)
-            await Connection.Encrypt(Context.Membership.Tls, isClient: Outbound);
+        {
+            if (Outbound || await Context.TlsPace.AwaitTurn(Connection.Remote.Address, Connection.Closing))
+                await Connection.Encrypt(Context.Membership.Tls, isClient: Outbound);
+        }
         else if (Context.Membership.Keys.IsPrivate)
+        {
             Connection.Close(DisconnectReason.NotAdmitted, "the network is private, and the peer does not use TLS");
+        }
 
         Act(_handshake.Open());
         var cause = await Connection.Run(this);
@@ -210,7 +218,12 @@ internal sealed class PeerSession : IFrameSink
             ClaimedHeight = version.StartHeight;
             Clock = IsChosen ? new PeerClock(Context.Time) : null;
             Clock?.Told(version.Timestamp);
-            if (Trust.Role != KeyRole.Stranger) Proved?.Invoke(this);
+            if (Trust.Role != KeyRole.Stranger)
+            {
+                Context.TlsPace.Remember(Connection.Remote.Address);
+                Proved?.Invoke(this);
+            }
+
             if (WantsTls) reply = HandshakeReply.Refuse(DisconnectReason.Reconnecting, "the peer accepts TLS");
             else if (Trust.Refusal is { } refusal) reply = Refuse(refusal);
         }
@@ -239,7 +252,7 @@ internal sealed class PeerSession : IFrameSink
         foreach (var feature in _messages.Features) feature.CheckDeadlines(this);
         if (Connection.SendAge >= ReadTimeout)
             Connection.Close(DisconnectReason.SlowReader, $"nothing read for {ReadTimeout.TotalSeconds:0} s");
-        if (Connection.IsOpen && Keepalive.IsLost())
+        if (Connection.IsOpen && Keepalive.IsLost(IsBetweenSealers))
             Connection.Close(DisconnectReason.KeepaliveTimeout, $"silent for {Connection.Silence.TotalSeconds:0} s");
     }
 

@@ -71,4 +71,8 @@ internal sealed class SessionRegistry : IDisposable
 /// <param name="Name">Its host and port, as configured.</param>
 /// <param name="Since">The timestamp since which it is missing.</param>
 /// <param name="Cause">Why the last attempt failed.</param>
-internal sealed record MissingPeer(DnsEndPoint Name, long Since, CloseCause Cause);
+internal sealed record MissingPeer(DnsEndPoint Name, long Since, CloseCause Cause)
+{
+    /// <summary>Whether more than one attempt has failed.</summary>
+    public bool IsRepeated { get; init; }
+}

@@ -1,4 +1,5 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
@@ -16,6 +17,9 @@ namespace BloomCoin.Gateway.Votes;
 internal sealed class VoteRelay : IPeerFeature
 {
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
+
+    /// <summary>The height in the GET_VOTES with which a sealer that waits asks for a new block (spec/finality 4).</summary>
+    private const uint NewBlock = uint.MaxValue;
 
     private readonly GatewayContext _context;
     private readonly VoteInbox _inbox;
@@ -50,6 +54,7 @@ internal sealed class VoteRelay : IPeerFeature
         messages.OnRequest<VotesMessage>(_inbox.OnVotes);
         messages.OnRequest<GetVotesMessage>((peer, asked) =>
         {
+            if (asked.Height == NewBlock && peer.Trust.Role == KeyRole.Sealer) _context.BlockRequested = _context.Time.GetTimestamp();
             if (HasVotes) peer.Answers.Add(new CommitsAnswer(peer, (int)Math.Min(asked.Height, int.MaxValue), _final));
         });
     }
@@ -114,6 +119,12 @@ internal sealed class VoteRelay : IPeerFeature
         }
 
         if (!view.IsTipFinal) _audience.SendToClose(view.Greeting, source: null);
+        if (view.NeedsBlock)
+        {
+            foreach (var peer in _audience.Close.Where(peer => peer.Session.Trust.Role == KeyRole.Sealer))
+                peer.Session.Send(new GetVotesMessage(NewBlock));
+        }
+
         await _missing.Request(view);
     }
 

@@ -27,8 +27,14 @@ internal sealed class VoteHost(
     /// <summary>The same while a sealer tries its peers at its first start, which delays the first block of a network.</summary>
     private static readonly TimeSpan StartPeriod = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>The pause after a question to the sync. With the wait for the next tick, it matches the gateways' reports.</summary>
+    private static readonly TimeSpan NewsPause = TimeSpan.FromSeconds(1.5);
+
     private ChainWriter _writer = null!;
     private ChainWatch _watch = null!;
+
+    /// <summary>The last question to the sync of a sealer that does not wait.</summary>
+    private Task _listening = Task.CompletedTask;
 
     private ChainVotes Votes => _writer.Votes!;
 
@@ -47,7 +53,9 @@ internal sealed class VoteHost(
 
     public async Task Tick()
     {
-        Votes.Peers = Votes is { Key: not null, State.Wait: not null } ? await ReadContact() : PeerContact.Trying;
+        var isWaiting = Votes is { Key: not null, State.Wait: not null };
+        Votes.Peers = isWaiting ? await ReadContact() : PeerContact.Trying;
+        if (!isWaiting && Votes.Key is not null && _listening.IsCompleted) _listening = Listen();
         await _writer.Settle();
         FetchWanted();
         await Votes.Evidence.Save();
@@ -89,9 +97,34 @@ internal sealed class VoteHost(
         if (Votes.Wanted is { } wanted) grains.GetGrain<ISyncFeed>(0).Fetch(wanted.Height, wanted.Hash).Ignore();
     }
 
+    /// <summary>Gets the news for the next step. The steps do not wait for it, because the sync may be on a silo that has failed.</summary>
+    private async Task Listen()
+    {
+        try
+        {
+            Hear(await grains.GetGrain<ISyncFeed>(0).GetNews());
+        }
+        catch (Exception)
+        {
+            // The sync logs its own failures. Without it nothing is downloaded, and the next tick asks again.
+            Votes.News = Votes.News with { IsBehind = false, IsBlockRequested = false };
+        }
+
+        await Task.Delay(NewsPause, time);
+    }
+
+    private void Hear(SyncStatus sync) => Votes.News = new PeerNews
+    {
+        Examined = sync.Examined ?? [],
+        IsBehind = sync.IsBehind,
+        IsKeyShared = sync.IsKeyShared,
+        IsBlockRequested = sync.IsBlockRequested,
+    };
+
     private async Task<PeerContact> ReadContact()
     {
         var sync = await grains.GetGrain<ISyncGrain>(0).GetStatus();
+        Hear(sync);
         if (!sync.HasTriedPeers) return PeerContact.Trying;
         if (!sync.HasAllChains) return PeerContact.Partial;
         if (sync.Peers > 0) return PeerContact.Complete;

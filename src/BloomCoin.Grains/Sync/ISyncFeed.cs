@@ -1,9 +1,10 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using Orleans.Concurrency;
 
 namespace BloomCoin.Grains.Sync;
 
-/// <summary>What the Chain grain tells the Sync grain. Key: 0.</summary>
+/// <summary>What the Chain grain tells the Sync grain, and asks it. Key: 0.</summary>
 [Alias("sync.feed.v1")]
 internal interface ISyncFeed : IGrainWithIntegerKey
 {
@@ -18,4 +19,8 @@ internal interface ISyncFeed : IGrainWithIntegerKey
     /// </summary>
     [Alias("reconsider"), OneWay]
     Task Reconsider();
+
+    /// <summary>Returns the status without reading the tip. The chain of a sealer asks every two seconds what its peers report.</summary>
+    [Alias("news")]
+    Task<SyncStatus> GetNews();
 }

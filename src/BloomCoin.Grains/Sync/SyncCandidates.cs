@@ -46,6 +46,15 @@ internal sealed class SyncCandidates(Func<string, IPeerGrain> peers, TimeProvide
     public bool AreExamined => !_gateways.Values.Any(report => report.Peers.MissesPeers)
         && _candidates.Values.All(candidate => !candidate.Peer.IsChosen || candidate.IsExamined);
 
+    /// <summary>The last report of each gateway that still reports.</summary>
+    public IEnumerable<GatewayPeers> Reports =>
+        _gateways.Values.Where(report => time.GetElapsedTime(report.ReceivedAt) <= ReportLifetime).Select(report => report.Peers);
+
+    /// <summary>Returns the names of the peers that have shown all their headers; null if there are none.</summary>
+    public string[]? FindExamined() =>
+        _candidates.Values.Where(one => one.IsExamined).Select(one => one.Peer.Name).OfType<string>().Distinct().ToArray()
+            is { Length: > 0 } names ? names : null;
+
     /// <summary>Lets all peers be asked for their headers again, whatever they have announced.</summary>
     public void Reconsider()
     {

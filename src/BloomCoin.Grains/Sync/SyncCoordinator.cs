@@ -83,6 +83,10 @@ internal sealed class SyncCoordinator
         WaitsForPeers = _round is { Download.IsAppending: false },
         HasTriedPeers = _round is null && _candidates.AreTried,
         HasAllChains = _round is null && _candidates.AreTried && _candidates.AreExamined,
+        Examined = _candidates.FindExamined(),
+        IsBehind = _round is { IsCatchingUp: true } current && current.Source.Branch.Height > _height,
+        IsKeyShared = _candidates.Reports.Any(report => report.IsKeyShared),
+        IsBlockRequested = _candidates.Reports.Any(report => report.IsBlockRequested),
     };
 
     /// <summary>Reads the tip from the chain, because imported and unsolicited blocks do not pass through the sync.</summary>
@@ -186,6 +190,9 @@ internal sealed class SyncRound(HeaderSource source, BranchDownload download, He
     /// <summary>The pause before a chain that this node cannot follow is downloaded again. Each attempt may cost a block of 32 MiB.</summary>
     private static readonly TimeSpan UnsupportedRetry = TimeSpan.FromMinutes(10);
 
+    /// <summary>How long a stored block shows that the node is catching up.</summary>
+    private static readonly TimeSpan ProgressCounts = TimeSpan.FromSeconds(10);
+
     private readonly UnconfirmedHeaders _unconfirmed = new(source, time);
     private readonly long _started = time.GetTimestamp();
     private HeaderStep _step = step;
@@ -203,6 +210,13 @@ internal sealed class SyncRound(HeaderSource source, BranchDownload download, He
     /// first that proves more work replaces the source.
     /// </summary>
     public bool IsHeldUp => source.Waiting >= HeaderScouts.AskAnotherAfter && download.IsDone;
+
+    /// <summary>
+    /// True while blocks of a chosen peer's branch are being stored. Headers alone do not count: they cost their sender nothing, and this
+    /// keeps a sealer from sealing.
+    /// </summary>
+    public bool IsCatchingUp =>
+        source.Candidate.Peer.IsChosen && download.LastAppend is { } last && time.GetElapsedTime(last) < ProgressCounts;
 
     /// <summary>Sends the next requests for headers and blocks, as far as the limits allow.</summary>
     public void Assign(IReadOnlyCollection<SyncCandidate> candidates)

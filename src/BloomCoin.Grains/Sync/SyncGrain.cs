@@ -68,6 +68,8 @@ internal sealed class SyncGrain : Grain, ISyncGrain, ISyncFeed, IDisposable
         return _coordinator.Status(!_run.IsCompleted) with { StoreFault = _writes.Fault };
     }
 
+    public Task<SyncStatus> GetNews() => Task.FromResult(_coordinator.Status(!_run.IsCompleted));
+
     public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         _shown.Dispose();

@@ -97,12 +97,14 @@ internal sealed partial class ChainWriter(
     {
         get
         {
-            var (final, best) = (Votes?.State.Final.Height, _best);   // in this order, so that the final block is never above the tip
+            var (final, best) = (Votes?.State.Final, _best);   // in this order, so that the final block is never above the tip
             return new ChainEnd(best.Tip, best.Timestamp, best.Difficulty, [.. best.Sealers.Sealers])
             {
                 BlocksSincePayment = best.Sealers.BlocksSincePayment,
-                FinalHeight = HasQuorums ? final : null,
+                FinalHeight = HasQuorums ? final?.Height : null,
+                FinalBlock = HasQuorums ? final?.Hash : null,
                 IsSealingHeld = Votes?.MaySeal == false,
+                IsBlockRequested = Votes?.IsBlockRequested == true,
             };
         }
     }
@@ -156,7 +158,7 @@ internal sealed partial class ChainWriter(
     /// <summary>Compares the tip with the store's, and publishes the store's if it differs.</summary>
     public Task CheckTip() => WithLock(async () =>
     {
-        IsTipUncertain = !await IsAtTip();
+        IsTipUncertain = !await IsAtTip() || (Votes is not null && await Votes.HasMoved());
         await Prepare();
         return Tip;
     });

@@ -34,7 +34,7 @@ internal static class BlockDemand
     private static long GetInterval(NetworkDefinition network, ChainEnd end, uint idle) =>
         DueBlocks.CountOpen(network, end.FinalHeight ?? 0, end.Tip.Height) is var open and > 0
             ? (long)Math.Min(idle, Math.ScaleB(network.BlockTime, open))
-            : idle;
+            : end.IsBlockRequested ? Math.Min(idle, DueBlocks.RequestedIdleTime) : idle;
 
     /// <summary>Returns whether the last block with a payment is final.</summary>
     private static bool IsFinal(NetworkDefinition network, ChainEnd end)

@@ -143,6 +143,7 @@ public sealed class ChainStorage : IAsyncDisposable
             await chain.Create(cancellation);
             await Check(chain, SqlDialect.Sqlite, checkGenesis, cancellation);
             await new SchemaMigration(SqlDialect.Sqlite, "chain").Apply(chain, cancellation);
+            await store.CompareWithFolder(cancellation);
             await waiting.Create(cancellation);
             await new SchemaMigration(SqlDialect.Sqlite, "mempool").Apply(waiting, cancellation);
             await mempool.Collect(cancellation);
@@ -178,6 +179,9 @@ public sealed class ChainStorage : IAsyncDisposable
             throw new StorageException($"the data folder {Path.GetFullPath(dataDirectory)} cannot be used: {e.Message}", e);
         }
     }
+
+    /// <summary>Makes a sealer that starts on this database wait, because it may have voted since (spec/finality 4).</summary>
+    public Task MarkRestored(CancellationToken cancellation = default) => _store.SetRestored(cancellation);
 
     public async ValueTask DisposeAsync()
     {

@@ -11,10 +11,9 @@ internal abstract partial class ChainStore : IVoteStore
     /// <summary>
     /// Marks a database as restored, whatever the version of its schema. deploy/postgresql/restore has the same statements.
     /// </summary>
-    internal const string MarkRestored = """
-        CREATE TABLE IF NOT EXISTS restored (id integer PRIMARY KEY);
-        INSERT INTO restored (id) VALUES (1) ON CONFLICT (id) DO NOTHING
-        """;
+    internal const string MarkRestored = $"CREATE TABLE IF NOT EXISTS restored (id integer PRIMARY KEY); {InsertRestored}";
+
+    private const string InsertRestored = "INSERT INTO restored (id) VALUES (1) ON CONFLICT (id) DO NOTHING";
 
     private const string TakeNextChainEpoch = "UPDATE tip SET epoch = epoch + 1 RETURNING hash, epoch, revision";
 
@@ -59,8 +58,11 @@ internal abstract partial class ChainStore : IVoteStore
     public async Task<ChainFence> ReadFence(CancellationToken cancellation = default) =>
         (await Read(db => db.First(SelectFence, FenceOf), cancellation))!;
 
-    public async Task<StoredFinality> ReadState(CancellationToken cancellation = default) =>
-        (await Read(db => db.First(SelectFinality, FinalityOf), cancellation))!;
+    public Task<StoredFinality> ReadState(CancellationToken cancellation = default) =>
+        Read(async db => (await db.First(SelectFinality, FinalityOf))! with { Place = await ReadPlace(db) }, cancellation);
+
+    /// <summary>Sets <see cref="StoredFinality.IsRestored"/>.</summary>
+    public Task SetRestored(CancellationToken cancellation) => Write(null, [new(InsertRestored)], cancellation);
 
     public async Task<int?> Save(ChainFence expected, FinalityWrite write, CancellationToken cancellation = default)
     {
@@ -82,6 +84,7 @@ internal abstract partial class ChainStore : IVoteStore
             fork = tip.Hash == write.Tip ? tip.Height : await SwitchTip(db, tip, write.Tip, expected.Epoch);
             return true;
         }, cancellation);
+        if (fork is not null) OnSaved(expected.Revision + 1);
         return fork;
     }
 
@@ -109,6 +112,14 @@ internal abstract partial class ChainStore : IVoteStore
 
     public Task<IReadOnlyList<Evidence>> ReadEvidence(CancellationToken cancellation = default) =>
         Read(db => db.All("SELECT sealer, kind, height, seen FROM evidence", EvidenceOf), cancellation);
+
+    /// <inheritdoc cref="StoredFinality.Place"/>
+    protected abstract Task<string?> ReadPlace(StoreSession db);
+
+    /// <summary>Called when a step of finality is committed, before its votes leave the node.</summary>
+    protected virtual void OnSaved(long revision)
+    {
+    }
 
     private static ChainFence FenceOf(DbDataReader row) =>
         new(row.IsDBNull(0) ? default : HashOf(row, 0), row.GetInt64(1), row.GetInt64(2));

@@ -60,7 +60,14 @@ public sealed record ChainFence(Hash256 Tip, long Epoch, long Revision);
 /// <param name="State">The state as JSON; null before the first step.</param>
 /// <param name="Revision">Its <see cref="ChainFence.Revision"/>.</param>
 /// <param name="IsRestored">Whether the database was restored from a backup since that step.</param>
-public sealed record StoredFinality(string? State, long Revision, bool IsRestored);
+public sealed record StoredFinality(string? State, long Revision, bool IsRestored)
+{
+    /// <summary>
+    /// Identifies where the database lives now; null if the store cannot tell. It is no part of the data: a copy and a promoted standby
+    /// have another place, while restarts, crashes and upgrades of the node keep it (spec/finality 4).
+    /// </summary>
+    public string? Place { get; init; }
+}
 
 /// <summary>A step of finality.</summary>
 /// <param name="State">The new state as JSON.</param>

@@ -92,6 +92,8 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
     /// </summary>
     private readonly SqliteWriter _writer = new(source, db => db.Execute("PRAGMA cache_size = -32000"));
 
+    private readonly RevisionMark _mark = new(source.Path);
+
     /// <summary>The number of the last probe, which is in the file's header as its user_version.</summary>
     private int _probes = Environment.TickCount & 0xFFFFFF;
 
@@ -99,6 +101,15 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
     public SqliteDataSource? MempoolFile { get; init; }
 
     protected override LedgerStatements Ledger => Statements;
+
+    /// <summary>
+    /// Marks the database as restored if its folder has seen later votes. An emptied one is left alone: it may be for another network.
+    /// </summary>
+    public async Task CompareWithFolder(CancellationToken cancellation)
+    {
+        var revision = (await ReadFence(cancellation)).Revision;
+        if (revision > 0 && revision < _mark.Read()) await SetRestored(cancellation);
+    }
 
     public override Task<int[]> Locate(IReadOnlyList<Hash256> hashes, CancellationToken cancellation = default) => Read(db =>
     {
@@ -196,6 +207,10 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
             throw FailureOf(e);
         }
     }, cancellation);
+
+    protected override Task<string?> ReadPlace(StoreSession db) => Task.FromResult<string?>(SqlitePlace.Of(source.Path));
+
+    protected override void OnSaved(long revision) => _mark.Write(revision);
 
     protected override Task<bool> WriteBlocks(Func<StoreSession, Task<bool>> write, CancellationToken cancellation) => _writer.InTurn(async db =>
     {

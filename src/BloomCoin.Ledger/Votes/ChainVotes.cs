@@ -34,6 +34,12 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
     /// <summary>True while the store lacks the state in memory, because it has lost writes.</summary>
     private bool _isUnsaved;
 
+    /// <summary>Where the store lives, as of the last comparison with it. The next step records it.</summary>
+    private string? _place;
+
+    /// <summary>The <see cref="News"/> of the last step.</summary>
+    private volatile PeerNews _news = PeerNews.None;
+
     private WaitCause? _doubt;
     private bool _isResumed;
 
@@ -65,6 +71,12 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
     /// <summary>How far the node has come with its peers. May be set on any thread.</summary>
     public PeerContact Peers { get; set; }
 
+    /// <summary>What else the node knows of its peers. It takes effect with the next step. May be set on any thread.</summary>
+    public PeerNews News { get; set; } = PeerNews.None;
+
+    /// <inheritdoc cref="PeerNews.IsBlockRequested"/>
+    public bool IsBlockRequested => _news.IsBlockRequested;
+
     /// <summary>The epoch that the writes of blocks must carry.</summary>
     public long Epoch => _epoch ?? throw new InvalidOperationException($"{nameof(CompareWithStore)} must be called before the first write");
 
@@ -72,7 +84,7 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
     public bool IsUnsettled => !ReferenceEquals(_settledUnder, Network);
 
     /// <summary>Whether the node may seal the next block, as far as finality decides that. May be read on any thread.</summary>
-    public bool MaySeal => !IsUnsettled && _voter.MaySeal(Network);
+    public bool MaySeal => !IsUnsettled && !_news.IsBehind && _voter.MaySeal(Network);
 
     private NetworkDefinition Network => parameters.Definition!;
 
@@ -85,6 +97,10 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
     }
 
     /// <summary>Takes over if this writer has not yet, and finds out what the store has after a write that failed.</summary>
+    /// <remarks>
+    /// A store in another place may lack votes. A writer that has read it before notices that by the revision, and stores them again. A
+    /// new writer has nothing to compare with, so its sealer may have forgotten.
+    /// </remarks>
     /// <exception cref="SupersededException">Another writer has taken over.</exception>
     public async Task CompareWithStore()
     {
@@ -97,6 +113,8 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
         _isUnsaved = stored.Revision < _revision || (_isUnsaved && stored.Revision == _revision);
         _revision = stored.Revision;
         _voter.Reset(_isUnsaved ? State : FinalityJson.Read(stored.State, parameters.GenesisHash));
+        if (_place is null && stored.Place is not null && State.Place is not null && State.Place != stored.Place) _doubt = WaitCause.Moved;
+        _place = stored.Place ?? _place;
         if (stored.IsRestored) _doubt = WaitCause.Restored;
     }
 
@@ -131,6 +149,12 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
     /// <summary>Returns whether the store's tip is the given one, and this writer still the only one.</summary>
     public async Task<bool> IsAt(ChainTip tip) => await store.ReadFence() == new ChainFence(tip.Hash, Epoch, _revision);
 
+    /// <summary>
+    /// Returns whether the store is in another place than at the last comparison. A failover that loses nothing shows only in this, and
+    /// the next writer would wait if it were not recorded.
+    /// </summary>
+    public async Task<bool> HasMoved() => (await store.ReadState()).Place is { } place && place != _place;
+
     /// <inheritdoc cref="Voter.Judge"/>
     public Task<BranchStanding> Judge(IBlockTree tree, BlockId parent) => _voter.Judge(Network, tree, parent);
 
@@ -146,7 +170,12 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
 
     /// <summary>Returns what gateways need. May be called on any thread.</summary>
     public FinalityView GetView(ChainTip tip) =>
-        new(ScopeAt(tip), [.. _voter.GetGreeting()], DueBlocks.CountOpen(Network, State.Final.Height, tip.Height) == 0);
+        new(ScopeAt(tip), [.. _voter.GetGreeting()], DueBlocks.CountOpen(Network, State.Final.Height, tip.Height) == 0)
+        {
+            NeedsBlock = Key is { } own && State.Wait is { } wait && Network.MaySeal(own)
+                && wait.GetGoal(own, ScopeAt(tip).InCharge(Network, tip.Height + 1)) == WaitGoal.FinalBlock
+                && time.GetUtcNow() > wait.NewAfter + TimeSpan.FromSeconds(1),   // blocks are dated in whole seconds
+        };
 
     /// <inheritdoc cref="IFinalityGrain.FindMissing"/>
     /// <remarks>Stretches begin at the first height with a quorum. May be called on any thread.</remarks>
@@ -160,11 +189,16 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
     /// <summary>Decides the next step. Nothing of it takes effect before <see cref="Apply"/>.</summary>
     public async Task<PendingStep> Decide(IBlockTree tree)
     {
-        var network = Network;
+        var (network, news, now) = (Network, News, time.GetUtcNow());
+        var peers = Peers == PeerContact.Complete && !KnownNode.AreAllAmong(State.KnownNodes, news.Examined) ? PeerContact.Partial : Peers;
+
+        // Only the beginning counts, so that the operator can end the wait before the news have followed the other node's stop.
+        var isShared = news.IsKeyShared && !_news.IsKeyShared && SealerSchedule.Of(network).FirstHeight is not null;
         var step = await _voter.Decide(
-            network, tree, new Circumstances(time.GetUtcNow(), Peers) { Doubt = _doubt, IsResumed = _isResumed });
+            network, tree, new Circumstances(now, peers) { Doubt = isShared ? WaitCause.SharedKey : _doubt, IsResumed = _isResumed });
+        step = step with { State = Annotate(step.State, network, step.Tip, news, now) };
         var isChange = !ReferenceEquals(step.State, State) || step.Tip != tree.Tip || step.Quorums.Count > 0;
-        return new PendingStep(network, step, MustSave: isChange || _isUnsaved || _doubt == WaitCause.Restored);
+        return new PendingStep(network, step, MustSave: isChange || _isUnsaved || _doubt == WaitCause.Restored) { News = news };
     }
 
     /// <inheritdoc cref="IVoteStore.Save"/>
@@ -184,23 +218,38 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
     /// <summary>Takes over a step that is stored, and only now sends its votes.</summary>
     public void Apply(PendingStep pending, ChainTip tip)
     {
-        var (before, step, wanted, couldSeal) = (_published, pending.Step, Wanted, MaySeal);
+        var (before, step, wanted, sealing) = (_published, pending.Step, Wanted, (MaySeal, IsBlockRequested));
         foreach (var proof in _voter.Apply(pending.Network, step)) Evidence.Add(proof);
-        (_published, _settledUnder, _doubt, _isResumed) = (step.State, pending.Network, null, false);
+        (_published, _settledUnder, _doubt, _isResumed, _news) = (step.State, pending.Network, null, false, pending.News);
 
         var final = step.State.Final == before.Final ? null : step.State.Commits;
         foreach (var votes in step.Votes) Turnout.Add(votes);
         if (final is not null) Turnout.CountFinal(final);
         if (step.Votes.Count > 0 || step.State.Final != before.Final) host.Send(new VoteNews(ScopeAt(tip), [.. step.Votes], final, null));
-        if (!ReferenceEquals(step.State, before) || Wanted != wanted || MaySeal != couldSeal)
-            host.OnStep(new FinalityChange(before, step.State, tip, step.StaysFinal, SealingChanged: MaySeal != couldSeal));
+        var sealingChanged = (MaySeal, IsBlockRequested) != sealing;
+        if (!ReferenceEquals(step.State, before) || Wanted != wanted || sealingChanged)
+            host.OnStep(new FinalityChange(before, step.State, tip, step.StaysFinal, sealingChanged));
+    }
+
+    /// <summary>Adds what a later writer needs to notice that it may have forgotten, and to know whom to wait for.</summary>
+    private FinalityState Annotate(FinalityState state, NetworkDefinition network, BlockId tip, PeerNews news, DateTimeOffset now)
+    {
+        var needsChains = Key is { } own && network.MaySeal(own)
+            && SealerWait.GetGoalAfterRestore(own, state.ScopeAt(tip).InCharge(network, tip.Height + 1)) != WaitGoal.FinalBlock;
+        var known = state.Wait is not null ? State.KnownNodes : needsChains ? KnownNode.Update(State.KnownNodes, news.Examined, now) : null;
+        var place = _place ?? State.Place;
+        return state.Place == place && ReferenceEquals(state.KnownNodes, known) ? state : state with { Place = place, KnownNodes = known };
     }
 
     private VoteScope ScopeAt(ChainTip tip) => State.ScopeAt(new BlockId(tip.Height, tip.Hash));
 }
 
 /// <summary>A step that is decided, under a definition that may have been replaced since.</summary>
-internal sealed record PendingStep(NetworkDefinition Network, FinalityStep Step, bool MustSave);
+internal sealed record PendingStep(NetworkDefinition Network, FinalityStep Step, bool MustSave)
+{
+    /// <summary>The news by which it was decided.</summary>
+    public PeerNews News { get; init; } = PeerNews.None;
+}
 
 /// <summary>The rest of the node, as <see cref="ChainVotes"/> sees it. Neither call may wait or fail.</summary>
 internal interface IVoteHost
@@ -217,7 +266,7 @@ internal interface IVoteHost
 /// <param name="After">The state after.</param>
 /// <param name="Tip">The tip after.</param>
 /// <param name="StaysFinal">If the step has obeyed a <c>parent</c>: the height up to which the earlier final blocks stay final.</param>
-/// <param name="SealingChanged">Whether <see cref="ChainVotes.MaySeal"/> has changed.</param>
+/// <param name="SealingChanged">Whether the node may seal, or whether a block is requested, has changed.</param>
 internal sealed record FinalityChange(FinalityState Before, FinalityState After, ChainTip Tip, int? StaysFinal, bool SealingChanged)
 {
     /// <summary>The heights whose blocks were final and no longer are; null if there are none.</summary>

@@ -32,6 +32,21 @@ internal static class FinalityJson
             writer.WriteBase64StringValue(value.ToArray());
     }
 
+    /// <summary>Writes only causes that a silo of 0.3.0 can read, because it may take over during an upgrade. It then waits too.</summary>
+    internal sealed class WaitConverter : JsonConverter<SealerWait>
+    {
+        public override SealerWait Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
+        {
+            var (cause, since, exactCause) = JsonSerializer.Deserialize(ref reader, FinalityJsonContext.Default.WaitFields)!;
+            return new SealerWait(exactCause ?? cause, since);
+        }
+
+        public override void Write(Utf8JsonWriter writer, SealerWait value, JsonSerializerOptions options) => JsonSerializer.Serialize(
+            writer,
+            value.Cause <= WaitCause.LostWrites ? new(value.Cause, value.Since, null) : new(WaitCause.Restored, value.Since, value.Cause),
+            FinalityJsonContext.Default.WaitFields);
+    }
+
     internal sealed class SealerListConverter : JsonConverter<SealerList>
     {
         public override SealerList Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
@@ -49,9 +64,17 @@ internal static class FinalityJson
 /// <summary>The stored form of a <see cref="SealerList"/>.</summary>
 internal sealed record ListFields(int Quorum, IReadOnlyList<Hash256> Sealers, Hash256? Parent);
 
+/// <summary>The stored form of a <see cref="SealerWait"/>.</summary>
+internal sealed record WaitFields(WaitCause Cause, DateTimeOffset Since, WaitCause? ExactCause);
+
 [JsonSourceGenerationOptions(
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, UseStringEnumConverter = true,
-    Converters = [typeof(FinalityJson.HashConverter), typeof(FinalityJson.VoteSetConverter), typeof(FinalityJson.SealerListConverter)])]
+    Converters =
+    [
+        typeof(FinalityJson.HashConverter), typeof(FinalityJson.VoteSetConverter), typeof(FinalityJson.SealerListConverter),
+        typeof(FinalityJson.WaitConverter),
+    ])]
+[JsonSerializable(typeof(WaitFields))]
 [JsonSerializable(typeof(FinalityState))]
 [JsonSerializable(typeof(ListFields))]
 internal sealed partial class FinalityJsonContext : JsonSerializerContext;

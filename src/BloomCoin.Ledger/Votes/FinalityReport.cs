@@ -31,16 +31,23 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
                     + "their blocks. Check that a gateway runs";
         }
 
+        if (goal == WaitGoal.Operator)
+        {
+            return $"The sealer {Stall.Short(key)} neither seals nor votes, because a node that had started earlier was connected with the "
+                + "same key. Stop this node. If it replaces the other one, stop that for good, and then run bloom resume here";
+        }
+
         var cause = wait.Cause switch
         {
             WaitCause.Restored => "its database was restored from a backup",
             WaitCause.LostWrites => "its database has lost writes",
+            WaitCause.Moved => "its database is a copy, or has failed over while the node did not run",
             _ => "the network has blocks or votes of its key that its database does not record",
         };
         var until = goal switch
         {
             WaitGoal.FinalBlock => $"a block that is dated after {Stall.Format(wait.NewAfter)} has become final without it",
-            WaitGoal.Chains => "it has the chain of all other nodes that it knows",
+            WaitGoal.Chains => $"it has the chain of all other nodes that it knows{NameKnownNodes()}",
             _ => "it has the chain of all other nodes that it knows, for at most a minute",
         };
         return $"The sealer {Stall.Short(key)} may have forgotten what it has signed, because {cause}. It neither seals nor votes, and "
@@ -120,6 +127,10 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         return $"The key {Name([first.Key])} is in two places: it has {what} at height {first.Height}.{more} Stop one of the two nodes, "
             + "or replace the key if it was stolen. Until then it counts among the sealers that lie";
     }
+
+    private string NameKnownNodes() => state.KnownNodes is not { Count: > 0 } known ? ""
+        : $" (connected before: {string.Join(", ", known.Take(MostNamed).Select(node => node.Name))}"
+            + (known.Count > MostNamed ? $" and {known.Count - MostNamed} more)" : ")");
 
     private IReadOnlyList<Hash256> FindAbsent(Turnout turnout, SealerList list) =>
         turnout.FindAbsent(list, Math.Max(state.Final.Height + 1, tip.Height - 1));

@@ -25,6 +25,9 @@ internal static class MaintenanceCommands
     /// <summary>Replaces the chain of a stopped node by a backup.</summary>
     public const string Restore = "--restore";
 
+    /// <summary>Tells the sealer of a stopped node that its store has gone back in time in a way that it cannot notice.</summary>
+    public const string MarkRestored = "--mark-restored";
+
     private const string Help = """
         BloomCoin.Node [--KEY=VALUE...]            run a node until SIGTERM or Ctrl+C
         BloomCoin.Node --temporary [--KEY=...]     run a node for tests, which takes free ports, keeps nothing, and reads only
@@ -36,6 +39,8 @@ internal static class MaintenanceCommands
                                                      while all silos are stopped
         BloomCoin.Node --restore FILE [--KEY=...]  replace the data of a stopped node by a file of bloom backup;
                                                      - is a file that is redirected to standard input
+        BloomCoin.Node --mark-restored [--KEY=...] make the sealer of a stopped node wait as after --restore; run it after
+                                                     you have put back a snapshot of its disk
         BloomCoin.Node --version                   print the version
         BloomCoin.Node --help                      print this help
 
@@ -80,10 +85,16 @@ internal static class MaintenanceCommands
             return 1;
         }
 
-        if (args is not [Health or Migrate or Compact, ..]) return null;
+        if (args is not [Health or Migrate or Compact or MarkRestored, ..]) return null;
         var configuration = NodeConfiguration.ReadChecked(args[1..], out var network);
         if (args[0] == Health) return await QueryHealth(configuration);
         WarnOfSettings(configuration, network);
+        if (args[0] == MarkRestored)
+        {
+            Print(await NodeStorage.MarkRestored(configuration, network));
+            return 0;
+        }
+
         if (args[0] == Compact && configuration.Bind<StorageOptions>(StorageOptions.Section).Provider == StorageProvider.Sqlite)
             throw new StartupException($"{Compact} is for PostgreSQL; this node keeps its data in SQLite, which needs no such step");
         return await MigrateStore(configuration, network, args[0] == Compact ? Compaction.Now : Compaction.IfEmpty);

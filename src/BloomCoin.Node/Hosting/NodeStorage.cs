@@ -58,13 +58,41 @@ internal static class NodeStorage
                 if (genesis != network.GenesisHash.ToString())
                     throw new InvalidDataException($"it belongs to another network: its genesis block is {genesis}, that of {network.Name} is {network.GenesisHash}");
             });
-            return $"restored {network.Name} at height {height} in {folder}{(former is null ? "" : $"; the former database is {former}")}";
+            return $"restored {network.Name} at height {height} in {folder}{(former is null ? "" : $"; the former database is {former}")}"
+                + DescribeWait(network, height);
         }
         catch (Exception exception) when (exception is StorageException or InvalidDataException or IOException or UnauthorizedAccessException)
         {
             throw new StartupException($"cannot restore {(path == "-" ? "the backup" : path)}: {exception.Message}", exception);
         }
     }
+
+    /// <summary>Marks the store as restored, and returns a line that says what was done.</summary>
+    /// <exception cref="StartupException">The store cannot be used, or no node has run on it.</exception>
+    public static async Task<string> MarkRestored(IConfiguration configuration, ChainParameters network)
+    {
+        await using var storage = await Open(configuration, network, CancellationToken.None);
+        var where = storage.DataDirectory ?? "the database";
+        try
+        {
+            var height = (await storage.Chain.ReadTip())!.Height;
+            if (height == 0 && (await storage.Votes.ReadState()).State is null)
+                throw new StartupException($"{where} has no blocks and no votes: give this command the settings of the node");
+            await storage.MarkRestored();
+            return $"marked {network.Name} at height {height} in {where} as restored{DescribeWait(network, height)}";
+        }
+        catch (StorageException exception)
+        {
+            throw new StartupException($"cannot mark {where}: {exception.Message}", exception);
+        }
+    }
+
+    /// <summary>Says what a restored sealer waits for if the others are no quorum, because that wait may need the operator.</summary>
+    private static string DescribeWait(ChainParameters network, int height) =>
+        network.Definition?.QuorumAt(height + 1) is { } quorum && quorum == network.Definition.SealersAt(height + 1).Count
+            ? ". A sealer on it waits until it has the chain of all nodes that it knows, also of those that only dial it, because they may "
+                + "have later final blocks. bloom status names them. If one is gone for good, bloom resume ends the wait"
+            : "";
 
     private static async Task<string> FolderOf(ChainParameters network, NodeOptions node, CancellationToken cancellation) =>
         node.DataDirectory == new NodeOptions().DataDirectory ? await FolderOf(network, node.DataDirectory, cancellation) : node.DataDirectory;

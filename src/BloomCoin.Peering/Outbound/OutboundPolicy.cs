@@ -198,6 +198,13 @@ public sealed class DialBackoffs(TimeProvider time, Random random)
         return entry.Wait;
     }
 
+    /// <summary>Shortens the wait of an address to that of a configured peer, because the node depends on it as much.</summary>
+    public void Shorten(NetworkAddress address)
+    {
+        if (_entries.TryGetValue(address, out var entry) && entry.Wait > ReconnectBackoff.LongestForConfigured)
+            entry.Wait = ReconnectBackoff.LongestForConfigured * (0.5 + (random.NextDouble() / 2));
+    }
+
     /// <summary>Ends all waits, because what made the attempts fail may have changed.</summary>
     public void Clear() => _entries.Clear();
 

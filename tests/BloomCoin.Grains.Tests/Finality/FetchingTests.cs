@@ -35,4 +35,23 @@ public sealed class FetchingTests
         scene.Until(() => scene.Coordinator.Status(scene.IsRunning).HasAllChains, TimeSpan.FromSeconds(20));
         Assert.Equal(longer.Tip, scene.Chain.Tip.Hash);
     }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void The_node_is_behind_only_while_it_stores_the_blocks_of_a_chosen_peer(bool isChosen)
+    {
+        var (scene, longer, wasBehind) = (new SyncScene(Ours), Ours.ForkAt(10).Extend(300, nonce: 1), false);
+        var (requests, never) = (0, new TaskCompletionSource());
+        var peer = new ScriptedPeer("peer:ahead", longer) { BeforeBlocks = _ => ++requests == 1 ? Task.CompletedTask : never.Task };
+        scene.Connect(peer, claims: 310, isChosen: isChosen);
+        for (var second = 0; second < 12; second++)
+        {
+            scene.Pass(TimeSpan.FromSeconds(1));
+            wasBehind |= scene.Coordinator.Status(scene.IsRunning).IsBehind;
+        }
+
+        Assert.InRange(scene.Chain.Tip.Height, 11, 309);
+        Assert.Equal((isChosen, false), (wasBehind, scene.Coordinator.Status(scene.IsRunning).IsBehind));
+    }
 }

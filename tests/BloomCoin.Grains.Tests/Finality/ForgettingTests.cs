@@ -1,4 +1,7 @@
+using System.Text.Json.Nodes;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Votes;
 using BloomCoin.Peering;
 using static BloomCoin.Chain.Finality.VoteKind;
 
@@ -144,6 +147,84 @@ public sealed class ForgettingTests
         Assert.Equal(2, node.State.Final.Height);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_sealer_whose_database_has_moved_waits_unless_it_has_seen_that_nothing_was_lost(bool wasRunning)
+    {
+        await using var node = await VotingScene.Start();
+        await node.Open(node.Replicate());
+        if (wasRunning) await node.Writer.CheckTip();
+        await node.Restart();
+
+        Assert.Equal(wasRunning ? null : WaitCause.Moved, node.State.Wait?.Cause);
+    }
+
+    [Fact]
+    public async Task A_silo_of_the_last_release_can_read_the_wait_and_what_it_writes_has_no_place_and_goes_on()
+    {
+        await using var node = await VotingScene.Start();
+        await node.Open(node.Replicate());
+        await node.Restart();
+        var state = JsonNode.Parse((await node.Storage.Votes.ReadState()).State!)!.AsObject();
+        Assert.Equal("Restored", (string?)state["Wait"]!["Cause"]);
+
+        Assert.True(state.Remove("Wait") && state.Remove("Place"));
+        var fence = await node.Storage.Votes.TakeOver();
+        await node.Storage.Votes.Save(fence, new FinalityWrite(state.ToJsonString(), 0, fence.Tip, []));
+        await node.Open(node.Replicate());
+        await node.Restart();
+        Assert.Equal((null, (await node.Storage.Votes.ReadState()).Place), (node.State.Wait, node.State.Place));
+    }
+
+    [Theory]
+    [InlineData(6, true)]
+    [InlineData(7, false)]
+    public async Task The_only_sealer_waits_for_the_nodes_that_were_connected_in_the_week_before_its_backup(int days, bool waits)
+    {
+        await using var node = await VotingScene.Start("a", quorum: 1);
+        await Hear(node, new PeerNews { Examined = ["shop", "bank"] });
+        node.Time.Advance(TimeSpan.FromDays(days));
+        await Hear(node, new PeerNews { Examined = ["bank"] });
+        await node.Open(await node.BackUp());
+        await node.Restart();
+        node.Time.Advance(TimeSpan.FromDays(30));
+
+        await Hear(node, new PeerNews { Examined = ["bank"] });
+        Assert.Equal(waits, node.Writer.End.IsSealingHeld);
+        await Hear(node, new PeerNews { Examined = ["bank", "shop"] });
+        Assert.False(node.Writer.End.IsSealingHeld);
+    }
+
+    [Fact]
+    public async Task A_sealer_that_is_behind_its_peers_does_not_seal()
+    {
+        await using var node = await VotingScene.Start();
+        var block = node.Make(node.Genesis, "a")[0];
+        await Hear(node, new PeerNews { IsBehind = true });
+        Assert.Equal(0, (await node.Seal(block)).Accepted);
+
+        await Hear(node, PeerNews.None);
+        Assert.Equal(1, (await node.Seal(block)).Accepted);
+    }
+
+    [Fact]
+    public async Task Only_the_operator_ends_the_wait_of_a_sealer_whose_key_an_earlier_node_has()
+    {
+        await using var node = await VotingScene.Start();
+        await Hear(node, new PeerNews { IsKeyShared = true });
+        await node.Open(await node.BackUp());
+        await node.Restart();
+        node.Time.Advance(TimeSpan.FromMinutes(2));
+        var blocks = await node.Add(node.Genesis, "bc");
+        await node.Commit(blocks[0], "bc");
+        await Hear(node, PeerNews.None);
+        Assert.Empty(node.OwnVotes);
+
+        Assert.True(await node.Writer.Resume());
+        Assert.Equal([(Prepare, blocks[1].Hash)], node.OwnVotes);
+    }
+
     [Fact]
     public async Task Two_votes_of_one_key_kind_and_height_are_kept_as_proof()
     {
@@ -202,5 +283,11 @@ public sealed class ForgettingTests
         await node.Commit(ours[2], "de");
         Assert.Equal(3, node.State.Final.Height);
         Assert.Contains("These keys are retired", await node.Read(ConditionKind.FinalityContradicted));
+    }
+
+    private static Task Hear(VotingScene node, PeerNews news)
+    {
+        node.Writer.Votes!.News = news;
+        return node.Meet(PeerContact.Complete);
     }
 }

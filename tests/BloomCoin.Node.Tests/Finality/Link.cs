@@ -14,6 +14,7 @@ internal sealed class Link : IAsyncDisposable
     private readonly Lock _lock = new();
     private TaskCompletionSource _up = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenSource _connections = new();
+    private int _dials, _silenced;
 
     /// <param name="target">Returns the port of the node that is dialled; null while it does not run.</param>
     public Link(Func<int?> target)
@@ -27,6 +28,15 @@ internal sealed class Link : IAsyncDisposable
     }
 
     public string Address { get; }
+
+    /// <summary>The number of connections so far.</summary>
+    public int Dials => Volatile.Read(ref _dials);
+
+    /// <summary>Connections are closed at once until <see cref="Dials"/> has passed this number.</summary>
+    public int RefusesUpTo { get; set; }
+
+    /// <summary>Loses all further packets of the open connections, as a firewall does that has forgotten them. New ones work.</summary>
+    public void Silence() => Volatile.Write(ref _silenced, Dials);
 
     /// <summary>Lets the waiting bytes and all later ones pass, or holds them back.</summary>
     public void Set(bool isUp)
@@ -63,29 +73,35 @@ internal sealed class Link : IAsyncDisposable
 
     private async Task Join(Socket near, CancellationToken reset)
     {
+        var number = Interlocked.Increment(ref _dials);
         using var far = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         using (near)
         {
             near.NoDelay = true;
-            if (_target() is { } port) await Relay(near, far, port, reset).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (number <= RefusesUpTo || _target() is not { } port) return;
+            await Relay(near, far, port, number, reset).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var silence = IsSilent(number) ? Timeout.InfiniteTimeSpan : TimeSpan.Zero;   // the end of a connection is lost too
+            await Task.Delay(silence, TimeProvider.System, reset).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
+    private bool IsSilent(int connection) => connection <= Volatile.Read(ref _silenced);
+
     /// <summary>Ends, with an exception or without, when either side has closed its connection.</summary>
-    private async Task Relay(Socket near, Socket far, int port, CancellationToken reset)
+    private async Task Relay(Socket near, Socket far, int port, int number, CancellationToken reset)
     {
         await far.ConnectAsync(IPAddress.Loopback, port, reset);
-        await Task.WhenAny(Pump(near, far, reset), Pump(far, near, reset));
+        await Task.WhenAny(Pump(near, far, number, reset), Pump(far, near, number, reset));
     }
 
-    private async Task Pump(Socket from, Socket to, CancellationToken reset)
+    private async Task Pump(Socket from, Socket to, int number, CancellationToken reset)
     {
         var buffer = new byte[16 * 1024];
         await using var output = new NetworkStream(to);
         while (await from.ReceiveAsync(buffer, reset) is > 0 and var count)
         {
             await _up.Task.WaitAsync(reset);
-            await output.WriteAsync(buffer.AsMemory(0, count), reset);
+            if (!IsSilent(number)) await output.WriteAsync(buffer.AsMemory(0, count), reset);
         }
     }
 }

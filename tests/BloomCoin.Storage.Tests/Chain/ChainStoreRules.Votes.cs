@@ -13,12 +13,14 @@ public abstract partial class ChainStoreRules
     {
         var chain = TestChain.New(6);
         await Fill(chain);
-        Assert.Equal(new StoredFinality(null, 0, false), await Votes.ReadState());
+        var place = (await Votes.ReadState()).Place;
+        Assert.Equal(new StoredFinality(null, 0, false) { Place = place }, await Votes.ReadState());
 
         var fence = await Votes.TakeOver();
         Assert.Equal(3, await Votes.Save(fence, new FinalityWrite("{}", 2, chain[3].Hash, [CommitsOf(chain[1]), CommitsOf(chain[2])])));
         await Reopen();
-        Assert.Equal((new StoredFinality("{}", 1, false), 2), (await Votes.ReadState(), await Votes.ReadFinalHeight()));
+        Assert.Equal(new StoredFinality("{}", 1, false) { Place = place }, await Votes.ReadState());
+        Assert.Equal(2, await Votes.ReadFinalHeight());
         Assert.Equal((TestChain.Tip(chain[3]), 2), (await Store.ReadTip(), (await Mempool.ReadUndone(10)).Count));
         Assert.Equal(CommitsOf(chain[2]).ToArray(), (await Votes.FindCommits(2))!.ToArray());
         Assert.Equal(

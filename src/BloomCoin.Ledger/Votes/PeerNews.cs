@@ -1,0 +1,19 @@
+namespace BloomCoin.Ledger.Votes;
+
+/// <summary>What a sealer learns from its connections, beside blocks and votes (spec/finality 4).</summary>
+internal sealed record PeerNews
+{
+    public static readonly PeerNews None = new();
+
+    /// <summary>The names of the connected nodes whose chains this node has.</summary>
+    public IReadOnlyList<string> Examined { get; init; } = [];
+
+    /// <summary>Whether this node is downloading blocks that a peer has. A block of its own would be for an old height.</summary>
+    public bool IsBehind { get; init; }
+
+    /// <summary>Whether a node that has started earlier is connected with the key of this sealer.</summary>
+    public bool IsKeyShared { get; init; }
+
+    /// <summary>Whether another sealer asks for a new block, which ends its wait.</summary>
+    public bool IsBlockRequested { get; init; }
+}

@@ -1,0 +1,86 @@
+using System.Runtime.Versioning;
+using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Peering;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace BloomCoin.Node.Tests.Finality;
+
+/// <summary>Sealers find each other again soon, and notice another node with their key (spec/finality 3 and 4).</summary>
+[UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+public sealed class SealerConnectionTests
+{
+    [Fact]
+    public async Task A_connection_between_sealers_that_falls_silent_is_dialled_again()
+    {
+        await using var network = new RelayedNetwork(nodes: 2);
+        await network.Start(network.All);
+        await network.Pay(network.All);
+
+        network.Links.Single().Silence();
+        var (payment, _) = network.Rivals();
+        Assert.True(await network.Submit(0, payment));   // the other node dials, and does not know that anything waits
+
+        // This leaves room for a busy machine. Other connections are given up after 150 s.
+        await Eventually.True("the payment is final", () => network.IsFinal(0, payment), within: TimeSpan.FromSeconds(60));
+    }
+
+    [Fact]
+    public async Task A_seed_is_dialled_as_often_as_a_configured_peer_however_long_it_has_failed()
+    {
+        await using var network = new RelayedNetwork(nodes: 2);
+        var (link, time) = (network.Links.Single(), new ShiftedTime());
+        link.RefusesUpTo = 8;   // after which another address would wait for at least a minute
+        var sealer = network.Files.Sealer(1, network.Stores[1], roundsPerSecond: 400);
+        await network.Start(0);
+        network[1] = await HostedNode.Start(sealer with
+        {
+            More = [.. sealer.More, "--Bloom:Gateway:AllowPrivateAddresses=true", $"--Bloom:Gateway:Seeds:0={link.Address}"],
+            Services = services => services.AddSingleton<TimeProvider>(time),
+        });
+
+        var step = TimeSpan.FromSeconds(0.5);
+        while (link.Dials is var dials && dials <= link.RefusesUpTo)
+        {
+            var steps = 0;
+            await Eventually.True($"dial {dials} is followed by another", () =>
+            {
+                if (steps++ < 50)
+                {
+                    time.Advance(step);
+                    time.ClockError -= step;   // only durations pass faster
+                }
+
+                return link.Dials > dials;
+            }, within: TimeSpan.FromSeconds(30));
+        }
+
+        await network.Pay(network.All);
+    }
+
+    [Fact]
+    public async Task Of_two_nodes_with_one_key_the_later_one_stops_and_stays_so_when_they_lose_each_other()
+    {
+        const int Earlier = 0, Other = 1, Later = 2;
+        await using var network = new RelayedNetwork(nodes: 3);
+        await network.Start(Earlier, Other);
+        var second = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
+        await network.Pay(Earlier, Other);
+        await Eventually.True("a later second has begun", () => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() > second);
+        var settings = network.SettingsOf(Later);
+        network[Later] = await HostedNode.Start(
+            settings with { More = [.. settings.More, $"--Bloom:Mining:KeyFile={network.Files.KeyPath(Earlier)}"] });
+        await network.AwaitReason(Later, "a node that had started earlier");
+        await network.AwaitReason(Earlier, "Another node is connected with this node's key");
+        await network.Pay(Earlier, Other);
+
+        await network.Stop(Earlier);
+        var (payment, _) = network.Rivals();
+        Assert.True(await network.Submit(Other, payment));
+        await Eventually.True("it misses the other node", () => !network.ConditionsOf(Later).Contains(ConditionKind.SealerKeyTwice));
+        Assert.Contains(ConditionKind.SealerWaits, network.ConditionsOf(Later));
+        Assert.False(await network.IsFinal(Other, payment));
+
+        Assert.Equal(0, (await Bloom.Run(network[Later], "resume", "--yes")).Code);
+        await network.AwaitFinal([Other, Later], payment);
+    }
+}
