@@ -15,7 +15,19 @@ public sealed record TipFacts(
     [property: JsonPropertyName("time")] string Time,
     [property: JsonPropertyName("work")] string Work,
     [property: JsonPropertyName("network")] string Network,
-    [property: JsonPropertyName("supply")] SupplyFacts? Supply);
+    [property: JsonPropertyName("supply")] SupplyFacts? Supply)
+{
+    /// <summary>The newest block that votes have made final; null on a network without votes.</summary>
+    [JsonPropertyName("final_block")]
+    public FinalBlockFacts? FinalBlock { get; init; }
+}
+
+/// <summary>The newest final block. All blocks before it are final too.</summary>
+/// <param name="Height">The height; 0 until votes have made a block final.</param>
+/// <param name="Hash">The block hash.</param>
+public sealed record FinalBlockFacts(
+    [property: JsonPropertyName("height")] int Height,
+    [property: JsonPropertyName("hash")] string Hash);
 
 /// <summary>The number and the sum of all unspent outputs.</summary>
 /// <param name="Height">The height of the tip for which they were computed.</param>

@@ -36,6 +36,10 @@ public sealed record StatusFacts(
     /// <summary>Whether the chain goes on as it should; null if nobody expects blocks, as on mainnet.</summary>
     [JsonPropertyName("pace")]
     public PaceFacts? Pace { get; init; }
+
+    /// <summary>The newest block that votes have made final; null on a network without votes.</summary>
+    [JsonPropertyName("final_block")]
+    public FinalBlockFacts? FinalBlock { get; init; }
 }
 
 /// <summary>Whether a chain goes on as it should.</summary>

@@ -28,7 +28,11 @@ public sealed class NodePoll(IBloomClient node)
         var (tip, time) = (_end.Tip, DateTimeOffset.FromUnixTimeSeconds(_end.Timestamp));
         var (sync, round, miners) = (node.Sync.GetStatus(cancellation), node.Phases.GetRound(tip.Height + 1, cancellation), ReadMiners(cancellation));
         await Task.WhenAll(sync, round, miners);
-        return new(_identity.Network, tip, time, await sync, await round, await miners) { Pace = _end.Pace };
+        return new(_identity.Network, tip, time, await sync, await round, await miners)
+        {
+            Pace = _end.Pace,
+            End = _end,
+        };
     }
 
     private async Task<IReadOnlyList<KeyValuePair<int, MinerState>>> ReadMiners(CancellationToken cancellation)
@@ -63,6 +67,9 @@ public sealed record NodeSnapshot(
 {
     /// <summary>Whether the chain goes on as it should; null if nobody expects blocks.</summary>
     public ChainPace? Pace { get; init; }
+
+    /// <summary>The end of the chain, as it was last read.</summary>
+    internal ChainEnd? End { get; init; }
 
     /// <summary>The height of the next block, which is being mined.</summary>
     public int WorkingHeight => Tip.Height + 1;

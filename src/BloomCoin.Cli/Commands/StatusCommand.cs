@@ -36,6 +36,7 @@ public static class StatusText
         sheet.Add("height", $"{facts.Height}");
         sheet.Add("hash", facts.Hash);
         sheet.Add("time", facts.Time);
+        TipText.WriteFinal(facts.FinalBlock, sheet);
         if (facts.Health is { } health) sheet.Add("health", health.ToLine());
         if (facts.Pace is { } pace) sheet.Add("pace", pace.NextBlockBy is { } latest ? $"{pace.State}: the next block is due with the next payment, or at {latest}" : pace.State);
         sheet.Add("sync", Describe(facts.Sync));

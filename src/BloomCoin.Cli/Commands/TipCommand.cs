@@ -7,7 +7,7 @@ namespace BloomCoin.Cli.Commands;
 /// <summary>bloom tip</summary>
 public static class TipCommand
 {
-    private const string Description = "Shows the last block of the best chain, the chain's total work, and the network.";
+    private const string Description = "Shows the last block of the best chain, the chain's total work, the network, and the final block.";
 
     private const string Example = "bloom tip --supply";
 
@@ -36,9 +36,17 @@ public static class TipText
         sheet.Add("time", facts.Time);
         sheet.Add("work", facts.Work);
         sheet.Add("network", facts.Network);
+        WriteFinal(facts.FinalBlock, sheet);
         if (facts.Supply is null) return;
         sheet.Add("supply_height", $"{facts.Supply.Height}");
         sheet.Add("unspent", $"{facts.Supply.Outputs}");
         sheet.Add("supply", sheet.Coins(facts.Supply.Total));
+    }
+
+    internal static void WriteFinal(FinalBlockFacts? final, FactSheet sheet)
+    {
+        if (final is null) return;
+        sheet.Add("final_height", $"{final.Height}");
+        sheet.Add("final_hash", final.Hash);
     }
 }

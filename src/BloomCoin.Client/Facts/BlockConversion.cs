@@ -178,8 +178,14 @@ public static class TipConversion
 
         /// <summary>Describes the end of a network's chain, without the supply.</summary>
         public static TipFacts Of(ChainEnd end, string network) =>
-            new(end.Tip.Height, end.Tip.Hash.ToString(), UtcTime.Format(end.Timestamp), end.Tip.Work.ToString(), network, null);
+            new(end.Tip.Height, end.Tip.Hash.ToString(), UtcTime.Format(end.Timestamp), end.Tip.Work.ToString(), network, null)
+            {
+                FinalBlock = FinalBlockOf(end),
+            };
     }
+
+    internal static FinalBlockFacts? FinalBlockOf(ChainEnd end) =>
+        end is { FinalHeight: { } height, FinalBlock: { } hash } ? new FinalBlockFacts(height, hash.ToString()) : null;
 }
 
 /// <summary>Reads the header of a tip.</summary>

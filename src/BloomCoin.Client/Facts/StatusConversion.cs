@@ -77,6 +77,7 @@ public static class StatusConversion
         [.. silos.Select(silo => SiloFacts.Of(silo))])
     {
         Pace = node.Pace is { } pace ? PaceFacts.Of(pace) : null,
+        FinalBlock = node.End is { } end ? TipConversion.FinalBlockOf(end) : null,
     };
 }
 

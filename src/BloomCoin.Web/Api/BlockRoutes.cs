@@ -120,7 +120,8 @@ internal static class TipRoute
         IBloomClient node, [FromServices] ChainParameters network, [FromServices] WebSettings settings, HttpContext context, CancellationToken cancellation)
     {
         var facts = TipFacts.Of(settings.ReadLocalEnd?.Invoke() ?? await node.Chain.GetEnd(cancellation), network.Name);
-        return Unchanged.IsKnown(context, facts.Hash, isImmutable: false) ? TypedResults.StatusCode(304) : TypedResults.Ok(facts);
+        var tag = facts.FinalBlock is { } final ? $"{facts.Hash}-{final.Height}" : facts.Hash;
+        return Unchanged.IsKnown(context, tag, isImmutable: false) ? TypedResults.StatusCode(304) : TypedResults.Ok(facts);
     }
 
     private static async Task<SupplyFacts> GetSupply(IBloomClient node, CancellationToken cancellation)
