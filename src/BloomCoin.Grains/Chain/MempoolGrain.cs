@@ -30,7 +30,7 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
     private readonly GatewayClient _gateways;
     private readonly EventPublisher _events;
     private readonly TimeProvider _time;
-    private readonly TimeSpan _upkeep;
+    private readonly TimeSpan _upkeep, _blockTime;
     private readonly CancellationToken _stopping;
 
     /// <summary>Completes when <see cref="_version"/> changes.</summary>
@@ -46,7 +46,7 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
         IHostApplicationLifetime silo, ChainParameters network, TimeProvider time, Random random, ILogger<MempoolGrain> log)
     {
         (_fence, _local, _gateways, _events, _time) = (fence, local, gateways, events, time);
-        (_upkeep, _stopping) = (limits.Upkeep, silo.ApplicationStopping);
+        (_upkeep, _blockTime, _stopping) = (limits.Upkeep, network.BlockTime, silo.ApplicationStopping);
         _mempool = new Mempool(this, store, fence, coins, chain, signatures, verified, network, limits, metrics, time, random, log);
     }
 
@@ -58,6 +58,7 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
 
         // The timer's first tick loads the stored transactions, which can take longer than an activation may.
         this.RegisterGrainTimer(_mempool.Upkeep, new GrainTimerCreationOptions(TimeSpan.Zero, _upkeep) { KeepAlive = true });
+        this.RegisterGrainTimer(_mempool.Retry, new GrainTimerCreationOptions(_blockTime, _blockTime));
         (_shown, _shared) = (_mempool.ShowMetrics(), _local.Mempool.Show(() => _mempool));
     }
 

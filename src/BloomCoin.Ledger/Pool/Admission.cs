@@ -18,7 +18,8 @@ namespace BloomCoin.Ledger.Pool;
 /// <item>Marks the transactions of the pool that conflict with a refused one, because either can be in a block.</item>
 /// </list>
 /// </remarks>
-internal sealed class Admission(ICoinStore store, ISignatureChecks signatures, VerifiedTransactions verified, ChainParameters network)
+internal sealed class Admission(
+    ICoinStore store, ISignatureChecks signatures, VerifiedTransactions verified, ChainParameters network, DisplacedTransactions displaced)
 {
     /// <summary>The transactions that blocks have made invalid.</summary>
     private readonly LostTransactions _lost = new();
@@ -48,12 +49,28 @@ internal sealed class Admission(ICoinStore store, ISignatureChecks signatures, V
         var evicted = AddToPool(pool, [.. open], coins);
         foreach (var accepted in open.Where(one => one.IsAccepted)) verified.Add(accepted.Transaction!);
         foreach (var refused in open.Where(one => one.IsOrphan || one.Verdict!.Outcome == SubmitOutcome.Conflict)) refused.Contest(pool);
+        open.ForEach(TrackDisplaced);
         return evicted;
     }
 
     /// <summary>Removes and returns the transaction that needs an output which a block has spent or undone, and its descendants.</summary>
-    public IReadOnlyCollection<PooledTransaction> RemoveSpender(TransactionPool pool, OutPoint output) =>
-        pool.FindSpender(output) is { } spender ? _lost.Add(pool.Remove(spender.Id), output) : [];
+    public IReadOnlyCollection<PooledTransaction> RemoveSpender(TransactionPool pool, OutPoint output)
+    {
+        if (pool.FindSpender(output) is not { } spender) return [];
+        var removed = _lost.Add(pool.Remove(spender.Id), output);
+        foreach (var one in removed) displaced.Add(new KeptTransaction(0, one.Id, one.Received, one.IsLocal, one.Transaction.Bytes));
+        return removed;
+    }
+
+    /// <summary>Keeps a transaction that was accepted before, and that only a rival of it or of an ancestor keeps out now.</summary>
+    private void TrackDisplaced(CandidateTransaction candidate)
+    {
+        var (id, outcome) = (candidate.Transaction!.Id, candidate.Verdict!.Outcome);
+        if (outcome is SubmitOutcome.Accepted or SubmitOutcome.AlreadyHeld) displaced.Release(id);
+        else if (outcome == SubmitOutcome.Confirmed) displaced.Drop(id);
+        else if (!candidate.IsNew && (outcome == SubmitOutcome.Conflict || candidate.Fault is Fault.AlreadySpent or Fault.MissingOutput))
+            displaced.Add(candidate.ToKept());
+    }
 
     /// <summary>Checks rule 6 for one transaction, as if the rest of the batch were valid.</summary>
     /// <remarks>

@@ -29,6 +29,9 @@ internal sealed partial class Mempool
     /// </summary>
     private int? _fork;
 
+    /// <summary>The pool's <see cref="TransactionPool.Arrivals"/> at the last <see cref="Retry"/>.</summary>
+    private long _arrivals;
+
     /// <summary>
     /// Receives a change of the tip with its blocks from the chain's writer, on any thread. <see cref="FollowTip"/> applies it.
     /// </summary>
@@ -54,6 +57,22 @@ internal sealed partial class Mempool
         if (_rebroadcast.IsDue()) AnnounceAgain(_pool.ParentsFirst.Where(held => held.IsLocal && IsRelayed(held)).Take(MaxInventory));
         return tip;
     });
+
+    /// <summary>
+    /// Announces the best transactions again if they have waited since the last call, and judges the displaced ones again. Call it once in
+    /// each block time.
+    /// </summary>
+    /// <remarks>
+    /// A peer drops a transaction that arrives before the blocks of its inputs, or while it holds a rival. If only such peers may seal the
+    /// next block, nothing else would make one due. Networks whose blocks never pause and have no votes are left to <see cref="Upkeep"/>.
+    /// </remarks>
+    public Task Retry()
+    {
+        (var earlier, _arrivals) = (_arrivals, _pool.Arrivals);
+        if (_network.Definition is { } network && (network.IdleTime is not null || network.QuorumAt(int.MaxValue) is not null))
+            AnnounceAgain(_pool.ParentsFirst.Take(Resubmissions.Limit).Where(held => held.Arrival <= earlier));
+        return _displaced.IsEmpty ? Task.CompletedTask : InBackground(ReturnDisplaced);
+    }
 
     /// <summary>Rebuilds the pool. Call it when the store answers again after a failure.</summary>
     public Task CompareWithStore() => InTurn(() =>
@@ -102,6 +121,16 @@ internal sealed partial class Mempool
 
         if (before?.Hash == tip.Hash) return _poolTip = tip;
         return MoveTo(tip);
+    }
+
+    private async Task<int> ReturnDisplaced()
+    {
+        var tip = await CatchUp();
+        var candidates = _displaced.Rows.Select(row => CandidateTransaction.ReadStored(row.Bytes, row.Received, row.IsLocal)).ToList();
+        var returned = await Admit(candidates, tip.Height + 1, keepOrphans: false);
+        AnnounceAgain(returned.Select(one => _pool.Find(one.Transaction!.Id)!));
+        await _displaced.Expire(_fence.Epoch);
+        return returned.Count;
     }
 
     private ChainTip MoveTo(ChainTip tip)

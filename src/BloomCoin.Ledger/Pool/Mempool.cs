@@ -39,11 +39,13 @@ internal sealed partial class Mempool : IDisposable
     private readonly IMempoolStore _store;
     private readonly IChainStore _chain;
     private readonly IWriterFence _fence;
+    private readonly ChainParameters _network;
     private readonly MempoolLimits _limits;
     private readonly MempoolMetrics _metrics;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
     private readonly Admission _admission;
+    private readonly DisplacedTransactions _displaced;
     private readonly Recovery _recovery;
     private readonly Reorganisation _reorganisation;
     private readonly ConnectedBlocks _connected;
@@ -71,8 +73,10 @@ internal sealed partial class Mempool : IDisposable
         VerifiedTransactions verified, ChainParameters network, MempoolLimits limits, MempoolMetrics metrics, TimeProvider time,
         Random random, ILogger log)
     {
+        store = _displaced = new DisplacedTransactions(store, network, time);
         (_host, _store, _fence, _chain, _limits, _metrics, _time, _log) = (host, store, fence, chain, limits, metrics, time, log);
-        _admission = new Admission(coins, signatures, verified, network);
+        _network = network;
+        _admission = new Admission(coins, signatures, verified, network, _displaced);
         _recovery = new Recovery(store, fence, _admission, limits, time);
         _reorganisation = new Reorganisation(store, fence, coins, _admission, time);
         _connected = new ConnectedBlocks(chain);

@@ -25,7 +25,9 @@ internal sealed class TransactionPool(long maxBytes)
     private readonly PendingOutputs _outputs = new();
     private readonly Dictionary<OutPoint, PooledTransaction> _spenders = [];
     private readonly SortedSet<PooledTransaction> _byFeeRate = new(FeeRateOrder.BestFirst);
-    private long _arrivals;
+
+    /// <summary>The <see cref="PooledTransaction.Arrival"/> of the last transaction that was added.</summary>
+    public long Arrivals { get; private set; }
 
     public int Count => _entries.Count;
 
@@ -115,7 +117,7 @@ internal sealed class TransactionPool(long maxBytes)
         if (refusal is not null) return false;
 
         // Linked first, because the limits count links. A refusal removes the links again.
-        entry.Arrival = ++_arrivals;
+        entry.Arrival = ++Arrivals;
         Link(entry);
         refusal = isNew ? CheckChain(entry) : null;
         var victims = refusal is null ? FindVictims(entry, out refusal) : [];

@@ -1,0 +1,70 @@
+using BloomCoin.Chain;
+using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Ledger.Pool;
+using BloomCoin.Ledger.Storage;
+using BloomCoin.Testing;
+using Microsoft.Extensions.Time.Testing;
+
+namespace BloomCoin.Grains.Tests.Mempool;
+
+/// <summary>On a network with votes, an accepted payment is not given up while it can still become final.</summary>
+public sealed class DisplacedTransactionsTests
+{
+    private static readonly NetworkDefinition Sealed = Owner.NetworkOf(new Owner("miner")).Definition!;
+
+    /// <summary>Its votes begin so late that no block of these tests is final.</summary>
+    private static ChainParameters Network =>
+        ChainParameters.Sealed(Sealed with { Changes = [new SealerChange(1_000, Sealed.Sealers) { Quorum = 1 }] });
+
+    [Fact]
+    public async Task A_payment_returns_when_the_block_of_its_parents_rival_is_undone_also_after_a_restart()
+    {
+        await using var cluster = await MempoolCluster.Start(network: Network);
+        var (parent, fork) = (cluster.Pay(1), cluster.Branch.ForkAt(20));
+        var child = cluster.Miner.Pay(parent, 5000);
+        await cluster.Submit(parent, child);
+        await cluster.Append(cluster.Branch.Mine(1, cluster.Pay(1, fee: 2000)), 21);
+        await AwaitPool();
+        await cluster.Restart();
+        await AwaitPool();
+
+        await cluster.Append(fork.Mine(2, parent).Extend(1, nonce: 2), 21);
+        await AwaitPool(child.Id);
+        await cluster.AwaitNews(child.Id, news => news.Again);
+
+        Task AwaitPool(params Hash256[] txids) =>
+            Eventually.True("the pool has these", async () => (await cluster.Held()).SequenceEqual(txids));
+    }
+
+    [Fact]
+    public async Task A_payment_that_waits_for_a_block_time_is_announced_again()
+    {
+        await using var cluster = await MempoolCluster.Start(network: Network);
+        var payment = cluster.Pay(1);
+        await cluster.Submit(Guid.NewGuid(), payment);
+        await cluster.AwaitNews(payment.Id, news => news.Again);
+    }
+
+    [Fact]
+    public async Task They_are_bounded_in_number_bytes_and_time_and_so_are_their_rows()
+    {
+        await using var cluster = await MempoolCluster.Start();
+        var (time, writer) = (new FakeTimeProvider(), await ((IWriterStore)cluster.Kept).TakeOver("test"));
+        var displaced = new DisplacedTransactions(cluster.Kept, Network, time);
+        for (var number = 0; number <= DisplacedTransactions.Limit; number++) displaced.Add(Row(number, bytes: 1));
+        await displaced.Expire(writer);
+        Assert.Equal(DisplacedTransactions.Limit, (await cluster.KeptIds()).Length);
+
+        displaced.Add(Row(-1, DisplacedTransactions.MaxBytes));
+        await displaced.Expire(writer);
+        Assert.Equal([Row(-1, 0).Id], await cluster.KeptIds());
+
+        time.Advance(DisplacedTransactions.Lifetime);
+        await displaced.Expire(writer);
+        Assert.True(displaced.IsEmpty);
+        Assert.Empty(await cluster.KeptIds());
+
+        KeptTransaction Row(int number, int bytes) =>
+            new(0, DoubleSha256.Of(BitConverter.GetBytes(number)), time.GetUtcNow(), IsLocal: false, new byte[bytes]);
+    }
+}
