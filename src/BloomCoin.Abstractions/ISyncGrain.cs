@@ -46,6 +46,10 @@ public sealed record GatewayPeers([property: Id(0)] SiloAddress Gateway, [proper
     /// <summary>Whether a sealer has just asked for a new block (spec/finality 4).</summary>
     [Id(5)]
     public bool IsBlockRequested { get; init; }
+
+    /// <summary>Whether the clock is so far ahead of those of most trusted peers that they would refuse this node's blocks.</summary>
+    [Id(6)]
+    public bool IsClockAhead { get; init; }
 }
 
 /// <summary>A peer to sync from.</summary>
@@ -122,4 +126,8 @@ public sealed record SyncStatus(
     /// <inheritdoc cref="GatewayPeers.IsBlockRequested"/>
     [Id(12)]
     public bool IsBlockRequested { get; init; }
+
+    /// <inheritdoc cref="GatewayPeers.IsClockAhead"/>
+    [Id(13)]
+    public bool IsClockAhead { get; init; }
 }

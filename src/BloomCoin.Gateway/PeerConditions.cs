@@ -51,10 +51,16 @@ internal sealed class PeerConditions(
         if (admission.Others > 0 || sessions.AllEstablished.Any()) _alone = context.Time.GetTimestamp();
         if (GetReach() is var reach && reach != _reach) sessions.SignalChange();
         _reach = reach;
-        conditions.Report(ConditionKind.ClockDiffers, DescribeClock());
+        conditions.ReportFromPeers(ConditionKind.ClockDiffers, DescribeClock());
+        context.IsClockAhead = IsClockAhead();
         conditions.Report(ConditionKind.DefinitionOutdated, DescribeDefinition() ?? DescribeLists());
         conditions.Report(ConditionKind.PeerUnreachable, DescribeMissing());
     }
+
+    /// <summary>Only trusted peers count, because the answer keeps the sealer from sealing.</summary>
+    private bool IsClockAhead() => ClockDifference.Judge(
+        sessions.Nodes.Where(session => session.IsTrusted).Select(session => session.Clock?.CertainLead).OfType<TimeSpan>(),
+        TimeSpan.FromSeconds(context.Network.Rules.MaxSecondsAhead))?.Lead < TimeSpan.Zero;
 
     private string? DescribeClock()
     {

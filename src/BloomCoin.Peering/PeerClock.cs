@@ -13,6 +13,7 @@ public sealed class PeerClock(TimeProvider time)
     public static readonly TimeSpan BlocksCount = TimeSpan.FromMinutes(15);
 
     private Reading? _version, _block;
+    private long _firstLead;
 
     /// <summary>How far the peer's clock is ahead of this machine's; negative if it is behind, and null if the peer does not tell the time.</summary>
     public TimeSpan? Lead
@@ -25,10 +26,18 @@ public sealed class PeerClock(TimeProvider time)
         }
     }
 
+    /// <summary>
+    /// The higher of <see cref="Lead"/> and its value at the handshake. After this machine was suspended, every peer seems to be behind.
+    /// </summary>
+    public TimeSpan? CertainLead => Lead is { } lead ? TimeSpan.FromTicks(Math.Max(lead.Ticks, Volatile.Read(ref _firstLead))) : null;
+
     /// <summary>Records the timestamp of the peer's VERSION, in Unix seconds. A peer without a clock sends 0.</summary>
     public void Told(ulong timestamp)
     {
-        if (timestamp != 0) Volatile.Write(ref _version, Read((uint)Math.Min(timestamp, uint.MaxValue)));
+        if (timestamp == 0) return;
+        var version = Read((uint)Math.Min(timestamp, uint.MaxValue));
+        Volatile.Write(ref _firstLead, LeadOf(version).Ticks);
+        Volatile.Write(ref _version, version);
     }
 
     /// <summary>Records the timestamp of a block that the peer announces on a sealed network, in Unix seconds.</summary>

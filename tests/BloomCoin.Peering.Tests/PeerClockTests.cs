@@ -15,6 +15,18 @@ public sealed class PeerClockTests
 
     public PeerClockTests() => _peer = new PeerClock(_machine);
 
+    [Fact]
+    public void A_peer_is_certainly_behind_only_if_it_was_at_the_handshake_and_still_is()
+    {
+        SetClock(behind: -60);
+        _peer.Told(Now);
+        Assert.Equal(Seconds(-60), _peer.CertainLead);
+        SetClock(behind: -600);
+        Assert.Equal(Seconds(-60), _peer.CertainLead);
+        SetClock(behind: 0);
+        Assert.Equal(TimeSpan.Zero, _peer.CertainLead);
+    }
+
     [Theory]
     [InlineData(60)]
     [InlineData(-60)]

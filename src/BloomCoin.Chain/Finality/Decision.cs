@@ -20,6 +20,7 @@ internal sealed class Decision(
     private BlockId? _wanted;
     private IReadOnlyList<BlockId>? _dropped;
     private int? _staysFinal;
+    private IReadOnlyList<TreeBlock> _early = [];
 
     private VoteScope Scope => _state.ScopeAt(_tip);
 
@@ -40,20 +41,26 @@ internal sealed class Decision(
         {
             AdoptOwnVotes(circumstances.Now);
             await FindMisfit();
-            mustChooseChain |= _staysFinal is not null;
+            mustChooseChain |= _staysFinal is not null || await IsTipEarly(circumstances.Now);
             do
             {
                 var anchor = _state.Anchor;
                 await RaiseFinal(circumstances.Now);
                 await RaiseAnchor();
-                if (mustChooseChain || anchor != _state.Anchor) await ChooseChain(mustChooseChain);
+                if (mustChooseChain || anchor != _state.Anchor) await ChooseChain(mustChooseChain, circumstances.Now);
                 mustChooseChain = false;
                 await EndWait(circumstances);
             }
             while (MayVote() && (Commit() || await Prepare()));
         }
 
-        return new FinalityStep(_state, _tip, _cast, _quorums) { Wanted = _wanted, Dropped = _dropped, StaysFinal = _staysFinal };
+        return new FinalityStep(_state, _tip, _cast, _quorums)
+        {
+            Wanted = _wanted,
+            Dropped = _dropped,
+            Early = _early,
+            StaysFinal = _staysFinal,
+        };
     }
 
     /// <summary>Makes the block final that the operators have named, and forgets all votes (section 5).</summary>
@@ -149,7 +156,7 @@ internal sealed class Decision(
     }
 
     /// <summary>Moves the tip to the best chain that contains the anchor, if it is not on such a chain.</summary>
-    private async Task ChooseChain(bool evenIfContained)
+    private async Task ChooseChain(bool evenIfContained, DateTimeOffset now)
     {
         var root = without.HasFlag(Safeguards.AnchorInBestChain) ? _state.Final : _state.Anchor;
         if (!evenIfContained && await tree.Descends(_tip, root)) return;
@@ -158,12 +165,17 @@ internal sealed class Decision(
             // Nothing is prepared yet, so the whole chain is above the anchor. Only its end can wait for votes.
             _dropped = [];
             var height = Math.Max(_tip.Height - VoteScope.Window, (_schedule.FirstHeight ?? int.MaxValue) - 1);
-            if (height >= _tip.Height) return;
+            if (height > _tip.Height) return;
             root = new BlockId(height, await tree.FindAncestor(_tip, height));
         }
 
-        (_tip, _dropped) = await BestChain.Find(tree, network, root);
+        var best = await BestChain.Find(tree, network, root, now);
+        (_tip, _dropped, _early) = (best.Tip, best.Dropped, best.Early);
     }
+
+    private async Task<bool> IsTipEarly(DateTimeOffset now) =>
+        _tip != _state.Anchor && _schedule.At(_tip.Height) is not null && await tree.Find(_tip.Hash) is { } tip
+        && BestChain.IsEarly(tip, network, now);
 
     private bool MayVote() => signer is not null && _state.Wait is null && !IsHalted;
 

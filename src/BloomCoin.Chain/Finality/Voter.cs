@@ -23,7 +23,7 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
 
     private volatile FinalityState _state = state;
 
-    /// <summary>The definition under which the best chain was last chosen; null before the first step.</summary>
+    /// <summary>The definition under which the best chain was last chosen; null if the next step must choose it.</summary>
     private NetworkDefinition? _chosenUnder;
 
     private IReadOnlyList<BlockId> _dropped = [];
@@ -33,6 +33,9 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
 
     /// <summary>A block that the node must fetch even if it is not better than the tip; null if there is none.</summary>
     public BlockId? Wanted { get; private set; }
+
+    /// <inheritdoc cref="BestChain.Early"/>
+    public IReadOnlyList<TreeBlock> Early { get; private set; } = [];
 
     /// <summary>The number of votes in memory.</summary>
     public int Votes => _pool.Count;
@@ -70,7 +73,7 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
     public IReadOnlyList<DoubleVote> Apply(NetworkDefinition network, FinalityStep step)
     {
         (_state, Wanted) = (step.State, step.Wanted);
-        if (step.Dropped is { } dropped) (_chosenUnder, _dropped) = (network, dropped);
+        if (step.Dropped is { } dropped) (_chosenUnder, _dropped, Early) = (step.Early.Count > 0 ? null : network, dropped, step.Early);
         var proofs = new List<DoubleVote>();
         foreach (var own in (VoteSet?[])[.. step.Votes, _state.OwnPrepare, _state.OwnCommit])
         {
@@ -145,6 +148,9 @@ internal sealed record FinalityStep(FinalityState State, BlockId Tip, IReadOnlyL
 
     /// <summary>The result of <see cref="BestChain.Dropped"/>; null if the best chain was not chosen anew.</summary>
     public IReadOnlyList<BlockId>? Dropped { get; init; }
+
+    /// <inheritdoc cref="BestChain.Early"/>
+    public IReadOnlyList<TreeBlock> Early { get; init; } = [];
 
     /// <summary>If the step obeys a <c>parent</c>: the height up to which the earlier final blocks stay final.</summary>
     public int? StaysFinal { get; init; }

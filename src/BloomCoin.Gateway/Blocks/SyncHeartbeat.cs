@@ -31,6 +31,7 @@ internal sealed class SyncHeartbeat(
                     IsDialling = isDialling,
                     MissesPeers = missesPeers,
                     IsKeyShared = context.IsKeyShared,
+                    IsClockAhead = context.IsClockAhead,
                     IsBlockRequested = context.BlockRequested is { } at && context.Time.GetElapsedTime(at) < RequestCounts,
                 };
                 var headers = await context.Grains.GetGrain<ISyncGrain>(0).Announce(peers);

@@ -55,6 +55,9 @@ internal sealed class GatewayContext : IDisposable
     /// <inheritdoc cref="Abstractions.GatewayPeers.IsKeyShared"/>
     public bool IsKeyShared { get; set; }
 
+    /// <inheritdoc cref="Abstractions.GatewayPeers.IsClockAhead"/>
+    public bool IsClockAhead { get; set; }
+
     /// <summary>The timestamp at which a sealer last asked for a new block; null if none has.</summary>
     public long? BlockRequested
     {

@@ -107,7 +107,7 @@ internal sealed class VoteHost(
         catch (Exception)
         {
             // The sync logs its own failures. Without it nothing is downloaded, and the next tick asks again.
-            Votes.News = Votes.News with { IsBehind = false, IsBlockRequested = false };
+            Votes.News = Votes.News with { IsBehind = false, IsClockAhead = false, IsBlockRequested = false };
         }
 
         await Task.Delay(NewsPause, time);
@@ -117,6 +117,7 @@ internal sealed class VoteHost(
     {
         Examined = sync.Examined ?? [],
         IsBehind = sync.IsBehind,
+        IsClockAhead = sync.IsClockAhead,
         IsKeyShared = sync.IsKeyShared,
         IsBlockRequested = sync.IsBlockRequested,
     };

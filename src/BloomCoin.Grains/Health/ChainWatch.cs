@@ -23,7 +23,7 @@ internal sealed class ChainWatch(
     [
         ConditionKind.TooFewSealers, ConditionKind.NotSealing, ConditionKind.SealerKeyTwice, ConditionKind.ConfirmedBlockUndone,
         ConditionKind.BlocksLost, ConditionKind.FinalityStalled, ConditionKind.SealerNotVoting, ConditionKind.SealerWaits,
-        ConditionKind.FinalityContradicted, ConditionKind.ParentNeeded,
+        ConditionKind.FinalityContradicted, ConditionKind.ParentNeeded, ConditionKind.ClockDiffers,
     ];
 
     private readonly PaceWatch _pace = new(time);
@@ -95,6 +95,7 @@ internal sealed class ChainWatch(
 
         var report = new FinalityReport(parameters.Definition!, votes.State, new BlockId(chain.Tip.Height, chain.Tip.Hash), Own);
         conditions.Report(ConditionKind.SealerKeyTwice, report.DescribeEvidence(votes.Evidence.Recent) ?? Keys.Describe());
+        conditions.Report(ConditionKind.ClockDiffers, Own is null ? null : SealerClock.Describe(chain.ClockJump));
         conditions.Report(ConditionKind.SealerWaits, report.DescribeWait(now));
         conditions.Report(ConditionKind.SealerNotVoting, report.DescribeSilent(votes.Turnout));
         conditions.Report(ConditionKind.FinalityStalled, _pace.LacksVotes ? report.DescribeStall(votes.Turnout) : null);

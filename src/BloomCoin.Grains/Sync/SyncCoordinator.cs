@@ -85,6 +85,7 @@ internal sealed class SyncCoordinator
         HasAllChains = _round is null && _candidates.AreTried && _candidates.AreExamined,
         Examined = _candidates.FindExamined(),
         IsBehind = _round is { IsCatchingUp: true } current && current.Source.Branch.Height > _height,
+        IsClockAhead = _candidates.Reports.Any() && _candidates.Reports.All(report => report.IsClockAhead),
         IsKeyShared = _candidates.Reports.Any(report => report.IsKeyShared),
         IsBlockRequested = _candidates.Reports.Any(report => report.IsBlockRequested),
     };

@@ -40,7 +40,8 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
     /// Judges the leading candidates that follow each other on this branch, by all rules but the signatures. The branch is not modified.
     /// </summary>
     /// <remarks>All headers are checked before any output is read from the store, because a sender can make up headers at no cost.</remarks>
-    public async Task<BranchRun> Extend(ReadOnlyMemory<CandidateBlock> candidates, ChainParameters parameters, DateTimeOffset now)
+    public async Task<BranchRun> Extend(
+        ReadOnlyMemory<CandidateBlock> candidates, ChainParameters parameters, DateTimeOffset now, Cores cores)
     {
         var linked = candidates[..Linked(candidates.Span)];
         var headers = Follow(linked.Span, parameters, now, out var violation);
@@ -48,7 +49,7 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
         if (headers.Blocks.Count == 0) return new BranchRun(this, this, [], violation, signatures);
 
         var outputs = _coins ??= await readCoins();
-        return await Task.Run(async () =>
+        return await cores.Run(async () =>
         {
             await outputs.Load(headers.Blocks.Select(block => block.Block));
             var coins = outputs.Above(headers.Blocks);

@@ -35,11 +35,11 @@ internal sealed class CandidateBlock
     public Hash256? Hash => Block?.Hash ?? (Bytes.Length >= BlockHeader.Length ? BlockHeader.HashOf(Bytes.Span) : null);
 
     /// <summary>Judges every block of a batch on all cores, outside the grain's scheduler.</summary>
-    public static Task<CandidateBlock[]> JudgeAll(BlockBatch batch, IRuleSet rules) => Task.Run(() =>
+    public static Task<CandidateBlock[]> JudgeAll(BlockBatch batch, IRuleSet rules, Cores cores) => cores.Run(() =>
     {
         var blocks = batch.Split();
         var judged = new CandidateBlock[blocks.Count];
-        Parallel.For(0, judged.Length, index => judged[index] = Judge(blocks[index], rules));
+        cores.For(judged.Length, index => judged[index] = Judge(blocks[index], rules));
         return judged;
     });
 
@@ -79,11 +79,11 @@ internal sealed class CandidateBlock
         /// <summary>
         /// Verifies the new signatures and records the result in each block, up to the first with an invalid one. Returns whether all are valid.
         /// </summary>
-        public async Task<bool> Verify(VerifiedTransactions verified)
+        public async Task<bool> Verify(VerifiedTransactions verified, Cores cores)
         {
-            var known = await Task.Run(() => _claims.Select(claim => claim.Transaction).Distinct().Where(verified.Contains).ToHashSet());
+            var known = await cores.Run(() => _claims.Select(claim => claim.Transaction).Distinct().Where(verified.Contains).ToHashSet());
             var open = _claims.FindAll(claim => !known.Contains(claim.Transaction));
-            var invalid = await SignatureCheck.FindInvalid(open) is >= 0 and var index ? _claims.IndexOf(open[index]) : -1;
+            var invalid = await cores.FindInvalid(open) is >= 0 and var index ? _claims.IndexOf(open[index]) : -1;
             foreach (var (block, end) in _blocks)
             {
                 if (invalid >= 0 && invalid < end)

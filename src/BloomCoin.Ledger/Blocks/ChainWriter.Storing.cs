@@ -80,22 +80,35 @@ internal sealed partial class ChainWriter
         if (!onTip && first.Block is { } block && await store.FindHeader(block.Hash) is not null) return (1, false, null);
 
         var branch = onTip ? _best : first.Parent is { } parent ? await _branches.Find(parent) : null;
-        if (!onTip && await RefuseIfIgnored(branch, candidates) is { } ignored) return (0, false, ignored);
+        if (!onTip && await IsOffFinal(branch, first))
+        {
+            // A store that has lost blocks makes even the final block look foreign, and the verdict would be remembered.
+            if (await IsAtTip()) return (0, false, RefuseAsIgnored(branch, candidates));
+            await CatchUp();
+            return null;
+        }
+
         if (branch is null) return (0, false, Refuse(-1, candidates, first.Violation is { IsNotIn010: false } broken ? broken : Orphan(first.Parent)));
 
-        var run = TakeAhead(batch) ?? await branch.Extend(candidates, parameters, time.GetUtcNow());
+        var run = TakeAhead(batch) ?? await branch.Extend(candidates, parameters, time.GetUtcNow(), Cores);
         if (!onTip && branch.HasCoins) _branches.Cache(branch, branch.Hash);
         if (run.Signatures.Any && !await VerifyWithoutLock(run)) return null;
         if (!await (run.Blocks.Count > 0 ? Commit(branch, run, source, batch) : IsAtTip()))
         {
-            await Reload();
-            await TakeSteps();
+            await CatchUp();
             return null;
         }
 
         if (batch?.IsSealedHere != true) Votes?.NoteReceived(run.Blocks);
 
         return (run.Blocks.Count, true, run.Violation is null ? null : Refuse(run.Trial.Height + 1, candidates[run.Blocks.Count..], run.Violation));
+    }
+
+    /// <summary>Follows a store that is not where this writer has left it.</summary>
+    private async Task CatchUp()
+    {
+        await Reload();
+        await TakeSteps();
     }
 
     /// <summary>Stores a run, and makes its branch the best chain if it is better than the current one.</summary>

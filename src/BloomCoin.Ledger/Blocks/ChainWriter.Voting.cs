@@ -18,6 +18,12 @@ internal sealed partial class ChainWriter
     /// <summary>The node's part in finality; null on mainnet and on the devnet, which can never have votes.</summary>
     public ChainVotes? Votes { get; init; }
 
+    /// <summary>How far the clock has jumped ahead, for which the node does not seal; null if it has not. Thread-safe.</summary>
+    public TimeSpan? ClockJump =>
+        Votes is null ? null : _clock.FindJump(DateTimeOffset.FromUnixTimeSeconds(TipTimestamp) + parameters.BlockTime);
+
+    private bool MaySeal => ClockJump is null && Votes?.MaySeal != false;
+
     private StoredTree Tree => new(_best.Tip, _newest, _ignored, store, Votes!.Store);
 
     private bool HasQuorums => parameters.Definition is { } network && SealerSchedule.Of(network).FirstHeight is not null;
@@ -111,24 +117,27 @@ internal sealed partial class ChainWriter
     private async Task<BranchStanding> Judge(Branch parent) =>
         Votes is null ? BranchStanding.Competes : await Votes.Judge(Tree, new BlockId(parent.Height, parent.Hash));
 
-    /// <summary>
-    /// Refuses a sealed block that does not descend from the final one, without blaming its sender. Returns null for all others.
-    /// </summary>
+    /// <summary>Returns whether a candidate is a sealed block that does not descend from the final one.</summary>
     /// <param name="parent">The branch of its parent; null if that is not stored.</param>
-    /// <param name="candidates">The block, and those that came with it.</param>
-    private async Task<BlockRefusal?> RefuseIfIgnored(Branch? parent, ReadOnlyMemory<CandidateBlock> candidates)
+    /// <param name="candidate">The block.</param>
+    private async Task<bool> IsOffFinal(Branch? parent, CandidateBlock candidate)
     {
-        if (Votes is null || !HasQuorums || candidates.Span[0] is not { Violation: null, Block: { } block }) return null;
+        if (Votes is null || !HasQuorums || candidate is not { Violation: null, Block: { } block }) return false;
         if (parent is not null) await FindTwin(block, parent.Height + 1);
-        if (parent is null ? !_ignored.Contains(block.Header.PrevHash) : await Judge(parent) != BranchStanding.Ignored) return null;
+        return parent is null ? _ignored.Contains(block.Header.PrevHash) : await Judge(parent) == BranchStanding.Ignored;
+    }
 
+    /// <summary>Refuses such a block without blaming its sender, and remembers it with the candidates that follow it.</summary>
+    private BlockRefusal RefuseAsIgnored(Branch? parent, ReadOnlyMemory<CandidateBlock> candidates)
+    {
+        var block = candidates.Span[0].Block!;
         _ignored.Add(block.Hash);
         foreach (var follower in candidates.Span[1..])
         {
             if (follower is { Hash: { } hash, Parent: { } before } && _ignored.Contains(before)) _ignored.Add(hash);
         }
 
-        var reason = $"it does not descend from the final block {Votes.State.Final.Height}";
+        var reason = $"it does not descend from the final block {Votes!.State.Final.Height}";
         return new BlockRefusal(parent?.Height + 1 ?? -1, (int)Rule.Parent, reason, RefusalKind.NotNews, block.Hash);
     }
 
@@ -136,7 +145,8 @@ internal sealed partial class ChainWriter
     private async Task FindTwin(Block block, int height)
     {
         if (await store.ReadOutlines(height, 1) is not [var best] || best.Sealer != block.Sealer) return;
-        if (BlockHeader.Read(best.Header).PrevHash != block.Header.PrevHash) return;
+        var header = BlockHeader.Read(best.Header);
+        if (header.PrevHash != block.Header.PrevHash || !BestChain.AreTwins(header.Timestamp, block.Header.Timestamp)) return;
         var bodies = await store.ReadBlocks([BlockHeader.HashOf(best.Header)], Constants.MaxBlockLength);
         Votes!.Evidence.Add(Branches.Parse(bodies[0]), block, height);
     }

@@ -46,6 +46,7 @@ internal sealed partial class ChainWriter(
 
     private readonly OrphanBlocks _orphans = new();
     private readonly NewestBlocks _newest = new();
+    private readonly SealerClock _clock = new(time);
 
     /// <summary>The definition of the network by which blocks were condemned and orphans checked.</summary>
     private NetworkDefinition? _judgedBy = parameters.Definition;
@@ -84,6 +85,9 @@ internal sealed partial class ChainWriter(
     /// <summary>The transactions whose signatures need no second check.</summary>
     public VerifiedTransactions Verified { get; init; } = new();
 
+    /// <summary>Runs the work that takes processor time.</summary>
+    public Cores Cores { get; init; } = new();
+
     public ChainTip Tip => _best.Tip;
 
     /// <summary>The tip's own timestamp, in Unix seconds.</summary>
@@ -103,7 +107,7 @@ internal sealed partial class ChainWriter(
                 BlocksSincePayment = best.Sealers.BlocksSincePayment,
                 FinalHeight = HasQuorums ? final?.Height : null,
                 FinalBlock = HasQuorums ? final?.Hash : null,
-                IsSealingHeld = Votes?.MaySeal == false,
+                IsSealingHeld = !MaySeal,
                 IsBlockRequested = Votes?.IsBlockRequested == true,
             };
         }
@@ -133,7 +137,7 @@ internal sealed partial class ChainWriter(
     /// <inheritdoc cref="IChainGrain.Offer"/>
     public async Task<AppendReport> Offer(BlockBatch block, Guid? source)
     {
-        var candidates = await CandidateBlock.JudgeAll(block, parameters.Rules);
+        var candidates = await CandidateBlock.JudgeAll(block, parameters.Rules, Cores);
         if (candidates.Length != 1) throw new ArgumentException($"{candidates.Length} blocks were offered; expected 1", nameof(block));
         var report = await WithLock(() => TakeUnsolicited(candidates, source));
         if (report.New > 0) keys.TakeNews(candidates[0].Block!);
@@ -174,7 +178,7 @@ internal sealed partial class ChainWriter(
         var before = Interlocked.Exchange(ref _lastBatch, batch);
         try
         {
-            var candidates = await CandidateBlock.JudgeAll(blocks, parameters.Rules);
+            var candidates = await CandidateBlock.JudgeAll(blocks, parameters.Rules, Cores);
             if (before is not null && candidates.Length > 0 && candidates[0].Parent == before.End)
             {
                 if (await before.Written.Task is { } branch) batch.Ahead = await JudgeAhead(branch, candidates);
@@ -225,7 +229,7 @@ internal sealed partial class ChainWriter(
         bool isValid;
         try
         {
-            isValid = await run.Signatures.Verify(Verified);
+            isValid = await run.Signatures.Verify(Verified, Cores);
         }
         finally
         {
@@ -330,12 +334,13 @@ internal sealed partial class ChainWriter(
     /// must wait.
     /// </summary>
     private async Task<bool> IsNext(CandidateBlock[] candidates) =>
-        candidates[0].Parent == _best.Hash && Votes?.MaySeal != false && await IsAtTip();
+        candidates[0].Parent == _best.Hash && MaySeal && !(candidates[0].Block is { } block && Votes?.IsTwin(block) == true)
+        && await IsAtTip();
 
     private async Task<BranchRun?> JudgeAhead(Branch branch, CandidateBlock[] candidates)
     {
-        var run = await branch.Extend(candidates, parameters, time.GetUtcNow());
-        return await run.Signatures.Verify(Verified) ? run : null;
+        var run = await branch.Extend(candidates, parameters, time.GetUtcNow(), Cores);
+        return await run.Signatures.Verify(Verified, Cores) ? run : null;
     }
 
     /// <summary>Returns the judgement of a whole batch that was made ahead; null if there is none, or if it is outdated.</summary>

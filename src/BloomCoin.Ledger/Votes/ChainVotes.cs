@@ -84,7 +84,7 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
     public bool IsUnsettled => !ReferenceEquals(_settledUnder, Network);
 
     /// <summary>Whether the node may seal the next block, as far as finality decides that. May be read on any thread.</summary>
-    public bool MaySeal => !IsUnsettled && !_news.IsBehind && _voter.MaySeal(Network);
+    public bool MaySeal => !IsUnsettled && _news is { IsBehind: false, IsClockAhead: false } && _voter.MaySeal(Network);
 
     private NetworkDefinition Network => parameters.Definition!;
 
@@ -142,6 +142,10 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
                 _doubt ??= WaitCause.UsedKey;
         }
     }
+
+    /// <summary>Returns whether a new block would be the twin of one that its sealer has left because of its date.</summary>
+    public bool IsTwin(Block block) => _voter.Early.Any(early => early.Parent == block.Header.PrevHash && early.Sealer == block.Sealer
+        && BestChain.AreTwins(early.Timestamp, block.Header.Timestamp));
 
     /// <summary>Lets the next step end the sealer's wait.</summary>
     public void Resume() => _isResumed = true;

@@ -11,6 +11,9 @@ internal sealed record PeerNews
     /// <summary>Whether this node is downloading blocks that a peer has. A block of its own would be for an old height.</summary>
     public bool IsBehind { get; init; }
 
+    /// <inheritdoc cref="Abstractions.GatewayPeers.IsClockAhead"/>
+    public bool IsClockAhead { get; init; }
+
     /// <summary>Whether a node that has started earlier is connected with the key of this sealer.</summary>
     public bool IsKeyShared { get; init; }
 

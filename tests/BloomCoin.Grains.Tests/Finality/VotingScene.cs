@@ -45,7 +45,7 @@ internal sealed class VotingScene : IVoteHost, IStorage<ChainIncidents>, IAsyncD
         _ends[Genesis.Hash] = new(Genesis.Hash, 0, genesisTime, Genesis.Header.Difficulty);
     }
 
-    public FakeTimeProvider Time { get; } = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
+    public JumpingTime Time { get; } = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
 
     public ChainParameters Network { get; }
 
@@ -225,6 +225,16 @@ internal sealed class VotingScene : IVoteHost, IStorage<ChainIncidents>, IAsyncD
         _watch.Take(change);
         return Task.CompletedTask;
     }
+}
+
+/// <summary>A simulated clock whose time of day can be wrong, while its durations are right.</summary>
+internal sealed class JumpingTime(DateTimeOffset start) : FakeTimeProvider(start)
+{
+    public TimeSpan Error { get; set; }
+
+    public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Error;
+
+    public override long GetTimestamp() => base.GetUtcNow().Ticks;
 }
 
 /// <summary>A store of votes whose steps fail on request, before or after their commit.</summary>
