@@ -33,6 +33,9 @@ public interface IScenario
 /// <param name="Chart">Receives a chart as an SVG image; null if nobody wants it.</param>
 public sealed record ScenarioInput(int Runs, int Seed, TextWriter? Csv, IProgress<double> Progress, TextWriter? Chart = null)
 {
+    /// <summary>The schedules to run, such as <c>clocks</c>, or the one to tell, such as <c>clocks:17</c>; null to run all.</summary>
+    public string? Schedule { get; init; }
+
     /// <summary>Runs each setting as often as the user wants, on all cores, and returns the runs of each.</summary>
     /// <param name="settings">The settings.</param>
     /// <param name="run">Runs a setting with a seed.</param>

@@ -34,7 +34,9 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
         var seed = NewNumber("--seed", "The same seed gives the same numbers, on every machine.", 1, 0, int.MaxValue);
         var root = new RootCommand(Description) { seed };
         root.SetAction((parsed, stop) => Task.Run(() =>
-            Scenarios.Select(scenario => Simulate(scenario, scenario.DefaultRuns, parsed.GetValue(seed), csv: null, chart: null, stop)).FirstOrDefault(code => code != Done)));
+            Scenarios.Select(scenario =>
+                    Simulate(scenario, scenario.DefaultRuns, parsed.GetValue(seed), csv: null, chart: null, schedule: null, stop))
+                .FirstOrDefault(code => code != Done)));
         foreach (var scenario in Scenarios) root.Add(NewCommand(scenario, seed));
 
         var parsed = root.Parse(arguments);
@@ -55,13 +57,18 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
         var csv = new Option<string?>("--csv") { Description = "Also writes the single results to this file.", HelpName = "FILE" };
         var chart = new Option<string?>("--chart") { Description = "Also draws the results into this SVG image.", HelpName = "FILE" };
         var command = new Command(scenario.Name, scenario.Description) { runs, seed, csv };
+        var schedule = NewSchedule();
         if (scenario.HasChart) command.Add(chart);
+        if (scenario is FinalityScenario) command.Add(schedule);
         command.SetAction((parsed, stop) => Task.Run(() =>   // Ctrl+C is handled only while the action runs in the background
-            Simulate(scenario, parsed.GetValue(runs), parsed.GetValue(seed), parsed.GetValue(csv), scenario.HasChart ? parsed.GetValue(chart) : null, stop)));
+            Simulate(
+                scenario, parsed.GetValue(runs), parsed.GetValue(seed), parsed.GetValue(csv),
+                scenario.HasChart ? parsed.GetValue(chart) : null, parsed.GetValue(schedule), stop)));
         return command;
     }
 
-    private int Simulate(IScenario scenario, int runs, int seed, string? csv, string? chart, CancellationToken cancellation)
+    private int Simulate(
+        IScenario scenario, int runs, int seed, string? csv, string? chart, string? schedule, CancellationToken cancellation)
     {
         try
         {
@@ -72,7 +79,7 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
             using (var progress = new ProgressLine(scenario.Name, terminal, TimeProvider.System))
             {
                 progress.Report(0);
-                results = scenario.Run(new ScenarioInput(runs, seed, values, progress, image), cancellation);
+                results = scenario.Run(new ScenarioInput(runs, seed, values, progress, image) { Schedule = schedule }, cancellation);
             }
 
             foreach (var result in results) console.Write(result);
@@ -88,6 +95,22 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
             error.WriteLine("simulate: stopped");
             return Stopped;
         }
+    }
+
+    private static Option<string?> NewSchedule()
+    {
+        var faults = string.Join(", ", FinalitySetting.Whole.Select(setting => setting.Name));
+        var option = new Option<string?>("--schedule")
+        {
+            Description = $"Runs only the schedules with these faults: {faults}. With a seed, runs one and tells its story.",
+            HelpName = "FAULTS[:SEED]",
+        };
+        option.Validators.Add(result =>
+        {
+            if (result.Tokens is [{ Value: var name }] && FinalityScenario.Parse(name) is null)
+                result.AddError($"{name} is no schedule such as clocks or clocks:17; the faults are {faults}");
+        });
+        return option;
     }
 
     private static Option<int> NewNumber(string name, string description, int normally, int least, int most) => new(name)

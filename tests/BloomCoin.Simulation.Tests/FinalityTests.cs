@@ -1,21 +1,44 @@
 using BloomCoin.Simulation.Finality;
+using BloomCoin.Simulation.Finality.Model;
 
 namespace BloomCoin.Simulation.Tests;
 
 /// <summary>A short run of <c>./dev simulate finality</c>. The seeds are fixed, so the results are the same on every machine.</summary>
 public sealed class FinalityTests
 {
-    private const int SmallSchedules = 25, LargeSchedules = 3;
+    private const int SmallSchedules = 14, LargeSchedules = 1;
 
     public static TheoryData<string> Faults => [.. FinalitySetting.Whole.Select(setting => setting.Name)];
 
     [Theory, MemberData(nameof(Faults))]
-    public void No_two_final_blocks_disagree_and_finality_returns_with_a_quorum(string faults)
+    public void Nothing_final_is_undone_and_every_accepted_payment_is_decided(string faults)
     {
         var setting = FinalitySetting.Whole.Single(setting => setting.Name == faults);
-        var runs = Enumerable.Range(0, SmallSchedules + LargeSchedules)
-            .Select(seed => (setting with { IsSmall = seed < SmallSchedules }).Run(seed));
-        Assert.All(runs, run => Assert.True(run.IsGood, run.ToString()));
+        for (var seed = 0; seed < SmallSchedules + LargeSchedules; seed++)
+        {
+            var sized = setting with { IsSmall = seed < SmallSchedules };
+            if (!FinalityScenario.Run(sized, seed).IsGood) Assert.Fail($"Seed {seed}:\n{Tell(sized, seed).Story}");
+        }
+    }
+
+    [Fact]
+    public void A_seed_repeats_its_schedule_whether_or_not_the_story_is_told()
+    {
+        var setting = FinalitySetting.Whole.Single(setting => setting.Name == "mixed");
+        var first = Tell(setting, seed: 1);
+        Assert.Equal(first, Tell(setting, seed: 1));
+        Assert.Equal(first.Result, FinalityScenario.Run(setting, seed: 1));
+        Assert.NotEqual(first.Story, Tell(setting, seed: 2).Story);
+        Assert.Contains("is given P1, which spends coin 0", first.Story, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_database_that_goes_back_unnoticed_is_found_to_undo_a_final_block()
+    {
+        var setting = FinalitySetting.Whole.Single(setting => setting.Name == "copies") with { IsSmall = true, KeepsPlace = true };
+        Assert.Contains(
+            Enumerable.Range(0, 200).Select(seed => FinalityScenario.Run(setting, seed)),
+            run => run.Fault?.Contains("is final on another branch", StringComparison.Ordinal) == true);
     }
 
     // Each seed is the first that breaks its rule. After a change of the simulation, --csv of a long run has new ones.
@@ -24,7 +47,7 @@ public sealed class FinalityTests
     [InlineData(nameof(RuleOfFinality.AnchorInBestChain), 0)]
     [InlineData(nameof(RuleOfFinality.NoHigherBlock), 584)]
     [InlineData(nameof(RuleOfFinality.Handover), 157)]
-    [InlineData(nameof(RuleOfFinality.ListHash), 222)]
+    [InlineData(nameof(RuleOfFinality.ListHash), 352)]
     [InlineData(nameof(RuleOfFinality.PreparedUnderThisFile), 232)]
     [InlineData(nameof(RuleOfFinality.ParentForMovedEntry), 830)]
     [InlineData(nameof(RuleOfFinality.StoreBeforeSending), 705)]
@@ -33,15 +56,15 @@ public sealed class FinalityTests
     public void Without_a_rule_a_final_block_is_undone_in_a_schedule_that_all_rules_survive(string rule, int seed)
     {
         var setting = FinalitySetting.Weakened.Single(setting => setting.Without == Enum.Parse<RuleOfFinality>(rule));
-        Assert.NotNull(setting.Run(seed).Fault);
-        Assert.True((setting with { Without = RuleOfFinality.None }).Run(seed).IsGood);
+        Assert.NotNull(new FaultSchedule(setting, seed).Run().Fault);
+        Assert.Null(new FaultSchedule(setting with { Without = RuleOfFinality.None }, seed).Run().Fault);
     }
 
     [Fact]
     public void Without_the_growing_pause_slow_votes_stop_finality()
     {
         var setting = FinalitySetting.Weakened.Single(setting => setting.Without == RuleOfFinality.GrowingPause);
-        Assert.Contains(Enumerable.Range(0, 5).Select(setting.Run), run => run.IsStuck);
+        Assert.Contains(Enumerable.Range(0, 5).Select(seed => new FaultSchedule(setting, seed).Run()), run => run.IsStuck);
     }
 
     [Theory, InlineData(3), InlineData(7), InlineData(21)]
@@ -50,5 +73,11 @@ public sealed class FinalityTests
         var run = RoundTrips.Measure(sealers, seed: 1);
         Assert.Equal(RoundTrips.Blocks * sealers, run.Times.Count);
         Assert.InRange(new Distribution(run.Times).Quantile(0.5) / run.RoundTrip, 0.1, 2);
+    }
+
+    private static (FinalityResult Result, string? Story) Tell(FinalitySetting setting, int seed)
+    {
+        using var schedule = new NodeSchedule(setting, seed, tellsStory: true);
+        return (schedule.Run(), schedule.Story);
     }
 }

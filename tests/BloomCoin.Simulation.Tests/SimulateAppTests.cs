@@ -20,6 +20,15 @@ public sealed class SimulateAppTests : IDisposable
         Assert.Equal("", _output.ToString());
     }
 
+    [Fact]
+    public async Task One_schedule_is_told_by_its_name()
+    {
+        Assert.Equal(2, await Run("finality", "--schedule", "clocks:soon"));
+        Assert.Contains("the faults are none, ", _error.ToString(), StringComparison.Ordinal);
+        Assert.Equal(0, await Run("finality", "--schedule", "none:3"));
+        Assert.StartsWith("The story of none:3", _output.ToString(), StringComparison.Ordinal);
+    }
+
     [Theory, InlineData("--csv"), InlineData("minig")]
     public async Task Without_a_scenario_only_a_seed_is_accepted(string argument)
     {

@@ -30,6 +30,8 @@ internal sealed class SubmitQueue(TimeProvider time)
     /// <summary>How long a call waits for its turn. Less than the time limits of all callers, which are 10 s or more.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
+    private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing;
+
     private bool _arePeersNext;
 
     /// <summary>The transactions of this node's clients.</summary>
@@ -46,9 +48,12 @@ internal sealed class SubmitQueue(TimeProvider time)
     {
         var line = call.Source is null ? Clients : Peers;
         if (!line.TryAdd(call)) throw Busy($"{line.Transactions} transactions wait already");
-        await ((Task)call.Report.Task).WaitAsync(Patience, time).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        await Judged().WaitAsync(Patience, time).ConfigureAwait(Quietly);
         if (line.TryRemove(call)) throw Busy($"the transactions have waited for {Patience.TotalSeconds} s");
         return await call.Report.Task;
+
+        // WaitAsync on the report itself would take a detour through the thread pool.
+        async Task Judged() => await ((Task)call.Report.Task).ConfigureAwait(Quietly);
     }
 
     /// <summary>Removes and returns the calls to judge next; none if nobody waits.</summary>

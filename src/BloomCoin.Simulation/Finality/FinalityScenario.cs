@@ -1,4 +1,5 @@
 using System.Globalization;
+using BloomCoin.Simulation.Finality.Model;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 using static System.FormattableString;
@@ -11,45 +12,83 @@ public sealed class FinalityScenario : IScenario
     /// <summary>Times vary only with the places of the sealers, so they need few runs.</summary>
     private const int MaxTimedRuns = 100;
 
+    /// <summary>The model gets this many schedules for each of the node's: it is fast, and some rules fail only rarely.</summary>
+    private const int ModelRuns = 10;
+
+    private const int MostNamed = 20;
+
     private static readonly int[] TimedSealers = [3, 7, 21];
 
     public string Name => "finality";
 
     public string Description => """
-        Tries to undo final blocks with the node's own rules, in random schedules of faults, and again with each rule left out. Measures the
-        time until a block is final. Exits with 1 if the complete rules fail.
+        Runs the node's own writer, votes, mempool and miner through random schedules of faults, and a model of them with each rule left
+        out. Measures the time until a block is final. Exits with 1, and tells the story, if a schedule of the node fails.
         """;
 
-    public int DefaultRuns => 1_000;
+    public int DefaultRuns => 100;
 
     public bool HasFailed { get; private set; }
 
     public IReadOnlyList<IRenderable> Run(ScenarioInput input, CancellationToken cancellation)
     {
-        FinalitySetting[] settings = [.. FinalitySetting.Whole, .. FinalitySetting.Weakened];
-        var runs = settings.Zip(input.RunAll(settings, (setting, seed) => setting.Run(seed), cancellation)).ToArray();
-        var times = (input with { Runs = Math.Min(input.Runs, MaxTimedRuns) }).RunAll(TimedSealers, RoundTrips.Measure, cancellation);
-        var whole = FinalitySetting.Whole.Count;
-        HasFailed = runs[..whole].Any(row => row.Second.Any(run => !run.IsGood));
+        HasFailed = false;
+        var chosen = input.Schedule is null ? null : Parse(input.Schedule);
+        if (chosen is (var only, { } seed)) return [Tell(only, seed)];
+        var settings = chosen is null ? FinalitySetting.Whole : [chosen.Value.Setting];
+        var runs = settings.Zip(input.RunAll(settings, Run, cancellation)).ToList();
+        var failed = runs.SelectMany(row => row.Second.Where(run => !run.IsGood).Select(run => (row.First, run.Seed))).ToList();
+        List<IRenderable> results = [new Text(Invariant($"{input.Runs} schedules each, seed {input.Seed}\n")), TabulateFaults(runs)];
+        if (chosen is null)
+        {
+            var (many, timed) = (input with { Runs = ModelRuns * input.Runs }, input with { Runs = Math.Min(input.Runs, MaxTimedRuns) });
+            var weakened = FinalitySetting.Weakened.Zip(many.RunAll(FinalitySetting.Weakened, Run, cancellation)).ToList();
+            runs.AddRange(weakened);
+            results.AddRange(TabulateRules(weakened), TabulateTimes(timed.RunAll(TimedSealers, RoundTrips.Measure, cancellation)));
+        }
+
         if (input.Csv is { } csv) Write(csv, runs);
-        return
-        [
-            new Text(Invariant($"{input.Runs} schedules each, seed {input.Seed}\n")),
-            TabulateFaults(runs[..whole]),
-            TabulateRules(runs[whole..]),
-            TabulateTimes(times),
-        ];
+        HasFailed = failed.Count > 0;
+        if (!HasFailed) return results;
+        var names = string.Join(" ", failed.Take(MostNamed).Select(one => Invariant($"{one.First.Name}:{one.Seed}")));
+        return [.. results, Tell(failed[0].First, failed[0].Seed), new Text($"These fail, and --schedule repeats one: {names}\n")];
+    }
+
+    /// <summary>Reads <c>clocks</c> or <c>clocks:17</c>; null if there are no such schedules.</summary>
+    internal static (FinalitySetting Setting, int? Seed)? Parse(string name)
+    {
+        var parts = name.Split(':', 2);
+        if (FinalitySetting.Whole.FirstOrDefault(one => one.Name == parts[0]) is not { } setting) return null;
+        if (parts.Length == 1) return (setting, null);
+        return int.TryParse(parts[1], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var seed) ? (setting, seed) : null;
+    }
+
+    /// <summary>Runs a schedule: with the node's own code, or with the model if it leaves out a rule.</summary>
+    internal static FinalityResult Run(FinalitySetting setting, int seed)
+    {
+        if (setting.Without != RuleOfFinality.None) return new FaultSchedule(setting, seed).Run();
+        using var schedule = new NodeSchedule(setting, seed, tellsStory: false);
+        return schedule.Run();
+    }
+
+    private Text Tell(FinalitySetting setting, int seed)
+    {
+        using var schedule = new NodeSchedule(setting, seed, tellsStory: true);
+        HasFailed |= !schedule.Run().IsGood;
+        return new Text(Invariant($"The story of {setting.Name}:{seed}\n{schedule.Story}\n"));
     }
 
     private static Table TabulateFaults(IEnumerable<(FinalitySetting Setting, FinalityResult[] Runs)> rows)
     {
-        var table = new Table().AddColumns("faults", "blocks", "unsafe", "stuck", "needed parent", "blocks until final: median (most)");
+        var table = new Table().AddColumns(
+            "faults", "blocks", "payments", "unsafe", "stuck", "needed parent", "recovery, s: median (most)");
         foreach (var (setting, runs) in rows)
         {
-            var recovery = new Distribution(runs.Select(run => run.Recovery).OfType<int>().Select(blocks => (double)blocks));
+            var recovery = new Distribution(runs.Where(run => run.IsGood).Select(run => run.Seconds));
             table.AddRow(
-                setting.Name, Format(runs.Sum(run => run.Blocks)), Format(runs.Count(run => run.Fault is not null)),
-                Format(runs.Count(run => run.IsStuck)), Format(runs.Count(run => run.NeededParent)),
+                setting.Name, Format(runs.Sum(run => run.Blocks)), Format(runs.Sum(run => run.Payments)),
+                Format(runs.Count(run => run.Fault is not null)), Format(runs.Count(run => run.IsStuck)),
+                Format(runs.Count(run => run.NeededParent)),
                 recovery.Count == 0 ? "" : Invariant($"{recovery.Quantile(0.5):0} ({recovery.Quantile(1):0})"));
         }
 
@@ -85,8 +124,12 @@ public sealed class FinalityScenario : IScenario
         csv.WriteLine("faults,without,seed,blocks,recovery,needed_parent,fault");
         foreach (var (setting, runs) in rows)
         {
-            foreach (var (seed, fault, blocks, recovery, neededParent) in runs)
-                csv.WriteLine(Invariant($"\"{setting.Faults}\",{setting.Without},{seed},{blocks},{recovery},{neededParent},{fault}"));
+            foreach (var run in runs)
+            {
+                var fault = (run.Fault ?? run.Stuck)?.Split('\n')[0].Replace(',', ';');
+                csv.WriteLine(Invariant(
+                    $"\"{setting.Faults}\",{setting.Without},{run.Seed},{run.Blocks},{run.Recovery},{run.NeededParent},{fault}"));
+            }
         }
     }
 

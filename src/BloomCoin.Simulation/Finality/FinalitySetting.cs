@@ -1,6 +1,6 @@
 namespace BloomCoin.Simulation.Finality;
 
-/// <summary>The faults of a schedule, beside messages that are late or lost and partitions that move.</summary>
+/// <summary>The faults of a schedule.</summary>
 [Flags]
 internal enum Faults
 {
@@ -9,7 +9,7 @@ internal enum Faults
     /// <summary>Votes are always slower than the next block, also after the links have healed.</summary>
     SlowVotes = 1,
 
-    /// <summary>Nodes crash, also between storing a vote and sending it.</summary>
+    /// <summary>Nodes crash at any await, also between storing a vote and sending it.</summary>
     Crashes = 2,
 
     /// <summary>As many sealers lie as the quorum allows.</summary>
@@ -27,8 +27,32 @@ internal enum Faults
     /// <summary>More sealers are lost for good than may fail, and the operators replace them with <c>parent</c>.</summary>
     LostSealers = 64,
 
-    /// <summary>Sealers are restored from backups or emptied, and clocks are up to 15 s apart.</summary>
+    /// <summary>Sealers are restored from backups, and clocks are up to 15 s apart.</summary>
     Restores = 128,
+
+    /// <summary>Messages are late or lost, and partitions move.</summary>
+    Links = 256,
+
+    /// <summary>One node after the other is restarted.</summary>
+    Restarts = 512,
+
+    /// <summary>Silos pause at any await. Most are declared dead meanwhile, and go on beside their successor.</summary>
+    Pauses = 1_024,
+
+    /// <summary>Databases are down or slow, fail, and lose acknowledgements.</summary>
+    Stores = 2_048,
+
+    /// <summary>Databases lose their last writes, and half of the time the silo dies too.</summary>
+    Failovers = 4_096,
+
+    /// <summary>Databases are replaced by old copies, which are not marked as restored.</summary>
+    Copies = 8_192,
+
+    /// <summary>Clocks jump either way, by up to an hour.</summary>
+    Clocks = 16_384,
+
+    /// <summary>The faults by which a sealer forgets what it has signed.</summary>
+    Forgetting = Restores | Failovers | Copies,
 }
 
 /// <summary>A rule that the nodes of a schedule leave out. Those that are in <c>Safeguards</c> too have the same name there.</summary>
@@ -56,20 +80,28 @@ internal sealed record FinalitySetting(string Name, Faults Faults, RuleOfFinalit
 {
     private const Faults Late = Faults.Changes | Faults.LateFiles;
 
-    /// <summary>The schedules that the rules must survive.</summary>
+    private const Faults Machines = Faults.Links | Faults.Crashes | Faults.Pauses | Faults.Stores;
+
+    /// <summary>The schedules that the node must survive.</summary>
     public static IReadOnlyList<FinalitySetting> Whole { get; } =
     [
-        new("late and lost messages, partitions", Faults.None),
-        new("votes slower than blocks", Faults.SlowVotes),
-        new("crashes", Faults.Crashes),
-        new("liars", Faults.Liars),
-        new("changes of sealers", Faults.Changes),
-        new("late definitions", Late),
-        new("moved entries", Late | Faults.MovedEntries),
-        new("lost sealers and parent", Faults.LostSealers),
-        new("restores", Faults.Restores),
-        new("crashes, liars, late and moved entries", Faults.Crashes | Faults.Liars | Late | Faults.MovedEntries),
-        new("crashes, liars, changes, restores", Faults.Crashes | Faults.Liars | Faults.Changes | Faults.Restores),
+        new("none", Faults.None),
+        new("restarts", Faults.Restarts),
+        new("links", Faults.Links),
+        new("slow-votes", Faults.Links | Faults.SlowVotes),
+        new("crashes", Faults.Links | Faults.Crashes),
+        new("pauses", Faults.Links | Faults.Pauses),
+        new("stores", Faults.Links | Faults.Stores),
+        new("clocks", Faults.Links | Faults.Clocks),
+        new("liars", Faults.Links | Faults.Liars),
+        new("restores", Faults.Links | Faults.Restores),
+        new("failovers", Faults.Links | Faults.Failovers),
+        new("copies", Faults.Links | Faults.Copies),
+        new("changes", Faults.Links | Faults.Changes),
+        new("late-files", Faults.Links | Late | Faults.MovedEntries),
+        new("lost-sealers", Faults.Links | Faults.LostSealers),
+        new("mixed", Machines | Faults.Liars | Faults.Forgetting),
+        new("mixed-changes", Machines | Faults.Liars | Late | Faults.MovedEntries),
     ];
 
     /// <summary>For each rule, schedules without it.</summary>
@@ -91,17 +123,30 @@ internal sealed record FinalitySetting(string Name, Faults Faults, RuleOfFinalit
     /// <summary>Whether lists have at most four sealers. Such schedules are quick, and hit a weakness most often.</summary>
     public bool IsSmall { get; init; } = Without != RuleOfFinality.None;
 
-    public FinalityResult Run(int seed) => new FaultSchedule(this, seed).Run();
+    /// <summary>Whether databases go back without any sign of it, as with the snapshot of a whole disk. No rule survives that.</summary>
+    public bool KeepsPlace { get; init; }
+
+    /// <summary>Returns whether it has one of some faults.</summary>
+    public bool Has(Faults faults) => (Faults & faults) != Faults.None;
 }
 
 /// <summary>The result of one schedule.</summary>
 /// <param name="Seed">Repeats it.</param>
 /// <param name="Fault">How safety was violated; null if it held.</param>
 /// <param name="Blocks">The number of sealed blocks.</param>
-/// <param name="Recovery">The blocks from the end of the faults until all nodes had a new final block; null if that never happened.</param>
+/// <param name="Recovery">The blocks from the end of the faults until the network had recovered; null if it did not in time.</param>
 /// <param name="NeededParent">Whether the operators had to write <c>parent</c>.</param>
 internal sealed record FinalityResult(int Seed, string? Fault, int Blocks, int? Recovery, bool NeededParent)
 {
+    /// <summary>What was still open when the time was over; null if nothing was, or if the schedule does not say.</summary>
+    public string? Stuck { get; init; }
+
+    /// <summary>The number of payments that nodes have accepted.</summary>
+    public int Payments { get; init; }
+
+    /// <summary>The time from the end of the faults until every accepted payment was final or lost.</summary>
+    public double Seconds { get; init; }
+
     public bool IsStuck => Fault is null && Recovery is null;
 
     public bool IsGood => Fault is null && Recovery is not null;

@@ -1,9 +1,9 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 
-namespace BloomCoin.Simulation.Finality;
+namespace BloomCoin.Simulation.Finality.Model;
 
-/// <summary>A node around the real <see cref="Voter"/>. It stores, sends and fetches as the chain's writer and the gateways do.</summary>
+/// <summary>The fast model of a node: the real <see cref="Voter"/>, from which a rule can be taken, with empty blocks.</summary>
 internal sealed class VotingNode
 {
     /// <summary>Votes are repeated at one of so many ticks only. That is harder for the rules, and saves most of the messages.</summary>
@@ -39,20 +39,8 @@ internal sealed class VotingNode
 
     public bool IsUp { get; private set; }
 
-    /// <summary>Whether it votes for every block that it has, under every definition, and seals on any of them.</summary>
-    public bool IsLiar { get; set; }
-
-    /// <summary>The definitions under which a liar votes.</summary>
-    public IReadOnlyList<NetworkDefinition> AllFiles { get; set; } = [];
-
     /// <summary>How far its clock is ahead.</summary>
     public TimeSpan Skew { get; set; }
-
-    /// <summary>Whether it was ever restored. Only then may an honest key vote twice.</summary>
-    public bool WasRestored { get; private set; }
-
-    /// <summary>Whether it has refused the last definition that it got.</summary>
-    public bool HasRefused { get; private set; }
 
     private DateTimeOffset Now => _network.Time.GetUtcNow() + Skew;
 
@@ -76,14 +64,14 @@ internal sealed class VotingNode
 
     public void Restore(NodeStore backup)
     {
-        (Store, WasRestored) = (backup, true);
+        Store = backup;
         Store.IsRestored = Without != RuleOfFinality.WaitAfterRestore;
         Start();
     }
 
     public void Empty()
     {
-        (Store, WasRestored) = (new NodeStore(_network.Genesis), true);
+        Store = new NodeStore(_network.Genesis);
         Start();
     }
 
@@ -105,8 +93,7 @@ internal sealed class VotingNode
     public void Redefine(NetworkDefinition file)
     {
         if (Without == RuleOfFinality.ParentForMovedEntry) _voter.Reset(Store.State = Store.State with { Used = [] });
-        HasRefused = Store.State.FindFault(file) is not null;
-        if (HasRefused) return;
+        if (Store.State.FindFault(file) is not null) return;
         File = file;
         Store.Ignored.Clear();
         if (IsUp) Settle();
@@ -116,20 +103,9 @@ internal sealed class VotingNode
     public void Bloom()
     {
         if (!IsUp) return;
-        if (IsLiar)
-        {
-            var near = Store.Blocks.Values.Where(block => block.Id.Height >= Store.Tip.Height - 2).ToList();
-            SealOn(near[_network.Random.Next(near.Count)].Id);
-            return;
-        }
-
         var pause = _network.Pauses ? DueBlocks.GetPause(File, Store.State.Final.Height, Store.Tip.Height) : TimeSpan.Zero;
-        if (_voter.MaySeal(File) && _network.Time.Elapsed - _tipSince >= pause) SealOn(Store.Tip);
-    }
-
-    private void SealOn(BlockId parent)
-    {
-        if (_network.Allows(File, parent.Hash, Key)) Receive(_network.Seal(parent, Key, Now).Id);
+        if (_voter.MaySeal(File) && _network.Time.Elapsed - _tipSince >= pause && _network.Allows(File, Store.Tip.Hash, Key))
+            Receive(_network.Seal(Store.Tip, Key, Now).Id);
     }
 
     /// <summary>Takes an announced block. Like the sync, it fetches the first block that it lacks, and more only if they matter.</summary>
@@ -150,42 +126,17 @@ internal sealed class VotingNode
             var isEarly = DateTimeOffset.FromUnixTimeSeconds(block.Timestamp) > Now + SealerWait.ClockMargin;
             if (isEarly || !_network.Allows(File, block.Parent, block.Sealer)) break;
             Store.Blocks[block.Id.Hash] = block;
-            if (IsLiar) Lie(block.Id);
             if (standing == BranchStanding.Competes && BestChain.IsBetter(block.Id, Store.Tip)) MoveTip(block.Id);
         }
 
         Settle();
     }
 
-    private void Lie(BlockId block)
-    {
-        Broadcast(null, peer => peer.Receive(block));
-        foreach (var list in AllFiles.Select(file => SealerList.At(file, block.Height)?.Hash).OfType<Hash256>().Distinct())
-        {
-            foreach (var kind in Enum.GetValues<VoteKind>())
-                Broadcast(new VoteSet(new Ballot(kind, block.Height, block.Hash, list), new Vote(Key, Signature)));
-        }
-    }
-
     private void Receive(VoteSet votes)
     {
-        if (AllFiles.Count > 0 && SealerList.At(File, votes.Ballot.Height)?.IsQuorum(votes.Keys) != true)
-        {
-            // A liar's own lies do not bind it when they come back.
-            if (votes.Filter(vote => vote.Key != Key) is not { } others) return;
-            votes = others;
-        }
-
         if (Without == RuleOfFinality.ListHash && SealerList.At(File, votes.Ballot.Height) is { } own)
             votes = new VoteSet(votes.Ballot with { List = own.Hash }, votes.Votes);
         var count = _voter.Count(File, Store.Tip, votes);
-        foreach (var proof in count.Proofs)
-        {
-            var isHonest = _network.Nodes.Exists(node => node.Key == proof.Key && node is { AllFiles: [], WasRestored: false });
-            if (isHonest && Without == RuleOfFinality.None)
-                _network.Fault ??= $"an honest sealer has voted twice at height {proof.First.Ballot.Height}";
-        }
-
         foreach (var news in _network.Relays ? count.Relay : []) Broadcast(news);
         if (count.NeedsDecision) Settle();
     }
@@ -214,11 +165,10 @@ internal sealed class VotingNode
     {
         var (before, state) = (Store.State, step.State);
         (Store.State, Store.IsRestored) = (state, false);
-        if (step.StaysFinal is { } height) Store.Quorums.RemoveAll(quorum => quorum.Ballot.Height > height);
         Store.Quorums.AddRange(step.Quorums);
         if (step.Tip != Store.Tip) MoveTip(step.Tip);
-        if (state.Final != before.Final) _network.Judge(this, state.Final, state.Restarts.Count);
-        if (state.Anchor != before.Anchor && Without == RuleOfFinality.SecondVote) _network.Judge(this, state.Anchor, state.Restarts.Count);
+        if (state.Final != before.Final) _network.Judge(this, state.Final);
+        if (state.Anchor != before.Anchor && Without == RuleOfFinality.SecondVote) _network.Judge(this, state.Anchor);
         if (!Store.Descends(Store.Tip, state.Final).Result)
             _network.Fault ??= $"the final block {state.Final.Height} has left a best chain";
     }

@@ -1,7 +1,7 @@
 using BloomCoin.Chain;
 using BloomCoin.Simulation.Network;
 
-namespace BloomCoin.Simulation.Finality;
+namespace BloomCoin.Simulation.Finality.Model;
 
 /// <summary>
 /// The time from a block's seal until it is final, with sealers all over the world that are all connected, and no faults.

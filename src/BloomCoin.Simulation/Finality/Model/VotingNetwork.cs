@@ -2,22 +2,19 @@ using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Chain.Rules;
 
-namespace BloomCoin.Simulation.Finality;
+namespace BloomCoin.Simulation.Finality.Model;
 
 /// <summary>Nodes that are all connected to each other, the blocks that exist, and the judge of what any node calls final.</summary>
-/// <remarks>Blocks have no contents, and signatures are not computed: a liar signs with its own key only.</remarks>
+/// <remarks>Blocks have no contents, and signatures are not computed.</remarks>
 internal sealed class VotingNetwork
 {
     private readonly Dictionary<Hash256, TreeBlock> _blocks = [];
-
-    /// <summary>The highest block that any node has called final, for each number of obeyed <c>parent</c> entries.</summary>
-    private readonly Dictionary<int, BlockId> _finals = [];
 
     public VotingNetwork(int seed, RuleOfFinality without)
     {
         (Random, Without) = (new Random(seed), without);
         Genesis = new TreeBlock(new BlockId(0, NewHash()), default, default, Timestamp: 0);
-        _blocks[Genesis.Id.Hash] = Genesis;
+        (_blocks[Genesis.Id.Hash], Final) = (Genesis, Genesis.Id);
     }
 
     public VirtualTime Time { get; } = new(DateTimeOffset.UnixEpoch + TimeSpan.FromDays(1));
@@ -52,8 +49,8 @@ internal sealed class VotingNetwork
     /// <summary>The time at which each block was sealed.</summary>
     public Dictionary<Hash256, TimeSpan> SealedAt { get; } = [];
 
-    /// <summary>The highest final block since the last <c>parent</c>.</summary>
-    public BlockId Final => _finals.Count == 0 ? Genesis.Id : _finals[_finals.Keys.Max()];
+    /// <summary>The highest block that any node has called final.</summary>
+    public BlockId Final { get; private set; }
 
     public Hash256 NewHash()
     {
@@ -98,13 +95,12 @@ internal sealed class VotingNetwork
     }
 
     /// <summary>Checks a block that a node calls final against all that any node has called final.</summary>
-    public void Judge(VotingNode node, BlockId block, int restarts)
+    public void Judge(VotingNode node, BlockId block)
     {
-        var known = _finals.GetValueOrDefault(restarts, Genesis.Id);
-        var (lower, higher) = block.Height < known.Height ? (block, known) : (known, block);
+        var (lower, higher) = block.Height < Final.Height ? (block, Final) : (Final, block);
         if (lower.Height > 0 && Walk(higher.Hash).First(one => one.Id.Height == lower.Height).Id != lower)
             Fault ??= $"the final blocks {lower.Height} and {higher.Height} are on different branches";
-        _finals[restarts] = higher;
+        Final = higher;
         OnFinal?.Invoke(node, block);
     }
 }

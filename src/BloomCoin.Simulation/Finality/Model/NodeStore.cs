@@ -1,7 +1,7 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 
-namespace BloomCoin.Simulation.Finality;
+namespace BloomCoin.Simulation.Finality.Model;
 
 /// <summary>The database of a simulated node: what survives a crash, and what a backup copies.</summary>
 internal sealed class NodeStore(TreeBlock genesis) : IBlockTree

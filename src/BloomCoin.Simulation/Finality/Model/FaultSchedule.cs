@@ -1,11 +1,11 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 
-namespace BloomCoin.Simulation.Finality;
+namespace BloomCoin.Simulation.Finality.Model;
 
 /// <summary>
-/// One random schedule: a network suffers faults for a while, and no two final blocks may disagree. Then a bare quorum is connected, and
-/// each of its nodes must get a new final block.
+/// One random schedule of the fast model, which shows that a rule is needed: a network suffers faults for a while, and no two final blocks
+/// may disagree. Then a bare quorum is connected, and each of its nodes must get a new final block.
 /// </summary>
 internal sealed class FaultSchedule
 {
@@ -14,18 +14,11 @@ internal sealed class FaultSchedule
 
     private static readonly TimeSpan Troubled = TimeSpan.FromSeconds(30), LongestRecovery = TimeSpan.FromMinutes(20);
 
-    /// <summary>How long operators watch a network that stands still before they do what its status says.</summary>
-    private static readonly TimeSpan OperatorsWait = TimeSpan.FromMinutes(1);
-
-    private static readonly (int Sealers, int Quorum)[] Sizes =
-        [(1, 1), (2, 2), (3, 2), (3, 2), (3, 2), (4, 3), (5, 3), (5, 4), (7, 4), (7, 5)];
-
     private readonly FinalitySetting _setting;
     private readonly int _seed;
     private readonly VotingNetwork _network;
 
-    /// <summary>The definitions in the order in which they were written.</summary>
-    private readonly List<NetworkDefinition> _files = [];
+    private readonly SealerFiles _files;
 
     /// <summary>The nodes that are down for good.</summary>
     private readonly HashSet<VotingNode> _gone = [];
@@ -39,33 +32,27 @@ internal sealed class FaultSchedule
     {
         (_setting, _seed, _network) = (setting, seed, new VotingNetwork(seed, setting.Without));
         _bloomTime = Pick([0.25, 0.6]);
-        WriteFiles();
-        var keys = _files.SelectMany(file => file.Changes.SelectMany(change => change.Sealers).Concat(file.Sealers)).Distinct();
+        _files = new SealerFiles(setting, Random, _network.NewHash, file => file);
         var first = Has(Faults.Changes) && !Has(Faults.LateFiles) ? _files[1] : _files[0];
-        foreach (var key in keys.Append(_network.NewHash())) Nodes.Add(new VotingNode(_network, first, key));   // the last one only reads
+        foreach (var key in _files.Keys.Append(_network.NewHash())) Nodes.Add(new VotingNode(_network, first, key));   // the last one reads
     }
 
     private List<VotingNode> Nodes => _network.Nodes;
 
     private Random Random => _network.Random;
 
-    private IEnumerable<SealerList> Lists => _files.SelectMany(file => SealerSchedule.Of(file).Terms).Select(term => term.List);
-
     public FinalityResult Run()
     {
         BeginFaults();
         _network.Time.RunUntil(() => _network.Fault is not null, Troubled);
         Heal();
-        var recovery = Recover(OperatorsWait);
-        var needsParent = recovery is null && _network.Fault is null && (Has(Faults.LostSealers) || Nodes.Exists(AsksForParent));
-        if (needsParent) WriteParent();
-        recovery ??= Recover(LongestRecovery);
-        return new FinalityResult(_seed, _network.Fault, _network.SealedAt.Count, recovery, needsParent);
+        var recovery = Recover();
+        return new FinalityResult(_seed, _network.Fault, _network.SealedAt.Count, recovery, NeededParent: false);
     }
 
-    private bool Has(Faults fault) => _setting.Faults.HasFlag(fault);
+    private bool Has(Faults fault) => _setting.Has(fault);
 
-    private T Pick<T>(IReadOnlyList<T> choices) => choices[Random.Next(choices.Count)];
+    private T Pick<T>(List<T> choices) => choices[Random.Next(choices.Count)];
 
     /// <summary>Does something at random intervals, as long as the faults last.</summary>
     private void Often(double least, double most, Action action) => _network.Time.Schedule(_network.Between(least, most), () =>
@@ -75,35 +62,12 @@ internal sealed class FaultSchedule
         Often(least, most, action);
     });
 
-    private void WriteFiles()
-    {
-        var (size, quorum) = PickSize();
-        var first = new NetworkDefinition("simulated", 0, 2, NewKeys(size), [], []) { Quorum = quorum };
-        if (Has(Faults.Changes) && Random.Next(6) == 0) first = first with { Quorum = null };   // the change switches votes on
-        _files.Add(first);
-        if (!Has(Faults.Changes)) return;
-
-        (size, quorum) = PickSize();
-        var kept = first.Sealers.Take(Pick([0, 1, Random.Next(size + 1)])).ToList();
-        var change = new SealerChange(Random.Next(2, 9), [.. kept, .. NewKeys(size - kept.Count)]) { Quorum = quorum };
-        if (first.Quorum is null && Has(Faults.LateFiles)) change = change with { Sealers = first.Sealers, Quorum = first.Sealers.Count };
-        _files.Add(first with { Changes = [change] });
-        if (Has(Faults.MovedEntries) && first.Quorum is not null)
-            _files.Add(first with { Changes = [change with { Height = change.Height + Random.Next(1, 9) }] });
-    }
-
-    /// <summary>A lone sealer that is restored undoes what nobody else has got from it, whatever the rules.</summary>
-    private (int Sealers, int Quorum) PickSize() => Pick(Sizes[(Has(Faults.Restores) ? 1 : 0)..(_setting.IsSmall ? 6 : ^0)]);
-
-    private Hash256[] NewKeys(int count) => [.. Enumerable.Range(0, count).Select(_ => _network.NewHash())];
-
     private void BeginFaults()
     {
         _network.Relays = Nodes.Count <= 5 && Random.Next(3) == 0;
         _network.Pauses = _setting.Without != RuleOfFinality.GrowingPause && Random.Next(4) == 0;
         DisturbLinks();
         foreach (var node in Nodes) Bloom(node);
-        if (Has(Faults.Liars)) ChooseLiars();
         if (Has(Faults.Restores)) RestoreSealers();
         if (Has(Faults.Crashes))
         {
@@ -143,7 +107,7 @@ internal sealed class FaultSchedule
             double[] losses = [Pick([0, 0, 0.3]), Pick([0, 0.3, 0.6]), Pick([0, 0.3, 0.9])];
             var late = Pick([0, 0.1, 0.5]);
             _network.Delay = (from, to, kind) =>
-                (sides[from] != sides[to] && !from.IsLiar && !to.IsLiar) || Random.NextDouble() < losses[(int?)kind ?? 0]
+                sides[from] != sides[to] || Random.NextDouble() < losses[(int?)kind ?? 0]
                     ? null
                     : GetDelay(kind) + (Random.NextDouble() < late ? _network.Between(0, 6) : TimeSpan.Zero);
         }
@@ -151,16 +115,6 @@ internal sealed class FaultSchedule
 
     private TimeSpan GetDelay(VoteKind? kind) =>
         kind is not null && Has(Faults.SlowVotes) ? _network.Between(8, 10) : _network.Between(0.005, 0.1);
-
-    private void ChooseLiars()
-    {
-        foreach (var node in Nodes.Where(node => Lists.Any(list => list.Contains(node.Key))))
-        {
-            node.IsLiar = true;
-            node.IsLiar = Lists.All(list => Nodes.Count(one => one.IsLiar && list.Contains(one.Key)) <= list.MayLie);
-            if (node.IsLiar) node.AllFiles = _files;
-        }
-    }
 
     /// <summary>Restores one sealer after the other, but no more at a time than the others can do without.</summary>
     private void RestoreSealers()
@@ -176,11 +130,7 @@ internal sealed class FaultSchedule
         {
             var node = Pick(Nodes);
             var waiting = Nodes.Where(one => one == node || one.Store.State.Wait is not null).ToList();
-            if (Lists.Any(list => waiting.Count(one => list.Contains(one.Key)) > Math.Max(1, list.MayFail))) return;
-
-            // If only liars remember a final block, no rule can bring it back (spec/finality 4).
-            var honest = Nodes.FindAll(one => one != node && !one.IsLiar);
-            if (Lists.Any(list => list.Contains(node.Key) && !honest.Exists(one => list.Contains(one.Key)))) return;
+            if (!_files.Tolerate(waiting.Select(one => one.Key), list => Math.Max(1, list.MayFail))) return;
 
             // An emptied sealer learns from a block that its key was in use.
             var isKnown = _network.Walk(_network.Final.Hash).Any(
@@ -190,21 +140,18 @@ internal sealed class FaultSchedule
         });
     }
 
-    /// <summary>Ends the faults. As many sealers as may fail stay down, the liars first.</summary>
+    /// <summary>Ends the faults. As many sealers as may fail stay down.</summary>
     private void Heal()
     {
         (_isHealed, _network.CrashRate, _network.Pauses) = (true, 0, _setting.Without != RuleOfFinality.GrowingPause);
         _network.Delay = (from, _, kind) => _gone.Contains(from) ? null : GetDelay(kind);
-        foreach (var node in Nodes[..^1].OrderByDescending(node => node.IsLiar))
+        foreach (var node in Nodes[..^1])
         {
-            var mayFail = !Has(Faults.Restores)
-                && Lists.All(list => _gone.Append(node).Count(one => list.Contains(one.Key)) <= list.MayFail);
-            if (mayFail || (Has(Faults.LostSealers) && _gone.Count <= Lists.First().MayFail)) _gone.Add(node);
+            if (!Has(Faults.Restores) && _files.Tolerate(_gone.Append(node).Select(one => one.Key), list => list.MayFail)) _gone.Add(node);
         }
 
         foreach (var node in Nodes)
         {
-            node.IsLiar = false;
             node.Redefine(_files[^1]);
             if (_gone.Contains(node)) node.Stop();
             else if (!node.IsUp) node.Start();
@@ -214,7 +161,7 @@ internal sealed class FaultSchedule
     /// <summary>
     /// Returns how many blocks are sealed until a new one is final at all nodes that run; null if that does not happen in time.
     /// </summary>
-    private int? Recover(TimeSpan longest)
+    private int? Recover()
     {
         var (start, blocks) = (_network.Time.Elapsed, _network.SealedAt.Count);
         var behind = Nodes.Except(_gone).ToHashSet();
@@ -223,29 +170,8 @@ internal sealed class FaultSchedule
             if (_network.SealedAt.GetValueOrDefault(block.Hash) > start) behind.Remove(node);
         };
         _network.Time.RunUntil(
-            () => behind.Count == 0 || _network.Fault is not null || _network.SealedAt.Count > blocks + MostBlocks, start + longest);
+            () => behind.Count == 0 || _network.Fault is not null || _network.SealedAt.Count > blocks + MostBlocks,
+            start + LongestRecovery);
         return behind.Count == 0 ? _network.SealedAt.Count - blocks : null;
-    }
-
-    private bool AsksForParent(VotingNode node) => !_gone.Contains(node) && (node.HasRefused || node.Store.State.Misfit is not null);
-
-    /// <summary>
-    /// Does what the operators do: restarts the votes after the highest final block that they find, with the nodes that run.
-    /// </summary>
-    private void WriteParent()
-    {
-        var running = Nodes.Except(_gone).ToList();
-        var parent = running.Select(node => node.Store.State.Final).MaxBy(final => final.Height);
-        var restart = new SealerChange(parent.Height + 1, [.. running.Select(node => node.Key)])
-        {
-            Quorum = NetworkDefinition.SmallestQuorum(running.Count),
-            Parent = parent.Hash,
-        };
-
-        // The earlier entries must allow the blocks up to the parent, under whichever files they were sealed.
-        var history = _network.Walk(parent.Hash).Reverse()
-            .Select(block => new SealerChange(block.Id.Height, [block.Sealer]) { Quorum = 1 });
-        var file = _files[0] with { Changes = [.. history, restart] };
-        foreach (var node in running) _network.Time.Schedule(_network.Between(0, 10), () => node.Redefine(file));
     }
 }

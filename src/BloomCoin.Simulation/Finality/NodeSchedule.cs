@@ -1,0 +1,166 @@
+using BloomCoin.Chain;
+using BloomCoin.Chain.Finality;
+using BloomCoin.Keys;
+using BloomCoin.Ledger.Sealing;
+using BloomCoin.Peering;
+using BloomCoin.Simulation.Finality.Nodes;
+using static System.FormattableString;
+
+namespace BloomCoin.Simulation.Finality;
+
+/// <summary>
+/// One random schedule with the node's own code. The sealers and a reader get payments and suffer faults for a while. Then every accepted
+/// payment must be decided, and the network must be healthy again.
+/// </summary>
+internal sealed class NodeSchedule : IDisposable
+{
+    /// <summary>The time after the faults in which every accepted payment must be final or lost, and every wait be over.</summary>
+    public static readonly TimeSpan LongestRecovery = TimeSpan.FromMinutes(2);
+
+    private static readonly TimeSpan Troubled = TimeSpan.FromSeconds(30), Look = TimeSpan.FromSeconds(0.5);
+
+    private readonly FinalitySetting _setting;
+    private readonly int _seed;
+    private readonly World _world;
+    private readonly List<PrivateKey> _keys = [];
+    private readonly SealerFiles _files;
+    private readonly List<Machine> _nodes;
+    private readonly Judge _judge;
+    private readonly Payers _payers;
+    private readonly Troubles _troubles;
+
+    public NodeSchedule(FinalitySetting setting, int seed, bool tellsStory)
+    {
+        (_setting, _seed, _world) = (setting, seed, new World(seed, tellsStory));
+        var payer = NewKey();
+        _files = new SealerFiles(setting, _world.Random, () => NewKey().Address, file => file with
+        {
+            GenesisTime = (uint)World.Start.ToUnixTimeSeconds() - 60,
+            IdleTime = setting.Has(Faults.Changes) ? null : 300,   // a change comes at a height
+            Reward = 0,
+            Allocations = [.. Enumerable.Repeat(new TransactionOutput(Payers.Coin, payer.Address), Payers.Coins)],
+        });
+        NewKey();   // the last node only reads
+        var first = _files[setting.Has(Faults.Changes) && !setting.Has(Faults.LateFiles) ? 1 : 0];
+        var links = new Links(_keys.Count - 1);
+        _nodes = [.. _keys.Skip(1).Select((key, number) => new Machine(_world, links, number, key, first))];
+        _judge = new Judge(_world, checksReceipts: !setting.Has(Faults.LateFiles));
+        _nodes.ForEach(_judge.Watch);
+        links.OnVote = (gateway, vote) =>
+        {
+            _world.Story?.Tell(gateway.Silo.Process.Name, $"votes: {vote.Ballot.Kind} {vote.Ballot.Height}, {vote.Ballot.Block}");
+            _judge.CheckVote(_nodes[gateway.Node], vote);
+        };
+        _payers = new Payers(_world, payer, first.CreateGenesisTransaction()!);
+        _troubles = new Troubles(setting, _world, links, _files, _nodes);
+    }
+
+    public string? Story => _world.Story?.ToString();
+
+    private List<Machine> Left => _nodes.FindAll(node => !node.IsGone);
+
+    public FinalityResult Run()
+    {
+        foreach (var term in _files.SelectMany(file => SealerSchedule.Of(file).Terms).DistinctBy(one => (one.From, one.List.Hash)))
+            _world.Story?.Tell("", $"FROM HEIGHT {term.From}, {term.List.Quorum} of {string.Join(" ", term.List.Sealers)} must vote");
+        _troubles.Begin();
+        _troubles.Often(0.1, _world.Pick([2, 5]), () => _payers.Pay(_world.Pick(_nodes)));
+        Await(() => "the faults last", Troubled);
+        _troubles.End();
+        _payers.Pay(_world.Pick(Left));   // no later payment helps this one
+
+        var (healed, blocks) = (_world.Time.Elapsed, _judge.Blocks);
+        var needsParent = _setting.Has(Faults.LostSealers | Faults.LateFiles) && AwaitOperators();
+        var stuck = Await(FindOpen, LongestRecovery);
+        var (recovery, seconds) = (_judge.Blocks - blocks, (_world.Time.Elapsed - healed).TotalSeconds);
+        stuck ??= CheckHealth();
+        if (stuck is not null) _world.Story?.Tell("FAILED", stuck);
+        return new FinalityResult(_seed, _world.Fault, _judge.Blocks, stuck is null ? recovery : null, needsParent)
+        {
+            Stuck = stuck,
+            Payments = _payers.Accepted,
+            Seconds = seconds,
+        };
+    }
+
+    public void Dispose() => _keys.ForEach(key => key.Dispose());
+
+    private PrivateKey NewKey()
+    {
+        Span<byte> seed = stackalloc byte[PrivateKey.SeedLength];
+        _world.Random.NextBytes(seed);
+        _keys.Add(PrivateKey.FromSeed(seed));
+        return _keys[^1];
+    }
+
+    /// <summary>Runs until nothing is open, and returns what still is when the time is over. A failed check ends the wait.</summary>
+    private string? Await(Func<string?> findOpen, TimeSpan longest)
+    {
+        for (var end = _world.Time.Elapsed + longest; ;)
+        {
+            _world.Time.RunUntil(() => _world.Fault is not null, _world.Time.Elapsed + Look);
+            if (_setting.Faults == Faults.None && FindComplaint() is { } complaint) _world.Fail(complaint);
+            if (_world.Fault is not null || findOpen() is not { } open) return null;
+            if (_world.Time.Elapsed >= end) return Invariant($"after {longest.TotalSeconds} s, {open}");
+        }
+    }
+
+    private string? FindOpen() => _payers.FindOpen(Left) ?? Left.Select(node =>
+        node.Running?.Silo is not { Process.IsPaused: false } silo ? $"{node.Name} does not run"
+        : silo.Writer.End.IsSealingHeld && _files[^1].MaySeal(node.Key.Address) ? $"{node.Name} may not seal"
+        : null).FirstOrDefault(open => open is not null);
+
+    /// <summary>
+    /// Two new payments must become final at all nodes, the second one before status would say that the chain stalls. Then no condition may
+    /// be left.
+    /// </summary>
+    private string? CheckHealth()
+    {
+        foreach (var longest in (TimeSpan[])[LongestRecovery, PaceWatch.LongestWait(_files[0])])
+        {
+            var payment = _payers.PayNew(_world.Pick(Left));
+            var bound = _setting.Has(Faults.SlowVotes) ? LongestRecovery : longest;
+            if (Await(FindLate, bound) is { } late) return late;
+
+            string? FindLate() =>
+                Left.Find(node => !Payers.IsFinal(payment, node)) is { } node ? $"{payment.Id} is not final at {node.Name}" : null;
+        }
+
+        return _setting.Has(Faults.SlowVotes) ? null : Await(FindComplaint, PaceWatch.LongestWait(_files[0]));
+    }
+
+    /// <summary>Returns a condition that a node reports although it is not true.</summary>
+    private string? FindComplaint() => (
+        from node in Left
+        from complaint in node.Running?.Silo.Complaints ?? []
+        where complaint.Kind switch
+        {
+            ConditionKind.SealerNotVoting => _setting.Faults == Faults.None,   // it lasts until the sealer's next turn
+            ConditionKind.SealerKeyTwice => !_nodes.Exists(one => one.IsLiar || one.Database.Setbacks > 0),
+            _ => true,
+        }
+        select $"{node.Name} reports {complaint.Kind}").FirstOrDefault();
+
+    /// <summary>Restarts the votes after the highest final block, with all nodes, as operators do when status asks for it.</summary>
+    private bool AwaitOperators()
+    {
+        Await(() => "they watch", TimeSpan.FromSeconds(30));
+        var asks = Left.Exists(node =>
+            node.HasRefused || node.Running?.Silo.Complaints.Any(one => one.Kind == ConditionKind.ParentNeeded) == true);
+        if (!asks && !_setting.Has(Faults.LostSealers)) return false;
+        var parent = Left.Select(node => node.Database.State).Select(state => state.Best[state.FinalHeight]).MaxBy(final => final.Height)!;
+        var restart = new SealerChange(parent.Height + 1, [.. Left.Select(node => node.Key.Address)])
+        {
+            Quorum = NetworkDefinition.SmallestQuorum(Left.Count),
+            Parent = parent.Hash,
+        };
+        _world.Story?.Tell("", $"THE OPERATORS name block {parent.Height}, {parent.Hash}, as parent");
+
+        // The earlier entries must allow the blocks up to the parent, under whichever files they were sealed.
+        var history = parent.Chain.Skip(1).Select(block => new SealerChange(block.Height, [block.Stored.Block.Sealer]) { Quorum = 1 });
+        _files.Add(_files[0] with { Changes = [.. history, restart] });
+        foreach (var node in Left) _world.Time.Schedule(_world.Between(0, 10), () => node.Redefine(_files[^1]));
+        Await(() => "the file is on its way", TimeSpan.FromSeconds(10));
+        return true;
+    }
+}

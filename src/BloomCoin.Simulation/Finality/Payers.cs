@@ -1,0 +1,89 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Keys;
+using BloomCoin.Simulation.Finality.Nodes;
+using BloomCoin.Simulation.Finality.Stores;
+
+namespace BloomCoin.Simulation.Finality;
+
+/// <summary>Submits payments, each of them once, and remembers those that a node has accepted.</summary>
+/// <param name="world">The schedule.</param>
+/// <param name="key">Owns all coins.</param>
+/// <param name="genesis">The transaction that creates them.</param>
+internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
+{
+    /// <summary>The number of coins, more than a schedule spends, and the amount of each.</summary>
+    public const int Coins = 40, Coin = 1_000_000;
+
+    private readonly List<Transaction> _payments = [];
+    private readonly List<(Transaction Payment, Machine Node, int Setbacks)> _accepted = [];
+    private int _spent;
+
+    /// <summary>The number of payments that nodes have accepted.</summary>
+    public int Accepted => _accepted.Count;
+
+    /// <summary>Pays with a new coin, with the change of a recent payment, with both, or as the rival of a recent payment.</summary>
+    public void Pay(Machine node)
+    {
+        var recent = _accepted.Count == 0 ? null : _accepted[^world.Random.Next(1, Math.Min(3, _accepted.Count) + 1)].Payment;
+        Submit(node, (recent is null ? 0 : world.Random.Next(_spent < Coins - 10 ? 0 : 3, 8)) switch
+        {
+            0 or 1 => Create(NextCoin()),
+            2 => Create(new OutPoint(recent!.Id, 0), NextCoin()),
+            3 => Create(world.Pick(recent!.Inputs).Spends),
+            _ => Create(new OutPoint(recent!.Id, 0)),
+        });
+    }
+
+    /// <summary>Pays with a new coin.</summary>
+    public Transaction PayNew(Machine node) => Submit(node, Create(NextCoin()));
+
+    /// <summary>
+    /// Describes an accepted payment that is neither final nor lost at one of the nodes; null if there is none. A node that is gone, or
+    /// whose database has gone back since, is not held to its word.
+    /// </summary>
+    public string? FindOpen(IReadOnlyList<Machine> nodes) => (
+        from one in _accepted
+        where !one.Node.IsGone && one.Node.Database.Setbacks == one.Setbacks
+        from node in nodes
+        where !IsFinal(one.Payment, node) && !HasLost(one.Payment, FinalOf(node))
+        select $"{one.Payment.Id}, which {one.Node.Name} has accepted, is neither final nor lost at {node.Name}").FirstOrDefault();
+
+    public static bool IsFinal(Transaction payment, Machine node) => Contains(FinalOf(node), payment);
+
+    private static LinkedBlock? FinalOf(Machine node) => node.Database.State.Best.ElementAtOrDefault(node.Database.State.FinalHeight);
+
+    private static bool Contains(LinkedBlock? chain, Transaction payment) => chain?.Coins.ContainsKey(new OutPoint(payment.Id, 0)) == true;
+
+    /// <summary>Returns whether another final payment spends a coin that this one or one of its ancestors needs.</summary>
+    private bool HasLost(Transaction payment, LinkedBlock? final) => final is not null && !Contains(final, payment) && payment.Inputs.Any(
+        input => final.Coins.TryGetValue(input.Spends, out var coin)
+            ? coin.SpentHeight is not null
+            : HasLost(_payments.Find(parent => parent.Id == input.Spends.TxId)!, final));
+
+    private OutPoint NextCoin() => new(genesis.Id, (uint)_spent++);
+
+    /// <summary>Creates a payment with less than any earlier one has, so that it differs from them and can spend each of them.</summary>
+    private Transaction Create(params OutPoint[] coins)
+    {
+        var amount = (ulong)(Coin - (1_000 * (_payments.Count + 1)));
+        var inputs = Array.ConvertAll(coins, coin => new TransactionInput(coin, default));
+        _payments.Add(key.Sign(Transaction.Create(inputs, [new(amount, key.Address)])));
+        world.Story?.Name(_payments[^1].Id, $"P{_payments.Count}");
+        return _payments[^1];
+    }
+
+    private Transaction Submit(Machine node, Transaction payment)
+    {
+        var (silo, setbacks) = (node.Running?.Silo, node.Database.Setbacks);
+        silo?.Begin(async () =>
+        {
+            var verdict = (await silo.Pool.Submit(TransactionBatch.Of([payment.Bytes]), source: null)).Verdicts[0];
+            var coins = payment.Inputs.Select(input => input.Spends)
+                .Select(coin => coin.TxId == genesis.Id ? $"coin {coin.Index}" : $"{coin.TxId}");
+            world.Story?.Tell(silo.Process.Name, $"is given {payment.Id}, which spends {string.Join(" and ", coins)}: {verdict.Outcome}");
+            if (verdict.Outcome == SubmitOutcome.Accepted) _accepted.Add((payment, node, setbacks));
+        });
+        return payment;
+    }
+}

@@ -1,0 +1,51 @@
+using BloomCoin.Chain;
+using BloomCoin.Chain.Finality;
+
+namespace BloomCoin.Simulation.Finality;
+
+/// <summary>The definitions of a schedule, in the order in which the operators write them.</summary>
+internal sealed class SealerFiles : List<NetworkDefinition>
+{
+    private static readonly (int Sealers, int Quorum)[] Sizes =
+        [(1, 1), (2, 2), (3, 2), (3, 2), (3, 2), (4, 3), (5, 3), (5, 4), (7, 4), (7, 5)];
+
+    /// <param name="setting">Says whether the sealers change.</param>
+    /// <param name="random">Draws the sizes and heights.</param>
+    /// <param name="newKey">Returns another key.</param>
+    /// <param name="complete">Adds to the first definition what is not about its sealers.</param>
+    public SealerFiles(FinalitySetting setting, Random random, Func<Hash256> newKey, Func<NetworkDefinition, NetworkDefinition> complete)
+    {
+        var (size, quorum) = PickSize();
+        var first = complete(new NetworkDefinition("simulated", 0, 2, NewKeys(size), [], []) { Quorum = quorum });
+        if (setting.Has(Faults.Changes) && random.Next(6) == 0) first = first with { Quorum = null };   // the change switches votes on
+        Add(first);
+        if (!setting.Has(Faults.Changes)) return;
+
+        (size, quorum) = PickSize();
+        var kept = first.Sealers.Take(Pick([0, 1, random.Next(size + 1)])).ToList();
+        var change = new SealerChange(random.Next(2, 9), [.. kept, .. NewKeys(size - kept.Count)]) { Quorum = quorum };
+        if (first.Quorum is null && setting.Has(Faults.LateFiles))
+            change = change with { Sealers = first.Sealers, Quorum = first.Sealers.Count };
+        Add(first with { Changes = [change] });
+        if (setting.Has(Faults.MovedEntries) && first.Quorum is not null)
+            Add(first with { Changes = [change with { Height = change.Height + random.Next(1, 9) }] });
+
+        // A lone sealer that forgets undoes what nobody else has got from it, whatever the rules.
+        (int Sealers, int Quorum) PickSize() => Pick(Sizes[(setting.Has(Faults.Forgetting) ? 1 : 0)..(setting.IsSmall ? 6 : ^0)]);
+
+        T Pick<T>(IReadOnlyList<T> choices) => choices[random.Next(choices.Count)];
+
+        Hash256[] NewKeys(int count) => [.. Enumerable.Range(0, count).Select(_ => newKey())];
+    }
+
+    /// <summary>The lists of all definitions.</summary>
+    public IEnumerable<SealerList> Lists => this.SelectMany(file => SealerSchedule.Of(file).Terms).Select(term => term.List);
+
+    /// <summary>The keys of all sealers.</summary>
+    public IEnumerable<Hash256> Keys =>
+        this.SelectMany(file => file.Changes.SelectMany(change => change.Sealers).Concat(file.Sealers)).Distinct();
+
+    /// <summary>Returns whether no list has more of the keys than a limit.</summary>
+    public bool Tolerate(IEnumerable<Hash256> keys, Func<SealerList, int> limit) =>
+        Lists.All(list => keys.Count(list.Contains) <= limit(list));
+}

@@ -1,0 +1,229 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Chain.Finality;
+using BloomCoin.Chain.Rules;
+using BloomCoin.Ledger.Sealing;
+using BloomCoin.Phases.Kuramoto;
+using BloomCoin.Simulation.Finality.Nodes;
+using static System.FormattableString;
+
+namespace BloomCoin.Simulation.Finality;
+
+/// <summary>Inflicts the faults of a schedule at random times, but never more of them than the node promises to survive.</summary>
+internal sealed class Troubles(FinalitySetting setting, World world, Links links, SealerFiles files, List<Machine> nodes)
+{
+    private bool _isOver;
+
+    /// <summary>The time until which the links stay as they are.</summary>
+    private TimeSpan _steadyUntil;
+
+    public void Begin()
+    {
+        links.Delay = (_, _, kind) => GetDelay(kind);
+        if (setting.Has(Faults.Links)) DisturbLinks();
+        if (setting.Has(Faults.Liars)) ChooseLiars();
+        if (setting.Has(Faults.Restarts)) Restart();
+        if (setting.Has(Faults.Crashes)) Strike(4, node => node.Crash(world.Between(0, 6)));
+        if (setting.Has(Faults.Pauses)) Strike(6, node => node.Pause(world.Between(0, world.Pick([1, 10])), world.Chance(0.6)));
+        if (setting.Has(Faults.Stores)) DisturbStores();
+        if (setting.Has(Faults.Forgetting)) SetStoresBack();
+        if (setting.Has(Faults.Clocks)) SetClocks();
+        foreach (var node in nodes)
+        {
+            var arrival = TimeSpan.Zero;
+            foreach (var file in files.Skip(setting.Has(Faults.LateFiles) ? 1 : 2))
+                Later(arrival += world.Between(0, world.Pick([1, 10, 40])), () => node.Redefine(file));
+        }
+    }
+
+    /// <summary>Ends the faults. In every other schedule as many sealers as may fail stop for good, the liars first.</summary>
+    public void End()
+    {
+        world.Story?.Tell("", "THE FAULTS END");
+        (_isOver, links.Delay) = (true, (_, _, kind) => GetDelay(kind));
+        var (gone, isBare) = (new List<Hash256>(), !setting.Has(Faults.Forgetting) && setting.Faults != Faults.None && world.Chance(0.5));
+        foreach (var node in nodes[..^1].OrderBy(node => !node.IsLiar).ThenBy(_ => world.Random.Next()))
+        {
+            var mayFail = isBare && files.Tolerate(gone.Append(node.Key.Address), list => list.MayFail);
+            if (!mayFail && !(setting.Has(Faults.LostSealers) && gone.Count <= files.Lists.First().MayFail)) continue;
+            gone.Add(node.Key.Address);
+            node.Crash(TimeSpan.MaxValue);
+        }
+
+        foreach (var node in nodes)
+        {
+            (node.Database.FailureRate, node.Database.DownUntil, node.ClockError) = (0, TimeSpan.Zero, TimeSpan.Zero);
+            node.Redefine(files[^1]);
+        }
+    }
+
+    /// <summary>Does something at random intervals, as long as the faults last.</summary>
+    public void Often(double least, double most, Action action) => Later(world.Between(least, most), () =>
+    {
+        action();
+        Often(least, most, action);
+    });
+
+    private void Later(TimeSpan after, Action action) => world.Time.Schedule(after, () =>
+    {
+        if (!_isOver) action();
+    });
+
+    /// <summary>Lets a fault strike random nodes, each time at an await.</summary>
+    private void Strike(double longestInterval, Action<Machine> fault) => Often(0, longestInterval, () =>
+    {
+        var node = world.Pick(nodes);
+        node.Trap(() =>
+        {
+            if (!_isOver) fault(node);
+        });
+    });
+
+    private TimeSpan GetDelay(VoteKind? kind) =>
+        kind is not null && setting.Has(Faults.SlowVotes) ? world.Between(4, 5) : world.Between(0.005, 0.1);
+
+    /// <summary>Draws new links every few seconds: a partition, and how often each kind of message is late or lost.</summary>
+    private void DisturbLinks() => Often(0.2, world.Pick([3, 12]), () =>
+    {
+        var parts = world.Pick([1, 2, 2, 3]);
+        if (world.Time.Elapsed >= _steadyUntil) Divide(nodes.ConvertAll(_ => world.Random.Next(parts)), isClean: false);
+    });
+
+    private void Divide(List<int> sides, bool isClean)
+    {
+        double[] losses = isClean ? [0, 0, 0] : [world.Pick([0, 0, 0.1]), world.Pick([0, 0, 0.3]), world.Pick([0, 0.3, 0.9])];
+        var late = isClean ? 0 : world.Pick([0, 0.1, 0.5]);
+        var groups = nodes.GroupBy(node => sides[node.Number], node => node.Name).Select(names => string.Concat(names));
+        world.Story?.Tell("", Invariant(
+            $"LINKS {string.Join(" | ", groups)}; late {late:P0}; lost {losses[0]:P0}, prepares {losses[1]:P0}, commits {losses[2]:P0}"));
+        links.Delay = (from, to, kind) =>
+            (sides[from] != sides[to] && !nodes[from].IsLiar && !nodes[to].IsLiar) || world.Chance(losses[(int?)kind ?? 0])
+                ? null
+                : GetDelay(kind) + (world.Chance(late) ? world.Between(0, 6) : TimeSpan.Zero);
+    }
+
+    /// <summary>Restarts one node after the other. Each is down until the next one's turn.</summary>
+    private void Restart()
+    {
+        var (next, down) = (world.Random.Next(nodes.Count), world.Between(3, 12));
+        Often(down.TotalSeconds, down.TotalSeconds, () => nodes[next++ % nodes.Count].Crash(down - TimeSpan.FromSeconds(1)));
+    }
+
+    private void DisturbStores() => Often(0, 4, () =>
+    {
+        var (node, rate, down) = (world.Pick(nodes), world.Pick([0, 0.02, 0.2]), world.Pick([0, 0, 0.2, 3]));
+        (node.Database.FailureRate, node.Database.DownUntil) = (rate, world.Time.Elapsed + TimeSpan.FromSeconds(down));
+        node.Tell(Invariant($"ITS DATABASE is down for {down} s, and then fails in {rate:P0} of the calls"));
+    });
+
+    /// <summary>Lets clocks jump. Only one is ever ahead: a quorum with wrong clocks makes a block of their date final.</summary>
+    private void SetClocks()
+    {
+        var fast = world.Pick(nodes[..^1]);
+        Often(1, 10, () =>
+        {
+            var node = world.Chance(0.6) ? fast : world.Pick(nodes);
+            var seconds = world.Pick([20, 300, 3_600]) * (node == fast && world.Chance(0.7) ? 1 : -1);
+            node.ClockError = TimeSpan.FromSeconds(seconds);
+            node.Tell($"ITS CLOCK is wrong by {seconds} s");
+
+            // A sealer that starts with a wrong clock sees no jump. If it is a quorum by itself, nothing stops it.
+            if (files.Lists.All(list => list.Quorum > 1) && world.Chance(0.3)) node.Crash(TimeSpan.Zero);
+            Later(world.Between(0.5, 8), () =>
+            {
+                node.ClockError = TimeSpan.Zero;
+                node.Tell("ITS CLOCK is right");
+            });
+        });
+    }
+
+    /// <summary>Sets one database after the other back, but no more at a time than the other sealers can do without.</summary>
+    private void SetStoresBack()
+    {
+        var since = new Dictionary<Machine, int>();
+        foreach (var node in nodes.Where(_ => world.Chance(0.3))) node.ClockError = world.Between(10, 14);
+        Strike(1.5, node =>
+        {
+            var forgetful = nodes.Where(one => one == node || (since.TryGetValue(one, out var height) && !HasRecovered(one, height)));
+            var isAhead = nodes[..^1].Exists(one => one.Database.State.FinalHeight < node.Database.State.FinalHeight);
+            if (world.Chance(0.9) && !isAhead) return;
+            if (!files.Tolerate(forgetful.Select(one => one.Key.Address), list => Math.Max(1, list.MayFail))) return;
+
+            // If only liars remember a final block, no rule can bring it back (spec/finality 4).
+            var honest = nodes.FindAll(one => one != node && !one.IsLiar);
+            if (files.Lists.Any(list => list.Contains(node.Key.Address) && !honest.Exists(one => list.Contains(one.Key.Address)))) return;
+            since[node] = nodes.Max(one => one.Database.State.Tip?.Height ?? 0);
+            SetBack(node);
+        });
+
+        static bool HasRecovered(Machine node, int height) => node.Database.State.FinalHeight > height && node.Stored.Wait is null;
+    }
+
+    private void SetBack(Machine node)
+    {
+        var (database, fault) = (node.Database, world.Pick([.. Enum.GetValues<Faults>().Where(IsChosen)]));
+        var (lowest, most) = (nodes[..^1].Min(one => one.Database.State.FinalHeight), database.Writes - 1);   // the genesis block stays
+        var isWorst = lowest < database.State.FinalHeight && world.Chance(0.7);
+        if (most < 1) return;
+        var writes = isWorst ? database.CountWritesAbove(lowest)
+            : world.Random.Next(1, 1 + (fault == Faults.Failovers ? Math.Min(most, world.Pick([3, 20])) : most));
+        var (what, crashes) = fault switch
+        {
+            Faults.Failovers => ("FAILS OVER", world.Chance(0.5)),
+            Faults.Copies => ("IS AN OLD COPY", true),
+            _ => ("IS RESTORED", true),
+        };
+        node.Tell($"ITS DATABASE {what}, and lacks {writes} writes");
+        database.GoBack(writes, isMarked: fault == Faults.Restores);
+        if (!setting.KeepsPlace) database.Place++;
+        database.DownUntil = world.Time.Elapsed + world.Between(0, world.Pick([0.01, 3]));
+        if (crashes) node.Crash(world.Between(0, 3));
+        if (!isWorst) return;
+
+        // The worst case: the node has lost just what others lack too, and meets only these.
+        Divide(nodes.ConvertAll(one => one == node || one.Database.State.FinalHeight == lowest ? 0 : 1), isClean: true);
+        _steadyUntil = world.Time.Elapsed + world.Between(5, 15);
+
+        bool IsChosen(Faults one) => one is Faults.Restores or Faults.Failovers or Faults.Copies && setting.Has(one);
+    }
+
+    /// <summary>Liars vote for the tip of every node under every definition, and seal blocks on earlier tips too.</summary>
+    private void ChooseLiars()
+    {
+        foreach (var node in nodes[..^1])
+            node.IsLiar = files.Tolerate(nodes.Where(one => one.IsLiar || one == node).Select(one => one.Key.Address), list => list.MayLie);
+        var (liars, ends) = (nodes.FindAll(node => node.IsLiar), new List<ChainEnd>());
+        if (liars.Count == 0) return;
+        world.Story?.Tell("", $"LIARS {string.Concat(liars.Select(liar => liar.Name))}");
+        links.OnTip = gateway =>
+        {
+            var end = gateway.Silo.Writer.End;
+            if (_isOver || ends.Exists(known => known.Tip == end.Tip)) return;
+            ends.Add(end);
+            foreach (var liar in liars) Vote(liar, end.Tip);
+        };
+        Often(0, 3, () =>
+        {
+            if (ends.Count > 0) Seal(world.Pick(liars), world.Pick(ends[^Math.Min(3, ends.Count)..]));
+        });
+    }
+
+    private void Vote(Machine liar, ChainTip tip)
+    {
+        foreach (var list in files.Select(file => SealerList.At(file, tip.Height)?.Hash).OfType<Hash256>().Distinct())
+        {
+            foreach (var ballot in Enum.GetValues<VoteKind>().Select(kind => new Ballot(kind, tip.Height, tip.Hash, list)))
+                liar.Running?.Send(new VoteSet(ballot, liar.Key.Vote(ballot, liar.Parameters.GenesisHash)), source: null);
+        }
+    }
+
+    private void Seal(Machine liar, ChainEnd parent)
+    {
+        var (template, now) = (new BlockTemplate(parent, (SealedRules)liar.Parameters.Rules, liar.Key), world.Time.GetUtcNow());
+        var run = new MiningRun(template, KuramotoProfile.Standard, now, world.Random.Next(100));
+        if (template.Wait is null || !run.Advance(rounds: 5_000)) return;
+        var block = run.Seal(payments: null, now);
+        liar.Tell($"SEALS A RIVAL block {template.Height}, {block.Hash}");
+        liar.Running?.Send(block);
+    }
+}
