@@ -1,6 +1,5 @@
 using System.Runtime.Versioning;
 using BloomCoin.Node.Tests.Processes;
-using BloomCoin.Peering;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Finality;
@@ -67,17 +66,18 @@ public sealed class SealerConnectionTests
         await network.Pay(Earlier, Other);
         await Eventually.True("a later second has begun", () => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() > second);
         var settings = network.SettingsOf(Later);
-        network[Later] = await HostedNode.Start(
-            settings with { More = [.. settings.More, $"--Bloom:Mining:KeyFile={network.Files.KeyPath(Earlier)}"] });
+        settings = settings with { More = [.. settings.More, $"--Bloom:Mining:KeyFile={network.Files.KeyPath(Earlier)}"] };
+        network[Later] = await HostedNode.Start(settings);
         await network.AwaitReason(Later, "a node that had started earlier");
         await network.AwaitReason(Earlier, "Another node is connected with this node's key");
         await network.Pay(Earlier, Other);
 
         await network.Stop(Earlier);
+        await network.Stop(Later);
+        network[Later] = await HostedNode.Start(settings);
         var (payment, _) = network.Rivals();
         Assert.True(await network.Submit(Other, payment));
-        await Eventually.True("it misses the other node", () => !network.ConditionsOf(Later).Contains(ConditionKind.SealerKeyTwice));
-        Assert.Contains(ConditionKind.SealerWaits, network.ConditionsOf(Later));
+        await network.AwaitReason(Later, "a node that had started earlier");
         Assert.False(await network.IsFinal(Other, payment));
 
         Assert.Equal(0, (await Bloom.Run(network[Later], "resume", "--yes")).Code);
