@@ -157,9 +157,10 @@ public sealed class OldStoreTests
         await network.AwaitFinal([Forgetful, Witness], x);
 
         network.Divide([Forgetful, Down]);
+        var ports = network[Forgetful].Ports;   // at other ports it would wait a minute for the silo that a standby still lists
         await network.Stop(Forgetful);
         await goBack();
-        network[Forgetful] = await HostedNode.Start(network.SettingsOf(Forgetful, old));
+        network[Forgetful] = await HostedNode.Start(network.SettingsOf(Forgetful, old), ports);
         await network.Start(Down);
         await network.Seal(Down, y);
         await network.AwaitBlock(Forgetful, y);
