@@ -12,6 +12,8 @@ public sealed class ApiNamesTests
         Assert.Contains(typeof(Receipt), records);
         Assert.All(records, record => Assert.Equal(
             record.GetProperties().Select(property => JsonNamingPolicy.SnakeCaseLower.ConvertName(property.Name)),
-            JsonSerializerOptions.Default.GetTypeInfo(record).Properties.Select(property => property.Name)));
+            JsonSerializerOptions.Default.GetTypeInfo(record).Properties
+                .Where(property => !property.IsExtensionData)   // it has no name in the JSON
+                .Select(property => property.Name)));
     }
 }
