@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using Orleans.Concurrency;
 
 namespace BloomCoin.Abstractions;
@@ -90,6 +91,14 @@ public sealed record ChainEnd(
     /// <summary>The hash of the block at <see cref="FinalHeight"/>; null without one, and from a silo of version 0.3.0.</summary>
     [Id(9)]
     public Hash256? FinalBlock { get; init; }
+
+    /// <summary>The amendment that the next block must carry, with the approvals of a quorum; null if there is none.</summary>
+    [Id(10)]
+    public Proposal? Approved { get; init; }
+
+    /// <summary>Whether the chain has a stop block that is not final, so that the next block must be an attempt.</summary>
+    [Id(11)]
+    public bool IsStopped { get; init; }
 }
 
 /// <summary>Whether a sealed chain goes on as it should.</summary>

@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using Orleans.Concurrency;
 
@@ -54,6 +55,14 @@ public sealed record FinalityView(
     /// <summary>Whether this node's sealer waits for a new final block, so that the gateways ask the other sealers for one.</summary>
     [Id(3)]
     public bool NeedsBlock { get; init; }
+
+    /// <summary>Whether the node has seen a stop block, so that the gateways ask their peers for the next proof.</summary>
+    [Id(4)]
+    public bool NeedsProof { get; init; }
+
+    /// <summary>Changes whenever <see cref="AmendmentView.Open"/> does; 0 while there is no open proposal.</summary>
+    [Id(5)]
+    public int ProposalsVersion { get; init; }
 }
 
 /// <summary>Votes that gateways send to their peers (spec/finality 3).</summary>
@@ -63,4 +72,9 @@ public sealed record FinalityView(
 /// <param name="Source">The connection that delivered <paramref name="Votes"/>; null if none did.</param>
 [GenerateSerializer, Immutable, Alias("gateway.votes.v1")]
 public sealed record VoteNews(
-    [property: Id(0)] VoteScope Scope, [property: Id(1)] VoteSet[] Votes, [property: Id(2)] VoteSet? Final, [property: Id(3)] Guid? Source);
+    [property: Id(0)] VoteScope Scope, [property: Id(1)] VoteSet[] Votes, [property: Id(2)] VoteSet? Final, [property: Id(3)] Guid? Source)
+{
+    /// <summary>A proposal that has got a new approval, with all that the node knows; null if there is none.</summary>
+    [Id(4)]
+    public Proposal? Approved { get; init; }
+}

@@ -1,3 +1,4 @@
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Phases;
 
@@ -7,9 +8,11 @@ namespace BloomCoin.Chain;
 public sealed class ChainParameters
 {
     private readonly string _name;
+    private readonly Lock _lock = new();
+    private TaskCompletionSource _redefined = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private ChainParameters(string name, uint blockSeconds, Block genesis, IRuleSet rules) =>
-        (_name, BlockSeconds, Genesis, Rules) = (name, blockSeconds, genesis, rules);
+        (_name, BlockSeconds, Genesis, Rules, FileDefinition) = (name, blockSeconds, genesis, rules, (rules as SealedRules)?.Network);
 
     /// <summary>The network of the public implementation 0.1.0: a block every seven minutes. This node follows it but cannot mine on it.</summary>
     public static ChainParameters Mainnet { get; } = Unsealed("mainnet", genesisTimestamp: 1_700_000_000, blockSeconds: 420);
@@ -44,8 +47,17 @@ public sealed class ChainParameters
     /// <summary>The rules in which this network differs from others.</summary>
     public IRuleSet Rules { get; }
 
-    /// <summary>The definition of a sealed network; null for mainnet.</summary>
+    /// <summary>The definition of a sealed network, with the amendments that it has adopted; null for mainnet.</summary>
     public NetworkDefinition? Definition => (Rules as SealedRules)?.Network;
+
+    /// <summary>The definition as it was given, without amendments; null for mainnet.</summary>
+    public NetworkDefinition? FileDefinition { get; private set; }
+
+    /// <summary>All that <see cref="Adopt"/> has got, also those that a later file contradicts.</summary>
+    public IReadOnlyList<AmendmentProof> Proofs { get; private set; } = [];
+
+    /// <summary>Completes when <see cref="Definition"/> is replaced the next time. Read it before the definition.</summary>
+    public Task Redefined => Volatile.Read(ref _redefined).Task;
 
     /// <summary>The file from which the host has read the definition; null if it is built in.</summary>
     public string? File { get; set; }
@@ -56,7 +68,16 @@ public sealed class ChainParameters
     {
         if (Rules is not SealedRules rules || definition.ComputeIdentity() != rules.Network.ComputeIdentity())
             throw new ArgumentException($"it defines another network than {Name}", nameof(definition));
-        rules.Network = definition;
+        lock (_lock) Complete(definition, Proofs);
+    }
+
+    /// <summary>Completes the definition by amendments (spec/amendments 4). The caller has checked their proofs.</summary>
+    /// <exception cref="InvalidOperationException">The network has no definition.</exception>
+    public void Adopt(params IEnumerable<AmendmentProof> proofs)
+    {
+        using var locked = _lock.EnterScope();
+        var all = Proofs.UnionBy(proofs, proof => proof.Block).ToList();
+        if (all.Count > Proofs.Count) Complete(FileDefinition ?? throw new InvalidOperationException($"{Name} has no sealers"), all);
     }
 
     /// <summary>Returns the parameters of a sealed network.</summary>
@@ -72,6 +93,12 @@ public sealed class ChainParameters
     /// <summary>Returns the parameters of a network with the rules of version 0.1.0. Besides mainnet, only tests need one.</summary>
     public static ChainParameters Unsealed(string name, uint genesisTimestamp, uint blockSeconds) =>
         new(name, blockSeconds, Chain.Genesis.Create(genesisTimestamp, default), new MainnetRules(blockSeconds));
+
+    private void Complete(NetworkDefinition file, IReadOnlyList<AmendmentProof> proofs)
+    {
+        (FileDefinition, Proofs, ((SealedRules)Rules).Network) = (file, proofs, AmendmentRules.Complete(file, proofs));
+        Interlocked.Exchange(ref _redefined, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    }
 }
 
 /// <summary>Computes the first block of a network (spec/chain 6.2).</summary>

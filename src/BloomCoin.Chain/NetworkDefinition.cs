@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using BloomCoin.Chain.Amendments;
 
 namespace BloomCoin.Chain;
 
@@ -68,6 +69,12 @@ public sealed record NetworkDefinition(
 
     /// <summary>The least fee that mempools accept, in units a byte; null if the network sets none. A policy, not a rule.</summary>
     public ulong? FeeRate { get; init; }
+
+    /// <summary>The proofs of the amendments that have completed this definition, oldest first. A file has their entries, but not them.</summary>
+    public IReadOnlyList<AmendmentProof> Amendments { get; init; } = [];
+
+    /// <summary>Whether blocks get votes, now or from a later height on.</summary>
+    public bool HasVotes => QuorumAt(int.MaxValue) is not null;
 
     /// <summary>
     /// Identifies the network in its genesis block. It depends on the first sealers and the first reward only, so the network stays the same when they change.
@@ -176,4 +183,7 @@ public sealed record SealerChange(int Height, IReadOnlyList<Hash256> Sealers)
     /// The hash of the block before that height, which the operators declare final; null if the sealers hand over by their votes.
     /// </summary>
     public Hash256? Parent { get; init; }
+
+    /// <summary>The amendment that has added this entry; null if the file has it.</summary>
+    internal AmendmentProof? Proof { get; init; }
 }

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Security.Cryptography;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using NSec.Cryptography;
 
@@ -60,6 +61,9 @@ public sealed class PrivateKey : IDisposable
     /// <param name="genesisHash">The genesis hash of the network.</param>
     public Vote Vote(Ballot ballot, Hash256 genesisHash) =>
         new(Address, SignatureAlgorithm.Ed25519.Sign(_key, ballot.GetSignedBytes(genesisHash)));
+
+    /// <summary>Returns this key's approval of an amendment (spec/amendments 1). It cannot be withdrawn.</summary>
+    public Vote Approve(Amendment amendment) => new(Address, SignatureAlgorithm.Ed25519.Sign(_key, amendment.GetSignedBytes()));
 
     /// <summary>Returns a text with the address. It does not contain the seed.</summary>
     public override string ToString() => $"the key of {Address}";

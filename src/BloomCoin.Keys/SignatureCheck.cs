@@ -77,7 +77,8 @@ public static class SignatureCheck
         return votes.Votes.All(vote => Verifies(vote.Key, signed, vote.Signature.Span));
     }
 
-    private static bool Verifies(Hash256 address, ReadOnlySpan<byte> signed, ReadOnlySpan<byte> signature)
+    /// <summary>Returns whether a signature of some bytes is valid. It is invalid if the address is not a valid public key.</summary>
+    public static bool Verifies(Hash256 address, ReadOnlySpan<byte> signed, ReadOnlySpan<byte> signature)
     {
         Span<byte> bytes = stackalloc byte[Hash256.Length];
         address.CopyTo(bytes);
