@@ -69,7 +69,7 @@ public static class GrainsServices
             .AddSingleton<LocalChain>()
             .AddTransient<WriterFence>()
             .AddTransient<ChainWatch>()
-            .AddTransient<VoteHost>()
+            .AddTransient<VotePublisher>()
             .AddSingleton<FinalityMetrics>()
             .AddSingleton<ClusterMetrics>()
             .AddSingleton<ChainMetrics>()

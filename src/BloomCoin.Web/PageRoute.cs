@@ -70,7 +70,7 @@ internal static class PageFile
     {
         var folders = context.Request.Path.Value.AsSpan().Count('/') - 1;
         var network = context.RequestServices.GetRequiredService<ChainParameters>();
-        var hasVotes = network.Definition?.QuorumAt(int.MaxValue) is null ? "false" : "true";
+        var hasVotes = network.Definition?.HasVotes != true ? "false" : "true";
         var attributes =
             $"data-network=\"{WebUtility.HtmlEncode(network.Name)}\" data-symbol=\"{network.Symbol}\" data-votes=\"{hasVotes}\"";
         return Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(page)

@@ -145,7 +145,7 @@ internal sealed class PeerSession : IFrameSink
     public bool IsSettled => _answers is null or { IsIdle: true } && Connection.Unsent == 0 && Array.TrueForAll(_messages.Features, feature => feature.IsSettled(this));
 
     private bool IsBetweenSealers => Trust.Role == KeyRole.Sealer && Context.Membership.Keys.RoleOf(_shown?.Key) == KeyRole.Sealer
-        && Context.Network.Definition?.QuorumAt(int.MaxValue) is not null;
+        && Context.Network.Definition?.HasVotes == true;
 
     private bool OffersTls => Peer?.Services.HasFlag(NodeServices.Tls) == true;
 

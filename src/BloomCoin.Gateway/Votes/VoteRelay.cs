@@ -46,7 +46,7 @@ internal sealed class VoteRelay : IPeerFeature
 
     public PeerState<PeerVotes> Peers { get; } = new(peer => new PeerVotes(peer));
 
-    private bool HasVotes => _context.Network.Definition?.QuorumAt(int.MaxValue) is not null;
+    private bool HasVotes => _context.Network.Definition?.HasVotes == true;
 
     public void Register(MessageTable messages)
     {

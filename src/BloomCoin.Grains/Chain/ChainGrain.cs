@@ -22,11 +22,7 @@ namespace BloomCoin.Grains.Chain;
 /// Reentrant, because <see cref="ChainWriter"/> serialises the calls itself: others proceed while it verifies the signatures of one.
 /// </remarks>
 [OnCompute, KeepAlive, Reentrant]
-internal sealed class ChainGrain(
-    IChainStore store, ICoinStore coins, IVoteStore voteStore, ChainParameters parameters, ChainNews news, VoteHost voteHost,
-    ChainMetrics metrics, ChainWatch watch, VerifiedTransactions verified, LocalChain local,
-    [FromKeyedServices(GrainStorage.Name)] IGrainStorage storage, TimeProvider time, ILogger<ChainGrain> log, MinerSettings? miner = null)
-    : Grain, IChainGrain, IFinalityGrain, IChainFeed, IChainView, IDisposable
+internal sealed class ChainGrain : Grain, IChainGrain, IFinalityGrain, IChainFeed, IChainView, IDisposable
 {
     /// <summary>The interval at which the writer's tip is compared with the store's.</summary>
     private static readonly TimeSpan CheckPeriod = TimeSpan.FromSeconds(10);
@@ -34,23 +30,51 @@ internal sealed class ChainGrain(
     /// <summary>The same after a failed write, until a check succeeds.</summary>
     private static readonly TimeSpan RecheckPeriod = TimeSpan.FromSeconds(1);
 
-    private readonly ChainWriter _writer = new(store, coins, parameters, metrics, watch.Keys, time, log, change =>
-    {
-        watch.Take(change);
-        return news.Publish(change);
-    })
-    {
-        Verified = verified,
-        Votes = parameters.Definition is null || parameters == ChainParameters.Devnet
-            ? null
-            : new ChainVotes(voteStore, parameters, miner?.Key, voteHost, time),
-    };
+    private readonly IChainStore _store;
+    private readonly ICoinStore _coins;
+    private readonly ChainParameters _parameters;
+    private readonly ChainWatch _watch;
+    private readonly LocalChain _local;
+    private readonly TimeProvider _time;
+    private readonly ILogger _log;
+    private readonly ChainWriter _writer;
+
+    /// <summary>Null on mainnet and on the devnet, which can never have votes.</summary>
+    private readonly Voting? _voting;
 
     /// <summary>Runs after a failed write, until a check succeeds.</summary>
     private IGrainTimer? _recheck;
 
     private IGrainTimer? _tick;
-    private IDisposable? _shown, _shared, _voting;
+    private IDisposable?[] _shown = [];
+
+    public ChainGrain(
+        IChainStore store, ICoinStore coins, IVoteStore voteStore, ChainParameters parameters, ChainNews news, VotePublisher voteNews,
+        ChainMetrics metrics, ChainWatch watch, VerifiedTransactions verified, LocalChain local, TimeProvider time, ILogger<ChainGrain> log,
+        MinerSettings? miner = null)
+    {
+        (_store, _coins, _parameters, _watch, _local, _time, _log) = (store, coins, parameters, watch, local, time, log);
+        var mayVote = parameters.Definition is not null && parameters != ChainParameters.Devnet;
+        var votes = mayVote ? new ChainVotes(store, voteStore, parameters, miner?.Key, time) : null;
+        _writer = new ChainWriter(store, coins, parameters, metrics, watch.Keys, time, log, PublishTip, votes)
+        {
+            Verified = verified,
+            PublishFinality = PublishFinality,
+        };
+        _voting = votes is null ? null : new Voting(_writer, votes, store, voteStore, parameters, time);
+
+        Task PublishTip(TipChange change)
+        {
+            watch.Take(change);
+            return news.Publish(change);
+        }
+
+        void PublishFinality(FinalityNews finality)
+        {
+            if (finality.Change is { } change) watch.Take(change);
+            voteNews.Publish(finality);
+        }
+    }
 
     public void Dispose() => _writer.Dispose();
 
@@ -58,18 +82,16 @@ internal sealed class ChainGrain(
 
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
-        _shown?.Dispose();
-        _shared?.Dispose();
-        _voting?.Dispose();
-        if (reason.ReasonCode != DeactivationReasonCode.ShuttingDown) watch.End();
+        foreach (var shown in _shown) shown?.Dispose();
+        if (reason.ReasonCode != DeactivationReasonCode.ShuttingDown) _watch.End();
         return Task.CompletedTask;
     }
 
     public Task<ChainTip> GetTip() => Task.FromResult(_writer.Tip);
 
-    public Task<ChainEnd> GetEnd() => Task.FromResult(_writer.End with { Pace = watch.Pace });
+    public Task<ChainEnd> GetEnd() => Task.FromResult(_writer.End with { Pace = _watch.Pace });
 
-    public Task<ChainIdentity> GetIdentity() => Task.FromResult(new ChainIdentity(parameters.Name, parameters.GenesisHash));
+    public Task<ChainIdentity> GetIdentity() => Task.FromResult(new ChainIdentity(_parameters.Name, _parameters.GenesisHash));
 
     public Task<AppendReport> Append(BlockBatch blocks) => RecheckOnFailure(_writer.Append(blocks));
 
@@ -79,68 +101,75 @@ internal sealed class ChainGrain(
 
     public async Task<Ancestry?> GetAncestors(Hash256 block, int count)
     {
-        if (await store.FindHeader(block) is not { } header) return null;
-        var headers = await store.ReadAncestors(block, Math.Clamp(count, 1, IChainSegmentGrain.Heights));
+        if (await _store.FindHeader(block) is not { } header) return null;
+        var headers = await _store.ReadAncestors(block, Math.Clamp(count, 1, IChainSegmentGrain.Heights));
         return new Ancestry(new HeaderRange(header.Height + 1 - (headers.Length / BlockHeader.Length), headers), header.Work);
     }
 
-    public Task<bool> AddVotes(VoteSet votes, Guid? source) => RecheckOnFailure(_writer.AddVotes(votes, source));
+    public async Task<bool> AddVotes(VoteSet votes, Guid? source) =>
+        _voting is not null && await RecheckOnFailure(_voting.AddVotes(votes, source));
 
-    public Task<FinalityView> GetView() => Task.FromResult(
-        _writer.Votes?.GetView(_writer.Tip)
-            ?? new FinalityView(new VoteScope(0, parameters.GenesisHash, null, _writer.Tip.Height), [], true));
+    public Task<FinalityView> GetView() =>
+        Task.FromResult(_voting?.GetView() ?? new FinalityView(new VoteScope(0, _parameters.GenesisHash, null, _writer.Tip.Height), [], true));
 
-    public Task<bool> IsFinal(int height, Hash256 block) => _writer.IsFinal(height, block);
+    public async Task<bool> IsFinal(int height, Hash256 block) => _voting is not null && await _voting.IsFinal(height, block);
 
-    public Task<int?> FindMissing(int from) => _writer.Votes?.FindMissing(from, _writer.Tip) ?? Task.FromResult<int?>(null);
+    public Task<int?> FindMissing(int from) => _voting?.FindMissing(from) ?? Task.FromResult<int?>(null);
 
     public async Task<bool> Resume()
     {
-        var wasWaiting = await RecheckOnFailure(_writer.Resume());
-        if (wasWaiting) log.SealerResumed();
+        var wasWaiting = _voting is not null && await RecheckOnFailure(_voting.Resume());
+        if (wasWaiting) _log.SealerResumed();
         return wasWaiting;
     }
 
-    public Task Ignore(Hash256 descendant, Hash256 refused) => _writer.Ignore(descendant, refused);
+    public Task Ignore(Hash256 descendant, Hash256 refused) => _voting?.Ignore(descendant, refused) ?? Task.CompletedTask;
 
-    async Task<ChainSummary> IChainView.GetState() => ChainSummary.Of(parameters.Name, await GetEnd(), _writer.Orphans);
+    async Task<ChainSummary> IChainView.GetState() => ChainSummary.Of(_parameters.Name, await GetEnd(), _writer.Orphans);
 
     private async Task Load(CancellationToken cancellationToken)
     {
-        await GenesisBlock.Plant(store, parameters, cancellationToken);
+        await GenesisBlock.Plant(_store, _parameters, cancellationToken);
         await _writer.Load();
         this.RegisterGrainTimer(CheckTip, new GrainTimerCreationOptions(CheckPeriod, CheckPeriod));
         this.RegisterGrainTimer(ExtendHistory, new GrainTimerCreationOptions(TimeSpan.Zero, CheckPeriod));
+        var storage = ServiceProvider.GetRequiredKeyedService<IGrainStorage>(GrainStorage.Name);
         var incidents = new StateStorageBridge<ChainIncidents>(ChainIncidents.Name, GrainContext, storage);
         this.RegisterGrainTimer(
-            () => watch.Look(_writer, () => GrainFactory.GetGrain<ISyncGrain>(0).GetStatus(), HasPayments, incidents), new GrainTimerCreationOptions(TimeSpan.Zero, ChainWatch.Period));
-        (_shown, _shared) = (metrics.Show(_writer, () => watch.Pace), local.Writer.Show(() => _writer));
-        if (_writer.Votes is null) return;
-        _voting = voteHost.Attach(_writer, watch);
-        _tick = this.RegisterGrainTimer(Tick, new GrainTimerCreationOptions(TimeSpan.Zero, Timeout.InfiniteTimeSpan));
+            () => _watch.Look(_writer, _voting?.Votes, () => GrainFactory.GetGrain<ISyncGrain>(0).GetStatus(), HasPayments, incidents),
+            new GrainTimerCreationOptions(TimeSpan.Zero, ChainWatch.Period));
+        _shown =
+        [
+            ServiceProvider.GetRequiredService<ChainMetrics>().Show(_writer, () => _watch.Pace),
+            _voting is null ? null : ServiceProvider.GetRequiredService<FinalityMetrics>().Show(_voting),
+            _local.Writer.Show(() => _writer),
+        ];
+        if (_voting is null) return;
+        _tick = this.RegisterGrainTimer(
+            Tick, new VoteTicker(_voting, GrainFactory, _time), new GrainTimerCreationOptions(TimeSpan.Zero, Timeout.InfiniteTimeSpan));
     }
 
-    /// <summary>Takes the steps of finality that no vote and no block causes. The first one takes over the fence.</summary>
-    private async Task Tick(CancellationToken cancellation)
+    /// <summary>The first tick takes over the fence.</summary>
+    private async Task Tick(VoteTicker ticker, CancellationToken cancellation)
     {
         try
         {
-            await voteHost.Tick();
+            await ticker.Tick();
         }
         catch (SupersededException superseded)
         {
-            WriterFence.End(GrainContext, superseded, log);
+            WriterFence.End(GrainContext, superseded, _log);
         }
         catch (Exception exception)
         {
-            if (!cancellation.IsCancellationRequested) log.FinalityDelayed(exception.Message);
+            if (!cancellation.IsCancellationRequested) _log.FinalityDelayed(exception.Message);
         }
 
-        if (!cancellation.IsCancellationRequested) _tick!.Change(voteHost.UntilTick, Timeout.InfiniteTimeSpan);
+        if (!cancellation.IsCancellationRequested) _tick!.Change(ticker.UntilTick, Timeout.InfiniteTimeSpan);
     }
 
     private async Task<bool> HasPayments() =>
-        local.Mempool.Value?.HasPayments ?? (await GrainFactory.GetGrain<IMempoolGrain>(0).List(1)).Count > 0;
+        _local.Mempool.Value?.HasPayments ?? (await GrainFactory.GetGrain<IMempoolGrain>(0).List(1)).Count > 0;
 
     /// <summary>
     /// Completes the history of addresses after an upgrade. Each step is a short write, so that blocks are stored between two steps. A new activation
@@ -150,15 +179,15 @@ internal sealed class ChainGrain(
     {
         try
         {
-            if (await coins.ExtendHistory(cancellation)) return;
-            var start = time.GetTimestamp();
-            log.HistoryStarted();
-            while (!await coins.ExtendHistory(cancellation)) cancellation.ThrowIfCancellationRequested();
-            log.HistoryComplete(time.GetElapsedTime(start));
+            if (await _coins.ExtendHistory(cancellation)) return;
+            var start = _time.GetTimestamp();
+            _log.HistoryStarted();
+            while (!await _coins.ExtendHistory(cancellation)) cancellation.ThrowIfCancellationRequested();
+            _log.HistoryComplete(_time.GetElapsedTime(start));
         }
         catch (Exception exception) when (!cancellation.IsCancellationRequested)
         {
-            log.HistoryWaits(exception);
+            _log.HistoryWaits(exception);
         }
         catch (OperationCanceledException)
         {
@@ -179,7 +208,7 @@ internal sealed class ChainGrain(
         }
         catch
         {
-            if (_writer.IsTipUncertain) _recheck ??= this.RegisterGrainTimer(CheckTip, new GrainTimerCreationOptions(RecheckPeriod, RecheckPeriod));
+            if (_writer.Stored.IsUncertain) _recheck ??= this.RegisterGrainTimer(CheckTip, new GrainTimerCreationOptions(RecheckPeriod, RecheckPeriod));
             throw;
         }
     }
@@ -197,11 +226,11 @@ internal sealed class ChainGrain(
         }
         catch (SupersededException superseded)
         {
-            WriterFence.End(GrainContext, superseded, log);
+            WriterFence.End(GrainContext, superseded, _log);
         }
         catch (Exception exception)
         {
-            log.TipUncertain(exception);
+            _log.TipUncertain(exception);
         }
     }
 }

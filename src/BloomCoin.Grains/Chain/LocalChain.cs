@@ -15,7 +15,7 @@ public sealed class LocalChain
     public ChainEnd? End => Writer.Value?.End;
 
     /// <summary>The timestamp of the tip, in Unix seconds; null if the Chain grain is not on this silo.</summary>
-    public uint? TipTimestamp => Writer.Value?.TipTimestamp;
+    public uint? TipTimestamp => Writer.Value?.Stored.Best.Timestamp;
 
     internal HeldHere<ChainWriter> Writer { get; } = new();
 

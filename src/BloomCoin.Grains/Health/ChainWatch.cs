@@ -64,14 +64,16 @@ internal sealed class ChainWatch(
 
     /// <summary>Reports the conditions that hold now. Call it every two seconds, also after a failure.</summary>
     /// <param name="chain">The writer of the chain.</param>
+    /// <param name="votes">Its votes; null on a network that can never have any.</param>
     /// <param name="sync">Reads the progress of the sync.</param>
     /// <param name="hasPayments">Returns whether payments wait for a block.</param>
     /// <param name="storage">The storage of the incidents.</param>
-    public async Task Look(ChainWriter chain, Func<Task<SyncStatus>> sync, Func<Task<bool>> hasPayments, IStorage<ChainIncidents> storage)
+    public async Task Look(
+        ChainWriter chain, ChainVotes? votes, Func<Task<SyncStatus>> sync, Func<Task<bool>> hasPayments, IStorage<ChainIncidents> storage)
     {
         var now = time.GetUtcNow();
-        ReportFinality(chain, now);
-        if (chain.TakeLoss() is { } loss) _incidents = _incidents.Add(new ChainIncidents { Lost = new Incident(loss.From, loss.To, now) { IsRepaired = loss.IsRepaired } });
+        ReportFinality(chain, votes, now);
+        if (chain.Stored.TakeLoss() is { } loss) _incidents = _incidents.Add(new ChainIncidents { Lost = new Incident(loss.From, loss.To, now) { IsRepaired = loss.IsRepaired } });
         await Try(JudgeUndone);
         await Try(() => Store(storage));
         conditions.Report(ConditionKind.ConfirmedBlockUndone, _incidents.DescribeUndone(now));
@@ -85,9 +87,9 @@ internal sealed class ChainWatch(
         foreach (var kind in Kinds) conditions.Report(kind, null);
     }
 
-    private void ReportFinality(ChainWriter chain, DateTimeOffset now)
+    private void ReportFinality(ChainWriter chain, ChainVotes? votes, DateTimeOffset now)
     {
-        if (chain.Votes is not { } votes)
+        if (votes is null)
         {
             if (HasSecretKeys) conditions.Report(ConditionKind.SealerKeyTwice, Keys.Describe());
             return;
@@ -95,7 +97,8 @@ internal sealed class ChainWatch(
 
         var report = new FinalityReport(parameters.Definition!, votes.State, new BlockId(chain.Tip.Height, chain.Tip.Hash), Own);
         conditions.Report(ConditionKind.SealerKeyTwice, report.DescribeEvidence(votes.Evidence.Recent) ?? Keys.Describe());
-        conditions.Report(ConditionKind.ClockDiffers, Own is null ? null : SealerClock.Describe(chain.ClockJump));
+        var jump = Own is null ? null : votes.FindClockJump(chain.Stored.Best.Timestamp);
+        conditions.Report(ConditionKind.ClockDiffers, SealerClock.Describe(jump));
         conditions.Report(ConditionKind.SealerWaits, report.DescribeWait(now));
         conditions.Report(ConditionKind.SealerNotVoting, report.DescribeSilent(votes.Turnout));
         conditions.Report(ConditionKind.FinalityStalled, _pace.LacksVotes ? report.DescribeStall(votes.Turnout) : null);
@@ -152,7 +155,7 @@ internal sealed class ChainWatch(
         if (Pace is { State: PaceState.Idle, NextBlockBy: { } latest } && before?.State != PaceState.Idle) log.ChainIdle(Stall.Format(latest));
         conditions.Report(ConditionKind.TooFewSealers, _pace.LacksBlocks ? await DescribeStall(network, chain) : null);
         if (_turns is null) return;
-        var ageAtArrival = time.GetUtcNow() - time.GetElapsedTime(chain.TipSince) - DateTimeOffset.FromUnixTimeSeconds(end.Timestamp);
+        var ageAtArrival = time.GetUtcNow() - time.GetElapsedTime(chain.Stored.Since) - DateTimeOffset.FromUnixTimeSeconds(end.Timestamp);
         var wasNews = ageAtArrival <= PaceWatch.LongestWait(network) && !end.IsSealingHeld;   // a sealer that must wait misses no turn
         conditions.Report(ConditionKind.NotSealing, _turns.Describe(end.Tip.Height, new SealerHistory(end.Sealers), wasNews));
     }

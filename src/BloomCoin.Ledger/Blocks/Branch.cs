@@ -1,4 +1,6 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Finality;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Ledger.Storage;
 
@@ -33,8 +35,13 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
 
     public ChainTip Tip => new(Hash, Height, Work);
 
+    public BlockId Id => new(Height, Hash);
+
     /// <summary>True once the outputs were read. Only then is the branch worth caching.</summary>
     public bool HasCoins => _coins is not null;
+
+    /// <summary>Returns what miners need of it, without finality.</summary>
+    public ChainEnd ToEnd() => new(Tip, Timestamp, Difficulty, [.. sealers.Sealers]) { BlocksSincePayment = sealers.BlocksSincePayment };
 
     /// <summary>
     /// Judges the leading candidates that follow each other on this branch, by all rules but the signatures. The branch is not modified.

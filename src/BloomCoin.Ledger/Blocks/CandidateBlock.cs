@@ -11,6 +11,9 @@ internal sealed class CandidateBlock
 {
     private const int ParentOffset = sizeof(uint);
 
+    /// <summary>The definition by which its sealer was checked; null on mainnet.</summary>
+    private NetworkDefinition? _judgedBy;
+
     private CandidateBlock(ReadOnlyMemory<byte> bytes, Block? block, RuleViolation? violation) => (Bytes, Block, Violation) = (bytes, block, violation);
 
     /// <summary>The block in canonical form; as received if it breaks a rule.</summary>
@@ -35,13 +38,17 @@ internal sealed class CandidateBlock
     public Hash256? Hash => Block?.Hash ?? (Bytes.Length >= BlockHeader.Length ? BlockHeader.HashOf(Bytes.Span) : null);
 
     /// <summary>Judges every block of a batch on all cores, outside the grain's scheduler.</summary>
-    public static Task<CandidateBlock[]> JudgeAll(BlockBatch batch, IRuleSet rules, Cores cores) => cores.Run(() =>
+    public static Task<CandidateBlock[]> JudgeAll(BlockBatch batch, ChainParameters network, Cores cores) =>
+        cores.Run(() => JudgeAll(batch.Split(), network.Rules, cores));
+
+    /// <summary>Replaces candidates that were judged by an earlier definition, and returns whether there were any.</summary>
+    public static async ValueTask<bool> FollowDefinition(Memory<CandidateBlock> candidates, ChainParameters network, Cores cores)
     {
-        var blocks = batch.Split();
-        var judged = new CandidateBlock[blocks.Count];
-        cores.For(judged.Length, index => judged[index] = Judge(blocks[index], rules));
-        return judged;
-    });
+        if (candidates.Span[0].IsJudgedBy(network)) return false;
+        var blocks = Array.ConvertAll(candidates.ToArray(), candidate => candidate.Bytes);
+        (await cores.Run(() => JudgeAll(blocks, network.Rules, cores))).CopyTo(candidates);
+        return true;
+    }
 
     /// <summary>Judges one block. A wrong seal is found before the store or a signature of a transaction is looked at.</summary>
     public static CandidateBlock Judge(ReadOnlyMemory<byte> bytes, IRuleSet rules)
@@ -52,9 +59,21 @@ internal sealed class CandidateBlock
         return new CandidateBlock(block.Bytes, block, violation);
     }
 
+    /// <summary>Returns whether the network still has the definition by which it was judged.</summary>
+    public bool IsJudgedBy(ChainParameters network) => ReferenceEquals(_judgedBy, network.Definition);
+
     /// <summary>Returns a valid candidate with bytes of its own. The original's are a view of the batch in which it arrived.</summary>
     public CandidateBlock Copy() =>
-        BloomCoin.Chain.Block.TryParse(Bytes.ToArray(), out var copy, out var violation) ? new CandidateBlock(copy.Bytes, copy, null) : throw new InvalidOperationException(violation.Detail);
+        BloomCoin.Chain.Block.TryParse(Bytes.ToArray(), out var copy, out var violation)
+            ? new CandidateBlock(copy.Bytes, copy, null) { _judgedBy = _judgedBy }
+            : throw new InvalidOperationException(violation.Detail);
+
+    private static CandidateBlock[] JudgeAll(IReadOnlyList<ReadOnlyMemory<byte>> blocks, IRuleSet rules, Cores cores)
+    {
+        var (judged, definition) = (new CandidateBlock[blocks.Count], (rules as SealedRules)?.Network);
+        cores.For(judged.Length, index => (judged[index] = Judge(blocks[index], rules))._judgedBy = definition);
+        return judged;
+    }
 
     /// <summary>The signatures of consecutive blocks that are still to be verified.</summary>
     internal sealed class OpenSignatures

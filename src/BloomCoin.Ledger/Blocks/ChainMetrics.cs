@@ -17,9 +17,9 @@ internal sealed class ChainMetrics
         var meter = meters.CreateBloomMeter();
         meter.CreateObservableGauge("bloom.chain.height", () => _chain.Measure(chain => chain.Writer.Tip.Height), "{block}", "Height of the tip.");
         meter.CreateObservableGauge(
-            "bloom.chain.tip_age", () => _chain.Measure(chain => time.GetUtcNow().ToUnixTimeSeconds() - (double)chain.Writer.TipTimestamp), "s", "Time since the tip's own timestamp.");
+            "bloom.chain.tip_age", () => _chain.Measure(chain => time.GetUtcNow().ToUnixTimeSeconds() - (double)chain.Writer.Stored.Best.Timestamp), "s", "Time since the tip's own timestamp.");
         meter.CreateObservableGauge(
-            "bloom.chain.tip_unchanged", () => _chain.Measure(chain => time.GetElapsedTime(chain.Writer.TipSince).TotalSeconds), "s", "Time since this silo last saw the tip change, or began to write the chain.");
+            "bloom.chain.tip_unchanged", () => _chain.Measure(chain => time.GetElapsedTime(chain.Writer.Stored.Since).TotalSeconds), "s", "Time since this silo last saw the tip change, or began to write the chain.");
         meter.CreateObservableGauge("bloom.chain.pace", Paces, "{chain}", "1 for what the chain does, 0 for the others.");
         meter.CreateObservableGauge("bloom.chain.orphans", () => _chain.Measure(chain => chain.Writer.Orphans), "{block}", "Blocks that wait for their parent.");
         meter.CreateObservableCounter("bloom.chain.blocks", () => _blocks.Measure(), "{block}", "Blocks stored, by branch.");

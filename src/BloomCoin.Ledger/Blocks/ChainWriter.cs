@@ -2,85 +2,57 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Votes;
 using BloomCoin.Peering;
 using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Ledger.Blocks;
 
-/// <summary>
-/// The single writer of the chain: judges each block on its own branch, stores the valid ones and moves the tip. Independent of Orleans.
-/// </summary>
+/// <summary>The single writer of the chain: locks, judges each block on its own branch, commits, and publishes. Independent of Orleans.</summary>
 /// <remarks>
 /// <para>
-/// Every stored block is valid on its branch by all rules (spec/chain 7), so a reorganisation cannot fail halfway. The tip is always the best of all
-/// stored blocks (<see cref="IRuleSet.IsBetter"/>) on top of the anchor (spec/finality 2): a branch that overtakes it is stored and becomes
-/// the best chain in one transaction.
+/// Every stored block is valid on its branch by all rules (spec/chain 7), so a reorganisation cannot fail halfway. The tip is always the
+/// best of all stored blocks on top of the anchor (spec/finality 2): a branch that overtakes it is stored and becomes the best chain in one
+/// transaction.
 /// </para>
 /// <para>
-/// Calls may overlap. They run one at a time, in the order of their arrival. Only while a call verifies signatures, which can take seconds for
-/// one block, do the others continue (<see cref="VerifyWithoutLock"/>).
+/// Calls may overlap. They run one at a time, in the order of their arrival. Only while a call verifies signatures, which can take seconds
+/// for one block, do the others continue (<see cref="VerifyWithoutLock"/>).
 /// </para>
 /// <para>
-/// The store's tip is authoritative. Another writer can move it, and so can a write of this one whose acknowledgement was lost. Blocks that were
-/// judged by the outputs of an outdated chain may be judged wrongly, so every result is checked against the store's tip: a write applies only to the
-/// expected tip, and a result without such a write (a refusal, or a side branch) is preceded by <see cref="IsAtTip"/>.
+/// Blocks that were judged by the outputs of an outdated chain may be judged wrongly, so every result is checked against the store's tip: a
+/// write applies only to the expected tip, and a refusal or a side branch is preceded by <see cref="StoredTip.IsCurrent"/>.
 /// </para>
 /// </remarks>
-internal sealed partial class ChainWriter(
-    IChainStore store, ICoinStore coins, ChainParameters parameters, ChainMetrics metrics, SealerKeys keys, TimeProvider time, ILogger log,
-    Func<TipChange, Task> publish) : IDisposable
+internal sealed class ChainWriter : IDisposable
 {
-    /// <summary>The largest distance of an unsolicited block below the tip. A branch that starts deeper hardly ever becomes the best chain.</summary>
+    /// <summary>The largest distance of an unsolicited block below the tip. A branch that starts deeper hardly ever wins.</summary>
     public const int NewsDepth = 100;
 
-    /// <summary>The largest number of condemned blocks that are remembered. A forgotten one only costs another judgement.</summary>
-    public const int MaxCondemned = 10_000;
-
-    private readonly Branches _branches = new(store, coins, parameters.Rules);
-
-    /// <summary>
-    /// Blocks that break a rule by what their hash covers, so that no other body can make them valid, and their descendants. They are neither judged
-    /// nor downloaded again.
-    /// </summary>
-    private readonly RecentSet<Hash256> _condemned = new(MaxCondemned);
-
-    private readonly OrphanBlocks _orphans = new();
-    private readonly NewestBlocks _newest = new();
-    private readonly SealerClock _clock = new(time);
-
-    /// <summary>The definition of the network by which blocks were condemned and orphans checked.</summary>
-    private NetworkDefinition? _judgedBy = parameters.Definition;
-
-    /// <summary>The last batch that <see cref="Append"/> received and that is not finished.</summary>
-    private AppendedBatch? _lastBatch;
-
-    /// <summary>
-    /// The end of the last batch that was written as a whole, for judging the next one on top of it. Null if another write followed, or if the tip was
-    /// read again: the outputs may then have been read from another chain.
-    /// </summary>
-    private Branch? _written;
-
+    private readonly IChainStore _store;
+    private readonly ICoinStore _coins;
+    private readonly ChainParameters _parameters;
+    private readonly ChainMetrics _metrics;
+    private readonly SealerKeys _keys;
+    private readonly TimeProvider _time;
+    private readonly ILogger _log;
+    private readonly IFinality _finality;
+    private readonly Branches _branches;
+    private readonly Refusals _refusals;
+    private readonly AppendPipeline _pipeline = new();
     private readonly SemaphoreSlim _lock = new(1, 1);
 
-    /// <summary>The number of calls so far. A call that has verified signatures compares it, to find out whether others ran meanwhile.</summary>
+    /// <summary>The number of calls that may have stored blocks.</summary>
     private long _calls;
 
-    /// <summary>The end of the best chain. Replaced, never modified, so a reader beside a write sees the old tip or the new one.</summary>
-    private Branch _best = null!;
-
-    /// <summary>The last tip that was published.</summary>
-    private ChainTip _published = null!;
-
-    /// <summary>The tip when a block was last refused because it is dated too far ahead.</summary>
-    private Hash256? _refusedEarlyOn;
-
-    /// <summary>The last blocks that the store has lost, until <see cref="TakeLoss"/> returns them.</summary>
-    private StoreLoss? _loss;
-
-    /// <summary>
-    /// True after a call that failed: its write may have moved the store's tip all the same. The next call reads the tip before it decides anything.
-    /// </summary>
-    public bool IsTipUncertain { get; private set; }
+    public ChainWriter(
+        IChainStore store, ICoinStore coins, ChainParameters parameters, ChainMetrics metrics, SealerKeys keys, TimeProvider time,
+        ILogger log, Func<TipChange, Task> publish, IFinality? finality = null)
+    {
+        (_store, _coins, _parameters, _metrics, _keys, _time, _log) = (store, coins, parameters, metrics, keys, time, log);
+        (_finality, _branches) = (finality ?? new NoVotes(store), new Branches(store, coins, parameters.Rules));
+        (_refusals, Stored) = (new Refusals(parameters, metrics, log), new StoredTip(store, _branches, _finality, keys, time, log, publish));
+    }
 
     /// <summary>The transactions whose signatures need no second check.</summary>
     public VerifiedTransactions Verified { get; init; } = new();
@@ -88,130 +60,101 @@ internal sealed partial class ChainWriter(
     /// <summary>Runs the work that takes processor time.</summary>
     public Cores Cores { get; init; } = new();
 
-    public ChainTip Tip => _best.Tip;
+    /// <summary>Gets the news of finality. It must neither wait nor fail.</summary>
+    public Action<FinalityNews> PublishFinality { get; init; } = _ => { };
 
-    /// <summary>The tip's own timestamp, in Unix seconds.</summary>
-    public uint TipTimestamp => _best.Timestamp;
+    public StoredTip Stored { get; }
 
-    /// <summary>The number of transactions in the tip; 0 if it has not changed since this writer was created.</summary>
-    public int TipTransactions { get; private set; }
+    public ChainTip Tip => Best.Tip;
 
     /// <summary>The end of the best chain, as miners need it.</summary>
-    public ChainEnd End
-    {
-        get
-        {
-            var (final, best) = (Votes?.State.Final, _best);   // in this order, so that the final block is never above the tip
-            return new ChainEnd(best.Tip, best.Timestamp, best.Difficulty, [.. best.Sealers.Sealers])
-            {
-                BlocksSincePayment = best.Sealers.BlocksSincePayment,
-                FinalHeight = HasQuorums ? final?.Height : null,
-                FinalBlock = HasQuorums ? final?.Hash : null,
-                IsSealingHeld = !MaySeal,
-                IsBlockRequested = Votes?.IsBlockRequested == true,
-            };
-        }
-    }
+    public ChainEnd End => _finality.Describe(() => Best.ToEnd());
 
-    /// <summary>The clock's timestamp of the last change of the tip; at first, of the creation of this writer.</summary>
-    public long TipSince { get; private set; } = time.GetTimestamp();
-
-    /// <summary>Whether a block was refused on this tip because it is dated too far ahead. The clock of this machine may then be behind.</summary>
-    public bool HasRefusedEarlyBlock => _refusedEarlyOn == _best.Hash;
+    /// <summary>Whether a block was refused on this tip because it is dated too far ahead. This machine's clock may be behind.</summary>
+    public bool HasRefusedEarlyBlock => _refusals.RefusedEarlyOn == Best.Hash;
 
     /// <summary>The number of blocks that wait for their parent.</summary>
-    public int Orphans => _orphans.Count;
+    public int Orphans => _refusals.Orphans.Count;
+
+    private Branch Best => Stored.Best;
+
+    /// <summary>Changes whenever something happens after which a run must be judged again.</summary>
+    private (long Calls, long Readings) Age => (_calls, Stored.Readings);
 
     /// <summary>Reads the tip. Must be called once, before the first block.</summary>
     public async Task Load()
     {
-        await ReadTip();
-        _published = _best.Tip;
-        if (Votes is null) return;
-        await Votes.Load();
-        IsTipUncertain = true;   // until the first call has taken over
+        await Stored.Load();
+        Stored.IsUncertain = await _finality.Load();
     }
 
     public void Dispose() => _lock.Dispose();
 
+    /// <inheritdoc cref="IChainGrain.FindCondemned"/>
+    public int FindCondemned(ReadOnlySpan<byte> hashes) => _refusals.FindCondemned(hashes);
+
     /// <inheritdoc cref="IChainGrain.Offer"/>
     public async Task<AppendReport> Offer(BlockBatch block, Guid? source)
     {
-        var candidates = await CandidateBlock.JudgeAll(block, parameters.Rules, Cores);
+        var candidates = await CandidateBlock.JudgeAll(block, _parameters, Cores);
         if (candidates.Length != 1) throw new ArgumentException($"{candidates.Length} blocks were offered; expected 1", nameof(block));
-        var report = await WithLock(() => TakeUnsolicited(candidates, source));
-        if (report.New > 0) keys.TakeNews(candidates[0].Block!);
+        var report = await WithLock(async () =>
+        {
+            var parent = candidates[0].Parent is { } hash && hash != Best.Hash ? await _store.FindHeader(hash) : null;
+            if (parent is null || parent.Height + 1 >= Best.Height - NewsDepth) return await Take(candidates, source, batch: null);
+            var reason = $"it was not requested and lies more than {NewsDepth} blocks below the tip";
+            return new AppendReport(0, Tip, Refusals.NotNews(parent.Height + 1, candidates[0], reason));
+        });
+        if (report.New > 0) _keys.TakeNews(candidates[0].Block!);
         return report;
     }
 
-    /// <inheritdoc cref="IChainGrain.FindCondemned"/>
-    public int FindCondemned(ReadOnlySpan<byte> hashes)
+    /// <inheritdoc cref="IChainGrain.Append"/>
+    public async Task<AppendReport> Append(BlockBatch blocks)
     {
-        FollowDefinition();
-        for (var i = 0; i < hashes.Length / Hash256.Length; i++)
+        var batch = _pipeline.Begin(blocks);
+        try
         {
-            if (_condemned.Contains(new Hash256(hashes[(i * Hash256.Length)..]))) return i;
+            var candidates = await CandidateBlock.JudgeAll(blocks, _parameters, Cores);
+            if (candidates.Length > 0) await batch.Follow(candidates[0].Parent, branch => JudgeAhead(branch, candidates));
+            return await WithLock(async () =>
+                blocks.IsSealedHere && !await IsNext(candidates[0]) ? new AppendReport(0, Tip, null) : await Take(candidates, null, batch));
         }
-
-        return -1;
+        finally
+        {
+            _pipeline.End(batch);
+        }
     }
-
-    /// <summary>Returns the blocks that the store has lost since the last call; null if there are none.</summary>
-    public StoreLoss? TakeLoss() => Interlocked.Exchange(ref _loss, null);
 
     /// <summary>Compares the tip with the store's, and publishes the store's if it differs.</summary>
     public Task CheckTip() => WithLock(async () =>
     {
-        IsTipUncertain = !await IsAtTip() || (Votes is not null && await Votes.HasMoved());
-        await Prepare();
+        if (!await Stored.IsCurrent() || await _finality.HasMoved()) await CatchUp();
         return Tip;
     });
 
-    /// <inheritdoc cref="IChainGrain.Append"/>
-    /// <remarks>
-    /// A sync sends the next batch before the last one is stored. It is judged on top of the last one while the store writes that, so that neither the
-    /// processor nor the store waits for the other. The result is used only if that write succeeded and nothing else changed the best chain since.
-    /// </remarks>
-    public async Task<AppendReport> Append(BlockBatch blocks)
+    /// <summary>Does what follows from the votes, the definition and the time.</summary>
+    /// <param name="change">A change to finality that is made first, under the lock.</param>
+    public Task Settle(Action? change = null) => WithLock(async () =>
     {
-        var batch = new AppendedBatch(blocks);
-        var before = Interlocked.Exchange(ref _lastBatch, batch);
-        try
-        {
-            var candidates = await CandidateBlock.JudgeAll(blocks, parameters.Rules, Cores);
-            if (before is not null && candidates.Length > 0 && candidates[0].Parent == before.End)
-            {
-                if (await before.Written.Task is { } branch) batch.Ahead = await JudgeAhead(branch, candidates);
-                await before.Done.Task;
-            }
+        change?.Invoke();
+        await TakeSteps();
+        return Tip;
+    });
 
-            return await WithLock(async () => blocks.IsSealedHere && !await IsNext(candidates) ? new AppendReport(0, Tip, null) : await Take(candidates, null, batch));
-        }
-        finally
-        {
-            batch.Written.TrySetResult(null);
-            batch.Done.SetResult();
-            if (Interlocked.CompareExchange(ref _lastBatch, null, batch) == batch) _written = null;   // no batch follows
-        }
-    }
-
-    private async Task<AppendReport> TakeUnsolicited(CandidateBlock[] candidates, Guid? source)
-    {
-        var parent = candidates[0].Parent is { } hash && hash != _best.Hash ? await store.FindHeader(hash) : null;
-        if (parent is not null && parent.Height + 1 < _best.Height - NewsDepth)
-            return new AppendReport(0, _best.Tip, NotNews(candidates[0], parent.Height + 1));
-        return await Take(candidates, source);
-    }
-
-    /// <summary>Runs a call while no other runs, after an uncertain tip was read again.</summary>
+    /// <summary>Runs a call while no other runs. If it fails, it may have moved the store's tip all the same.</summary>
     private async Task<T> WithLock<T>(Func<Task<T>> call)
     {
         await _lock.WaitAsync();
         try
         {
-            _calls++;
             await Prepare();
             return await call();
+        }
+        catch
+        {
+            Stored.IsUncertain = true;
+            throw;
         }
         finally
         {
@@ -219,12 +162,141 @@ internal sealed partial class ChainWriter(
         }
     }
 
+    /// <summary>Catches up with the store and with the definition, before anything is decided.</summary>
+    private Task Prepare() => Stored.IsUncertain ? CatchUp() : _finality.IsUnsettled ? TakeSteps() : Task.CompletedTask;
+
+    /// <summary>Follows a store that may not be where this writer has left it.</summary>
+    private async Task CatchUp()
+    {
+        await Stored.Reload();
+        await TakeSteps();
+    }
+
+    /// <summary>Decides, stores and publishes steps of finality until one changes nothing.</summary>
+    private async Task TakeSteps()
+    {
+        while (await _finality.Decide(Stored) is { } step)
+        {
+            var replaced = Tip;
+            if ((step.MustSave ? await step.Save() : replaced.Height) is not { } fork)
+            {
+                await Stored.Reload();
+                continue;
+            }
+
+            if (step.Tip != replaced.Hash) await Stored.FollowAnchor(fork);
+            if (fork < replaced.Height) ReportReorganisation(replaced, Best, fork);
+            PublishFinality(step.Apply());
+            if (!step.MustSave) return;
+        }
+    }
+
+    /// <summary>
+    /// Returns whether a block of this node's miner still follows the tip. If another one came first, the miner gives its block up.
+    /// Otherwise two miners with the same key could seal two blocks on one parent, by which others recognise a key on two nodes.
+    /// </summary>
+    private async Task<bool> IsNext(CandidateBlock candidate) =>
+        candidate.Parent == Best.Hash && (candidate.Block is not { } block || _finality.MaySeal(Stored, block))
+        && await Stored.IsCurrent();
+
+    private async Task<BranchRun?> JudgeAhead(Branch branch, CandidateBlock[] candidates)
+    {
+        var run = await branch.Extend(candidates, _parameters, _time.GetUtcNow(), Cores);
+        return await run.Signatures.Verify(Verified, Cores) ? run : null;
+    }
+
+    /// <summary>Stores candidates up to the first that is refused, then the orphans that follow them.</summary>
+    private async Task<AppendReport> Take(Memory<CandidateBlock> candidates, Guid? source, AppendedBatch? batch)
+    {
+        using var span = Instrumentation.Source.StartActivity("bloom.chain.take");
+        _calls++;
+        var (accepted, stored) = (0, 0);
+        BlockRefusal? refusal = null;
+        while (accepted < candidates.Length && refusal is null)
+        {
+            (var taken, var areNew, refusal) = await TakeRun(candidates[accepted..], source, batch);
+            await TakeOrphans(candidates.Slice(accepted, taken));
+            accepted += taken;
+            if (areNew) stored += taken;
+        }
+
+        if (refusal?.Kind == RefusalKind.Orphan) _refusals.Orphans.Add(candidates.Span[accepted]);
+        if (refusal is not null) _refusals.Report(refusal, Best.Hash);
+        span?.SetTag("bloom.blocks", candidates.Length).SetTag("bloom.accepted", accepted).SetTag("bloom.height", Best.Height)
+            .SetTag("bloom.refusal", refusal?.Kind);
+        if (stored > 0 || refusal?.Kind == RefusalKind.NotNews) await TakeSteps();
+        return new AppendReport(accepted, Tip, refusal, stored);
+    }
+
+    /// <summary>Stores the orphans whose parents were just stored, then the orphans that follow those, and so on.</summary>
+    private async Task TakeOrphans(ReadOnlyMemory<CandidateBlock> stored)
+    {
+        if (Orphans == 0) return;
+        var parents = new Queue<Hash256>(stored.ToArray().Select(candidate => candidate.Hash!.Value));
+        while (Orphans > 0 && parents.TryDequeue(out var parent))
+        {
+            foreach (var child in _refusals.Orphans.TakeChildren(parent))
+            {
+                if ((await TakeRun(new[] { child }, source: null, batch: null)).Refusal is { } refusal) _refusals.Report(refusal, Best.Hash);
+                else parents.Enqueue(child.Hash!.Value);
+            }
+        }
+    }
+
+    /// <summary>Stores a run: the leading candidates that follow each other on one branch.</summary>
+    private async Task<TakenRun> TakeRun(Memory<CandidateBlock> candidates, Guid? source, AppendedBatch? batch)
+    {
+        while (true)
+        {
+            _refusals.FollowDefinition();
+            if (await CandidateBlock.FollowDefinition(candidates, _parameters, Cores)) batch?.Ahead = null;
+            if (await TryTakeRun(candidates, source, batch) is { } taken) return taken;
+        }
+    }
+
+    /// <summary>Judges a run once. Returns null if it must be judged again, because the tip has moved or a signature is invalid.</summary>
+    private async Task<TakenRun?> TryTakeRun(ReadOnlyMemory<CandidateBlock> candidates, Guid? source, AppendedBatch? batch)
+    {
+        var first = candidates.Span[0];
+        if (_refusals.CheckCondemned(first) is { } known) return new(0, false, _refusals.Refuse(-1, candidates, known));
+
+        var onTip = first.Parent == Best.Hash;
+        if (!onTip && first.Block is { } block && await _store.FindHeader(block.Hash) is not null) return new(1, false, null);
+
+        var branch = onTip ? Best : first.Parent is { } parent ? await _branches.Find(parent) : null;
+        var (count, reason) = await _finality.Screen(Stored, branch, candidates);
+        if (reason is not null)
+        {
+            // A store that has lost blocks makes even the final block look foreign, and the verdict would be remembered.
+            if (!await Stored.IsCurrent()) return await StartOver();
+            _finality.NoteRefused(candidates);
+            return new(0, false, Refusals.NotNews(branch?.Height + 1 ?? -1, first, reason));
+        }
+
+        if (branch is null) return new(0, false, _refusals.RefuseWithoutParent(candidates));
+        var run = _pipeline.TakeAhead(batch, Stored) is { } ahead && count == candidates.Length
+            ? ahead
+            : await branch.Extend(candidates[..count], _parameters, _time.GetUtcNow(), Cores);
+        if (!onTip && branch.HasCoins) _branches.Cache(branch, branch.Hash);
+        if (run.Signatures.Any && !(await VerifyWithoutLock(run) && first.IsJudgedBy(_parameters))) return null;
+        if (!await (run.Blocks.Count > 0 ? Commit(branch, run, source, batch) : Stored.IsCurrent())) return await StartOver();
+
+        _finality.NoteStored(run.Blocks, batch?.IsSealedHere == true);
+        var rest = candidates[run.Blocks.Count..];
+        return new(run.Blocks.Count, true, run.Violation is null ? null : _refusals.Refuse(run.Trial.Height + 1, rest, run.Violation));
+
+        async Task<TakenRun?> StartOver()
+        {
+            await CatchUp();
+            return null;
+        }
+    }
+
     /// <summary>Verifies the signatures of a run and lets other calls proceed meanwhile.</summary>
-    /// <returns>True if the run can be stored as it was judged: all signatures are valid, and no other call ran.</returns>
+    /// <returns>True if the run can be stored as it was judged: all signatures are valid, and nothing has happened to the chain.</returns>
     private async Task<bool> VerifyWithoutLock(BranchRun run)
     {
-        var calls = _calls;
-        IsTipUncertain = false;   // this call has no write in flight
+        var age = Age;
         _lock.Release();
         bool isValid;
         try
@@ -237,142 +309,58 @@ internal sealed partial class ChainWriter(
         }
 
         await Prepare();
-        IsTipUncertain = true;
-        return isValid && calls == _calls;
+        var isUndisturbed = age == Age;
+        _calls++;   // for a call that has begun to verify meanwhile
+        return isValid && isUndisturbed;
     }
 
-    /// <summary>Catches up with the definition and with the store, before anything is decided.</summary>
-    private async Task Prepare()
+    /// <summary>Stores a run, and makes its branch the best chain if it is better than the current one.</summary>
+    /// <returns>False, and nothing is stored, if another writer has moved the tip: the run was then judged by outdated outputs.</returns>
+    private async Task<bool> Commit(Branch branch, BranchRun run, Guid? source, AppendedBatch? batch)
     {
-        FollowDefinition();
-        if (IsTipUncertain) await Reload();
-        IsTipUncertain = false;
-        if (Votes?.IsUnsettled == true) await TakeSteps();
-    }
-
-    /// <summary>Reads the tip again and publishes it if it changed, because the writer that moved it may not have done so.</summary>
-    /// <remarks>
-    /// A database that was restored from a backup, or failed over to a replica that lagged, has lost blocks that it had acknowledged. The node
-    /// logs an error and stores them again if they are still in memory; otherwise it continues from what is left.
-    /// </remarks>
-    private async Task Reload()
-    {
-        if (Votes is not null) await Votes.CompareWithStore();
-        await ReadTip();
-        if (_best.Hash == _published.Hash) return;
-        var old = await store.FindBranch(_published.Hash);
-        if (old is null)
+        var (replaced, trial) = (Tip, run.Trial);
+        Invariant.Assert(run.Blocks[0].ParentHash == branch.Hash && trial.Height == branch.Height + run.Blocks.Count);
+        if (branch != Best && _finality.Final is null) _keys.Compare(Best.Sealers, Best.Height, run.Blocks);
+        int? fork;
+        if (branch == Best)
         {
-            log.StoreWentBack(_published.Height, _published.Hash, _best.Height);
-            keys.ForgetOwnBlocks();
-            var from = Math.Min(_best.Height + 1, _published.Height);
-            var isRepaired = await StoreAgain();
-            _loss = new StoreLoss(from, _published.Height, isRepaired);
-            if (isRepaired) return;
+            _pipeline.WriteBegins(batch, Stored, trial);
+            fork = await _finality.Append(replaced, run.Blocks) ? replaced.Height : null;
+        }
+        else if (_parameters.Rules.IsBetter(trial.Tip, replaced) && await _finality.Competes(Stored, branch))
+        {
+            fork = await _finality.Reorganise(replaced, run.Blocks);
+            if (fork is { } common) ReportReorganisation(replaced, trial, common);
         }
         else
         {
-            log.TipMovedElsewhere(_published.Height);
+            return await Stored.IsCurrent() && await StoreBranch(branch, run);
         }
 
-        var change = new TipChange(old?.ForkHeight ?? -1, _published, [await ReadTipBlock()], null) { IsByVotes = HasQuorums };
-        if (change.IsLoss && Votes is not null)
-        {
-            _newest.Add(change.Blocks);   // at once, because the tree must not find the lost blocks in memory
-            await Votes.NoteLostBlocks(Tree);
-        }
-
-        await Publish(change);
-    }
-
-    private async Task<StoredBlock> ReadTipBlock() =>
-        new(Branches.Parse((await store.ReadBlocks([_best.Hash], Constants.MaxBlockLength))[0]), _best.Height, _best.Work);
-
-    private Task<bool> AppendToStore(ChainTip expected, IReadOnlyList<StoredBlock> blocks) =>
-        Votes is null ? store.Append(expected, blocks) : store.Append(Votes.Epoch, expected, blocks);
-
-    /// <summary>Stores the blocks after the store's tip again. They are valid there, because they were before.</summary>
-    /// <returns>False if they are not in memory, or if another writer has moved the tip.</returns>
-    private async Task<bool> StoreAgain()
-    {
-        var lost = _newest.After(_best.Hash);
-        if (lost.Count == 0 || !await AppendToStore(_best.Tip, lost)) return false;
-        await ReadTip();
-        log.BlocksStoredAgain(lost.Count, _best.Height);
+        if (fork is null) return false;
+        if (branch != Best) _branches.Clear();
+        _metrics.Stored(run.Blocks.Count, onBest: true);
+        await Stored.Advance(trial.AcceptAsBest(_coins), new TipChange(fork.Value, replaced, run.Blocks, source));
         return true;
     }
 
-    /// <summary>Returns whether the store's tip is still the one that this writer judges by.</summary>
-    /// <remarks>
-    /// If it is, it was during the whole call, and everything that the call read belongs to this chain. Without votes every new tip is
-    /// better than the last, so the store never returns to an earlier one. Votes can take it back there, but only those of the writer with
-    /// the newest epoch, which is compared too.
-    /// </remarks>
-    private async Task<bool> IsAtTip() => Votes is null ? (await store.ReadTip())?.Hash == _best.Hash : await Votes.IsAt(_best.Tip);
-
-    private async Task Publish(TipChange change)
+    private async Task<bool> StoreBranch(Branch branch, BranchRun run)
     {
-        _newest.Add(change.Blocks);
-        await publish(change);
-        (_published, TipSince, TipTransactions) = (_best.Tip, time.GetTimestamp(), change.Blocks[^1].Block.Transactions.Count);
+        await _store.StoreBranch(run.Blocks);
+        _metrics.Stored(run.Blocks.Count, onBest: false);
+        _branches.Cache(run.Trial.Accept(), branch.Hash);
+        _log.BranchStored(run.Blocks.Count, run.Trial.Height, run.Trial.Hash);
+        return true;
     }
 
-    private async Task ReadTip()
+    private void ReportReorganisation(ChainTip replaced, Branch best, int common)
     {
-        var tip = await store.ReadTip() ?? throw new InvalidOperationException("the store has no genesis block any more");
-        _calls++;
-        _branches.Clear();
-        _written = null;
-        var before = _best?.Hash;
-        _best = await _branches.Find(tip.Hash) ?? throw new InvalidOperationException($"the store has no block for its tip {tip.Hash}");
-        if (before != _best.Hash) log.TipLoaded(_best.Height, _best.Hash);
+        _metrics.Reorganised(replaced.Height - common);
+        _log.Reorganised(replaced.Height, replaced.Hash, best.Height, best.Hash, common);
     }
 
-    /// <summary>
-    /// Returns whether a block of this node's miner still follows the tip. If another one came first, the miner gives its block up. Otherwise two miners with the
-    /// same key could seal two blocks on one parent, by which others recognise a key on two nodes. It also gives it up while the sealer
-    /// must wait.
-    /// </summary>
-    private async Task<bool> IsNext(CandidateBlock[] candidates) =>
-        candidates[0].Parent == _best.Hash && MaySeal && !(candidates[0].Block is { } block && Votes?.IsTwin(block) == true)
-        && await IsAtTip();
-
-    private async Task<BranchRun?> JudgeAhead(Branch branch, CandidateBlock[] candidates)
-    {
-        var run = await branch.Extend(candidates, parameters, time.GetUtcNow(), Cores);
-        return await run.Signatures.Verify(Verified, Cores) ? run : null;
-    }
-
-    /// <summary>Returns the judgement of a whole batch that was made ahead; null if there is none, or if it is outdated.</summary>
-    private BranchRun? TakeAhead(AppendedBatch? batch)
-    {
-        var run = batch?.Ahead;
-        if (run is not null) batch!.Ahead = null;
-        return run is not null && run.Parent == _written && _written.Hash == _best.Hash ? run : null;
-    }
-
-    /// <summary>Lets the next batch be judged on top of this one, which the store is about to write.</summary>
-    private void WriteBegins(Branch branch, Branch trial, AppendedBatch? batch)
-    {
-        _written = trial.Hash == batch?.End ? trial.Above(branch.Height) : null;
-        if (_written is not null) batch!.Written.TrySetResult(_written);
-    }
-
-    /// <summary>A batch from its arrival until the end of its append.</summary>
-    private sealed class AppendedBatch(BlockBatch blocks)
-    {
-        public bool IsSealedHere => blocks.IsSealedHere;
-
-        /// <summary>The hash of its last block; null if it has none.</summary>
-        public Hash256? End { get; } = blocks.Split() is [.., var last] && last.Length >= BlockHeader.Length ? BlockHeader.HashOf(last.Span) : null;
-
-        /// <summary>The branch that ends with this batch, from the start of its write on; null if the batch is not written as a whole.</summary>
-        public TaskCompletionSource<Branch?> Written { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        /// <summary>Completes when the append has ended, even if it failed.</summary>
-        public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
-
-        /// <summary>The judgement on top of the batch before it; null if there is none.</summary>
-        public BranchRun? Ahead { get; set; }
-    }
+    /// <param name="Count">How many candidates are stored now.</param>
+    /// <param name="AreNew">Whether this call has stored them.</param>
+    /// <param name="Refusal">Why the next one was refused.</param>
+    private readonly record struct TakenRun(int Count, bool AreNew, BlockRefusal? Refusal);
 }

@@ -33,7 +33,7 @@ internal sealed class DisplacedTransactions(IMempoolStore store, ChainParameters
 
     public void Add(KeptTransaction row)
     {
-        if (network.Definition?.QuorumAt(int.MaxValue) is null || !_kept.TryAdd(row.Id, (row, time.GetTimestamp()))) return;
+        if (network.Definition?.HasVotes != true || !_kept.TryAdd(row.Id, (row, time.GetTimestamp()))) return;
         _bytes += row.Bytes.Length;
         _unsaved.Add(row.Id);
         _dropped.Remove(row.Id);

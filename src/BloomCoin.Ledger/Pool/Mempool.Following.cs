@@ -69,7 +69,7 @@ internal sealed partial class Mempool
     public Task Retry()
     {
         (var earlier, _arrivals) = (_arrivals, _pool.Arrivals);
-        if (_network.Definition is { } network && (network.IdleTime is not null || network.QuorumAt(int.MaxValue) is not null))
+        if (_network.Definition is { } network && (network.IdleTime is not null || network.HasVotes))
             AnnounceAgain(_pool.ParentsFirst.Take(Resubmissions.Limit).Where(held => held.Arrival <= earlier));
         return _displaced.IsEmpty ? Task.CompletedTask : InBackground(ReturnDisplaced);
     }

@@ -2,40 +2,34 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Keys;
+using BloomCoin.Ledger.Blocks;
+using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Peering;
 
 namespace BloomCoin.Ledger.Votes;
 
 /// <summary>
-/// Connects the rules of finality (<see cref="Voter"/>) to the store, behind the fence. It belongs to the chain's writer, which calls it
-/// under its lock. Only the members that say so may be used beside that.
+/// Finality on a network that can have votes: connects its rules (<see cref="Voter"/>) to the store, behind the fence. The chain's writer
+/// calls it under its lock. Only the members that say so may be used beside that.
 /// </summary>
-/// <param name="store">The store.</param>
+/// <param name="chain">The store of the blocks.</param>
+/// <param name="store">The store of the votes, in the same database.</param>
 /// <param name="parameters">The network, whose definition can change.</param>
 /// <param name="key">The sealer's key; null if the node has none.</param>
-/// <param name="host">Gets the votes to send, and the changes.</param>
 /// <param name="time">The clock.</param>
-internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, PrivateKey? key, IVoteHost host, TimeProvider time)
+internal sealed class ChainVotes(IChainStore chain, IVoteStore store, ChainParameters parameters, PrivateKey? key, TimeProvider time)
+    : IFinality
 {
-    /// <summary>A node that joins asks for one quorum of commits in this many heights, so that every old payment has a receipt.</summary>
-    public const int QuorumDistance = 2_000;
-
-    private readonly Voter _voter = new(
-        FinalityState.Initial(parameters.GenesisHash),
-        key is null ? null : new VoteSigner(key.Address, ballot => key!.Vote(ballot, parameters.GenesisHash)));
-
+    private readonly VoteFence _fence = new(store);
+    private readonly SealerClock _clock = new(time);
     private readonly DateTimeOffset _started = time.GetUtcNow();
 
-    /// <summary>This writer's epoch; null until it has taken over.</summary>
-    private long? _epoch;
+    /// <summary>Blocks that do not descend from the final one. A quorum of commits for one proves that finality is broken.</summary>
+    private readonly RecentSet<Hash256> _ignored = new(Refusals.MaxCondemned);
 
-    private long _revision;
-
-    /// <summary>True while the store lacks the state in memory, because it has lost writes.</summary>
-    private bool _isUnsaved;
-
-    /// <summary>Where the store lives, as of the last comparison with it. The next step records it.</summary>
-    private string? _place;
+    /// <summary>The definition under which they were ignored.</summary>
+    private NetworkDefinition? _ignoredUnder;
 
     /// <summary>The <see cref="News"/> of the last step.</summary>
     private volatile PeerNews _news = PeerNews.None;
@@ -43,13 +37,16 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
     private WaitCause? _doubt;
     private bool _isResumed;
 
-    /// <summary>The state that the host knows.</summary>
-    private FinalityState _published = null!;
+    /// <summary>The state that the rest of the node knows.</summary>
+    private FinalityState _published = FinalityState.Initial(parameters.GenesisHash);
 
     /// <summary>The definition of the last step; null while the next step must come before anything else.</summary>
     private volatile NetworkDefinition? _settledUnder;
 
-    public IVoteStore Store => store;
+    /// <summary>The rules. Its state and its counting of votes may be used on any thread.</summary>
+    public Voter Voter { get; } = new(
+        FinalityState.Initial(parameters.GenesisHash),
+        key is null ? null : new VoteSigner(key.Address, ballot => key!.Vote(ballot, parameters.GenesisHash)));
 
     public Hash256? Key => key?.Address;
 
@@ -60,13 +57,7 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
     public Turnout Turnout { get; } = new();
 
     /// <summary>The stored state. May be read on any thread.</summary>
-    public FinalityState State => _voter.State;
-
-    /// <inheritdoc cref="Voter.Wanted"/>
-    public BlockId? Wanted => _voter.Wanted;
-
-    /// <summary>The number of votes in memory. May be read on any thread.</summary>
-    public int InMemory => _voter.Votes;
+    public FinalityState State => Voter.State;
 
     /// <summary>How far the node has come with its peers. May be set on any thread.</summary>
     public PeerContact Peers { get; set; }
@@ -74,68 +65,94 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
     /// <summary>What else the node knows of its peers. It takes effect with the next step. May be set on any thread.</summary>
     public PeerNews News { get; set; } = PeerNews.None;
 
-    /// <inheritdoc cref="PeerNews.IsBlockRequested"/>
-    public bool IsBlockRequested => _news.IsBlockRequested;
+    public BlockId? Final => Network.HasVotes ? State.Final : null;
 
-    /// <summary>The epoch that the writes of blocks must carry.</summary>
-    public long Epoch => _epoch ?? throw new InvalidOperationException($"{nameof(CompareWithStore)} must be called before the first write");
-
-    /// <summary>Whether a step must be decided before the next block is judged. May be read on any thread.</summary>
     public bool IsUnsettled => !ReferenceEquals(_settledUnder, Network);
 
-    /// <summary>Whether the node may seal the next block, as far as finality decides that. May be read on any thread.</summary>
-    public bool MaySeal => !IsUnsettled && _news is { IsBehind: false, IsClockAhead: false } && _voter.MaySeal(Network);
+    private bool IsSealingHeld => IsUnsettled || _news.IsBehind || _news.IsClockAhead || !Voter.MaySeal(Network);
 
     private NetworkDefinition Network => parameters.Definition!;
 
-    /// <summary>Reads the state without taking over, so that a node whose database cannot be written still answers.</summary>
-    public async Task Load()
+    /// <summary>Returns how far the clock has jumped ahead, for which the node does not seal; null if it has not. Thread-safe.</summary>
+    public TimeSpan? FindClockJump(uint tipTimestamp) =>
+        _clock.FindJump(DateTimeOffset.FromUnixTimeSeconds(tipTimestamp) + parameters.BlockTime);
+
+    /// <summary>Lets the next step end the sealer's wait.</summary>
+    public void Resume() => _isResumed = true;
+
+    /// <summary>Notes a block whose headers lead back to one that was refused because it does not descend from the final block.</summary>
+    public void Ignore(Hash256 descendant, Hash256 refused)
     {
-        _published = FinalityJson.Read((await store.ReadState()).State, parameters.GenesisHash);
-        _voter.Reset(_published);
-        await Evidence.Load();
+        if (_ignored.Contains(refused)) _ignored.Add(descendant);
     }
 
-    /// <summary>Takes over if this writer has not yet, and finds out what the store has after a write that failed.</summary>
+    public async Task<bool> Load()
+    {
+        Voter.Reset(_published = Parse(await store.ReadState()));
+        await Evidence.Load();
+        return true;
+    }
+
     /// <remarks>
     /// A store in another place may lack votes. A writer that has read it before notices that by the revision, and stores them again. A
     /// new writer has nothing to compare with, so its sealer may have forgotten.
     /// </remarks>
-    /// <exception cref="SupersededException">Another writer has taken over.</exception>
     public async Task CompareWithStore()
     {
         _settledUnder = null;
-        var epoch = (await store.ReadFence()).Epoch;
-        if (epoch > _epoch) throw new SupersededException(new WriterEpoch("chain", _epoch.Value));
-        if (epoch != _epoch) _epoch = (await store.TakeOver()).Epoch;   // it is lower if the database has lost the take-over
-
-        var stored = await store.ReadState();
-        _isUnsaved = stored.Revision < _revision || (_isUnsaved && stored.Revision == _revision);
-        _revision = stored.Revision;
-        _voter.Reset(_isUnsaved ? State : FinalityJson.Read(stored.State, parameters.GenesisHash));
-        if (_place is null && stored.Place is not null && State.Place is not null && State.Place != stored.Place) _doubt = WaitCause.Moved;
-        _place = stored.Place ?? _place;
+        var isFirst = _fence.Place is null;
+        var stored = await _fence.Compare();
+        Voter.Reset(_fence.IsUnsaved ? State : Parse(stored));
+        if (isFirst && stored.Place is not null && State.Place is not null && State.Place != stored.Place) _doubt = WaitCause.Moved;
         if (stored.IsRestored) _doubt = WaitCause.Restored;
     }
 
-    /// <summary>
-    /// Handles blocks that the store has lost for good. The sealer may have sealed some of them. If the anchor is among them, the node
-    /// goes back to the stored state, but keeps its own votes.
-    /// </summary>
-    public async Task NoteLostBlocks(IBlockTree tree)
+    public Task<bool> IsAt(ChainTip tip) => _fence.IsAt(tip);
+
+    public Task<bool> HasMoved() => _fence.HasMoved();
+
+    public Task<bool> Append(ChainTip expected, IReadOnlyList<StoredBlock> blocks) => chain.Append(_fence.Epoch, expected, blocks);
+
+    public async Task<int?> Reorganise(ChainTip expected, IReadOnlyList<StoredBlock> blocks)
     {
-        _doubt ??= WaitCause.LostWrites;
-        if (await tree.Has(State.Anchor)) return;
-        var (known, stored) = (State, FinalityJson.Read((await store.ReadState()).State, parameters.GenesisHash));
-        _voter.Reset(stored with { Key = known.Key, OwnPrepare = known.OwnPrepare, OwnCommit = known.OwnCommit });
-        _isUnsaved = true;
-        if (known.Commits is { } commits) _voter.Count(Network, tree.Tip, commits);
+        var fork = await chain.Reorganise(_fence.Epoch, expected, blocks[^1].Hash, blocks);
+        Invariant.Assert(fork is null || fork >= State.Anchor.Height);
+        return fork;
     }
 
-    /// <summary>Notices stored blocks of the own key that came from elsewhere. Old ones show that the sealer has forgotten them.</summary>
-    public void NoteReceived(IReadOnlyList<StoredBlock> blocks)
+    public ChainEnd Describe(Func<ChainEnd> readEnd)
     {
-        foreach (var block in blocks.Where(block => block.Block.Sealer == Key))
+        var (final, end) = (Final, readEnd());   // in this order, so that the final block is never above the tip
+        return end with
+        {
+            FinalHeight = final?.Height,
+            FinalBlock = final?.Hash,
+            IsSealingHeld = FindClockJump(end.Timestamp) is not null || IsSealingHeld,
+            IsBlockRequested = _news.IsBlockRequested,
+        };
+    }
+
+    /// <remarks>It must not be the twin of a block that its sealer has left because of its date.</remarks>
+    public bool MaySeal(StoredTip tip, Block block) =>
+        FindClockJump(tip.Best.Timestamp) is null && !IsSealingHeld
+        && !Voter.Early.Any(early => early.Parent == block.Header.PrevHash && early.Sealer == block.Sealer
+            && BestChain.AreTwins(early.Timestamp, block.Header.Timestamp));
+
+    public async Task<(int Count, string? Refusal)> Screen(StoredTip tip, Branch? parent, ReadOnlyMemory<CandidateBlock> candidates)
+    {
+        if (parent == tip.Best || !Network.HasVotes || candidates.Span[0] is not { Violation: null, Block: { } block })
+            return (candidates.Length, null);
+        if (parent is not null) await Evidence.FindTwin(chain, block, parent.Height + 1);
+        var isIgnored = parent is null ? _ignored.Contains(block.Header.PrevHash) : await Judge(tip, parent) == BranchStanding.Ignored;
+        return isIgnored ? (0, $"it does not descend from the final block {State.Final.Height}") : (candidates.Length, null);
+    }
+
+    public async Task<bool> Competes(StoredTip tip, Branch branch) => await Judge(tip, branch) == BranchStanding.Competes;
+
+    /// <remarks>Old blocks of the own key that came from elsewhere show that the sealer has forgotten them.</remarks>
+    public void NoteStored(IReadOnlyList<StoredBlock> blocks, bool isSealedHere)
+    {
+        foreach (var block in blocks.Where(block => !isSealedHere && block.Block.Sealer == Key))
         {
             var isOld = DateTimeOffset.FromUnixTimeSeconds(block.Block.Header.Timestamp) <= _started + SealerWait.ClockMargin;
             if (State.Wait is { } wait ? wait.Cause == WaitCause.NewKey : isOld && SealerList.At(Network, block.Height) is not null)
@@ -143,96 +160,75 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
         }
     }
 
-    /// <summary>Returns whether a new block would be the twin of one that its sealer has left because of its date.</summary>
-    public bool IsTwin(Block block) => _voter.Early.Any(early => early.Parent == block.Header.PrevHash && early.Sealer == block.Sealer
-        && BestChain.AreTwins(early.Timestamp, block.Header.Timestamp));
-
-    /// <summary>Lets the next step end the sealer's wait.</summary>
-    public void Resume() => _isResumed = true;
-
-    /// <summary>Returns whether the store's tip is the given one, and this writer still the only one.</summary>
-    public async Task<bool> IsAt(ChainTip tip) => await store.ReadFence() == new ChainFence(tip.Hash, Epoch, _revision);
-
-    /// <summary>
-    /// Returns whether the store is in another place than at the last comparison. A failover that loses nothing shows only in this, and
-    /// the next writer would wait if it were not recorded.
-    /// </summary>
-    public async Task<bool> HasMoved() => (await store.ReadState()).Place is { } place && place != _place;
-
-    /// <inheritdoc cref="Voter.Judge"/>
-    public Task<BranchStanding> Judge(IBlockTree tree, BlockId parent) => _voter.Judge(Network, tree, parent);
-
-    /// <summary>Counts verified votes, and relays the new ones at once. May be called on any thread.</summary>
-    public VoteCount Count(ChainTip tip, VoteSet votes, Guid? source)
+    public void NoteRefused(ReadOnlyMemory<CandidateBlock> candidates)
     {
-        var count = _voter.Count(Network, new BlockId(tip.Height, tip.Hash), votes);
-        foreach (var proof in count.Proofs) Evidence.Add(proof);
-        foreach (var news in count.Relay) Turnout.Add(news);
-        if (count.Relay.Count > 0) host.Send(new VoteNews(ScopeAt(tip), [.. count.Relay], null, source));
-        return count;
-    }
-
-    /// <summary>Returns what gateways need. May be called on any thread.</summary>
-    public FinalityView GetView(ChainTip tip) =>
-        new(ScopeAt(tip), [.. _voter.GetGreeting()], DueBlocks.CountOpen(Network, State.Final.Height, tip.Height) == 0)
+        _ignored.Add(candidates.Span[0].Hash!.Value);
+        foreach (var follower in candidates.Span[1..])
         {
-            NeedsBlock = Key is { } own && State.Wait is { } wait && Network.MaySeal(own)
-                && wait.GetGoal(own, ScopeAt(tip).InCharge(Network, tip.Height + 1)) == WaitGoal.FinalBlock
-                && time.GetUtcNow() > wait.NewAfter + TimeSpan.FromSeconds(1),   // blocks are dated in whole seconds
-        };
-
-    /// <inheritdoc cref="IFinalityGrain.FindMissing"/>
-    /// <remarks>Stretches begin at the first height with a quorum. May be called on any thread.</remarks>
-    public async Task<int?> FindMissing(int from, ChainTip tip)
-    {
-        if (SealerSchedule.Of(Network).FirstHeight is not { } first) return null;
-        var start = first + ((Math.Max(0L, (long)from - first) + QuorumDistance - 1) / QuorumDistance * QuorumDistance);
-        return start > tip.Height ? null : await store.FindGap((int)start, QuorumDistance, tip.Height);
+            if (follower is { Hash: { } hash, Parent: { } before }) Ignore(hash, before);
+        }
     }
 
-    /// <summary>Decides the next step. Nothing of it takes effect before <see cref="Apply"/>.</summary>
-    public async Task<PendingStep> Decide(IBlockTree tree)
+    /// <remarks>
+    /// The sealer may have sealed some of them. If the anchor is among them, the node goes back to the stored state, but keeps its own votes.
+    /// </remarks>
+    public async Task NoteLostBlocks(StoredTip tip)
     {
-        var (network, news, now) = (Network, News, time.GetUtcNow());
+        _doubt ??= WaitCause.LostWrites;
+        var tree = TreeOf(tip);
+        if (await tree.Has(State.Anchor)) return;
+        var (known, stored) = (State, Parse(await store.ReadState()));
+        Voter.Reset(stored with { Key = known.Key, OwnPrepare = known.OwnPrepare, OwnCommit = known.OwnCommit });
+        _fence.IsUnsaved = true;
+        if (known.Commits is { } commits) Voter.Count(Network, tree.Tip, commits);
+    }
+
+    public async Task<IPendingStep?> Decide(StoredTip tip)
+    {
+        var (network, news, now, tree) = (Network, News, time.GetUtcNow(), TreeOf(tip));
+        if (!ReferenceEquals(Interlocked.Exchange(ref _ignoredUnder, network), network)) _ignored.Clear();
         var peers = Peers == PeerContact.Complete && !KnownNode.AreAllAmong(State.KnownNodes, news.Examined) ? PeerContact.Partial : Peers;
 
         // Only the beginning counts, so that the operator can end the wait before the news have followed the other node's stop.
-        var isShared = news.IsKeyShared && !_news.IsKeyShared && SealerSchedule.Of(network).FirstHeight is not null;
-        var step = await _voter.Decide(
+        var isShared = news.IsKeyShared && !_news.IsKeyShared && network.HasVotes;
+        var step = await Voter.Decide(
             network, tree, new Circumstances(now, peers) { Doubt = isShared ? WaitCause.SharedKey : _doubt, IsResumed = _isResumed });
         step = step with { State = Annotate(step.State, network, step.Tip, news, now) };
+        StepInvariants.Assert(State, step);
         var isChange = !ReferenceEquals(step.State, State) || step.Tip != tree.Tip || step.Quorums.Count > 0;
-        return new PendingStep(network, step, MustSave: isChange || _isUnsaved || _doubt == WaitCause.Restored) { News = news };
+        return new PendingStep(this, tip, network, news, step, MustSave: isChange || _fence.IsUnsaved || _doubt == WaitCause.Restored);
     }
 
-    /// <inheritdoc cref="IVoteStore.Save"/>
-    public async Task<int?> Save(FinalityStep step, ChainTip tip)
+    private Task<int?> Save(PendingStep pending)
     {
-        var quorums = _isUnsaved && step.State.Commits is { } commits ? [.. step.Quorums, commits] : step.Quorums;
-        var write = new FinalityWrite(FinalityJson.Write(step.State), step.State.Final.Height, step.Tip.Hash, quorums)
+        var step = pending.Step;
+        var quorums = _fence.IsUnsaved && step.State.Commits is { } commits ? [.. step.Quorums, commits] : step.Quorums;
+        return _fence.Save(pending.Stored.Best.Hash, new(FinalityJson.Write(step.State), step.State.Final.Height, step.Tip.Hash, quorums)
         {
             StaysFinal = step.StaysFinal,
             NotesRestore = _doubt == WaitCause.Restored,
-        };
-        var fork = await store.Save(new ChainFence(tip.Hash, Epoch, _revision), write);
-        if (fork is not null) (_revision, _isUnsaved) = (_revision + 1, false);
-        return fork;
+        });
     }
 
-    /// <summary>Takes over a step that is stored, and only now sends its votes.</summary>
-    public void Apply(PendingStep pending, ChainTip tip)
+    private FinalityNews Apply(PendingStep pending)
     {
-        var (before, step, wanted, sealing) = (_published, pending.Step, Wanted, (MaySeal, IsBlockRequested));
-        foreach (var proof in _voter.Apply(pending.Network, step)) Evidence.Add(proof);
+        var (before, step, tip) = (_published, pending.Step, pending.Stored);
+        var (wanted, sealing) = (Voter.Wanted, (IsSealingHeld, _news.IsBlockRequested));
+        foreach (var proof in Voter.Apply(pending.Network, step)) Evidence.Add(proof);
         (_published, _settledUnder, _doubt, _isResumed, _news) = (step.State, pending.Network, null, false, pending.News);
 
         var final = step.State.Final == before.Final ? null : step.State.Commits;
         foreach (var votes in step.Votes) Turnout.Add(votes);
         if (final is not null) Turnout.CountFinal(final);
-        if (step.Votes.Count > 0 || step.State.Final != before.Final) host.Send(new VoteNews(ScopeAt(tip), [.. step.Votes], final, null));
-        var sealingChanged = (MaySeal, IsBlockRequested) != sealing;
-        if (!ReferenceEquals(step.State, before) || Wanted != wanted || sealingChanged)
-            host.OnStep(new FinalityChange(before, step.State, tip, step.StaysFinal, sealingChanged));
+        var change = new FinalityChange(before, step.State, tip.Best.Tip, step.StaysFinal, (IsSealingHeld, _news.IsBlockRequested) != sealing)
+        {
+            Wanted = Voter.Wanted,
+            TipTransactions = tip.Transactions,
+            TipSince = tip.Since,
+        };
+        return new FinalityNews(
+            step.Votes.Count > 0 || step.State.Final != before.Final ? new(step.State.ScopeAt(step.Tip), [.. step.Votes], final, null) : null,
+            !ReferenceEquals(step.State, before) || change.Wanted != wanted || change.SealingChanged ? change : null);
     }
 
     /// <summary>Adds what a later writer needs to notice that it may have forgotten, and to know whom to wait for.</summary>
@@ -241,38 +237,24 @@ internal sealed class ChainVotes(IVoteStore store, ChainParameters parameters, P
         var needsChains = Key is { } own && network.MaySeal(own)
             && SealerWait.GetGoalAfterRestore(own, state.ScopeAt(tip).InCharge(network, tip.Height + 1)) != WaitGoal.FinalBlock;
         var known = state.Wait is not null ? State.KnownNodes : needsChains ? KnownNode.Update(State.KnownNodes, news.Examined, now) : null;
-        var place = _place ?? State.Place;
+        var place = _fence.Place ?? State.Place;
         return state.Place == place && ReferenceEquals(state.KnownNodes, known) ? state : state with { Place = place, KnownNodes = known };
     }
 
-    private VoteScope ScopeAt(ChainTip tip) => State.ScopeAt(new BlockId(tip.Height, tip.Hash));
-}
+    private Task<BranchStanding> Judge(StoredTip tip, Branch parent) => Voter.Judge(Network, TreeOf(tip), parent.Id);
 
-/// <summary>A step that is decided, under a definition that may have been replaced since.</summary>
-internal sealed record PendingStep(NetworkDefinition Network, FinalityStep Step, bool MustSave)
-{
-    /// <summary>The news by which it was decided.</summary>
-    public PeerNews News { get; init; } = PeerNews.None;
-}
+    private StoredTree TreeOf(StoredTip tip) => new(tip.Best.Tip, tip.Newest, _ignored, chain, store);
 
-/// <summary>The rest of the node, as <see cref="ChainVotes"/> sees it. Neither call may wait or fail.</summary>
-internal interface IVoteHost
-{
-    /// <summary>Passes votes to the gateways.</summary>
-    void Send(VoteNews news);
+    private FinalityState Parse(StoredFinality stored) => FinalityJson.Read(stored.State, parameters.GenesisHash);
 
-    /// <summary>Reports a step that has changed something.</summary>
-    void OnStep(FinalityChange change);
-}
+    /// <summary>A step with the definition and the news by which it was decided. Both may have been replaced since.</summary>
+    private sealed record PendingStep(
+        ChainVotes Votes, StoredTip Stored, NetworkDefinition Network, PeerNews News, FinalityStep Step, bool MustSave) : IPendingStep
+    {
+        public Hash256 Tip => Step.Tip.Hash;
 
-/// <summary>A stored step of finality.</summary>
-/// <param name="Before">The state before.</param>
-/// <param name="After">The state after.</param>
-/// <param name="Tip">The tip after.</param>
-/// <param name="StaysFinal">If the step has obeyed a <c>parent</c>: the height up to which the earlier final blocks stay final.</param>
-/// <param name="SealingChanged">Whether the node may seal, or whether a block is requested, has changed.</param>
-internal sealed record FinalityChange(FinalityState Before, FinalityState After, ChainTip Tip, int? StaysFinal, bool SealingChanged)
-{
-    /// <summary>The heights whose blocks were final and no longer are; null if there are none.</summary>
-    public (int From, int To)? Undone => StaysFinal < Before.Final.Height ? (StaysFinal.Value + 1, Before.Final.Height) : null;
+        public Task<int?> Save() => Votes.Save(this);
+
+        public FinalityNews Apply() => Votes.Apply(this);
+    }
 }

@@ -1,5 +1,6 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Storage;
 
 namespace BloomCoin.Ledger.Votes;
@@ -34,8 +35,15 @@ internal sealed class EvidenceBook(IVoteStore store, TimeProvider time)
     public void Add(DoubleVote proof) =>
         Add(proof.Key, proof.First.Ballot.Kind, proof.First.Ballot.Height, proof.First.ToArray(), proof.Second.ToArray());
 
-    /// <summary>Adds two different blocks that one key has sealed on one parent.</summary>
-    public void Add(Block one, Block other, int height) => Add(one.Sealer, null, height, one.Bytes, other.Bytes);
+    /// <summary>Keeps the proof if a sealed block that is not stored has the parent and the sealer of one on the best chain.</summary>
+    public async Task FindTwin(IChainStore chain, Block block, int height)
+    {
+        if (await chain.ReadOutlines(height, 1) is not [var best] || best.Sealer != block.Sealer) return;
+        var header = BlockHeader.Read(best.Header);
+        if (header.PrevHash != block.Header.PrevHash || !BestChain.AreTwins(header.Timestamp, block.Header.Timestamp)) return;
+        var bodies = await chain.ReadBlocks([BlockHeader.HashOf(best.Header)], Constants.MaxBlockLength);
+        Add(block.Sealer, null, height, Branches.Parse(bodies[0]).Bytes, block.Bytes);
+    }
 
     /// <summary>Stores the proofs that are new.</summary>
     public async Task Save()

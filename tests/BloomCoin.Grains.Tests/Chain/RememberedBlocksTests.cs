@@ -36,12 +36,12 @@ public sealed class RememberedBlocksTests
     [Fact]
     public void Condemned_hashes_are_bounded_and_the_oldest_are_evicted()
     {
-        var condemned = new RecentSet<Hash256>(ChainWriter.MaxCondemned);
-        for (var i = 0; i <= ChainWriter.MaxCondemned; i++) condemned.Add(Hash(i));
+        var condemned = new RecentSet<Hash256>(Refusals.MaxCondemned);
+        for (var i = 0; i <= Refusals.MaxCondemned; i++) condemned.Add(Hash(i));
 
         Assert.False(condemned.Contains(Hash(0)));
         Assert.True(condemned.Contains(Hash(1)));
-        Assert.True(condemned.Contains(Hash(ChainWriter.MaxCondemned)));
+        Assert.True(condemned.Contains(Hash(Refusals.MaxCondemned)));
     }
 
     private static Hash256 Hash(int number)

@@ -39,12 +39,12 @@ public sealed class ForgettingTests
     public async Task The_operator_can_end_the_wait()
     {
         await using var node = await VotingScene.Start();
-        Assert.False(await node.Writer.Resume());
+        Assert.False(await node.Voting.Resume());
         await node.Open(await node.BackUp());
         await node.Restart();
         var block = (await node.Add(node.Genesis, "b"))[0];
 
-        Assert.True(await node.Writer.Resume());
+        Assert.True(await node.Voting.Resume());
         await node.Restart();
         Assert.Equal([(Prepare, block.Hash)], node.OwnVotes);
         Assert.False(node.Writer.End.IsSealingHeld);
@@ -109,7 +109,7 @@ public sealed class ForgettingTests
         await node.Prepare(forgotten[1], "a");
         await node.Commit(forgotten[1], "a");
         await node.Add(node.Genesis, "cbc");
-        Assert.Equal(forgotten[1].Hash, node.Writer.Votes!.Wanted?.Hash);
+        Assert.Equal(forgotten[1].Hash, node.Votes.Voter.Wanted?.Hash);
 
         await node.Append(forgotten);
         Assert.Equal((forgotten[1].Hash, forgotten[1].Hash), (node.State.Anchor.Hash, node.Writer.Tip.Hash));
@@ -221,7 +221,7 @@ public sealed class ForgettingTests
         await Hear(node, PeerNews.None);
         Assert.Empty(node.OwnVotes);
 
-        Assert.True(await node.Writer.Resume());
+        Assert.True(await node.Voting.Resume());
         Assert.Equal([(Prepare, blocks[1].Hash)], node.OwnVotes);
     }
 
@@ -234,7 +234,7 @@ public sealed class ForgettingTests
         Assert.Null(await node.Read(ConditionKind.SealerKeyTwice));
 
         await node.Prepare(node.Make(node.Genesis, "d")[0], "c");
-        await node.Writer.Votes!.Evidence.Save();
+        await node.Votes.Evidence.Save();
         await node.Restart();
         Assert.StartsWith($"The key {node.Name('c')} is in two places: it has voted", await node.Read(ConditionKind.SealerKeyTwice));
     }
@@ -287,7 +287,7 @@ public sealed class ForgettingTests
 
     private static Task Hear(VotingScene node, PeerNews news)
     {
-        node.Writer.Votes!.News = news;
+        node.Votes.News = news;
         return node.Meet(PeerContact.Complete);
     }
 }

@@ -108,7 +108,7 @@ public sealed class HandoverTests
         await node.Commit(ours[2], "bc");
         var chosen = node.Make(ours[0], "a");
         await node.Redefine(new SealerChange(3, node.Keys("ad")) { Parent = chosen[0].Hash });
-        Assert.Equal((chosen[0].Hash, true), (node.Writer.Votes!.Wanted?.Hash, node.Writer.End.IsSealingHeld));
+        Assert.Equal((chosen[0].Hash, true), (node.Votes.Voter.Wanted?.Hash, node.Writer.End.IsSealingHeld));
         Assert.Contains("the node waits for it", await node.Read(ConditionKind.ParentNeeded));
 
         await node.Append(chosen);

@@ -25,7 +25,7 @@ namespace BloomCoin.Grains.Tests.Finality;
 /// The writer of one node with its votes and its watch, on SQLite and a simulated clock. Keys are letters, and the node has the key a. The
 /// test plays all other sealers.
 /// </summary>
-internal sealed class VotingScene : IVoteHost, IStorage<ChainIncidents>, IAsyncDisposable
+internal sealed class VotingScene : IStorage<ChainIncidents>, IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-votes-");
     private readonly PrivateKey[] _keys = [.. "abcdefg".Select(_ => PrivateKey.Generate())];
@@ -51,14 +51,18 @@ internal sealed class VotingScene : IVoteHost, IStorage<ChainIncidents>, IAsyncD
 
     public Block Genesis => Network.Genesis;
 
-    /// <summary>The writer of the newest activation.</summary>
-    public ChainWriter Writer { get; private set; } = null!;
+    /// <summary>That of the newest activation.</summary>
+    public Voting Voting { get; private set; } = null!;
+
+    public ChainWriter Writer => Voting.Writer;
+
+    public ChainVotes Votes => Voting.Votes;
 
     public ChainStorage Storage => _opened[^1];
 
     public FailingVotes Faults => (FailingVotes)_votes;
 
-    public FinalityState State => Writer.Votes!.State;
+    public FinalityState State => Votes.State;
 
     public LedgerGrain Ledger => new(_chain, _coins, _votes, Network, Time);
 
@@ -120,13 +124,13 @@ internal sealed class VotingScene : IVoteHost, IStorage<ChainIncidents>, IAsyncD
         return new VoteSet(ballot, keys.Select(key => _keys[key - 'a'].Vote(ballot, Network.GenesisHash)));
     }
 
-    public Task<bool> Prepare(Block block, string keys) => Writer.AddVotes(Sign(VoteKind.Prepare, block, keys), Guid.NewGuid());
+    public Task<bool> Prepare(Block block, string keys) => Voting.AddVotes(Sign(VoteKind.Prepare, block, keys), Guid.NewGuid());
 
-    public Task<bool> Commit(Block block, string keys) => Writer.AddVotes(Sign(VoteKind.Commit, block, keys), Guid.NewGuid());
+    public Task<bool> Commit(Block block, string keys) => Voting.AddVotes(Sign(VoteKind.Commit, block, keys), Guid.NewGuid());
 
     public Task Meet(PeerContact peers)
     {
-        Writer.Votes!.Peers = peers;
+        Votes.Peers = peers;
         return Writer.Settle();
     }
 
@@ -137,17 +141,19 @@ internal sealed class VotingScene : IVoteHost, IStorage<ChainIncidents>, IAsyncD
     }
 
     /// <summary>Starts another activation on the same database, and returns the one before it.</summary>
-    public async Task<ChainWriter> Restart(char key = 'a')
+    public async Task<Voting> Restart(char key = 'a')
     {
-        var (before, own) = (Writer, _keys[key - 'a']);
+        var (before, own) = (Voting, _keys[key - 'a']);
         _conditions = new SiloConditions(Time);
         var miner = new MinerSettings(own, KuramotoProfile.Standard, 0, TimeSpan.FromSeconds(1));
         _watch = new ChainWatch(Network, _chain, _conditions, Time, NullLogger<ChainWatch>.Instance, miner);
-        Writer = new ChainWriter(
-            _chain, _coins, Network, new ChainMetrics(new TestMeters(), Time), _watch.Keys, Time, NullLogger.Instance, Publish)
+        var votes = new ChainVotes(_chain, _votes, Network, own, Time);
+        var writer = new ChainWriter(
+            _chain, _coins, Network, new ChainMetrics(new TestMeters(), Time), _watch.Keys, Time, NullLogger.Instance, Publish, votes)
         {
-            Votes = new ChainVotes(_votes, Network, own, this, Time),
+            PublishFinality = Publish,
         };
+        Voting = new Voting(writer, votes, _chain, _votes, Network, Time);
         await Writer.Load();
         await Writer.Settle();
         return before;
@@ -189,7 +195,7 @@ internal sealed class VotingScene : IVoteHost, IStorage<ChainIncidents>, IAsyncD
     /// <summary>Returns the text of a condition now; null if it does not hold.</summary>
     public async Task<string?> Read(ConditionKind kind)
     {
-        await _watch.Look(Writer, () => Task.FromResult(new SyncStatus(false, null, 0, 0, 1)), () => Task.FromResult(false), this);
+        await _watch.Look(Writer, Votes, () => Task.FromResult(new SyncStatus(false, null, 0, 0, 1)), () => Task.FromResult(false), this);
         return _conditions.Active.FirstOrDefault(condition => condition.Kind == kind)?.Text;
     }
 
@@ -200,10 +206,6 @@ internal sealed class VotingScene : IVoteHost, IStorage<ChainIncidents>, IAsyncD
         foreach (var key in _keys) key.Dispose();
         _folder.Delete(recursive: true);
     }
-
-    void IVoteHost.Send(VoteNews news) => Sent.Add(news);
-
-    void IVoteHost.OnStep(FinalityChange change) => _watch.Take(change);
 
     ChainIncidents IStorage<ChainIncidents>.State { get; set; } = new();
 
@@ -218,6 +220,12 @@ internal sealed class VotingScene : IVoteHost, IStorage<ChainIncidents>, IAsyncD
     Task IStorage.ClearStateAsync() => throw new NotSupportedException();
 
     private string NewDirectory() => _folder.CreateSubdirectory(Path.GetRandomFileName()).FullName;
+
+    private void Publish(FinalityNews news)
+    {
+        if (news.Votes is { } votes) Sent.Add(votes);
+        if (news.Change is { } change) _watch.Take(change);
+    }
 
     private Task Publish(TipChange change)
     {

@@ -109,10 +109,10 @@ public sealed class VotingTests
         await node.Add(node.Genesis, "bcb");
         var wanted = node.Make(node.Genesis, "cb");
         await node.Commit(wanted[1], "bc");
-        Assert.Equal(new BlockId(2, wanted[1].Hash), node.Writer.Votes!.Wanted);
+        Assert.Equal(new BlockId(2, wanted[1].Hash), node.Votes.Voter.Wanted);
 
         await node.Append(wanted);
-        Assert.Equal((wanted[1].Hash, wanted[1].Hash, null), (node.State.Final.Hash, node.Writer.Tip.Hash, node.Writer.Votes.Wanted));
+        Assert.Equal((wanted[1].Hash, wanted[1].Hash, null), (node.State.Final.Hash, node.Writer.Tip.Hash, node.Votes.Voter.Wanted));
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public sealed class VotingTests
         node.Faults.IsBroken = true;
         await Assert.ThrowsAsync<ChainStoreException>(() => node.Add(node.Genesis, "b"));
         Assert.Empty(node.OwnVotes);
-        Assert.Empty(node.Writer.Votes!.GetView(node.Writer.Tip).Greeting);
+        Assert.Empty(node.Voting.GetView().Greeting);
 
         node.Faults.IsBroken = false;
         await node.Writer.Settle();
@@ -144,7 +144,7 @@ public sealed class VotingTests
         await node.Append(rivals[1]);
         Assert.Equal(rivals[1].Hash, node.Writer.Tip.Hash);
         Assert.Empty(node.OwnVotes);
-        Assert.Equal(rivals[0].Hash, Assert.Single(node.Writer.Votes!.GetView(node.Writer.Tip).Greeting).Ballot.Block);
+        Assert.Equal(rivals[0].Hash, Assert.Single(node.Voting.GetView().Greeting).Ballot.Block);
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class VotingTests
         Assert.Equal((blocks[0].Hash, blocks[1].Hash), (node.State.Final.Hash, node.Writer.Tip.Hash));
         Assert.Equal(
             [(Commit, 1, 2), (Prepare, 2, 2), (Commit, 2, 1)],
-            node.Writer.Votes!.GetView(node.Writer.Tip).Greeting
+            node.Voting.GetView().Greeting
                 .Select(votes => (votes.Ballot.Kind, votes.Ballot.Height, votes.Votes.Count)));
     }
 
@@ -169,8 +169,8 @@ public sealed class VotingTests
     {
         await using var node = await VotingScene.Start();
         var block = (await node.Add(node.Genesis, "b"))[0];
-        using var paused = await node.Restart();
-        using var asleep = await node.Restart();
+        using var paused = (await node.Restart()).Writer;
+        var asleep = await node.Restart();
         await node.Prepare(block, "b");
         var sent = node.OwnVotes.Count();
 
@@ -186,14 +186,14 @@ public sealed class VotingTests
         await using var node = await VotingScene.Start();
         var blocks = await node.Add(node.Genesis, string.Concat(Enumerable.Repeat("bc", 1_001)));
         await node.Commit(blocks[^1], "bc");
-        Assert.Equal(1, await node.Writer.Votes!.FindMissing(0, node.Writer.Tip));
-        Assert.Null(await node.Writer.Votes.FindMissing(2, node.Writer.Tip));
-        Assert.True(await node.Writer.IsFinal(7, blocks[6].Hash));
-        Assert.False(await node.Writer.IsFinal(8, blocks[6].Hash));
+        Assert.Equal(1, await node.Voting.FindMissing(0));
+        Assert.Null(await node.Voting.FindMissing(2));
+        Assert.True(await node.Voting.IsFinal(7, blocks[6].Hash));
+        Assert.False(await node.Voting.IsFinal(8, blocks[6].Hash));
 
         await node.Commit(blocks[6], "bc");
         Assert.Equal((7, 2_002), ((await node.Ledger.FindCommits(1))!.Ballot.Height, node.State.Final.Height));
-        Assert.Null(await node.Writer.Votes.FindMissing(0, node.Writer.Tip));
+        Assert.Null(await node.Voting.FindMissing(0));
     }
 
     [Fact]

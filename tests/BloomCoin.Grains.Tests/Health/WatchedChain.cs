@@ -133,7 +133,7 @@ internal sealed class WatchedChain : IStorage<ChainIncidents>, IAsyncDisposable
     /// <summary>Returns the text of a condition now; null if it does not hold.</summary>
     public async Task<string?> Read(ConditionKind kind)
     {
-        await _watch.Look(Writer, () => Task.FromResult(new SyncStatus(IsSyncing, IsSyncing ? "peer" : null, 0, 0, 1)), () => Task.FromResult(HasPayments), this);
+        await _watch.Look(Writer, null, () => Task.FromResult(new SyncStatus(IsSyncing, IsSyncing ? "peer" : null, 0, 0, 1)), () => Task.FromResult(HasPayments), this);
         return Conditions.Active.FirstOrDefault(condition => condition.Kind == kind)?.Text;
     }
 

@@ -151,8 +151,8 @@ internal sealed class Gateway : ISiloPeers
             if (!_peers.Exists(peer => peer.Remote == other) && _links.Delay(Node, other.Node, null) is not null) Connect(other);
         }
 
-        if (IsLiar && Silo.Votes.State.Wait is not null) Silo.Begin(Writer.Resume);
-        if (Silo.Votes.Wanted is { } wanted && (wanted != _searched.Block || _world.Time.Elapsed >= _searched.Until))
+        if (IsLiar && Silo.Votes.State.Wait is not null) Silo.Begin(Silo.Voting.Resume);
+        if (Silo.Votes.Voter.Wanted is { } wanted && (wanted != _searched.Block || _world.Time.Elapsed >= _searched.Until))
         {
             _searched = (wanted, _world.Time.Elapsed + (5 * Second));
             Reconsider();
@@ -179,7 +179,7 @@ internal sealed class Gateway : ISiloPeers
     private async Task Greet(Peer peer)
     {
         Silo.Begin(Sync);
-        foreach (var votes in Silo.Votes.GetView(Writer.Tip).Greeting) Send(peer, votes);
+        foreach (var votes in Silo.Voting.GetView().Greeting) Send(peer, votes);
         if (await Silo.Pool.GetInventory(int.MaxValue) is not { Length: > 0 } txids) return;
         peer.Known.UnionWith(Hash256.Split(txids));
         Send(peer, null, (to, from) => to.OnInventory(from, txids, rivals: null));
@@ -189,7 +189,7 @@ internal sealed class Gateway : ISiloPeers
     private Task RepeatVotes()
     {
         if (!Silo.IsUp) return Task.CompletedTask;
-        var (view, before) = (Silo.Votes.GetView(Writer.Tip), _lastHeight);
+        var (view, before) = (Silo.Voting.GetView(), _lastHeight);
         var height = _lastHeight = view.Scope.TipHeight;
         foreach (var peer in view.NeedsBlock ? _peers.ToList() : []) Send(peer, null, (to, _) => to.OnBlockRequested());
         if (view.IsTipFinal) return Task.CompletedTask;
@@ -215,7 +215,7 @@ internal sealed class Gateway : ISiloPeers
         var (height, block) = (votes.Ballot.Height, votes.Ballot.Block);
         var isQuorum = SealerList.At(Silo.Parameters.Definition!, height)?.IsQuorum(votes.Keys) == true;
         if (IsLiar && !isQuorum && votes.Keys.Contains(Key)) return;
-        if (!isQuorum || !await Writer.IsFinal(height, block)) await Writer.AddVotes(votes, from.Id);
+        if (!isQuorum || !await Silo.Voting.IsFinal(height, block)) await Silo.Voting.AddVotes(votes, from.Id);
     }
 
     private async Task OnInventory(Peer from, byte[] txids, TransactionBatch? rivals)
@@ -278,7 +278,7 @@ internal sealed class Gateway : ISiloPeers
         if (!_peers.Contains(peer) || await answer.Task is not { } theirs) return 10 * Second;
 
         var missing = theirs.Chain.SkipWhile(block => Silo.Database.State.Blocks.ContainsKey(block.Hash)).ToList();
-        var matters = Silo.Parameters.Rules.IsBetter(theirs.Tip, Writer.Tip) || missing.Exists(one => one.Hash == Silo.Votes.Wanted?.Hash);
+        var matters = Silo.Parameters.Rules.IsBetter(theirs.Tip, Writer.Tip) || missing.Exists(one => one.Hash == Silo.Votes.Voter.Wanted?.Hash);
         _isBehind = matters && missing.Count > 1;
         if (missing.Count > 0) await Silo.Process.Delay(_world.Between(0, 0.5));   // the blocks come after the headers
         var batches = missing.Take(matters ? missing.Count : 1).Select(block => block.Stored.Bytes).Chunk(_world.Random.Next(1, 6));
@@ -286,8 +286,8 @@ internal sealed class Gateway : ISiloPeers
         var refusal = reports.Select(report => report.Refusal).FirstOrDefault(one => one is not null);
         if (refusal is null) return TimeSpan.Zero;
         if (refusal.Kind != RefusalKind.NotNews) return (refusal.Kind == RefusalKind.TooEarly ? 60 : 10) * Second;
-        if (missing.Find(block => block.Hash == Silo.Votes.Wanted?.Hash) is { } wanted)
-            await Writer.Ignore(wanted.Hash, refusal.Hash!.Value);
+        if (missing.Find(block => block.Hash == Silo.Votes.Voter.Wanted?.Hash) is { } wanted)
+            await Silo.Voting.Ignore(wanted.Hash, refusal.Hash!.Value);
         return TimeSpan.Zero;
     }
 

@@ -16,7 +16,7 @@ using BloomCoin.Simulation.Finality.Stores;
 namespace BloomCoin.Simulation.Finality.Nodes;
 
 /// <summary>The node's own writer, votes, mempool and miner in one process, connected and timed as by the grains.</summary>
-internal sealed class Silo : IVoteHost, IMempoolHost, IMinerHost, IWriterFence, IDisposable
+internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
 {
     private const double RoundsPerSecond = 200;
 
@@ -34,14 +34,15 @@ internal sealed class Silo : IVoteHost, IMempoolHost, IMinerHost, IWriterFence, 
         (Process, Database, Parameters, _key, Peers) = (process, database, parameters, key, peers);
         (_store, _log, _pace) = (new StoreConnection(database, process), new StoryLog(process, database), new PaceWatch(Time));
         var (cores, verified, meters) = (new VirtualCores(process), new VerifiedTransactions(), NoMeters.Instance);
-        Votes = new ChainVotes(_store, parameters, key, this, Time);
+        Votes = new ChainVotes(_store, _store, parameters, key, Time);
         Writer = new ChainWriter(
-            _store, _store, parameters, new ChainMetrics(meters, Time), new SealerKeys(key.Address, Time), Time, _log, Publish)
+            _store, _store, parameters, new ChainMetrics(meters, Time), new SealerKeys(key.Address, Time), Time, _log, Publish, Votes)
         {
             Verified = verified,
-            Votes = Votes,
             Cores = cores,
+            PublishFinality = Publish,
         };
+        Voting = new Voting(Writer, Votes, _store, _store, parameters, Time);
         Pool = new Mempool(
             this, _store, this, _store, _store, cores, verified, parameters, new MempoolLimits(), new MempoolMetrics(meters), Time,
             process.World.Random, _log);
@@ -56,6 +57,8 @@ internal sealed class Silo : IVoteHost, IMempoolHost, IMinerHost, IWriterFence, 
     public ChainWriter Writer { get; }
 
     public ChainVotes Votes { get; }
+
+    public Voting Voting { get; }
 
     public Mempool Pool { get; }
 
@@ -139,16 +142,6 @@ internal sealed class Silo : IVoteHost, IMempoolHost, IMinerHost, IWriterFence, 
         Pool.Dispose();
     }
 
-    void IVoteHost.Send(VoteNews news) => Peers.Send(news);
-
-    void IVoteHost.OnStep(FinalityChange change)
-    {
-        var (before, after) = (change.Before, change.After);
-        if (after.Wait != before.Wait) Story?.Tell(Process.Name, after.Wait is { } wait ? $"waits: {wait.Cause}" : "waits no more");
-        if (after.Final != before.Final) Story?.Tell(Process.Name, $"calls block {after.Final.Height}, {after.Final.Hash}, final");
-        if (after.Final != before.Final || change.SealingChanged) OnTip();
-    }
-
     ValueTask<ChainTip> IMempoolHost.ReadTip() => new(Writer.Tip);
 
     void IMempoolHost.Announce(TransactionNews news) => Peers.Send(news);
@@ -196,6 +189,15 @@ internal sealed class Silo : IVoteHost, IMempoolHost, IMinerHost, IWriterFence, 
         Peers.Send(change);
     }
 
+    private void Publish(FinalityNews news)
+    {
+        if (news.Votes is { } votes) Peers.Send(votes);
+        if (news.Change is not var (before, after, _, _, sealingChanged)) return;
+        if (after.Wait != before.Wait) Story?.Tell(Process.Name, after.Wait is { } wait ? $"waits: {wait.Cause}" : "waits no more");
+        if (after.Final != before.Final) Story?.Tell(Process.Name, $"calls block {after.Final.Height}, {after.Final.Hash}, final");
+        if (after.Final != before.Final || sealingChanged) OnTip();
+    }
+
     private void OnTip() => Begin(() =>
     {
         WakeMiner();
@@ -229,7 +231,7 @@ internal sealed class Silo : IVoteHost, IMempoolHost, IMinerHost, IWriterFence, 
         var report = new FinalityReport(network, Votes.State, new BlockId(tip.Height, tip.Hash), _key.Address);
         (ConditionKind Kind, string? Text)[] all =
         [
-            (ConditionKind.ClockDiffers, SealerClock.Describe(Writer.ClockJump)),
+            (ConditionKind.ClockDiffers, SealerClock.Describe(Votes.FindClockJump(Writer.Stored.Best.Timestamp))),
             (ConditionKind.TooFewSealers, _pace.LacksBlocks ? "A block has been due for too long" : null),
             (ConditionKind.FinalityStalled, _pace.LacksVotes ? report.DescribeStall(Votes.Turnout) : null),
             (ConditionKind.SealerKeyTwice, report.DescribeEvidence(Votes.Evidence.Recent)),

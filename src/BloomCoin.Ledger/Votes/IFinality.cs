@@ -1,0 +1,110 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Chain.Finality;
+using BloomCoin.Ledger.Blocks;
+using BloomCoin.Ledger.Storage;
+
+namespace BloomCoin.Ledger.Votes;
+
+/// <summary>
+/// All that the chain's writer asks about finality, with and without votes. The writer calls it under its lock. It returns what to
+/// publish, and calls nobody back.
+/// </summary>
+internal interface IFinality
+{
+    /// <summary>The block up to which votes have made the chain final; null on a network without votes. Thread-safe.</summary>
+    BlockId? Final { get; }
+
+    /// <summary>Whether a step must be decided before the next block is judged.</summary>
+    bool IsUnsettled { get; }
+
+    /// <summary>Reads the state without taking over, so that a node whose database cannot be written still answers.</summary>
+    /// <returns>Whether <see cref="CompareWithStore"/> must come before the first write.</returns>
+    Task<bool> Load();
+
+    /// <summary>Takes over if this writer has not yet, and finds out what the store has after a write that failed.</summary>
+    /// <exception cref="SupersededException">Another writer has taken over.</exception>
+    Task CompareWithStore();
+
+    /// <summary>Returns whether the store's tip is the given one, and this writer still the only one.</summary>
+    Task<bool> IsAt(ChainTip tip);
+
+    /// <summary>Returns whether the store is in another place than at the last comparison.</summary>
+    Task<bool> HasMoved();
+
+    /// <summary>Appends blocks behind the fence; false if the store's tip is another one.</summary>
+    Task<bool> Append(ChainTip expected, IReadOnlyList<StoredBlock> blocks);
+
+    /// <summary>Makes the branch of some blocks the best chain behind the fence, and returns the fork; null if the store's tip is another.</summary>
+    Task<int?> Reorganise(ChainTip expected, IReadOnlyList<StoredBlock> blocks);
+
+    /// <summary>Adds what a miner must know about finality. Thread-safe.</summary>
+    ChainEnd Describe(Func<ChainEnd> readEnd);
+
+    /// <summary>Returns whether a block of this node's miner may follow the tip.</summary>
+    bool MaySeal(StoredTip tip, Block block);
+
+    /// <summary>Decides how many of the candidates may be stored next, if they are valid.</summary>
+    /// <param name="tip">The tip.</param>
+    /// <param name="parent">The branch of the first one's parent; null if that is not stored.</param>
+    /// <param name="candidates">Blocks that are not stored.</param>
+    /// <returns>The number; or why the first one is refused.</returns>
+    Task<(int Count, string? Refusal)> Screen(StoredTip tip, Branch? parent, ReadOnlyMemory<CandidateBlock> candidates);
+
+    /// <summary>Returns whether a branch becomes the best chain if it is better.</summary>
+    Task<bool> Competes(StoredTip tip, Branch branch);
+
+    /// <summary>Notes blocks that are stored now.</summary>
+    void NoteStored(IReadOnlyList<StoredBlock> blocks, bool isSealedHere);
+
+    /// <summary>Notes candidates that <see cref="Screen"/> has refused while the store had the writer's tip.</summary>
+    void NoteRefused(ReadOnlyMemory<CandidateBlock> candidates);
+
+    /// <summary>Handles blocks that the store has lost for good.</summary>
+    Task NoteLostBlocks(StoredTip tip);
+
+    /// <summary>Decides the next step, which has no effect yet; null if there are no steps.</summary>
+    Task<IPendingStep?> Decide(StoredTip tip);
+}
+
+/// <summary>A step of finality that is decided.</summary>
+internal interface IPendingStep
+{
+    /// <summary>Whether it changes anything that is stored. Another step follows then.</summary>
+    bool MustSave { get; }
+
+    /// <summary>The end of the best chain after it.</summary>
+    Hash256 Tip { get; }
+
+    /// <inheritdoc cref="IVoteStore.Save"/>
+    Task<int?> Save();
+
+    /// <summary>Takes the step over once it is stored. Only now do its votes leave.</summary>
+    FinalityNews Apply();
+}
+
+/// <summary>What the rest of the node must learn.</summary>
+/// <param name="Votes">For the gateways; null if there is nothing to send.</param>
+/// <param name="Change">A step that has changed something; null if there is none.</param>
+internal sealed record FinalityNews(VoteNews? Votes, FinalityChange? Change);
+
+/// <summary>A stored step of finality.</summary>
+/// <param name="Before">The state before.</param>
+/// <param name="After">The state after.</param>
+/// <param name="Tip">The tip after.</param>
+/// <param name="StaysFinal">If the step has obeyed a <c>parent</c>: the height up to which the earlier final blocks stay final.</param>
+/// <param name="SealingChanged">Whether anything else has changed that a miner must know.</param>
+internal sealed record FinalityChange(FinalityState Before, FinalityState After, ChainTip Tip, int? StaysFinal, bool SealingChanged)
+{
+    /// <inheritdoc cref="Voter.Wanted"/>
+    public BlockId? Wanted { get; init; }
+
+    /// <inheritdoc cref="StoredTip.Transactions"/>
+    public int TipTransactions { get; init; }
+
+    /// <inheritdoc cref="StoredTip.Since"/>
+    public long TipSince { get; init; }
+
+    /// <summary>The heights whose blocks were final and no longer are; null if there are none.</summary>
+    public (int From, int To)? Undone => StaysFinal < Before.Final.Height ? (StaysFinal.Value + 1, Before.Final.Height) : null;
+}
