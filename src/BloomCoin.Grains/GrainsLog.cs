@@ -137,4 +137,10 @@ internal static partial class GrainsLog
 
     [LoggerMessage(2107, LogLevel.Warning, "Finality could not take its next step, and tries again in a second: {Reason}")]
     public static partial void FinalityDelayed(this ILogger log, string reason);
+
+    [LoggerMessage(2108, LogLevel.Information, "The sealer has approved the amendment {Id}")]
+    public static partial void AmendmentApproved(this ILogger log, Hash256 id);
+
+    [LoggerMessage(2109, LogLevel.Information, "The network has adopted the amendment {Id}, which holds from height {Height} on")]
+    public static partial void AmendmentAdopted(this ILogger log, Hash256 id, int height);
 }

@@ -82,9 +82,30 @@ public static class AmendmentRules
             : network;
     }
 
+    /// <summary>
+    /// Returns the height of an entry that keeps a node from approving and carrying amendments; null if there is none. One with
+    /// <c>parent</c> that begins right above the final block is in force already.
+    /// </summary>
+    internal static int? FindPlanned(NetworkDefinition network, BlockId final) =>
+        network.Changes.LastOrDefault(entry => entry.Height > final.Height && entry.Parent != final.Hash)?.Height;
+
+    /// <summary>Returns whether a node may adopt the amendment of a valid proof that a peer has sent.</summary>
+    /// <remarks>
+    /// The stop block must not lie below the final one, or retired keys could take the network back. Only a node that was of version 0.3.0
+    /// can have gone past it under the same list, by an attempt.
+    /// </remarks>
+    internal static async Task<bool> MayAdopt(AmendmentProof proof, NetworkDefinition network, FinalityState state, IBlockTree tree) =>
+        state.Contradiction is not { IsInCharge: true } && state.FindFault(network) is null && Apply(network, proof) is not null
+        && (proof.Height > state.Final.Height || network.Changes.Any(entry => entry.Parent == proof.Block)
+            || state.FindNewParent(network) is not null || await IsPast(proof, state, tree));
+
+    /// <summary>Returns whether the final block is the stop block of a proof or one of its attempts.</summary>
+    internal static async Task<bool> IsPast(AmendmentProof proof, FinalityState state, IBlockTree tree) =>
+        state.FinalList?.Hash == proof.Amendment.Replaces && await tree.Descends(state.Final, new BlockId(proof.Height, proof.Block));
+
     /// <summary>Returns whether a valid block at a height is a stop block.</summary>
     internal static bool IsStopBlock(Block block, int height, NetworkDefinition network, Hash256 genesis, SignatureVerifier verifies) =>
-        block.Header.Nonce == Proposal.CarrierNonce && SealerList.At(network, height) is { } list
+        SealerList.At(network, height) is { } list
         && Proposal.FindIn(block.Transactions[0]) is { } proposal && FindFault(block.Header, proposal, list, genesis, verifies) is null;
 
     /// <summary>Returns whether a block at a height above a stop block is an attempt.</summary>

@@ -27,14 +27,20 @@ internal sealed record BestChain(BlockId Tip, IReadOnlyList<BlockId> Dropped)
     public static bool IsBetter(BlockId tip, BlockId best) =>
         tip.Height > best.Height || (tip.Height == best.Height && tip.Hash < best.Hash);
 
-    public static async Task<BestChain> Find(IBlockTree tree, NetworkDefinition network, BlockId anchor, DateTimeOffset now)
+    /// <param name="tree">The stored blocks.</param>
+    /// <param name="network">The definition.</param>
+    /// <param name="anchor">The block that the chain must contain.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="competes">A further condition for each block.</param>
+    public static async Task<BestChain> Find(
+        IBlockTree tree, NetworkDefinition network, BlockId anchor, DateTimeOffset now, Func<TreeBlock, Task<bool>>? competes = null)
     {
         var (best, dropped, early) = (anchor, new List<BlockId>(), new List<TreeBlock>());
         var allowed = new Dictionary<Hash256, TreeBlock> { [anchor.Hash] = (await tree.Find(anchor.Hash))! };
         foreach (var block in await tree.ReadDescendants(anchor))
         {
             if (!allowed.ContainsKey(block.Parent)) continue;
-            if (await IsAllowed(block))
+            if (await IsAllowed(block) && (competes is null || await competes(block)))
             {
                 allowed[block.Id.Hash] = block;
                 if (IsEarly(block, network, now)) early.Add(block);

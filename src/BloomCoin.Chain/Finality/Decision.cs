@@ -1,3 +1,4 @@
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Rules;
 
 namespace BloomCoin.Chain.Finality;
@@ -11,7 +12,7 @@ namespace BloomCoin.Chain.Finality;
 /// </remarks>
 internal sealed class Decision(
     NetworkDefinition network, IBlockTree tree, FinalityState before, Dictionary<Ballot, Vote[]> votes, VoteSigner? signer,
-    Safeguards without)
+    Safeguards without, StopBlocks? stops)
 {
     private readonly SealerSchedule _schedule = SealerSchedule.Of(network);
     private readonly List<VoteSet> _cast = [], _quorums = [];
@@ -21,6 +22,7 @@ internal sealed class Decision(
     private IReadOnlyList<BlockId>? _dropped;
     private int? _staysFinal;
     private IReadOnlyList<TreeBlock> _early = [];
+    private AmendmentProof? _adopted;
 
     private VoteScope Scope => _state.ScopeAt(_tip);
 
@@ -33,8 +35,8 @@ internal sealed class Decision(
         BeginWait(circumstances);
         if (_state.FindNewParent(network) is { } parent)
         {
-            if (await tree.Has(parent)) await Restart(parent);
-            else _wanted = parent;
+            if (!await tree.Has(parent)) _wanted = parent;
+            else if (await MayRestart(parent, circumstances.Now)) await Restart(parent);
         }
 
         if (_wanted is null && _state.FindFault(network) is null)
@@ -46,12 +48,16 @@ internal sealed class Decision(
             {
                 var anchor = _state.Anchor;
                 await RaiseFinal(circumstances.Now);
+                if (_adopted is not null) return new FinalityStep(_state, tree.Tip, [], []) { Adopts = _adopted };
                 await RaiseAnchor();
                 if (mustChooseChain || anchor != _state.Anchor) await ChooseChain(mustChooseChain, circumstances.Now);
                 mustChooseChain = false;
                 await EndWait(circumstances);
             }
             while (MayVote() && (Commit() || await Prepare()));
+
+            var stop = await FindStop(_state.Anchor) is { Height: var height } ? new TermId(height, _schedule.At(height)!.Hash) : null;
+            if (stop != _state.Stop) _state = _state with { Stop = stop };
         }
 
         return new FinalityStep(_state, _tip, _cast, _quorums)
@@ -60,7 +66,20 @@ internal sealed class Decision(
             Dropped = _dropped,
             Early = _early,
             StaysFinal = _staysFinal,
+            Stop = await FindStop(_tip),
         };
+    }
+
+    /// <summary>Only the operators' <c>parent</c> can undo final blocks. An amendment that would do so shows that finality is broken.</summary>
+    private async Task<bool> MayRestart(BlockId parent, DateTimeOffset now)
+    {
+        var entries = _schedule.Restarts.Where(term => !_state.Restarts.Contains(TermId.Of(term)))
+            .Select(term => network.Changes.First(entry => entry.Height == term.From).Proof).ToList();
+        if (entries.Contains(null)) return true;
+        if (IsHalted) return false;
+        if (await tree.Descends(parent, _state.Final) || await AmendmentRules.IsPast(entries[0]!, _state, tree)) return true;
+        _state = _state with { Contradiction = new Contradiction(entries[0]!.Commits, _state.Commits, IsInCharge: true, now) };
+        return false;
     }
 
     /// <summary>Makes the block final that the operators have named, and forgets all votes (section 5).</summary>
@@ -76,6 +95,7 @@ internal sealed class Decision(
             Used = [TermId.Of(_schedule.Restarts[^1])],
             Restarts = [.. _state.Restarts.Union(_schedule.Restarts.Select(TermId.Of))],
         };
+        _quorums.AddRange(network.Amendments.Select(proof => proof.Commits).Where(commits => BlockId.Of(commits.Ballot) == parent));
 
         async Task<Hash256> Ancestor(BlockId block, int height) =>
             block.Height == height ? block.Hash : await tree.FindAncestor(block, height);
@@ -110,6 +130,13 @@ internal sealed class Decision(
             else if (!await tree.Descends(block, _state.Final))
             {
                 await Contradict(commits, isInCharge: true, now);
+            }
+            else if (await FindStop(block) is { } stop)
+            {
+                // The commits make the stop block final and no block above it, by way of the amendment's entry.
+                if (IsHalted || network.Changes.Any(entry => entry.Height > stop.Height)) continue;
+                _adopted = await stops!.Prove(stop, commits);
+                return;
             }
             else if (!IsHalted)
             {
@@ -167,15 +194,18 @@ internal sealed class Decision(
             var height = Math.Max(_tip.Height - VoteScope.Window, (_schedule.FirstHeight ?? int.MaxValue) - 1);
             if (height > _tip.Height) return;
             root = new BlockId(height, await tree.FindAncestor(_tip, height));
+            root = await FindStop(root) ?? root;
         }
 
-        var best = await BestChain.Find(tree, network, root, now);
+        var best = await BestChain.Find(tree, network, root, now, stops is null ? null : block => stops.Allows(network, _state.Final, block));
         (_tip, _dropped, _early) = (best.Tip, best.Dropped, best.Early);
     }
 
     private async Task<bool> IsTipEarly(DateTimeOffset now) =>
         _tip != _state.Anchor && _schedule.At(_tip.Height) is not null && await tree.Find(_tip.Hash) is { } tip
         && BestChain.IsEarly(tip, network, now);
+
+    private async Task<BlockId?> FindStop(BlockId block) => stops is null ? null : await stops.Find(network, _state.Final, block);
 
     private bool MayVote() => signer is not null && _state.Wait is null && !IsHalted;
 

@@ -49,6 +49,12 @@ internal sealed record FinalityState(BlockId Final, BlockId Anchor)
     /// <summary>The nodes whose chains this sealer needs after a restore; null if there are none.</summary>
     public IReadOnlyList<KnownNode>? KnownNodes { get; init; }
 
+    /// <summary>The height and the list of the stop block that the anchor is or descends from; null if there is none.</summary>
+    public TermId? Stop { get; init; }
+
+    /// <summary>The hash of the members in the file when an amendment first replaced them, by which a later edit is noticed.</summary>
+    public Hash256? FileMembers { get; init; }
+
     /// <summary>Returns the state of a node that has seen no votes.</summary>
     public static FinalityState Initial(Hash256 genesis) => new(new BlockId(0, genesis), new BlockId(0, genesis));
 
@@ -64,6 +70,8 @@ internal sealed record FinalityState(BlockId Final, BlockId Anchor)
     public string? FindFault(NetworkDefinition network)
     {
         if (FindNewParent(network) is not null) return null;
+        if (Stop is { } stop && SealerSchedule.Of(network).Between(stop.From, Anchor.Height).Any(term => term.List.Hash != stop.List))
+            return $"it changes the sealers or the quorum while they vote on the amendment in block {stop.From}";
         var terms = SealerSchedule.Of(network).Terms;
         return Used.FirstOrDefault(used => !terms.Any(term => TermId.Of(term) == used)) is { } dropped
             ? $"it moves, changes or removes the sealers and the quorum from height {dropped.From} on, under which votes were cast "

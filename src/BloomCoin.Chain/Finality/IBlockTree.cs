@@ -32,7 +32,11 @@ internal readonly record struct BlockId(int Height, Hash256 Hash)
 }
 
 /// <summary>What the rules of finality need of a block. <paramref name="Timestamp"/> is in Unix seconds.</summary>
-internal sealed record TreeBlock(BlockId Id, Hash256 Parent, Hash256 Sealer, uint Timestamp);
+internal sealed record TreeBlock(BlockId Id, Hash256 Parent, Hash256 Sealer, uint Timestamp)
+{
+    /// <summary>Whether it has the nonce of a block that carries an amendment.</summary>
+    public bool MayCarry { get; init; }
+}
 
 /// <summary>Questions that follow from those of <see cref="IBlockTree"/>.</summary>
 internal static class BlockTreeExtensions

@@ -1,3 +1,5 @@
+using BloomCoin.Chain.Amendments;
+
 namespace BloomCoin.Chain.Finality;
 
 /// <summary>
@@ -43,6 +45,9 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
     /// <summary>Rules that are left out, by which the simulation shows that each is needed. A node leaves out none.</summary>
     public Safeguards Without { get; init; }
 
+    /// <summary>Finds stop blocks; null for a node that does not know amendments, as those of version 0.3.0.</summary>
+    public StopBlocks? Stops { get; init; }
+
     /// <summary>Counts votes whose signatures were verified.</summary>
     public VoteCount Count(NetworkDefinition network, BlockId tip, VoteSet votes)
     {
@@ -64,7 +69,7 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
     public async Task<FinalityStep> Decide(NetworkDefinition network, IBlockTree tree, Circumstances circumstances)
     {
         var votes = _pool.Sweep(network, _state.ScopeAt(tree.Tip));
-        var decision = new Decision(network, tree, _state, votes, signer, Without);
+        var decision = new Decision(network, tree, _state, votes, signer, Without, Stops);
         return await decision.Make(circumstances, mustChooseChain: !ReferenceEquals(_chosenUnder, network));
     }
 
@@ -154,6 +159,15 @@ internal sealed record FinalityStep(FinalityState State, BlockId Tip, IReadOnlyL
 
     /// <summary>If the step obeys a <c>parent</c>: the height up to which the earlier final blocks stay final.</summary>
     public int? StaysFinal { get; init; }
+
+    /// <summary>The stop block that the tip is or descends from; null if there is none.</summary>
+    public BlockId? Stop { get; init; }
+
+    /// <summary>
+    /// An amendment that has become final; null if none has. The step is then void: the host decides again under the amended definition,
+    /// and stores the proof with that step.
+    /// </summary>
+    public AmendmentProof? Adopts { get; init; }
 }
 
 /// <summary>What becomes of a valid branch.</summary>

@@ -85,7 +85,7 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     /// <remarks>
     /// This is a policy and not a rule (spec/networks 2.9). Without it, the oscillators of miners that share their phases bloom together, and all of them
     /// seal. Sealers without a block among the last 2n are probably down, and waiting for them would slow every block. The sealers of a new
-    /// network count as if they had sealed in the order of their keys just before block 1.
+    /// network count as if they had sealed in the order of their keys just before block 1, and later ones just before their first height.
     /// </remarks>
     /// <param name="sealer">The miner's own key.</param>
     /// <param name="height">The height of the next block.</param>
@@ -97,11 +97,15 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
         if (!sealers.Contains(sealer) || before.BlocksSince(sealer) < OthersBetween(sealers.Count)) return null;
         var courtesy = TimeSpan.FromSeconds(Network.BlockTime) / 5;
         var own = AgeOf(sealer);
-        var older = sealers.Count(other => AgeOf(other) is var age && age > own && age < 2 * sealers.Count);
+        var older = sealers.Count(other => AgeOf(other) is var age && (age > own || (age == own && other < sealer)) && age < 2 * sealers.Count);
         return older * (courtesy < LongestCourtesy ? courtesy : LongestCourtesy);
 
-        long AgeOf(Hash256 key) =>
-            before.BlocksSince(key) is var since and < int.MaxValue ? since : height - 1L + sealers.Count(other => key < other);
+        long AgeOf(Hash256 key) => before.BlocksSince(key) is var since and < int.MaxValue
+            ? since
+            : (long)height - JoinedAt(key) + sealers.Count(other => key < other);
+
+        int JoinedAt(Hash256 key) =>
+            Network.Changes.LastOrDefault(entry => entry.Height <= height && !Network.SealersAt(entry.Height - 1).Contains(key))?.Height ?? 1;
     }
 
     /// <summary>

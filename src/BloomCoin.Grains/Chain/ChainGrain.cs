@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Grains.Dashboard;
 using BloomCoin.Grains.Health;
@@ -22,13 +23,15 @@ namespace BloomCoin.Grains.Chain;
 /// Reentrant, because <see cref="ChainWriter"/> serialises the calls itself: others proceed while it verifies the signatures of one.
 /// </remarks>
 [OnCompute, KeepAlive, Reentrant]
-internal sealed class ChainGrain : Grain, IChainGrain, IFinalityGrain, IChainFeed, IChainView, IDisposable
+internal sealed class ChainGrain : Grain, IChainGrain, IFinalityGrain, IAmendmentGrain, IChainFeed, IChainView, IDisposable
 {
     /// <summary>The interval at which the writer's tip is compared with the store's.</summary>
     private static readonly TimeSpan CheckPeriod = TimeSpan.FromSeconds(10);
 
     /// <summary>The same after a failed write, until a check succeeds.</summary>
     private static readonly TimeSpan RecheckPeriod = TimeSpan.FromSeconds(1);
+
+    private const string NoVotes = "the network has no votes";
 
     private readonly IChainStore _store;
     private readonly ICoinStore _coins;
@@ -41,6 +44,9 @@ internal sealed class ChainGrain : Grain, IChainGrain, IFinalityGrain, IChainFee
 
     /// <summary>Null on mainnet and on the devnet, which can never have votes.</summary>
     private readonly Voting? _voting;
+
+    /// <inheritdoc cref="_voting"/>
+    private readonly Amending? _amending;
 
     /// <summary>Runs after a failed write, until a check succeeds.</summary>
     private IGrainTimer? _recheck;
@@ -62,6 +68,7 @@ internal sealed class ChainGrain : Grain, IChainGrain, IFinalityGrain, IChainFee
             PublishFinality = PublishFinality,
         };
         _voting = votes is null ? null : new Voting(_writer, votes, store, voteStore, parameters, time);
+        _amending = _voting is null ? null : new Amending(_voting, voteStore, parameters, miner?.Key, time);
 
         Task PublishTip(TipChange change)
         {
@@ -124,6 +131,20 @@ internal sealed class ChainGrain : Grain, IChainGrain, IFinalityGrain, IChainFee
     }
 
     public Task Ignore(Hash256 descendant, Hash256 refused) => _voting?.Ignore(descendant, refused) ?? Task.CompletedTask;
+
+    public Task<AmendmentView> GetAmendments() =>
+        Task.FromResult(_amending?.GetView() ?? new AmendmentView(_parameters.Definition?.ToJson(), [], [], null, NoVotes));
+
+    public async Task<ApprovalReport> Approve(Amendment amendment)
+    {
+        var report = _amending is null ? new ApprovalReport(null, NoVotes) : await RecheckOnFailure(_amending.Approve(amendment));
+        if (report.Proposal is { } approved) _log.AmendmentApproved(approved.Amendment.Id);
+        return report;
+    }
+
+    public Task AddApprovals(Proposal proposal, Guid? source) => _amending?.AddApprovals(proposal, source) ?? Task.CompletedTask;
+
+    public async Task<bool> AddProof(AmendmentProof proof) => _amending is not null && await RecheckOnFailure(_amending.AddProof(proof));
 
     async Task<ChainSummary> IChainView.GetState() => ChainSummary.Of(_parameters.Name, await GetEnd(), _writer.Orphans);
 

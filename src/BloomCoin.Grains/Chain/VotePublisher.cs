@@ -26,6 +26,7 @@ internal sealed class VotePublisher(
             log.BlockFinal(after.Final.Height, after.Final.Hash);
         }
 
+        if (news.Change.Adopted is not null) grains.GetGrain<ISyncFeed>(0).Reconsider().Ignore();   // it may have refused later blocks
         if (news.Change.Wanted is { } wanted) grains.GetGrain<ISyncFeed>(0).Fetch(wanted.Height, wanted.Hash).Ignore();
         Log(news.Change);
     }
@@ -37,7 +38,8 @@ internal sealed class VotePublisher(
         if (after.Wait is null && before.Wait is { Cause: not WaitCause.NewKey }) log.SealerGoesOn();
         if (after.Contradiction is { Theirs.Ballot: var theirs } seen && theirs != before.Contradiction?.Theirs.Ballot)
             log.FinalContradicted(theirs.Height, theirs.Block, string.Join(", ", seen.FindCommonKeys()));
-        if (change.StaysFinal is not null) log.VotesRestarted(after.Used[0].From);
+        if (change.Adopted is { } proof) log.AmendmentAdopted(proof.Amendment.Id, proof.Height + 1);
+        else if (change.StaysFinal is not null) log.VotesRestarted(after.Used[0].From);
         if (change.Undone is var (from, to)) log.FinalUndone(from, to);
     }
 }

@@ -95,7 +95,10 @@ internal sealed class ChainWatch(
             return;
         }
 
-        var report = new FinalityReport(parameters.Definition!, votes.State, new BlockId(chain.Tip.Height, chain.Tip.Hash), Own);
+        var report = new FinalityReport(parameters.Definition!, votes.State, new BlockId(chain.Tip.Height, chain.Tip.Hash), Own)
+        {
+            Stop = votes.Stop,
+        };
         conditions.Report(ConditionKind.SealerKeyTwice, report.DescribeEvidence(votes.Evidence.Recent) ?? Keys.Describe());
         var jump = Own is null ? null : votes.FindClockJump(chain.Stored.Best.Timestamp);
         conditions.Report(ConditionKind.ClockDiffers, SealerClock.Describe(jump));

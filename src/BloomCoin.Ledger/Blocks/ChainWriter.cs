@@ -269,7 +269,7 @@ internal sealed class ChainWriter : IDisposable
         {
             // A store that has lost blocks makes even the final block look foreign, and the verdict would be remembered.
             if (!await Stored.IsCurrent()) return await StartOver();
-            _finality.NoteRefused(candidates);
+            await _finality.NoteRefused(Stored, branch, candidates);
             return new(0, false, Refusals.NotNews(branch?.Height + 1 ?? -1, first, reason));
         }
 

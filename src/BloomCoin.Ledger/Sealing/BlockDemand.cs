@@ -10,7 +10,7 @@ internal static class BlockDemand
 {
     /// <summary>
     /// Returns the time until the next block is due; zero if it is. Without an idle time it always is. Otherwise it is due at once when
-    /// there is a payment to confirm, and soon when a block is not final.
+    /// there is a payment to confirm or an amendment to carry, and soon when a block is not final.
     /// </summary>
     /// <param name="network">The definition of the network.</param>
     /// <param name="end">The end of the chain.</param>
@@ -18,7 +18,7 @@ internal static class BlockDemand
     /// <param name="now">The current time.</param>
     public static TimeSpan UntilDue(NetworkDefinition network, ChainEnd end, bool hasPayments, DateTimeOffset now)
     {
-        if (network.IdleTime is not { } idle || hasPayments || !IsFinal(network, end)) return TimeSpan.Zero;
+        if (network.IdleTime is not { } idle || hasPayments || end.Approved is not null || !IsFinal(network, end)) return TimeSpan.Zero;
         var left = DateTimeOffset.FromUnixTimeSeconds(end.Timestamp + GetInterval(network, end, idle)) - now;
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Keys;
 using BloomCoin.Phases.Kuramoto;
@@ -46,6 +47,9 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// </summary>
     public TimeSpan? WaitFor(int bytes) => Wait * Math.Min(1 + (bytes / BytesPerWait), MaxWaits);
 
+    /// <summary>Whether it is the first block of the sealers that an amendment has put in charge.</summary>
+    public bool FollowsAmendment => _network.Amendments is [.., var last] && Parent.Tip.Height <= last.Commits.Ballot.Height;
+
     /// <summary>Whether this is still the next block: the chain has the same tip, and the same keys may seal.</summary>
     public bool IsNext(ChainTip tip) => tip.Hash == Parent.Tip.Hash && ReferenceEquals(Rules.Network, _network);
 
@@ -85,7 +89,9 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// <param name="bloom">The bloom.</param>
     /// <param name="oscillators">The oscillators in the last round of the bloom.</param>
     /// <param name="now">The time for the block's timestamp, which is at least one second after the parent's.</param>
-    public Block Seal(BlockSelection? payments, uint nonce, Bloom bloom, KuramotoOscillators oscillators, DateTimeOffset now)
+    /// <param name="end">The newest state of <see cref="Parent"/>, if it can make the block a stop block or an attempt.</param>
+    public Block Seal(
+        BlockSelection? payments, uint nonce, Bloom bloom, KuramotoOscillators oscillators, DateTimeOffset now, ChainEnd? end = null)
     {
         Span<double> phases = stackalloc double[Constants.Oscillators];
         Span<float> rounded = stackalloc float[Constants.Oscillators];
@@ -93,7 +99,13 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
         for (var i = 0; i < phases.Length; i++) rounded[i] = (float)phases[i];
 
         var claimed = (ulong)UInt128.Min(Rules.MostClaimed(Height, payments?.Fees ?? 0), Constants.MaxAmount);   // one output cannot have more
-        var coinbase = Transaction.CreateCoinbase(Height, claimed, Key.Address, version: Rules.CoinbaseVersion);
+        var coinbase = Transaction.CreateCoinbase(Height, end?.IsStopped == true ? 0 : claimed, Key.Address, version: Rules.CoinbaseVersion);
+        if (end?.Approved is { } approved)
+        {
+            coinbase = Transaction.Create([.. coinbase.Inputs], [.. coinbase.Outputs, .. approved.ToOutputs()], version: coinbase.Version);
+            nonce = Proposal.CarrierNonce;
+        }
+
         Transaction[] transactions = [coinbase, .. payments?.Transactions.Split().Select(Parse) ?? []];
         var merkleRoot = MerkleRoot.Compute([.. transactions.Select(transaction => transaction.Id)], out _);
         var header = new BlockHeader(

@@ -34,6 +34,9 @@ internal sealed class MinerLoop(
     /// <summary>How long a block waits for its payments.</summary>
     private static readonly TimeSpan MempoolTimeout = TimeSpan.FromSeconds(2);
 
+    /// <summary>The rounds of an iteration while the sealers change, a millisecond's worth: payments wait for two blocks then.</summary>
+    private const int HurriedRounds = 5_000;
+
     private readonly WorkReader _news = new(host);
     private readonly RoundPacer _pacer = new(settings.RoundsPerSecond, time);
     private readonly GossipClock _gossip = new(settings.GossipInterval, time);
@@ -121,6 +124,8 @@ internal sealed class MinerLoop(
         if (!run.IsBloomed)
         {
             var before = run.Rounds;
+            if (run.Template.Wait is not null && (run.Template.FollowsAmendment || work.End.Approved is not null))
+                due = Math.Max(due, HurriedRounds);
             if (_pacer.IsPaced ? run.Advance(due) : await Task.Run(() => run.Advance(due))) figures.Bloomed();
             figures.Ran(run.Rounds - before, run.Oscillators.R);
         }
@@ -165,7 +170,7 @@ internal sealed class MinerLoop(
     private async Task Seal(MiningRun run, ChainEnd end)
     {
         var parent = run.Template.Parent.Tip.Hash;
-        var payments = await Select(parent, run.Template.Capacity);
+        var payments = end.IsStopped ? null : await Select(parent, run.Template.Capacity);
         if (payments is not null && payments.Tip != parent) return;   // news of the mempool's tip follow
         _selectedBytes = payments?.Transactions.Blob.Length ?? 0;
         var isDue = payments is null || run.Template.UntilDue(end, _selectedBytes > 0, time.GetUtcNow()) == TimeSpan.Zero;
@@ -173,7 +178,7 @@ internal sealed class MinerLoop(
 
         using var span = Instrumentation.Source.StartActivity("bloom.miner.seal", ActivityKind.Internal, payments?.Trace);
         span?.SetTag("bloom.height", run.Template.Height);
-        var block = run.Seal(payments, time.GetUtcNow());
+        var block = run.Seal(payments, time.GetUtcNow(), end);
         var batch = new BlockBatchBuilder();
         batch.Add(block.Bytes.Span);
         var report = await host.Append(batch.Build() with { IsSealedHere = true });

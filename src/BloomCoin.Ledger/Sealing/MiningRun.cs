@@ -83,7 +83,8 @@ internal sealed class MiningRun
     }
 
     /// <summary>Creates the block. Valid only after a bloom.</summary>
-    public Block Seal(BlockSelection? payments, DateTimeOffset now) => Template.Seal(payments, Nonce, _bloom, Oscillators, now);
+    public Block Seal(BlockSelection? payments, DateTimeOffset now, ChainEnd? end = null) =>
+        Template.Seal(payments, Nonce, _bloom, Oscillators, now, end);
 
     private void Begin(int attempt)
     {

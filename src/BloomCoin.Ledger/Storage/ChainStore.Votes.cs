@@ -1,11 +1,12 @@
 using System.Data.Common;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using static BloomCoin.Ledger.Storage.StoredRows;
 
 namespace BloomCoin.Ledger.Storage;
 
-// Finality: its state behind the fence in the row of the tip, quorums of commits, and evidence.
+// Finality: its state behind the fence in the row of the tip, quorums of commits, evidence, and amendments.
 internal abstract partial class ChainStore : IVoteStore
 {
     /// <summary>
@@ -48,6 +49,13 @@ internal abstract partial class ChainStore : IVoteStore
         ON CONFLICT (sealer) DO UPDATE SET seen = excluded.seen
         """;
 
+    private const string InsertAmendment = "INSERT INTO amendment (block, proof) VALUES (@block, @proof) ON CONFLICT (block) DO NOTHING";
+
+    private const string UpsertProposal = """
+        INSERT INTO proposal (id, ends, approvals) VALUES (@id, @ends, @approvals)
+        ON CONFLICT (id) DO UPDATE SET approvals = excluded.approvals
+        """;
+
     async Task<ChainFence> IVoteStore.TakeOver(CancellationToken cancellation)
     {
         ChainFence? fence = null;
@@ -79,6 +87,8 @@ internal abstract partial class ChainStore : IVoteStore
             if (write.StaysFinal is { } height) await db.Execute("DELETE FROM quorum WHERE height > @height", ("@height", height));
             foreach (var quorum in write.Quorums)
                 await db.Execute(InsertQuorum, ("@height", quorum.Ballot.Height), ("@votes", quorum.ToArray()));
+            foreach (var proof in write.Amendments)
+                await db.Execute(InsertAmendment, ("@block", proof.Block.ToArray()), ("@proof", proof.Bytes.ToArray()));
 
             var tip = (await db.First(SelectTip, TipOf))!;
             fork = tip.Hash == write.Tip ? tip.Height : await SwitchTip(db, tip, write.Tip, expected.Epoch);
@@ -112,6 +122,21 @@ internal abstract partial class ChainStore : IVoteStore
 
     public Task<IReadOnlyList<Evidence>> ReadEvidence(CancellationToken cancellation = default) =>
         Read(db => db.All("SELECT sealer, kind, height, seen FROM evidence", EvidenceOf), cancellation);
+
+    public Task<IReadOnlyList<AmendmentProof>> ReadAmendments(CancellationToken cancellation = default) =>
+        Read(db => db.All("SELECT proof FROM amendment", row => AmendmentProof.Read(BytesOf(row, 0))), cancellation);
+
+    public Task AddProposal(Proposal proposal, DateTimeOffset now, CancellationToken cancellation = default) => Write(
+        null,
+        [
+            new("DELETE FROM proposal WHERE ends < @now", ("@now", now.ToUnixTimeSeconds())),
+            new(UpsertProposal,
+                ("@id", proposal.Amendment.Id.ToArray()), ("@ends", (long)proposal.Amendment.End), ("@approvals", proposal.ToArray())),
+        ],
+        cancellation);
+
+    public Task<IReadOnlyList<Proposal>> ReadProposals(CancellationToken cancellation = default) =>
+        Read(db => db.All("SELECT approvals FROM proposal", row => Proposal.Read(BytesOf(row, 0))), cancellation);
 
     /// <inheritdoc cref="StoredFinality.Place"/>
     protected abstract Task<string?> ReadPlace(StoreSession db);

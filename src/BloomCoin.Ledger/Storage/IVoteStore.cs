@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 
 namespace BloomCoin.Ledger.Storage;
@@ -48,6 +49,15 @@ public interface IVoteStore
 
     /// <summary>Lists the keys with such a proof.</summary>
     Task<IReadOnlyList<Evidence>> ReadEvidence(CancellationToken cancellation = default);
+
+    /// <summary>Reads the proofs of the adopted amendments, in any order.</summary>
+    Task<IReadOnlyList<AmendmentProof>> ReadAmendments(CancellationToken cancellation = default);
+
+    /// <summary>Stores what this node's sealer has approved, and deletes what has ended before a time.</summary>
+    Task AddProposal(Proposal proposal, DateTimeOffset now, CancellationToken cancellation = default);
+
+    /// <summary>Reads what this node's sealer has approved, in any order.</summary>
+    Task<IReadOnlyList<Proposal>> ReadProposals(CancellationToken cancellation = default);
 }
 
 /// <summary>The row of the tip, as a write of the chain expects it.</summary>
@@ -83,6 +93,9 @@ public sealed record FinalityWrite(string State, int FinalHeight, Hash256 Tip, I
 
     /// <summary>Whether the state has the wait that follows from <see cref="StoredFinality.IsRestored"/>, which is then cleared.</summary>
     public bool NotesRestore { get; init; }
+
+    /// <summary>Proofs of amendments to keep.</summary>
+    public IReadOnlyList<AmendmentProof> Amendments { get; init; } = [];
 }
 
 /// <summary>A key that is in two places.</summary>

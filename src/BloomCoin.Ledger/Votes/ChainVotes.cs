@@ -1,6 +1,8 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Chain.Rules;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Sealing;
@@ -18,7 +20,9 @@ namespace BloomCoin.Ledger.Votes;
 /// <param name="parameters">The network, whose definition can change.</param>
 /// <param name="key">The sealer's key; null if the node has none.</param>
 /// <param name="time">The clock.</param>
-internal sealed class ChainVotes(IChainStore chain, IVoteStore store, ChainParameters parameters, PrivateKey? key, TimeProvider time)
+/// <param name="knowsAmendments">False only where the simulation plays a node of version 0.3.0.</param>
+internal sealed class ChainVotes(
+    IChainStore chain, IVoteStore store, ChainParameters parameters, PrivateKey? key, TimeProvider time, bool knowsAmendments = true)
     : IFinality
 {
     private readonly VoteFence _fence = new(store);
@@ -34,6 +38,12 @@ internal sealed class ChainVotes(IChainStore chain, IVoteStore store, ChainParam
     /// <summary>The <see cref="News"/> of the last step.</summary>
     private volatile PeerNews _news = PeerNews.None;
 
+    /// <summary>What the last step has decided about the next block.</summary>
+    private volatile NextBlock _next = new(null, HasRoom: true, null);
+
+    /// <summary>The highest block that was refused above a stop block. Its sealer has probably adopted the amendment.</summary>
+    private int _refusedHeight;
+
     private WaitCause? _doubt;
     private bool _isResumed;
 
@@ -46,7 +56,15 @@ internal sealed class ChainVotes(IChainStore chain, IVoteStore store, ChainParam
     /// <summary>The rules. Its state and its counting of votes may be used on any thread.</summary>
     public Voter Voter { get; } = new(
         FinalityState.Initial(parameters.GenesisHash),
-        key is null ? null : new VoteSigner(key.Address, ballot => key!.Vote(ballot, parameters.GenesisHash)));
+        key is null ? null : new VoteSigner(key.Address, ballot => key!.Vote(ballot, parameters.GenesisHash)))
+    {
+        Stops = knowsAmendments ? new StopBlocks(new StoredBodies(chain), parameters.GenesisHash, SignatureCheck.Verifies) : null,
+    };
+
+    public ChainAmendments Amendments { get; } = new(store, parameters);
+
+    /// <summary>The stop block in the best chain that is not final; null if there is none. May be read on any thread.</summary>
+    public BlockId? Stop => _next.Stop;
 
     public Hash256? Key => key?.Address;
 
@@ -69,7 +87,7 @@ internal sealed class ChainVotes(IChainStore chain, IVoteStore store, ChainParam
 
     public bool IsUnsettled => !ReferenceEquals(_settledUnder, Network);
 
-    private bool IsSealingHeld => IsUnsettled || _news.IsBehind || _news.IsClockAhead || !Voter.MaySeal(Network);
+    private bool IsSealingHeld => IsUnsettled || _news.IsBehind || _news.IsClockAhead || !_next.HasRoom || !Voter.MaySeal(Network);
 
     private NetworkDefinition Network => parameters.Definition!;
 
@@ -90,6 +108,7 @@ internal sealed class ChainVotes(IChainStore chain, IVoteStore store, ChainParam
     {
         Voter.Reset(_published = Parse(await store.ReadState()));
         await Evidence.Load();
+        await Amendments.Load();
         return true;
     }
 
@@ -102,6 +121,7 @@ internal sealed class ChainVotes(IChainStore chain, IVoteStore store, ChainParam
         _settledUnder = null;
         var isFirst = _fence.Place is null;
         var stored = await _fence.Compare();
+        await Amendments.Load();
         Voter.Reset(_fence.IsUnsaved ? State : Parse(stored));
         if (isFirst && stored.Place is not null && State.Place is not null && State.Place != stored.Place) _doubt = WaitCause.Moved;
         if (stored.IsRestored) _doubt = WaitCause.Restored;
@@ -122,29 +142,45 @@ internal sealed class ChainVotes(IChainStore chain, IVoteStore store, ChainParam
 
     public ChainEnd Describe(Func<ChainEnd> readEnd)
     {
-        var (final, end) = (Final, readEnd());   // in this order, so that the final block is never above the tip
+        var (final, end, next) = (Final, readEnd(), _next);   // in this order, so that the final block is never above the tip
         return end with
         {
             FinalHeight = final?.Height,
             FinalBlock = final?.Hash,
             IsSealingHeld = FindClockJump(end.Timestamp) is not null || IsSealingHeld,
             IsBlockRequested = _news.IsBlockRequested,
+            IsStopped = next.Stop is not null,
+            Approved = next.Approved,
         };
     }
 
     /// <remarks>It must not be the twin of a block that its sealer has left because of its date.</remarks>
     public bool MaySeal(StoredTip tip, Block block) =>
         FindClockJump(tip.Best.Timestamp) is null && !IsSealingHeld
+        && (Stop is not { } stop || AmendmentRules.IsAttempt(block, tip.Best.Height + 1, stop, Network))
         && !Voter.Early.Any(early => early.Parent == block.Header.PrevHash && early.Sealer == block.Sealer
             && BestChain.AreTwins(early.Timestamp, block.Header.Timestamp));
 
+    /// <remarks>
+    /// Above a stop block only attempts are stored. Other blocks there may be valid under the amended definition, and invalid under this
+    /// one, or the other way round. A run ends with a block that may be a stop block, because that decides about the next one.
+    /// </remarks>
     public async Task<(int Count, string? Refusal)> Screen(StoredTip tip, Branch? parent, ReadOnlyMemory<CandidateBlock> candidates)
     {
-        if (parent == tip.Best || !Network.HasVotes || candidates.Span[0] is not { Violation: null, Block: { } block })
-            return (candidates.Length, null);
-        if (parent is not null) await Evidence.FindTwin(chain, block, parent.Height + 1);
-        var isIgnored = parent is null ? _ignored.Contains(block.Header.PrevHash) : await Judge(tip, parent) == BranchStanding.Ignored;
-        return isIgnored ? (0, $"it does not descend from the final block {State.Final.Height}") : (candidates.Length, null);
+        var (network, first) = (Network, candidates.Span[0]);
+        if (!network.HasVotes || first.Block is not { } block) return (candidates.Length, null);
+        if (parent != tip.Best && first.Violation is null && await IsOffFinal(tip, parent, block))
+            return (0, $"it does not descend from the final block {State.Final.Height}");
+        if (parent is null || Voter.Stops is not { } stops) return (candidates.Length, null);
+        if (await stops.Find(network, State.Final, parent.Id) is not { } stop)
+            return (Math.Min(candidates.Length, Count((one, _) => !StopBlocks.MayCarry(one)) + 1), null);
+
+        var attempts = Count((one, i) => AmendmentRules.IsAttempt(one, parent.Height + 1 + i, stop, network));
+        if (attempts > 0 || first.Violation is { Fault: not Fault.NoSealer }) return (Math.Max(attempts, 1), null);
+        _refusedHeight = Math.Max(_refusedHeight, parent.Height + 1);
+        return (0, $"the amendment in block {stop.Height} is not final here yet");
+
+        int Count(Func<Block, int, bool> fits) => candidates.ToArray().TakeWhile((one, i) => one.Block is { } parsed && fits(parsed, i)).Count();
     }
 
     public async Task<bool> Competes(StoredTip tip, Branch branch) => await Judge(tip, branch) == BranchStanding.Competes;
@@ -152,6 +188,7 @@ internal sealed class ChainVotes(IChainStore chain, IVoteStore store, ChainParam
     /// <remarks>Old blocks of the own key that came from elsewhere show that the sealer has forgotten them.</remarks>
     public void NoteStored(IReadOnlyList<StoredBlock> blocks, bool isSealedHere)
     {
+        Voter.Stops?.Note([.. blocks.Select(block => block.Block)]);
         foreach (var block in blocks.Where(block => !isSealedHere && block.Block.Sealer == Key))
         {
             var isOld = DateTimeOffset.FromUnixTimeSeconds(block.Block.Header.Timestamp) <= _started + SealerWait.ClockMargin;
@@ -160,8 +197,9 @@ internal sealed class ChainVotes(IChainStore chain, IVoteStore store, ChainParam
         }
     }
 
-    public void NoteRefused(ReadOnlyMemory<CandidateBlock> candidates)
+    public async Task NoteRefused(StoredTip tip, Branch? parent, ReadOnlyMemory<CandidateBlock> candidates)
     {
+        if (parent is not null && await Judge(tip, parent) != BranchStanding.Ignored) return;
         _ignored.Add(candidates.Span[0].Hash!.Value);
         foreach (var follower in candidates.Span[1..])
         {
@@ -187,16 +225,29 @@ internal sealed class ChainVotes(IChainStore chain, IVoteStore store, ChainParam
     {
         var (network, news, now, tree) = (Network, News, time.GetUtcNow(), TreeOf(tip));
         if (!ReferenceEquals(Interlocked.Exchange(ref _ignoredUnder, network), network)) _ignored.Clear();
-        var peers = Peers == PeerContact.Complete && !KnownNode.AreAllAmong(State.KnownNodes, news.Examined) ? PeerContact.Partial : Peers;
+        var hasChains = KnownNode.AreAllAmong(State.KnownNodes, news.Examined) && tree.Tip.Height >= _refusedHeight;
 
         // Only the beginning counts, so that the operator can end the wait before the news have followed the other node's stop.
         var isShared = news.IsKeyShared && !_news.IsKeyShared && network.HasVotes;
-        var step = await Voter.Decide(
-            network, tree, new Circumstances(now, peers) { Doubt = isShared ? WaitCause.SharedKey : _doubt, IsResumed = _isResumed });
-        step = step with { State = Annotate(step.State, network, step.Tip, news, now) };
+        var circumstances = new Circumstances(now, Peers == PeerContact.Complete && !hasChains ? PeerContact.Partial : Peers)
+        {
+            Doubt = isShared ? WaitCause.SharedKey : _doubt,
+            IsResumed = _isResumed,
+        };
+        var adopted = await Amendments.FindOffered(network, State, tree);
+        var step = adopted is null ? await Voter.Decide(network, tree, circumstances) : null;
+        adopted ??= step!.Adopts;
+        if (adopted is not null) step = await Voter.Decide(network = AmendmentRules.Apply(network, adopted)!, tree, circumstances);
+
+        step = step! with { State = Annotate(step.State, network, step.Tip, news, now) };
         StepInvariants.Assert(State, step);
-        var isChange = !ReferenceEquals(step.State, State) || step.Tip != tree.Tip || step.Quorums.Count > 0;
-        return new PendingStep(this, tip, network, news, step, MustSave: isChange || _fence.IsUnsaved || _doubt == WaitCause.Restored);
+        var proofs = Amendments.Unsaved.Append(adopted).OfType<AmendmentProof>().ToList();
+        var isChange = !ReferenceEquals(step.State, State) || step.Tip != tree.Tip || step.Quorums.Count + proofs.Count > 0;
+        return new PendingStep(this, tip, network, news, step, MustSave: isChange || _fence.IsUnsaved || _doubt == WaitCause.Restored)
+        {
+            Proofs = proofs,
+            Adopted = adopted,
+        };
     }
 
     private Task<int?> Save(PendingStep pending)
@@ -206,29 +257,38 @@ internal sealed class ChainVotes(IChainStore chain, IVoteStore store, ChainParam
         return _fence.Save(pending.Stored.Best.Hash, new(FinalityJson.Write(step.State), step.State.Final.Height, step.Tip.Hash, quorums)
         {
             StaysFinal = step.StaysFinal,
+            Amendments = pending.Proofs,
             NotesRestore = _doubt == WaitCause.Restored,
         });
     }
 
     private FinalityNews Apply(PendingStep pending)
     {
-        var (before, step, tip) = (_published, pending.Step, pending.Stored);
-        var (wanted, sealing) = (Voter.Wanted, (IsSealingHeld, _news.IsBlockRequested));
-        foreach (var proof in Voter.Apply(pending.Network, step)) Evidence.Add(proof);
-        (_published, _settledUnder, _doubt, _isResumed, _news) = (step.State, pending.Network, null, false, pending.News);
+        var (before, step, tip, network) = (_published, pending.Step, pending.Stored, pending.Network);
+        var (wanted, sealing) = (Voter.Wanted, (IsSealingHeld, _news.IsBlockRequested, _next));
+        Amendments.NoteStored(pending.Proofs);
+        foreach (var proof in Voter.Apply(network, step)) Evidence.Add(proof);
+        (_published, _settledUnder, _doubt, _isResumed, _news, Amendments.Offered) = (step.State, network, null, false, pending.News, null);
+        _next = new NextBlock(
+            step.Stop,
+            step.Stop is not { } stop || AmendmentRules.HasRoomForAttempt(step.Tip.Height + 1, stop, network),
+            Amendments.FindApproved(network, step, tip.Best.Timestamp, time.GetUtcNow()));
 
-        var final = step.State.Final == before.Final ? null : step.State.Commits;
+        var final = step.State.Final == before.Final ? null : step.State.Commits ?? pending.Adopted?.Commits;
         foreach (var votes in step.Votes) Turnout.Add(votes);
         if (final is not null) Turnout.CountFinal(final);
-        var change = new FinalityChange(before, step.State, tip.Best.Tip, step.StaysFinal, (IsSealingHeld, _news.IsBlockRequested) != sealing)
+        var sealingChanged = (IsSealingHeld, _news.IsBlockRequested, _next) != sealing;
+        var change = new FinalityChange(before, step.State, tip.Best.Tip, step.StaysFinal, sealingChanged)
         {
             Wanted = Voter.Wanted,
             TipTransactions = tip.Transactions,
             TipSince = tip.Since,
+            Adopted = pending.Adopted,
         };
+        var news = new VoteNews(step.State.ScopeAt(step.Tip), [.. step.Votes], final, null);
         return new FinalityNews(
-            step.Votes.Count > 0 || step.State.Final != before.Final ? new(step.State.ScopeAt(step.Tip), [.. step.Votes], final, null) : null,
-            !ReferenceEquals(step.State, before) || change.Wanted != wanted || change.SealingChanged ? change : null);
+            step.Votes.Count > 0 || step.State.Final != before.Final ? news : null,
+            !ReferenceEquals(step.State, before) || change.Wanted != wanted || sealingChanged || change.Adopted is not null ? change : null);
     }
 
     /// <summary>Adds what a later writer needs to notice that it may have forgotten, and to know whom to wait for.</summary>
@@ -238,7 +298,18 @@ internal sealed class ChainVotes(IChainStore chain, IVoteStore store, ChainParam
             && SealerWait.GetGoalAfterRestore(own, state.ScopeAt(tip).InCharge(network, tip.Height + 1)) != WaitGoal.FinalBlock;
         var known = state.Wait is not null ? State.KnownNodes : needsChains ? KnownNode.Update(State.KnownNodes, news.Examined, now) : null;
         var place = _fence.Place ?? State.Place;
-        return state.Place == place && ReferenceEquals(state.KnownNodes, known) ? state : state with { Place = place, KnownNodes = known };
+        var members = State.FileMembers ?? DefinitionCheck.NoteMembers(network, parameters.FileDefinition!);
+        return state.Place == place && ReferenceEquals(state.KnownNodes, known) && state.FileMembers == members
+            ? state
+            : state with { Place = place, KnownNodes = known, FileMembers = members };
+    }
+
+    /// <summary>Returns whether a sealed block does not descend from the final one. Its parent is null if that is not stored.</summary>
+    private async Task<bool> IsOffFinal(StoredTip tip, Branch? parent, Block block)
+    {
+        if (parent is null) return _ignored.Contains(block.Header.PrevHash);
+        await Evidence.FindTwin(chain, block, parent.Height + 1);
+        return await Judge(tip, parent) == BranchStanding.Ignored;
     }
 
     private Task<BranchStanding> Judge(StoredTip tip, Branch parent) => Voter.Judge(Network, TreeOf(tip), parent.Id);
@@ -247,10 +318,20 @@ internal sealed class ChainVotes(IChainStore chain, IVoteStore store, ChainParam
 
     private FinalityState Parse(StoredFinality stored) => FinalityJson.Read(stored.State, parameters.GenesisHash);
 
+    /// <param name="Stop">The stop block of which it is an attempt; null if there is none.</param>
+    /// <param name="HasRoom">False if no further attempt can follow.</param>
+    /// <param name="Approved">What it must carry.</param>
+    private sealed record NextBlock(BlockId? Stop, bool HasRoom, Proposal? Approved);
+
     /// <summary>A step with the definition and the news by which it was decided. Both may have been replaced since.</summary>
     private sealed record PendingStep(
         ChainVotes Votes, StoredTip Stored, NetworkDefinition Network, PeerNews News, FinalityStep Step, bool MustSave) : IPendingStep
     {
+        /// <summary>The proofs that the store lacks.</summary>
+        public required IReadOnlyList<AmendmentProof> Proofs { get; init; }
+
+        public required AmendmentProof? Adopted { get; init; }
+
         public Hash256 Tip => Step.Tip.Hash;
 
         public Task<int?> Save() => Votes.Save(this);

@@ -17,6 +17,9 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     private const string WriteParent = "Agree with the other operators on the last block that counts, add an entry with its hash as parent "
         + "(bloom network change --parent), and give the file to all nodes";
 
+    /// <inheritdoc cref="ChainVotes.Stop"/>
+    public BlockId? Stop { get; init; }
+
     private IReadOnlyList<SealerList> InCharge(int height) => state.ScopeAt(tip).InCharge(network, height);
 
     /// <summary>Says why the sealer neither seals nor votes, and what ends that.</summary>
@@ -67,6 +70,12 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     public string? DescribeStall(Turnout turnout)
     {
         if (InCharge(tip.Height) is not [.., var current] lists || state.Contradiction is { IsInCharge: true }) return null;
+        if (Stop is { } stop && network.Changes.FirstOrDefault(entry => entry.Height > stop.Height) is { } planned)
+        {
+            return $"No block becomes final, because the amendment in block {stop.Height} does not go with the entry for height "
+                + $"{planned.Height} in this node's file. Remove the entry, or take the file of another node (bloom network export)";
+        }
+
         var absent = lists.SelectMany(list => FindAbsent(turnout, list)).Distinct().ToList();
         var start = $"No block has become final since height {state.Final.Height}, although the tip is at {tip.Height}: "
             + $"{current.Quorum} of {current.Sealers.Count} sealers must vote. ";

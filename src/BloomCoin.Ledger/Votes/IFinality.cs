@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Storage;
@@ -58,7 +59,7 @@ internal interface IFinality
     void NoteStored(IReadOnlyList<StoredBlock> blocks, bool isSealedHere);
 
     /// <summary>Notes candidates that <see cref="Screen"/> has refused while the store had the writer's tip.</summary>
-    void NoteRefused(ReadOnlyMemory<CandidateBlock> candidates);
+    Task NoteRefused(StoredTip tip, Branch? parent, ReadOnlyMemory<CandidateBlock> candidates);
 
     /// <summary>Handles blocks that the store has lost for good.</summary>
     Task NoteLostBlocks(StoredTip tip);
@@ -105,6 +106,10 @@ internal sealed record FinalityChange(FinalityState Before, FinalityState After,
     /// <inheritdoc cref="StoredTip.Since"/>
     public long TipSince { get; init; }
 
-    /// <summary>The heights whose blocks were final and no longer are; null if there are none.</summary>
-    public (int From, int To)? Undone => StaysFinal < Before.Final.Height ? (StaysFinal.Value + 1, Before.Final.Height) : null;
+    /// <summary>The amendment that the step has adopted; null if there is none.</summary>
+    public AmendmentProof? Adopted { get; init; }
+
+    /// <summary>The heights whose blocks were final and no longer are; null if there are none. An amendment undoes only attempts.</summary>
+    public (int From, int To)? Undone =>
+        StaysFinal < Before.Final.Height && StaysFinal != Adopted?.Height ? (StaysFinal.Value + 1, Before.Final.Height) : null;
 }

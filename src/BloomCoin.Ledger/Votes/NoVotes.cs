@@ -40,7 +40,7 @@ internal sealed class NoVotes(IChainStore store) : IFinality
         // No vote depends on them.
     }
 
-    public void NoteRefused(ReadOnlyMemory<CandidateBlock> candidates) => throw new InvalidOperationException("it refuses no block");
+    public Task NoteRefused(StoredTip tip, Branch? parent, ReadOnlyMemory<CandidateBlock> candidates) => Task.CompletedTask;
 
     public Task NoteLostBlocks(StoredTip tip) => Task.CompletedTask;
 

@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Storage;
@@ -22,8 +23,7 @@ internal sealed class StoredTree(ChainTip tip, NewestBlocks newest, RecentSet<Ha
 
     public async Task<TreeBlock?> Find(Hash256 hash)
     {
-        if (newest.Find(hash) is { } stored)
-            return new TreeBlock(new BlockId(stored.Height, hash), stored.ParentHash, stored.Block.Sealer, stored.Block.Header.Timestamp);
+        if (newest.Find(hash) is { } stored) return Summarise(new BlockId(stored.Height, hash), stored.Block.Header, stored.Block.Sealer);
         return await chain.FindHeader(hash) is { } header ? Summarise((await chain.ReadOutlines(hash, 1))[0], header.Height) : null;
     }
 
@@ -75,9 +75,17 @@ internal sealed class StoredTree(ChainTip tip, NewestBlocks newest, RecentSet<Ha
 
     public Task<VoteSet?> FindCommits(int height) => votes.FindCommits(height);
 
-    private static TreeBlock Summarise(BlockOutline block, int height)
-    {
-        var header = BlockHeader.Read(block.Header);
-        return new TreeBlock(new BlockId(height, BlockHeader.HashOf(block.Header)), header.PrevHash, block.Sealer, header.Timestamp);
-    }
+    private static TreeBlock Summarise(BlockOutline block, int height) =>
+        Summarise(new BlockId(height, BlockHeader.HashOf(block.Header)), BlockHeader.Read(block.Header), block.Sealer);
+
+    private static TreeBlock Summarise(BlockId id, BlockHeader header, Hash256 sealer) =>
+        new(id, header.PrevHash, sealer, header.Timestamp) { MayCarry = header.Nonce == Proposal.CarrierNonce };
+}
+
+/// <summary>The stored blocks for the rules of amendments.</summary>
+internal sealed class StoredBodies(IChainStore chain) : IBlockSource
+{
+    public async Task<Block> Read(Hash256 hash) => Branches.Parse((await chain.ReadBlocks([hash], Constants.MaxBlockLength))[0]);
+
+    public Task<byte[]> ReadHeaders(Hash256 last, int count) => chain.ReadAncestors(last, count);
 }

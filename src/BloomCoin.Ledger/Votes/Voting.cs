@@ -17,9 +17,9 @@ internal sealed class Voting(
 
     public ChainVotes Votes => votes;
 
-    private NetworkDefinition Network => parameters.Definition!;
+    public VoteScope Scope => votes.State.ScopeAt(writer.Stored.Best.Id);
 
-    private VoteScope Scope => votes.State.ScopeAt(writer.Stored.Best.Id);
+    private NetworkDefinition Network => parameters.Definition!;
 
     /// <inheritdoc cref="IFinalityGrain.AddVotes"/>
     /// <remarks>Counts and relays at once. Only a vote that completes a quorum waits for a write in progress.</remarks>
@@ -42,6 +42,8 @@ internal sealed class Voting(
             NeedsBlock = votes is { Key: { } own, State.Wait: { } wait } && Network.MaySeal(own)
                 && wait.GetGoal(own, scope.InCharge(Network, scope.TipHeight + 1)) == WaitGoal.FinalBlock
                 && time.GetUtcNow() > wait.NewAfter + TimeSpan.FromSeconds(1),   // blocks are dated in whole seconds
+            NeedsProof = votes.Stop is not null,
+            ProposalsVersion = votes.Amendments.Pool.Version,
         };
     }
 

@@ -50,7 +50,7 @@ internal sealed class DefinitionWatch(
 
     private async Task FollowFile(CancellationToken cancellation)
     {
-        if (Read() is not { } definition || parameters.Definition is not { } before)
+        if (Read() is not { } definition || parameters.FileDefinition is not { } before)
         {
             if (_fault is not null)
                 conditions.Report(
@@ -59,7 +59,7 @@ internal sealed class DefinitionWatch(
         }
 
         var isNew = definition.ToJson() != before.ToJson();
-        var refusal = isNew ? await DefinitionCheck.FindFault(votes, definition, parameters.GenesisHash, cancellation) : null;
+        var refusal = isNew ? await DefinitionCheck.FindFault(votes, definition, parameters, cancellation) : null;
         if (refusal is not null && refusal != _refusal) log.DefinitionRefused(path, refusal);
         _refusal = refusal;
         conditions.Report(ConditionKind.DefinitionRefused, refusal is null ? null

@@ -79,7 +79,7 @@ public sealed class HandoverTests
         Assert.Contains("neither seals nor votes", await node.Read(ConditionKind.ParentNeeded));
 
         Task<string?> FindFault(SealerChange change) => DefinitionCheck.FindFault(
-            node.Storage.Votes, node.Network.Definition! with { Changes = [change] }, node.Network.GenesisHash, CancellationToken.None);
+            node.Storage.Votes, node.Network.Definition! with { Changes = [change] }, node.Network, CancellationToken.None);
     }
 
     [Fact]

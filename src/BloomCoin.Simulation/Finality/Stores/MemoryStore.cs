@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Ledger.Storage;
 
@@ -95,6 +96,7 @@ internal class MemoryStore(Database database) : IChainStore, ICoinStore, IVoteSt
             Finality = write.State,
             FinalHeight = write.FinalHeight,
             Quorums = quorums,
+            Amendments = [.. moved.Amendments.UnionBy(write.Amendments, proof => proof.Block)],
             IsRestored = moved.IsRestored && !write.NotesRestore,
         };
         return fork;
@@ -115,6 +117,16 @@ internal class MemoryStore(Database database) : IChainStore, ICoinStore, IVoteSt
     });
 
     public Task<IReadOnlyList<Evidence>> ReadEvidence(CancellationToken cancellation = default) => List(() => State.Evidence);
+
+    public Task<IReadOnlyList<AmendmentProof>> ReadAmendments(CancellationToken cancellation = default) => List(() => State.Amendments);
+
+    public Task AddProposal(Proposal proposal, DateTimeOffset now, CancellationToken cancellation = default) => Call(() =>
+    {
+        var kept = State.Proposals.RemoveAll(one => one.Amendment.End < now.ToUnixTimeSeconds() || one.Amendment.Id == proposal.Amendment.Id);
+        return State = State with { Proposals = kept.Add(proposal) };
+    });
+
+    public Task<IReadOnlyList<Proposal>> ReadProposals(CancellationToken cancellation = default) => List(() => State.Proposals);
 
     public Task<IReadOnlyList<KeptTransaction>> ReadTransactions(long after, int count, CancellationToken cancellation = default) =>
         List(() => State.Pool.Where(kept => kept.Number > after).Take(count));

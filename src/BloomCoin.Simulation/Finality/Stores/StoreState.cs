@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Ledger.Storage;
 
@@ -40,6 +41,10 @@ internal sealed record StoreState
     public ImmutableSortedDictionary<int, VoteSet> Quorums { get; init; } = ImmutableSortedDictionary<int, VoteSet>.Empty;
 
     public ImmutableList<Evidence> Evidence { get; init; } = [];
+
+    public ImmutableList<AmendmentProof> Amendments { get; init; } = [];
+
+    public ImmutableList<Proposal> Proposals { get; init; } = [];
 
     public bool IsRestored { get; init; }
 
