@@ -78,11 +78,11 @@ public static class SignatureCheck
     }
 
     /// <summary>Returns whether a signature of some bytes is valid. It is invalid if the address is not a valid public key.</summary>
-    public static bool Verifies(Hash256 address, ReadOnlySpan<byte> signed, ReadOnlySpan<byte> signature)
+    public static bool Verifies(Hash256 address, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature)
     {
         Span<byte> bytes = stackalloc byte[Hash256.Length];
         address.CopyTo(bytes);
         return PublicKey.TryImport(SignatureAlgorithm.Ed25519, bytes, KeyBlobFormat.RawPublicKey, out var key)
-            && SignatureAlgorithm.Ed25519.Verify(key!, signed, signature);
+            && SignatureAlgorithm.Ed25519.Verify(key!, message, signature);
     }
 }
