@@ -1,5 +1,11 @@
 using System.CommandLine;
+using BloomCoin.Cli.Commands.Accounts;
+using BloomCoin.Cli.Commands.Monitoring;
+using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Commands.Paying;
+using BloomCoin.Cli.Commands.Peers;
+using BloomCoin.Cli.Commands.Queries;
+using BloomCoin.Cli.Commands.Transfer;
 using BloomCoin.Cli.Http;
 
 namespace BloomCoin.Cli.Commands;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Globalization;
 using BloomCoin.Chain;
+using BloomCoin.Cli.Commands.Accounts;
 using BloomCoin.Cli.Terminal;
 using BloomCoin.Keys;
 

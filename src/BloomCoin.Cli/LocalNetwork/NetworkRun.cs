@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Globalization;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Commands;
+using BloomCoin.Cli.Commands.Network;
 
 namespace BloomCoin.Cli.LocalNetwork;
 

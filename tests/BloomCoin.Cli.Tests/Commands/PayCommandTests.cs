@@ -1,7 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
-using BloomCoin.Cli.Commands;
 using BloomCoin.Cli.Tests.Fakes;
 using BloomCoin.Keys;
 

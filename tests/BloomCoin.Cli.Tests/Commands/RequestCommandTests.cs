@@ -1,6 +1,7 @@
 using System.Text.Json;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Commands;
+using BloomCoin.Cli.Commands.Accounts;
 using BloomCoin.Cli.Terminal;
 using BloomCoin.Cli.Tests.Fakes;
 using BloomCoin.Keys;

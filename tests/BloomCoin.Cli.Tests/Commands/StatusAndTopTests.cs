@@ -1,6 +1,7 @@
 using System.Text.Json;
 using BloomCoin.Abstractions;
 using BloomCoin.Cli.Commands;
+using BloomCoin.Cli.Commands.Monitoring;
 using BloomCoin.Cli.Tests.Fakes;
 using BloomCoin.Client.Facts;
 using Spectre.Console;

@@ -1,6 +1,10 @@
 using System.Text.Json;
 using BloomCoin.Abstractions;
 using BloomCoin.Cli.Commands;
+using BloomCoin.Cli.Commands.Accounts;
+using BloomCoin.Cli.Commands.Network;
+using BloomCoin.Cli.Commands.Peers;
+using BloomCoin.Cli.Commands.Queries;
 using BloomCoin.Cli.Terminal;
 using BloomCoin.Cli.Tests.Fakes;
 using BloomCoin.Client.Facts;

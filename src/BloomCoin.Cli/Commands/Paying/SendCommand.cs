@@ -1,5 +1,9 @@
 using System.CommandLine;
 using BloomCoin.Chain;
+using BloomCoin.Cli.Commands.Accounts;
+using BloomCoin.Cli.Commands.Network;
+using BloomCoin.Cli.Commands.Peers;
+using BloomCoin.Cli.Commands.Queries;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
 

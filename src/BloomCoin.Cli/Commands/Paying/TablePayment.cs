@@ -1,3 +1,7 @@
+using BloomCoin.Cli.Commands.Accounts;
+using BloomCoin.Cli.Commands.Network;
+using BloomCoin.Cli.Commands.Peers;
+using BloomCoin.Cli.Commands.Queries;
 using BloomCoin.Cli.Terminal;
 using BloomCoin.Keys;
 

@@ -1,0 +1,80 @@
+using System.CommandLine;
+using BloomCoin.Chain;
+using BloomCoin.Cli.Http;
+using BloomCoin.Cli.Terminal;
+
+namespace BloomCoin.Cli.Commands.Accounts;
+
+/// <summary>bloom balance ADDRESS</summary>
+public static class BalanceCommand
+{
+    private const string Description = """
+        Shows the balance of an address. All but two sums refer to the last block: the total, the part that the next block may spend, and the part that is not
+        mature yet. What a payment can spend now is "available": it includes pending payments and their change. "waiting" can be spent after the next block,
+        because it depends on too many pending payments.
+        """;
+
+    private const string Example = "bloom balance 712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b --unspent";
+
+    public static Command Create(CommandContext context, NodeOption node)
+    {
+        var address = new AddressArgument();
+        var unspent = new Option<bool>("--unspent") { Description = "List the unspent outputs too." };
+        var json = new JsonOption();
+        var command = new Verb("balance", Description, Example) { address, unspent, json };
+        command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
+        {
+            var facts = await Read(api, parsed.GetValue(address), parsed.GetValue(unspent), cancellation);
+            return context.Show(facts, ApiJson.Indented.BalanceFacts, parsed.GetValue(json), BalanceText.WriteTo);
+        }, cancellation));
+        return command;
+    }
+
+    private static async Task<BalanceFacts> Read(NodeApi node, Hash256 address, bool withUnspent, CancellationToken cancellation)
+    {
+        var balance = await node.Get($"addresses/{address}", ApiJson.Default.BalanceFacts, cancellation);
+        var funds = await node.Get($"addresses/{address}/available", ApiJson.Default.AvailableFacts, cancellation);
+        var unspent = withUnspent
+            ? await node.GetPages($"addresses/{address}/unspent?limit=1000", ApiJson.Default.UnspentPage, page => page.Next, cancellation)
+                .SelectMany(page => page.Unspent).ToListAsync(cancellation)
+            : null;
+        return balance with { Available = funds.Available, Waiting = funds.Waiting, Unspent = unspent };
+    }
+}
+
+/// <summary>Formats a balance as text.</summary>
+public static class BalanceText
+{
+    public static void WriteTo(this BalanceFacts facts, FactSheet sheet)
+    {
+        sheet.Add("address", sheet.Address(facts.Address));
+        sheet.Add("height", $"{facts.Height}");
+        sheet.Add("total", sheet.Coins(facts.Total));
+        sheet.Add("spendable", sheet.Coins(facts.Spendable));
+        sheet.Add("immature", sheet.Coins(facts.Immature));
+        if (facts.Available is { } available) sheet.Add("available", sheet.Coins(available));
+        if (facts.Waiting is { } waiting) sheet.Add("waiting", sheet.Coins(waiting));
+        sheet.Add("outputs", $"{facts.Outputs}");
+        foreach (var unspent in facts.Unspent ?? []) unspent.WriteTo(sheet);
+    }
+
+    public static void WriteTo(this UnspentFacts facts, FactSheet sheet) => sheet.Add(
+        "unspent", $"{facts.Output} {sheet.Coins(facts.Amount)} height {facts.Height}{(facts.Immature ? " immature" : facts.Coinbase ? " coinbase" : "")}{(facts.Pending ? " pending" : "")}");
+}
+
+/// <summary>The argument ADDRESS: whose balance or history to show.</summary>
+public sealed class AddressArgument : Argument<Hash256>
+{
+    public AddressArgument()
+        : base("ADDRESS")
+    {
+        Description = "The 64 hexadecimal digits of the address, or its key file.";
+        CustomParser = result =>
+        {
+            var text = result.Tokens[0].Value.Trim();
+            if (KeyAddressCommand.IsFile(text)) return KeyAddressCommand.Parse(result, text);
+            if (!AddressText.TryParse(text, out var address, out var fault)) result.AddError($"{text} {fault}");
+            return address;
+        };
+    }
+}

@@ -1,0 +1,113 @@
+using System.CommandLine;
+using System.Text;
+using BloomCoin.Cli.Commands.Network;
+using BloomCoin.Cli.Commands.Peers;
+using BloomCoin.Cli.Commands.Queries;
+using BloomCoin.Cli.Http;
+using BloomCoin.Cli.Terminal;
+using BloomCoin.Keys;
+using static System.FormattableString;
+
+namespace BloomCoin.Cli.Commands.Accounts;
+
+/// <summary>bloom history ADDRESS</summary>
+public static class HistoryCommand
+{
+    private const int Shown = 20, MostShown = 1000;
+
+    private const string Description = """
+        Lists the transactions that paid an address or were paid by it: pending ones first, then newest first. "sent" is what others got,
+        without change and fee. A pending one is "contested" if it can still be lost, because another transaction spends the same coins.
+        --statement and --csv print the whole history as a table for spreadsheets, whose amounts add up to the balance.
+        """;
+
+    private const string Example = "bloom history 712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b --count 50";
+
+    public static Command Create(CommandContext context, NodeOption node)
+    {
+        var address = new AddressArgument();
+        var count = new CountOption("transactions", Shown, MostShown);
+        var json = new JsonOption();
+        var statement = new Option<bool>("--statement")
+        {
+            Description = "Print a table with a row for each payment and fee, as in bloom history ADDRESS --statement > statement.csv",
+        };
+        var csv = new Option<bool>("--csv") { Description = "Print a table with a row for each transaction" };
+        var command = new Verb("history", Description, Example) { address, count, json, statement, csv };
+        command.Validators.Add(result =>
+        {
+            var isPage = result.GetValue(json) || result.GetResult(count) is { Implicit: false };
+            if (result.GetValue(csv) && isPage) result.AddError("--csv cannot be combined with --json or --count");
+            if (result.GetValue(statement) && (isPage || result.GetValue(csv)))
+                result.AddError("--statement cannot be combined with --csv, --json or --count");
+        });
+        command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
+        {
+            var path = $"addresses/{parsed.GetValue(address)}";
+            if (parsed.GetValue(statement)) return await Copy(context, api, $"{path}/statement.csv", cancellation);
+            if (parsed.GetValue(csv)) return await Copy(context, api, $"{path}/history.csv", cancellation);
+            var page = await ReadNewest(api, path, parsed.GetValue(count), cancellation);
+            return context.Show(page, ApiJson.Indented.HistoryPage, parsed.GetValue(json), WriteTo);
+        }, cancellation));
+        return command;
+    }
+
+    /// <summary>Reads a number of transactions. The node shortens a page of long ones.</summary>
+    private static async Task<HistoryPage> ReadNewest(NodeApi api, string path, int wanted, CancellationToken cancellation)
+    {
+        var pages = new List<HistoryPage>();
+        var first = Invariant($"{path}/history?limit={wanted}");
+        await foreach (var page in api.GetPages(first, ApiJson.Default.HistoryPage, page => page.Next, cancellation))
+        {
+            pages.Add(page);
+            if (pages.Sum(one => one.Transactions.Count) >= wanted) break;
+        }
+
+        return pages[0] with { Transactions = [.. pages.SelectMany(page => page.Transactions).Take(wanted)], Next = null };
+    }
+
+    /// <summary>Prints the table as the node writes it, with the byte order mark that spreadsheets need.</summary>
+    private static async Task<int> Copy(CommandContext context, NodeApi api, string path, CancellationToken cancellation)
+    {
+        using var table = new StreamReader(await api.Open(path, cancellation), new UTF8Encoding(), detectEncodingFromByteOrderMarks: false);
+        var part = new char[4096];
+        try
+        {
+            while (await table.ReadAsync(part, cancellation) is > 0 and var length) await context.Output.WriteAsync(part.AsMemory(0, length), cancellation);
+            return ExitCode.Done;
+        }
+        catch (Exception failure) when (failure is HttpRequestException or IOException)
+        {
+            throw api.Lost(failure);
+        }
+    }
+
+    private static void WriteTo(HistoryPage page, FactSheet sheet)
+    {
+        // The txid stays the last column, which is never cut.
+        string[] reference = page.Transactions.Any(transaction => transaction.References is not null) ? ["reference"] : [];
+        string[] fee = page.Transactions.Any(transaction => transaction.Fee > 0) ? ["fee"] : [];
+        var table = new FactTable(["block", "time", "received", "sent", .. fee, .. reference, "txid"]);
+        foreach (var row in page.Transactions)
+        {
+            var place = row.Height is { } height ? Invariant($"{height}") : row.Contested == true ? "contested" : "pending";
+            var change = Math.Min(row.Received, row.Sent);
+            table.Add(
+            [
+                place, row.Time, Sum(row.Received - change), Sum(row.Sent - change - (row.Fee ?? 0)), .. fee.Select(_ => Sum(row.Fee ?? 0)),
+                .. reference.Select(_ => Describe(row.References)), row.Txid,
+            ]);
+        }
+
+        sheet.Add(table);
+    }
+
+    private static string? Describe(IReadOnlyList<string>? references) => references switch
+    {
+        null or [] => null,
+        [var only] => only,
+        [var first, ..] => Invariant($"{first}, and {references.Count - 1} more"),
+    };
+
+    private static string? Sum(ulong units) => units == 0 ? null : Amount.Format(units);
+}

@@ -1,0 +1,62 @@
+using System.CommandLine;
+using BloomCoin.Chain;
+using BloomCoin.Cli.Commands.Accounts;
+using BloomCoin.Cli.Commands.Peers;
+using BloomCoin.Cli.Commands.Queries;
+using BloomCoin.Keys;
+
+namespace BloomCoin.Cli.Commands.Network;
+
+/// <summary>The option --allocate of bloom network new.</summary>
+internal sealed class AllocationOption : Option<string[]>
+{
+    public AllocationOption()
+        : base("--allocate")
+    {
+        Description = "Coins that an address owns from the start, or a table with the columns address and amount, saved as CSV. "
+            + "Repeat the option to name several.";
+        HelpName = "ADDRESS=AMOUNT|FILE";
+    }
+
+    /// <summary>
+    /// Reads the values, and prints how each table was understood. Returns null after it has printed what is wrong with one.
+    /// </summary>
+    /// <param name="symbol">The symbol of the new network's coins.</param>
+    public List<TransactionOutput>? Read(CommandContext context, ParseResult parsed, string symbol)
+    {
+        var allocations = new List<TransactionOutput>();
+        foreach (var value in parsed.GetValue(this) ?? [])
+        {
+            var read = value.Split('=') is [var owner, var amount] && !File.Exists(value)
+                ? ReadPair(context, owner, amount)
+                : ReadTable(context, value, symbol);
+            if (read is null) return null;
+            allocations.AddRange(read.Select(payee => new TransactionOutput(payee.Amount, payee.Address)));
+        }
+
+        return allocations;
+    }
+
+    private static Payee[]? ReadPair(CommandContext context, string owner, string amount)
+    {
+        if (AddressText.TryParsePayee(owner, out var address, out var fault) && Amount.TryParse(amount, out var units))
+            return [new(address, units)];
+        var reason = fault is null ? $"{amount} is not {Amount.Form}" : $"{owner} {fault}";
+        context.End(ExitCode.Unusable, $"--allocate {owner}={amount}: {reason}");
+        return null;
+    }
+
+    private static IReadOnlyList<Payee>? ReadTable(CommandContext context, string path, string symbol)
+    {
+        if (TableFile.Read(context, path, symbol) is not { } table) return null;
+        context.Report(null, sheet =>
+        {
+            sheet.Add("table", $"{path}: {table.Payees.Count} rows with {Amount.Format(table.Sum())} {symbol}");
+            table.WriteTo(sheet);
+            if (table.Payees.Any(payee => payee.Reference is not null))
+                sheet.Add("ignored", "the references: coins of the start have none");
+            if (table.Payees.Any(payee => payee.Network is not null)) sheet.Add("ignored", "the networks that the links name");
+        });
+        return table.Payees;
+    }
+}

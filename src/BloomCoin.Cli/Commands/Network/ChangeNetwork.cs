@@ -1,0 +1,186 @@
+using System.CommandLine;
+using System.Text;
+using BloomCoin.Chain;
+using BloomCoin.Cli.Commands.Accounts;
+using BloomCoin.Cli.Commands.Peers;
+using BloomCoin.Cli.Commands.Queries;
+using BloomCoin.Cli.Http;
+using BloomCoin.Cli.Terminal;
+using BloomCoin.Client.Facts;
+using BloomCoin.Keys;
+using static System.FormattableString;
+
+namespace BloomCoin.Cli.Commands.Network;
+
+/// <summary>bloom network change FILE: adds the next entry of <c>changes</c> to a definition, for a height that the running network has not reached.</summary>
+internal static class ChangeNetwork
+{
+    private const string Description = """
+        Changes the sealers, the quorum, the reward or the fee rate of a running network from a height on, and says who needs the new file
+        by when. A node of the network says how high its chain is. The command rewrites the definition without comments.
+        It also changes the members of a private network, which takes effect at once and needs no node.
+        """;
+
+    private const string Example = "bloom network change shop/network.json --reward 0";
+
+    private static readonly TimeSpan UsualNotice = TimeSpan.FromHours(1);
+
+    public static Verb Create(CommandContext context, NodeOption node)
+    {
+        var file = new Argument<string>("FILE") { Description = "The network definition." };
+        var added = new Option<string[]>("--add") { Description = "The key of a new sealer: the address that bloom keygen prints. Repeat the option to name several.", HelpName = "KEY" };
+        var removed = new Option<string[]>("--remove") { Description = "The key of a sealer that was lost or stolen.", HelpName = "KEY" };
+        var reward = NetworkCommand.AmountOption("--reward", "The coins that each block creates for its sealer.");
+        var feeRate = NetworkCommand.FeeRateOption();
+        var quorum = NetworkCommand.QuorumOption("It gives votes to a network that has none.");
+        var parent = new Option<string?>("--parent")
+        {
+            Description = "Declares this block final, and lets the change begin after it without a handover by the old sealers. Only for when "
+                + "too few of them are left, a file came too late, or finality was broken.",
+            HelpName = "HASH",
+        };
+        var notice = new Option<TimeSpan?>("--after")
+        {
+            Description = "The time that everybody has to replace the file. When no block can be added any more, choose 1s, for the next block. [default: 1h]",
+            HelpName = "TIME",
+            CustomParser = DurationParser.Parse,
+        };
+        var command = new Verb("change", Description, Example) { file, added, removed, quorum, reward, feeRate, notice, parent };
+        var members = MemberOptions.AddToChange(command);
+        command.Validators.Add(result =>
+        {
+            if (members.AreGiven(result)) return;
+            if (Array.TrueForAll<Option>([added, removed, quorum, reward, feeRate, parent], option => result.GetResult(option) is null))
+                result.AddError("say what changes, with --add, --remove, --quorum, --reward or --fee-rate");
+            if (result.GetValue(parent) is not { } hash) return;
+            if (!Hash256.TryParse(hash, out _)) result.AddError($"--parent {hash} is not a block hash of 64 hexadecimal digits");
+            if (result.GetResult(notice) is not null) result.AddError("--parent says where the change begins, so --after cannot");
+        });
+        command.SetAction((parsed, cancellation) => members.AreGiven(parsed.CommandResult)
+            ? Task.FromResult(members.Change(context, parsed, parsed.GetRequiredValue(file)))
+            : ChangeAtHeight(parsed, cancellation));
+        return command;
+
+        Task<int> ChangeAtHeight(ParseResult parsed, CancellationToken cancellation) => NodeCommand.Run(context, node, parsed, async api =>
+        {
+            var path = parsed.GetRequiredValue(file);
+            var (before, fault) = File.Exists(path) ? NetworkName.Read(path) : (null, "there is no such file");
+            if (before is null) return context.End(ExitCode.Unusable, $"cannot use {path}: {fault}");
+            var network = await api.Get("network", ApiJson.Default.NetworkFacts, cancellation);
+            if (network.Genesis != before.GenesisHash.ToString())
+                return context.End(ExitCode.Refused, $"the node is on another network, {network.Name}: name a node of {before.Name} with --node");
+
+            var definition = before.Definition!;
+            var (sealers, wrong) = Replace(definition.SealersAt(int.MaxValue), parsed.GetValue(removed) ?? [], parsed.GetValue(added) ?? []);
+            if (wrong is not null) return context.End(ExitCode.Unusable, wrong);
+
+            var sync = await api.Get("sync", ApiJson.Default.SyncFacts, cancellation);
+            var (tip, blocks) = (Math.Max(sync.Height, sync.HeaderHeight), (int)Math.Ceiling((parsed.GetValue(notice) ?? UsualNotice) / before.BlockTime));
+            var height = Math.Max(tip + blocks, definition.Changes is [.., var last] ? last.Height + 1 : 2);
+            var change = new SealerChange(height, sealers)
+            {
+                Quorum = parsed.GetValue(quorum) ?? Handover.QuorumFor(definition, sealers.Count),
+                Reward = parsed.GetValue(reward),
+                FeeRate = parsed.GetValue(feeRate),
+            };
+            var final = await Handover.FindFinal(api, definition, cancellation);
+            if (parsed.GetValue(parent) is not { } hash)
+            {
+                var advice = Handover.Advise(definition, change, network, tip, final);
+                return Write(
+                    context, path, definition with { Changes = [.. definition.Changes, change] }, change.Height, height - tip, advice);
+            }
+
+            var block = (await api.Get($"blocks/{hash}", ApiJson.Default.BlockFacts, cancellation)).Header;
+            change = change with { Height = block.Height + 1, Parent = Hash256.Parse(hash) };
+            return Write(context, path, Handover.Impose(definition, change), change.Height, blocks: null, Handover.Warn(block, final));
+        }, cancellation);
+    }
+
+    private static (List<Hash256> Sealers, string? Fault) Replace(IReadOnlyList<Hash256> before, string[] removed, string[] added)
+    {
+        var sealers = before.ToList();
+        foreach (var key in removed)
+        {
+            if (!AddressText.TryParse(key, out var sealer, out var fault) || !sealers.Remove(sealer)) return (sealers, $"--remove {key} {fault ?? "is not a sealer"}");
+        }
+
+        foreach (var key in added)
+        {
+            if (!AddressText.TryParse(key, out var sealer, out var fault)) return (sealers, $"--add {key} {fault}");
+            sealers.Add(sealer);
+        }
+
+        return (sealers, null);
+    }
+
+    /// <summary>Writes a definition with a change at a height, and says who needs it by when.</summary>
+    /// <param name="context">The command.</param>
+    /// <param name="path">The file.</param>
+    /// <param name="definition">The new definition.</param>
+    /// <param name="height">The height of the change.</param>
+    /// <param name="blocks">The number of blocks until then; null if the change holds at once.</param>
+    /// <param name="advice">What the operator must know besides; null if there is nothing.</param>
+    private static int Write(CommandContext context, string path, NetworkDefinition definition, int height, int? blocks, string? advice) =>
+        Save(context, path, definition, (facts, sheet) =>
+        {
+            var change = facts.Changes.First(one => one.Height == height);
+            sheet.Add("change", $"at height {change.Height}");
+            change.WriteTo(sheet);
+            if (change.Reward is { } reward) sheet.Add("reward", $"{sheet.Coins(reward)} a block");
+            if (change.FeeRate is not null) NetworkText.WriteFeeRate(change.FeeRate, facts.Symbol, sheet);
+            if (advice is not null) sheet.AddLine($"{Environment.NewLine}{advice}");
+            if (blocks is null)
+            {
+                sheet.AddLine(
+                    $"{Environment.NewLine}Everybody who runs a node of {facts.Name} needs {path} now. Nodes read it without a restart.");
+                return;
+            }
+
+            var now = context.Time.GetUtcNow();
+            var idle = definition.IdleTime is { } pause ? Invariant($" While nobody pays, it can come as late as {now.AddSeconds((double)blocks * pause):yyyy-MM-dd HH:mm} UTC.") : "";
+            sheet.AddLine($"""
+
+                Everybody who runs a node of {facts.Name} needs {path} before block {change.Height}.
+                This block comes at {now.AddSeconds((double)blocks * definition.BlockTime):yyyy-MM-dd HH:mm} UTC at the earliest.{idle}
+                Nodes read it without a restart. One that has the old file then refuses the blocks of others or loses its own, until it gets the new one.
+                """);
+        });
+
+    /// <summary>Writes the file and reports the change.</summary>
+    internal static int Save(CommandContext context, string path, NetworkDefinition definition, Action<NetworkFacts, FactSheet> report)
+    {
+        try
+        {
+            var json = Encoding.UTF8.GetBytes(definition.ToJson());
+            var facts = NetworkFacts.Of(ChainParameters.Sealed(NetworkDefinition.Parse(json)));   // fails if a value is not valid
+            Overwrite(path, json);
+            return context.Report($"changed {path}", sheet => report(facts, sheet));
+        }
+        catch (FormatException e)
+        {
+            return context.End(ExitCode.Unusable, Invariant($"cannot change the network: {e.Message}"));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return context.End(ExitCode.Unusable, BlockFile.Describe("write", path, e));
+        }
+    }
+
+    /// <summary>Changes the contents of a file, but not its owner, its mode or a link to it, on which the node's service depends.</summary>
+    /// <remarks>A copy is complete first, which shows that the disk has room, and remains if the machine fails during the change.</remarks>
+    private static void Overwrite(string path, byte[] contents)
+    {
+        using var file = new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+        using (var copy = File.Create(path + ".new"))
+        {
+            copy.Write(contents);
+            DurableFile.Flush(copy);
+        }
+
+        file.Write(contents);
+        file.SetLength(contents.Length);
+        DurableFile.Flush(file);
+        File.Delete(path + ".new");
+    }
+}

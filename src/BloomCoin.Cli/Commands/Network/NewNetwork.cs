@@ -1,0 +1,181 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using BloomCoin.Chain;
+using BloomCoin.Cli.Commands.Accounts;
+using BloomCoin.Cli.Commands.Peers;
+using BloomCoin.Cli.Commands.Queries;
+using BloomCoin.Cli.Terminal;
+using BloomCoin.Client.Facts;
+using BloomCoin.Keys;
+
+namespace BloomCoin.Cli.Commands.Network;
+
+/// <summary>What a new network says about its coins.</summary>
+/// <param name="Treasury">The units that <c>treasury.key</c> owns from the start; 0 for no such key.</param>
+/// <param name="Allocations">Further coins that exist from the start.</param>
+/// <param name="Reward">What each block creates, in units; null for none beside allocations, and otherwise for the reward of mainnet.</param>
+/// <param name="IdleTime">The time between two blocks while there is nothing to confirm; null for the usual one beside allocations, and otherwise for no pause.</param>
+/// <param name="Symbol">What people read after amounts.</param>
+internal sealed record NewCoins(ulong Treasury, IReadOnlyList<TransactionOutput> Allocations, ulong? Reward, TimeSpan? IdleTime, string Symbol)
+{
+    /// <summary>Blocks of a network that creates no coins have no purpose while nobody pays.</summary>
+    private const uint UsualIdleTime = 300;
+
+    /// <summary>The least fee in units a byte; null for none.</summary>
+    public ulong? FeeRate { get; init; }
+
+    /// <summary>Returns a definition with these coins.</summary>
+    /// <param name="definition">The definition without them.</param>
+    /// <param name="treasury">The owner of <see cref="Treasury"/>.</param>
+    public NetworkDefinition AddTo(NetworkDefinition definition, Hash256 treasury)
+    {
+        var all = Allocations.ToList();
+        for (var left = Treasury; left > 0; left -= all[^1].Amount) all.Add(new TransactionOutput(Math.Min(left, Constants.MaxAmount), treasury));
+        uint? usual = all.Count == 0 || definition.BlockTime > NetworkDefinition.MaxIdleTime ? null : Math.Max(UsualIdleTime, definition.BlockTime);
+        return definition with
+        {
+            Reward = Reward ?? (all.Count == 0 ? null : 0),
+            Allocations = all,
+            IdleTime = (uint?)IdleTime?.TotalSeconds ?? usual,
+            Symbol = Symbol,
+            FeeRate = FeeRate,
+        };
+    }
+}
+
+/// <summary>What a new network says about its sealers.</summary>
+/// <param name="Count">Their number.</param>
+/// <param name="Given">Those that have their keys already.</param>
+/// <param name="Quorum">The number whose votes make a block final; null for no votes.</param>
+internal sealed record NewSealers(int Count, IReadOnlyList<Hash256> Given, int? Quorum);
+
+/// <summary>Creates the folder of a new network: <c>network.json</c>, <c>sealer-1.key</c> to <c>sealer-N.key</c>, and <c>treasury.key</c> if it owns coins.</summary>
+internal static class NewNetwork
+{
+    public static readonly TimeSpan DefaultBlockTime = TimeSpan.FromSeconds(5);
+
+    public const string FileName = "network.json";
+
+    private const string TreasuryName = "treasury.key";
+
+    private static readonly IPNetwork[] ExampleNetworks = [IPNetwork.Parse("192.0.2.0/24"), IPNetwork.Parse("198.51.100.0/24"), IPNetwork.Parse("203.0.113.0/24"), IPNetwork.Parse("2001:db8::/32")];
+
+    private static readonly string[] ExampleNames = [".example", ".example.com", ".example.net", ".example.org"];
+
+    /// <summary>Creates the folder, which must not exist, and prints what to do next.</summary>
+    /// <returns>The exit code.</returns>
+    public static int Create(
+        CommandContext context, string folder, NewSealers chosen, TimeSpan blockTime, IReadOnlyList<string> seeds,
+        IReadOnlyList<Hash256>? members, NewCoins coins)
+    {
+        var (sealers, given, quorum) = chosen;
+        if (Path.Exists(folder)) return context.End(ExitCode.Unusable, $"cannot write {folder}: it exists, and networks are never overwritten");
+        if (given.Count > sealers) return context.End(ExitCode.Unusable, $"--key names {given.Count} sealers, but --sealers is {sealers}");
+
+        var keys = Enumerable.Range(0, sealers - given.Count).Select(_ => PrivateKey.Generate()).ToList();
+        using var treasury = PrivateKey.Generate();
+        try
+        {
+            var name = Path.GetFileName(Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder)));
+            var definition = new NetworkDefinition(
+                name, (uint)context.Time.GetUtcNow().ToUnixTimeSeconds(), (uint)blockTime.TotalSeconds,
+                [.. keys.Select(key => key.Address), .. given], Changes: [], seeds)
+            {
+                Quorum = quorum,
+                Members = members,
+            };
+            var json = Encoding.UTF8.GetBytes(coins.AddTo(definition, treasury.Address).ToJson());
+            var network = ChainParameters.Sealed(NetworkDefinition.Parse(json));   // fails if a value is not valid
+
+            Directory.CreateDirectory(folder);
+            for (var i = 0; i < keys.Count; i++) KeyFile.Create(KeyPath(folder, i + 1), keys[i]);
+            if (coins.Treasury > 0) KeyFile.Create(Path.Combine(folder, TreasuryName), treasury);
+            var path = Path.Combine(folder, FileName);
+            using (var file = new FileStream(path, FileMode.CreateNew)) DurableFile.Append(file, json);
+            DurableFile.FlushName(path);
+
+            return context.Report($"created {folder} with the network definition and the keys of its sealers", sheet =>
+            {
+                NetworkFacts.Of(network).WriteTo(sheet);
+                context.Output.WriteLine(Explain(folder, chosen, keys.Count, seeds, hasTreasury: coins.Treasury > 0));
+            });
+        }
+        catch (FormatException e)
+        {
+            return context.End(ExitCode.Unusable, $"cannot create the network: {e.Message}");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
+        {
+            return context.End(ExitCode.Unusable, BlockFile.Describe("write", folder, e));
+        }
+        finally
+        {
+            keys.ForEach(key => key.Dispose());
+        }
+    }
+
+    public static string KeyPath(string folder, int number) => Path.Combine(folder, FormattableString.Invariant($"sealer-{number}.key"));
+
+    private static string Explain(string folder, NewSealers chosen, int created, IReadOnlyList<string> seeds, bool hasTreasury)
+    {
+        var (definition, sealers) = (Path.Combine(folder, FileName), chosen.Count);
+        var text = new StringBuilder().AppendLine();
+        if (sealers == 2) text.AppendLine("Warning: both sealers must run. When one fails, no block is added. Use one sealer, or three or more.").AppendLine();
+        foreach (var seed in seeds.Where(IsExample))
+            text.AppendLine($"Warning: {seed} is an address for examples, which no machine has. Replace it in {definition} and in the commands below.").AppendLine();
+        text.AppendLine(created < sealers ? $"Start each node on a machine of its own, with its own key:{Environment.NewLine}" : $"""
+            Start all nodes on this machine, to try the network:
+
+              ./dev network {folder}
+
+            Or start each node on a machine of its own, with its own key:
+
+            """);
+        for (var number = 1; number <= sealers; number++)
+        {
+            var (key, listen) = (number <= created ? KeyPath(folder, number) : "KEYFILE", number <= seeds.Count ? $" {ListenAt(seeds[number - 1])}" : "");
+            text.AppendLine($"  ./dev run --Bloom:Network={definition} --Bloom:Mining:KeyFile={key}{listen}");
+        }
+
+        if (hasTreasury)
+        {
+            text.AppendLine($"""
+
+                The coins belong to {Path.Combine(folder, TreasuryName)}. Pay with it as soon as the nodes run:
+
+                  ./dev bloom pay {Path.Combine(folder, TreasuryName)} ADDRESS 1.5
+                """);
+        }
+
+        return text.Append($"""
+
+            Without a clone, type bloomcoin for ./dev run, bloom network run for ./dev network, and bloom for ./dev bloom.
+            The service reads its settings from /etc/bloomcoin/settings.json.
+            Give {definition} to everybody who runs a node. It contains no secret.
+            Keep the keys secret. Each belongs on the machine of its sealer, with a copy in a safe place: whoever has {Needed(chosen)} controls the network.
+            docs/own-network.md says how the nodes find each other and what to do when a key is lost or stolen.
+            """).ToString();
+    }
+
+    /// <summary>Returns the settings of a node that other nodes find at a seed. One on another machine listens on all of its addresses.</summary>
+    private static string ListenAt(string seed)
+    {
+        if (!IPEndPoint.TryParse(seed, out var address)) return $"--Bloom:Gateway:Listen=0.0.0.0:{seed[(seed.LastIndexOf(':') + 1)..]}";
+        if (IPAddress.IsLoopback(address.Address)) return $"--Bloom:Gateway:Listen={address}";
+        var all = new IPEndPoint(address.AddressFamily == AddressFamily.InterNetworkV6 ? IPAddress.IPv6Any : IPAddress.Any, address.Port);
+        return $"--Bloom:Gateway:Listen={all} --Bloom:Gateway:ExternalAddress={address}";
+    }
+
+    /// <summary>Returns whether a seed has an address or a name that is reserved for documentation (RFC 5737, RFC 3849, RFC 2606).</summary>
+    private static bool IsExample(string seed) => IPEndPoint.TryParse(seed, out var address)
+        ? Array.Exists(ExampleNetworks, network => network.Contains(address.Address))
+        : Array.Exists(ExampleNames, name => $".{seed[..seed.LastIndexOf(':')]}".EndsWith(name, StringComparison.OrdinalIgnoreCase));
+
+    private static string Needed(NewSealers sealers) => sealers.Count switch
+    {
+        1 => "the key",
+        2 => "both",
+        _ => FormattableString.Invariant($"{sealers.Quorum ?? NetworkDefinition.SmallestQuorum(sealers.Count)} of the {sealers.Count}"),
+    };
+}

@@ -1,0 +1,121 @@
+using System.CommandLine;
+using System.CommandLine.Parsing;
+using System.Globalization;
+using BloomCoin.Chain;
+using BloomCoin.Cli.Http;
+using BloomCoin.Cli.Terminal;
+using BloomCoin.Keys;
+
+namespace BloomCoin.Cli.Commands.Queries;
+
+/// <summary>bloom block HEIGHT|HASH</summary>
+public static class BlockCommand
+{
+    private const string Description =
+        "Shows a block: its header, the bloom that sealed it, and its transactions.";
+
+    private const string Example = "bloom block 2500";
+
+    public static Command Create(CommandContext context, NodeOption node)
+    {
+        var name = BlockArgument.Create();
+        var json = new JsonOption();
+        var raw = new RawOption(json);
+        var command = new Verb("block", Description, Example) { name, raw, json };
+        command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
+        {
+            var path = $"blocks/{parsed.GetValue(name)}";
+            return parsed.GetValue(raw)
+                ? await RawBytes.Show(context, api, path, int.MaxValue, cancellation)
+                : context.Show(await Read(api, path, cancellation), ApiJson.Indented.BlockFacts, parsed.GetValue(json), BlockText.WriteTo);
+        }, cancellation));
+        return command;
+    }
+
+    /// <summary>Reads a block with all its transactions, of which one answer contains a part.</summary>
+    private static async Task<BlockFacts> Read(NodeApi node, string path, CancellationToken cancellation)
+    {
+        var pages = await node.GetPages(path, ApiJson.Default.BlockFacts, page => page.Next, cancellation).ToListAsync(cancellation);
+        return pages[0] with { Transactions = [.. pages.SelectMany(page => page.Transactions)], Next = null };
+    }
+}
+
+/// <summary>Formats a block, its certificate and its confirmations as text.</summary>
+public static class BlockText
+{
+    public static void WriteTo(this BlockFacts facts, FactSheet sheet)
+    {
+        facts.Header.WriteTo(sheet);
+        facts.Confirmations.WriteTo(sheet);
+        sheet.Add("work", facts.Work);
+        sheet.Add("bytes", $"{facts.Bytes}");
+        facts.Certificate.WriteTo(sheet);
+        sheet.Add("transactions", $"{facts.TransactionCount}");
+        foreach (var transaction in facts.Transactions) transaction.WriteTo(sheet);
+    }
+
+    public static void WriteTo(this CertificateFacts facts, FactSheet sheet)
+    {
+        sheet.Add("bloom_rounds", $"{facts.BloomStart} to {facts.BloomEnd}");
+        sheet.Add("bloom_threshold", $"{facts.Threshold}");
+        sheet.Add("bloom_least_r", $"{facts.LeastR}");
+        sheet.Add("bloom_last_r", $"{facts.LastR}");
+    }
+
+    /// <summary>Writes nothing for a block without a sealer, as on mainnet.</summary>
+    public static void WriteTo(this ConfirmationFacts? facts, FactSheet sheet)
+    {
+        if (facts is not null) sheet.Add("confirmed", $"by {facts.Sealers} of {facts.Total} sealers");
+    }
+}
+
+/// <summary>The argument HEIGHT|HASH.</summary>
+public static class BlockArgument
+{
+    public static Argument<string> Create() => new("HEIGHT|HASH")
+    {
+        Description = "A height on the best chain, or the 64 hexadecimal digits of a block hash on any branch.",
+        CustomParser = Parse,
+    };
+
+    private static string Parse(ArgumentResult result)
+    {
+        var text = result.Tokens[0].Value;
+        return int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out _) ? text : HashParser.Parse(result, "a height or a block hash").ToString();
+    }
+}
+
+/// <summary>The option --raw: prints the serialized block, header or transaction.</summary>
+public sealed class RawOption : Option<bool>
+{
+    public RawOption(JsonOption json)
+        : base("--raw")
+    {
+        Description = "Print only the bytes, as hexadecimal digits.";
+        Validators.Add(result =>
+        {
+            if (!result.Implicit && result.GetValue(json)) result.AddError("--raw and --json cannot be combined");
+        });
+    }
+}
+
+/// <summary>Prints what --raw requests.</summary>
+internal static class RawBytes
+{
+    /// <param name="context">The output.</param>
+    /// <param name="node">The node.</param>
+    /// <param name="path">The path of the block or transaction.</param>
+    /// <param name="length">The number of bytes to print, if there are more.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public static async Task<int> Show(CommandContext context, NodeApi node, string path, int length, CancellationToken cancellation)
+    {
+        using var bytes = new MemoryStream();
+        await using (var body = await node.Open($"{path}/raw", cancellation))
+        {
+            var part = new byte[Math.Min(length, 64 * 1024)];
+            while (bytes.Length < length && await body.ReadAsync(part, cancellation) is > 0 and var count) bytes.Write(part, 0, count);
+        }
+
+        return context.Show(Convert.ToHexStringLower(bytes.GetBuffer(), 0, (int)Math.Min(length, bytes.Length)));
+    }
+}
