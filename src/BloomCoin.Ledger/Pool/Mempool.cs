@@ -44,7 +44,7 @@ internal sealed partial class Mempool : IDisposable
     private readonly MempoolMetrics _metrics;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
-    private readonly Admission _admission;
+    private readonly PoolAdmission _admission;
     private readonly DisplacedTransactions _displaced;
     private readonly Recovery _recovery;
     private readonly Reorganisation _reorganisation;
@@ -76,7 +76,7 @@ internal sealed partial class Mempool : IDisposable
         store = _displaced = new DisplacedTransactions(store, network, time);
         (_host, _store, _fence, _chain, _limits, _metrics, _time, _log) = (host, store, fence, chain, limits, metrics, time, log);
         _network = network;
-        _admission = new Admission(coins, signatures, verified, network, _displaced);
+        _admission = new PoolAdmission(coins, signatures, verified, network, _displaced);
         _recovery = new Recovery(store, fence, _admission, limits, time);
         _reorganisation = new Reorganisation(store, fence, coins, _admission, time);
         _connected = new ConnectedBlocks(chain);

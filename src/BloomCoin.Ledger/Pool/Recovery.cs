@@ -14,7 +14,7 @@ namespace BloomCoin.Ledger.Pool;
 /// then judged and stored again.
 /// </para>
 /// </remarks>
-internal sealed class Recovery(IMempoolStore store, IWriterFence fence, Admission admission, MempoolLimits limits, TimeProvider time)
+internal sealed class Recovery(IMempoolStore store, IWriterFence fence, PoolAdmission admission, MempoolLimits limits, TimeProvider time)
 {
     /// <summary>The number of transactions that are read by one query and judged together: at most 25 MB.</summary>
     public const int PageSize = 250;

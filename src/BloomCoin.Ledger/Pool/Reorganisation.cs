@@ -8,7 +8,7 @@ namespace BloomCoin.Ledger.Pool;
 /// The work depends on the size of those blocks, not on that of the pool. A block leaves the store's list of undone blocks in the write
 /// that stores its transactions, so if the process dies before, <see cref="Recovery"/> finds it.
 /// </remarks>
-internal sealed class Reorganisation(IMempoolStore store, IWriterFence fence, ICoinStore coins, Admission admission, TimeProvider time)
+internal sealed class Reorganisation(IMempoolStore store, IWriterFence fence, ICoinStore coins, PoolAdmission admission, TimeProvider time)
 {
     /// <summary>Undoes all blocks that the store lists. The pool must have followed the blocks that replace them.</summary>
     /// <param name="pool">The pool.</param>

@@ -18,7 +18,7 @@ namespace BloomCoin.Ledger.Pool;
 /// <item>Marks the transactions of the pool that conflict with a refused one, because either can be in a block.</item>
 /// </list>
 /// </remarks>
-internal sealed class Admission(
+internal sealed class PoolAdmission(
     ICoinStore store, ISignatureChecks signatures, VerifiedTransactions verified, ChainParameters network, DisplacedTransactions displaced)
 {
     /// <summary>The transactions that blocks have made invalid.</summary>
