@@ -4,6 +4,7 @@ using BloomCoin.Chain;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Peering.Addresses;
 using BloomCoin.Peering.Protocol;
 

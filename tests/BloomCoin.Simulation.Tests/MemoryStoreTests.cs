@@ -1,8 +1,8 @@
 using System.Collections;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Ledger.Tests.Storage.Chain;
 using BloomCoin.Simulation.Finality.Stores;
-using BloomCoin.Storage.Tests.Chain;
 
 namespace BloomCoin.Simulation.Tests;
 

@@ -1,4 +1,3 @@
-using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Tests.Fakes;
@@ -49,38 +48,5 @@ public sealed class WalletNodeTests : IDisposable
         Assert.Equal(
             (10, "there is no receipt: block 10 is final without votes, and only votes make a receipt"),
             (part.Block!.Height, part.WhyNoReceipt));
-    }
-
-    [Fact]
-    public async Task Following_continues_after_the_last_whole_event_and_ends_when_the_node_lacks_the_position()
-    {
-        using var streams = new Streams(
-            "id: start\n\n:\n\n",
-            null,
-            "data: {\"position\": \"a b\", \"state\": \"final\", \"payer\": \"alice\"}\nid: a b\n\nid: cut\ndata: {\"posit");
-        using var api = new NodeApi(new Uri("http://127.0.0.1/bloom"), token: null, new SkippingTime(), streams);
-        var payers = new List<string?>();
-        var end = await Assert.ThrowsAsync<NodeException>(async () =>
-        {
-            await foreach (var payment in api.FollowPayments(_key.Address)) payers.Add(payment.Payer);
-        });
-        Assert.Equal((HttpStatusCode.Conflict, "alice"), (end.Status, Assert.Single(payers)));
-        Assert.Equal(["", "?after=start", "?after=start", "?after=a%20b"], streams.Asked.Select(uri => uri.Query));
-        Assert.Equal($"/bloom/api/v1/addresses/{_key.Address}/payments", streams.Asked[0].AbsolutePath);
-    }
-
-    /// <summary>Answers each request with the next stream, or not at all in place of a null; and then with 409.</summary>
-    private sealed class Streams(params string?[] streams) : HttpMessageHandler
-    {
-        public List<Uri> Asked { get; } = [];
-
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
-        {
-            Asked.Add(request.RequestUri!);
-            var (status, body) = Asked.Count > streams.Length
-                ? (HttpStatusCode.Conflict, new StringContent("{\"detail\": \"behind\"}", null, "application/problem+json"))
-                : (HttpStatusCode.OK, new StringContent(streams[Asked.Count - 1] ?? throw new HttpRequestException("refused")));
-            return Task.FromResult(new HttpResponseMessage(status) { Content = body });
-        }
     }
 }

@@ -3,6 +3,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Grains.Peers;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Peering.Addresses;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing;

@@ -4,6 +4,7 @@ using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

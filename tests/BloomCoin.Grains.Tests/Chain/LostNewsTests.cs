@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Ledger.Tests.Support;
 
 namespace BloomCoin.Grains.Tests.Chain;
 

@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Ledger.Tests.Support;
 
 namespace BloomCoin.Grains.Tests.Chain;
 

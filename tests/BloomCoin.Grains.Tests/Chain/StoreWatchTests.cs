@@ -1,6 +1,7 @@
 using BloomCoin.Grains.Health;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Peering;
 using BloomCoin.Testing;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,7 +1,8 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Mempool;
 using BloomCoin.Grains.Tests.Support;
-using static BloomCoin.Grains.Tests.Phases.Contributions;
+using BloomCoin.Ledger.Tests.Support;
+using static BloomCoin.Ledger.Tests.Support.Contributions;
 
 namespace BloomCoin.Grains.Tests.Events;
 

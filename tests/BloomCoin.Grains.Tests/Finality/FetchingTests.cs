@@ -1,5 +1,6 @@
 using BloomCoin.Chain.Finality;
 using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Ledger.Tests.Support;
 
 namespace BloomCoin.Grains.Tests.Finality;
 

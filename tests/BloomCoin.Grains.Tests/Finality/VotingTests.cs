@@ -1,7 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Peering;
 using static BloomCoin.Chain.Finality.VoteKind;
 

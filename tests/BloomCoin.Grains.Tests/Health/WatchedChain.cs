@@ -6,6 +6,7 @@ using BloomCoin.Keys;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Peering;
 using BloomCoin.Phases.Kuramoto;
 using BloomCoin.Testing;
@@ -165,7 +166,7 @@ internal sealed class WatchedChain : IStorage<ChainIncidents>, IAsyncDisposable
 
     Task IStorage.ClearStateAsync() => throw new NotSupportedException();
 
-    private static BlockBatch Batch(IEnumerable<Block> blocks) => Support.TestBranch.BatchOf(blocks);
+    private static BlockBatch Batch(IEnumerable<Block> blocks) => TestBranch.BatchOf(blocks);
 }
 
 /// <summary>A store that can be replaced under its user.</summary>

@@ -3,6 +3,7 @@ using BloomCoin.Chain;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Tests.Support;
 
 namespace BloomCoin.Grains.Tests.Mempool;
 

@@ -1,7 +1,7 @@
 using BloomCoin.Chain;
-using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Testing;
 using Microsoft.Extensions.Time.Testing;
 

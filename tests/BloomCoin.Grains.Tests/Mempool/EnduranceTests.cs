@@ -1,8 +1,8 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger;
 using BloomCoin.Ledger.Pool;
+using BloomCoin.Ledger.Tests.Support;
 
 namespace BloomCoin.Grains.Tests.Mempool;
 

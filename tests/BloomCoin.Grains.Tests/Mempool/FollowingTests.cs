@@ -1,7 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Pool;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Mempool;

@@ -9,6 +9,7 @@ using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Phases.Kuramoto;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;

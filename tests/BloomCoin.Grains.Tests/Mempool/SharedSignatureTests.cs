@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Chain;
-using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

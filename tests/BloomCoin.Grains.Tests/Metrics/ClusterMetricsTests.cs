@@ -3,6 +3,7 @@ using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Blocks;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.TestingHost;

@@ -2,8 +2,7 @@ using System.Runtime.InteropServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Tests.Mempool;
-using BloomCoin.Grains.Tests.Phases;
-using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Ledger.Tests.Support;
 
 namespace BloomCoin.Grains.Tests.Mining;
 

@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Blocks;
+using BloomCoin.Ledger.Tests.Support;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Core.Internal;
 using Orleans.Runtime;

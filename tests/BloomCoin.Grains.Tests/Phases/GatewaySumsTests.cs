@@ -3,10 +3,11 @@ using BloomCoin.Abstractions;
 using BloomCoin.Grains.Phases;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Sealing;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Phases;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.TestingHost;
-using static BloomCoin.Grains.Tests.Phases.Contributions;
+using static BloomCoin.Ledger.Tests.Support.Contributions;
 
 namespace BloomCoin.Grains.Tests.Phases;
 

@@ -1,8 +1,9 @@
 using System.Runtime.InteropServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Phases;
-using static BloomCoin.Grains.Tests.Phases.Contributions;
+using static BloomCoin.Ledger.Tests.Support.Contributions;
 
 namespace BloomCoin.Grains.Tests.Phases;
 

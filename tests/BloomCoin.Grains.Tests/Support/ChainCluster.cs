@@ -5,6 +5,7 @@ using BloomCoin.Grains.Hosting;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Phases.Kuramoto;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;

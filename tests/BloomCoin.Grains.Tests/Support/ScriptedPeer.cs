@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Ledger.Tests.Support;
 
 namespace BloomCoin.Grains.Tests.Support;
 

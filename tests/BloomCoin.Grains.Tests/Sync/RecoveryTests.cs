@@ -1,5 +1,6 @@
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Blocks;
+using BloomCoin.Ledger.Tests.Support;
 
 namespace BloomCoin.Grains.Tests.Sync;
 

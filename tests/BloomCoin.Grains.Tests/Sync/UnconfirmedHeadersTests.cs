@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Blocks;
+using BloomCoin.Ledger.Tests.Support;
 
 namespace BloomCoin.Grains.Tests.Sync;
 

@@ -1,0 +1,76 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Ledger.Pool;
+using Microsoft.Extensions.Time.Testing;
+
+namespace BloomCoin.Ledger.Tests.Pool;
+
+/// <summary>The order and the bounds of calls that wait for the mempool. Transactions are opaque bytes here.</summary>
+public sealed class SubmitQueueTests
+{
+    private static readonly SubmitReport Judged = new([]);
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly SubmitQueue _queue;
+
+    public SubmitQueueTests() => _queue = new SubmitQueue(_time);
+
+    [Fact]
+    public void Calls_of_clients_are_judged_together_and_peers_take_turns_with_them()
+    {
+        var (one, other) = (Guid.NewGuid(), Guid.NewGuid());
+        Submission[] peers = [Call(100, one), Call(100, one), Call(100, other)];
+        Submission[] clients = [Call(1), Call(1), Call(SubmitQueue.MaxTogether - 2), Call(1)];
+        foreach (var call in peers.Concat(clients)) _ = _queue.Wait(call);
+
+        Assert.Equal(clients[..3], _queue.TakeNext());
+        Assert.Equal(peers[..2], _queue.TakeNext());
+        Assert.Equal(clients[3..], _queue.TakeNext());
+        Assert.Equal(peers[2..], _queue.TakeNext());
+        Assert.Empty(_queue.TakeNext());
+        Assert.True(_queue.IsEmpty);
+    }
+
+    [Fact]   // as after an outage of the store: what is left is what somebody waits for
+    public async Task A_call_that_has_waited_too_long_is_refused_and_never_judged()
+    {
+        var (old, fresh) = (Call(1), Call(1));
+        var waiting = _queue.Wait(old);
+        _time.Advance(SubmitQueue.Patience - TimeSpan.FromSeconds(1));
+        _ = _queue.Wait(fresh);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await Assert.ThrowsAsync<LimitExceededException>(() => waiting);
+        Assert.Equal([fresh], _queue.TakeNext());
+    }
+
+    [Fact]
+    public async Task A_call_that_is_being_judged_is_answered_however_long_it_takes()
+    {
+        var call = Call(1);
+        var waiting = _queue.Wait(call);
+        _queue.TakeNext();
+        _time.Advance(10 * SubmitQueue.Patience);
+        Assert.False(waiting.IsCompleted);
+        call.Report.SetResult(Judged);
+        Assert.Equal(Judged, await waiting);
+    }
+
+    [Theory, InlineData(1, SubmitQueue.MaxWaiting), InlineData((SubmitQueue.MaxWaitingBytes / 10) - 10, 10)]
+    public async Task A_full_line_refuses_at_once_and_the_other_one_still_has_room(int length, int room)
+    {
+        for (var i = 0; i < room; i++) Assert.False(_queue.Wait(Call(1, length: length)).IsCompleted);
+        var refusal = await Assert.ThrowsAsync<LimitExceededException>(() => _queue.Wait(Call(1, length: length)));
+        Assert.Contains("transactions wait already", refusal.Message, StringComparison.Ordinal);
+        Assert.False(_queue.Wait(Call(1, Guid.NewGuid(), length)).IsCompleted);
+
+        _queue.TakeNext();
+        _queue.TakeNext();
+        Assert.False(_queue.Wait(Call(1, length: length)).IsCompleted);
+    }
+
+    [Fact]   // a client may submit 1000 transactions of 100 000 bytes
+    public void A_call_that_is_larger_than_the_line_can_wait_alone() =>
+        Assert.False(_queue.Wait(Call(1, length: 2 * SubmitQueue.MaxWaitingBytes)).IsCompleted);
+
+    private static Submission Call(int transactions, Guid? source = null, int length = 1) =>
+        new(TransactionBatch.Of(Enumerable.Repeat<ReadOnlyMemory<byte>>(new byte[length], transactions)), source);
+}

@@ -1,0 +1,334 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Chain.Rules;
+using BloomCoin.Ledger.Sealing;
+using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Phases.Kuramoto;
+using BloomCoin.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace BloomCoin.Ledger.Tests.Sealing;
+
+/// <summary>The miner's loop with a scripted chain and mempool: its behaviour when they fail.</summary>
+public sealed class MinerLoopTests : IAsyncDisposable
+{
+    private static readonly Owner Miner = new("miner");
+
+    private static readonly ChainParameters Network = Owner.NetworkOf(Miner);
+
+    private static readonly MinerSettings Settings = new(Miner.Key, KuramotoProfile.Standard, RoundsPerSecond: 20_000, TimeSpan.FromSeconds(10));
+
+    private readonly ScriptedChain _chain = new(Network);
+    private readonly CancellationTokenSource _stopping = new();
+    private Task _run = Task.CompletedTask;
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        await _run;
+        _stopping.Dispose();
+    }
+
+    [Fact]
+    public async Task After_a_refused_block_the_next_one_is_empty_and_later_ones_are_full()
+    {
+        _chain.Waiting = [_chain.Payment];
+        _chain.Verdict = block => block.Transactions.Count > 1 && _chain.Blocks.Count == 0
+            ? new BlockRefusal(1, 6, "a payment that the mempool should not have chosen", RefusalKind.Invalid, block.Hash)
+            : null;
+        Start();
+        await _chain.AwaitOffered(4);
+        Assert.Equal([2, 1, 2, 2], _chain.Offered.Take(4).Select(block => block.Transactions.Count));
+    }
+
+    // Gossip fails in every test of this class, as after the loss of the height's silo; here the chain fails too.
+    [Fact]
+    public async Task Mining_continues_after_a_temporary_failure_of_the_chain()
+    {
+        var failures = 0;
+        _chain.Verdict = _ => ++failures <= 2 ? throw new TimeoutException("the chain is away") : null;
+        Start();
+        await _chain.AwaitOffered(4);
+        Assert.True(_chain.Blocks.Count >= 1);
+    }
+
+    [Fact]
+    public async Task The_mempool_is_asked_again_if_its_tip_differs()
+    {
+        _chain.MempoolTip = new Hash256(new byte[32]);
+        Start();
+        await _chain.AwaitSelections(3);
+        Assert.Empty(_chain.Offered);
+        _chain.MempoolTip = null;
+        await _chain.AwaitOffered(1);
+    }
+
+    [Fact]   // else the sealer misses its turns for as long as the mempool recovers from an outage
+    public async Task While_the_mempool_does_not_answer_blocks_are_empty_and_later_ones_are_full()
+    {
+        _chain.Waiting = [_chain.Payment];
+        _chain.MempoolAnswers = new TaskCompletionSource();
+        Start();
+        await _chain.AwaitOffered(1);
+        _chain.MempoolAnswers.SetResult();
+        await Eventually.True("a block has the payment", () => _chain.Offered[^1].Transactions.Count == 2);
+        Assert.Single(_chain.Offered[0].Transactions);
+    }
+
+    [Fact]
+    public async Task Each_block_extends_the_previous_one()
+    {
+        Start();
+        await _chain.AwaitOffered(5);
+        Assert.Equal(
+            _chain.Blocks.Take(4).Select(block => block.Hash).Prepend(Network.GenesisHash), _chain.Blocks.Take(5).Select(block => block.Header.PrevHash));
+    }
+
+    [Fact]   // spec/networks 2.9
+    public async Task A_payment_that_arrives_while_the_oscillators_run_is_in_the_block_and_does_not_restart_them()
+    {
+        var (empty, first) = await SealOne(payAfter: null);
+        var (full, second) = await SealOne(payAfter: first / 2);
+        Assert.Equal((first, 1, 2), (second, empty.Transactions.Count, full.Transactions.Count));
+        Assert.Equal(empty.Certificate.Bytes.ToArray(), full.Certificate.Bytes.ToArray());
+
+        static async Task<(Block Block, TimeSpan Took)> SealOne(TimeSpan? payAfter)
+        {
+            await using var miner = new SimulatedMiner(Network);
+            var took = TimeSpan.Zero;
+            for (; miner.Chain.Blocks.Count == 0; took += RoundPacer.Tick)
+            {
+                if (took >= payAfter) miner.Chain.Waiting = [miner.Chain.Payment];
+                miner.Time.Advance(RoundPacer.Tick);
+            }
+
+            return (miner.Chain.Blocks[0], took);
+        }
+    }
+
+    [Fact]   // spec/networks 2.9
+    public async Task On_a_network_that_pauses_it_keeps_its_bloom_until_a_payment_arrives_or_the_idle_time_has_passed()
+    {
+        var network = ChainParameters.Sealed(Network.Definition! with { IdleTime = 60 });
+        await using var miner = new SimulatedMiner(network);
+        miner.Run(TimeSpan.FromSeconds(50));
+        Assert.Empty(miner.Chain.Blocks);
+
+        miner.Chain.Waiting = [miner.Chain.Payment];
+        miner.Run(RoundPacer.Tick);
+        Assert.Equal(2, Assert.Single(miner.Chain.Blocks).Transactions.Count);
+
+        miner.Chain.Waiting = [];
+        miner.Run(TimeSpan.FromSeconds(59));
+        Assert.Single(miner.Chain.Blocks);
+        miner.Run(TimeSpan.FromSeconds(2));
+        Assert.Equal(2, miner.Chain.Blocks.Count);
+    }
+
+    [Fact]
+    public async Task While_nothing_changes_it_asks_nothing_and_a_payment_wakes_it_at_once()
+    {
+        await using var miner = new SimulatedMiner(ChainParameters.Sealed(Network.Definition! with { IdleTime = 600 }));
+        miner.Run(TimeSpan.FromSeconds(100));
+        Assert.Equal(2, miner.Chain.Questions);   // the first one, and the one that is open
+
+        miner.Chain.Waiting = [miner.Chain.Payment];
+        await miner.Chain.AwaitOffered(1);   // the clock stands still
+    }
+
+    [Theory, InlineData(1, 1), InlineData(1_000, 1), InlineData(3_000, 3), InlineData(20_000, 8)]   // spec/networks 2.9
+    public async Task It_waits_longer_for_an_older_sealer_when_many_payments_wait(int payments, int seconds)
+    {
+        Owner older = new("older"), newest = new("newest");
+        var network = ChainParameters.Sealed(Owner.NetworkOf(Miner, older, newest).Definition! with { IdleTime = 600, BlockTime = 5 });
+        await using var miner = new SimulatedMiner(network, older.Key.Address, Miner.Key.Address, newest.Key.Address);
+        miner.Run(TimeSpan.FromSeconds(60));   // it has a bloom now
+        miner.Chain.Waiting = [.. Enumerable.Repeat(miner.Chain.Payment, payments)];
+        miner.Run(TimeSpan.FromSeconds(seconds - 0.1));
+        Assert.Empty(miner.Chain.Blocks);
+        miner.Run(TimeSpan.FromSeconds(0.2));
+        Assert.Equal(payments + 1, Assert.Single(miner.Chain.Blocks).Transactions.Count);
+    }
+
+    [Fact]   // spec/finality 2.3
+    public async Task While_no_block_becomes_final_each_takes_a_second_longer_and_a_held_sealer_seals_none()
+    {
+        await using var miner = new SimulatedMiner(ChainParameters.Sealed(Network.Definition! with { Quorum = 1 }));
+        miner.Run(TimeSpan.FromSeconds(120));
+        var times = miner.Chain.Blocks.Select(block => (int)block.Header.Timestamp).ToList();
+        Assert.InRange(times.Count, 10, 16);
+        Assert.All(Enumerable.Range(1, times.Count - 1), open => Assert.InRange(times[open] - times[open - 1], open, 120));
+
+        var asked = miner.Chain.Questions;
+        (miner.Chain.IsHeld, miner.Chain.Waiting) = (true, [miner.Chain.Payment]);
+        await Eventually.True("it has read the news", () => miner.Chain.Questions > asked);
+        var before = miner.Chain.Blocks.Count;
+        miner.Run(TimeSpan.FromSeconds(100));
+        Assert.Equal(before, miner.Chain.Blocks.Count);
+    }
+
+    [Fact]   // otherwise each block would come later by the time that the store takes for a full one
+    public async Task The_time_in_which_its_block_is_stored_counts_for_the_next_bloom_but_a_pause_does_not()
+    {
+        await using var miner = new SimulatedMiner(ChainParameters.Sealed(Network.Definition! with { IdleTime = 600 }));
+        miner.Run(TimeSpan.FromSeconds(100));
+        miner.Chain.Verdict = _ =>
+        {
+            miner.Time.Advance(TimeSpan.FromSeconds(0.3));
+            return null;
+        };
+
+        miner.Chain.Waiting = [miner.Chain.Payment];
+
+        await Eventually.True("it has begun the next block", () => miner.State is { Height: 2, Round: > 0 });
+        Assert.InRange(miner.State.Round, 30, 31);
+    }
+
+    [Theory, InlineData(2, 2), InlineData(5, 5), InlineData(3600, 8)]
+    public void A_block_carries_what_the_others_can_take_in_the_block_time(uint blockTime, int mebibytes)
+    {
+        var network = ChainParameters.Sealed(Network.Definition! with { BlockTime = blockTime });
+        var end = new ChainEnd(new ChainTip(network.GenesisHash, 0, new ChainWork(1)), network.Genesis.Header.Timestamp, network.Genesis.Header.Difficulty, []);
+        Assert.Equal(mebibytes << 20, new BlockTemplate(end, (SealedRules)network.Rules, Miner.Key).Capacity);
+    }
+
+    private static MinerLoop Loop(ScriptedChain chain, ChainParameters network, TimeProvider time, MinerSettings settings) => new(
+        "miner:0", settings, chain, end => new BlockTemplate(end, (SealedRules)network.Rules, Miner.Key),
+        new MinerFigures(), time, NullLogger.Instance)
+    {
+        FirstAttempt = 0,
+    };
+
+    private void Start()
+    {
+        var loop = Loop(_chain, Network, TimeProvider.System, Settings);
+        _run = Task.Run(() => loop.Run(_stopping.Token));
+    }
+
+    /// <summary>A miner without peers on a simulated clock.</summary>
+    private sealed class SimulatedMiner : IAsyncDisposable
+    {
+        private readonly CancellationTokenSource _stopping = new();
+        private readonly MinerLoop _loop;
+        private readonly Task _run;
+
+        public SimulatedMiner(ChainParameters network, params Hash256[] lastSealers)
+        {
+            (Time, Chain) = (new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(network.Genesis.Header.Timestamp)), new ScriptedChain(network, lastSealers));
+            _loop = Loop(Chain, network, Time, Settings with { RoundsPerSecond = 100, GossipInterval = TimeSpan.FromHours(1) });
+            _run = _loop.Run(_stopping.Token);
+        }
+
+        public MinerState State => _loop.State();
+
+        public FakeTimeProvider Time { get; }
+
+        public ScriptedChain Chain { get; }
+
+        public void Run(TimeSpan time)
+        {
+            for (var passed = TimeSpan.Zero; passed < time; passed += RoundPacer.Tick) Time.Advance(RoundPacer.Tick);
+        }
+
+        public async ValueTask DisposeAsync()
+        {
+            await _stopping.CancelAsync();
+            await _run;
+            _stopping.Dispose();
+        }
+    }
+
+    /// <summary>Accepts every block unless the test refuses it.</summary>
+    private sealed class ScriptedChain(ChainParameters network, params Hash256[] lastSealers) : IMinerHost
+    {
+        private readonly Lock _lock = new();
+        private readonly List<Block> _blocks = [], _offered = [];
+        private int _selections;
+        private TaskCompletionSource _changed = new();
+
+        public Transaction Payment { get; } = new Owner("payer").Pay(1000, 10, [new OutPoint(network.GenesisHash, 0)]);
+
+        public Transaction[] Waiting
+        {
+            get;
+            set
+            {
+                field = value;
+                Interlocked.Exchange(ref _changed, new TaskCompletionSource()).SetResult();
+            }
+        } = [];
+
+        /// <summary>The number of calls that asked for the tip or for payments.</summary>
+        public int Questions { get; private set; }
+
+        public Hash256? MempoolTip { get; set; }
+
+        public bool IsHeld { get; set; }
+
+        /// <summary>The mempool answers when this has completed.</summary>
+        public TaskCompletionSource MempoolAnswers { get; set; } = Completed();
+
+        public Func<Block, BlockRefusal?> Verdict { get; set; } = _ => null;
+
+        public IReadOnlyList<Block> Blocks
+        {
+            get { lock (_lock) return [.. _blocks]; }
+        }
+
+        public IReadOnlyList<Block> Offered
+        {
+            get { lock (_lock) return [.. _offered]; }
+        }
+
+        public Task AwaitOffered(int count) => Eventually.True($"{count} blocks are offered", () => Offered.Count >= count);
+
+        public Task AwaitSelections(int count) => Eventually.True($"the mempool is asked {count} times", () => _selections >= count);
+
+        private Task<ChainTip> GetTip() => Task.FromResult(new ChainTip(Headers()[^1].Hash, Headers().Count - 1, new ChainWork(1)));
+
+        public Task<AppendReport> Append(BlockBatch blocks)
+        {
+            Assert.True(Block.TryParse(Assert.Single(blocks.Split()), out var block, out var violation), violation?.ToString());
+            lock (_lock) _offered.Add(block);
+            var refusal = Verdict(block);
+            lock (_lock)
+            {
+                if (refusal is null) _blocks.Add(block);
+            }
+
+            return Task.FromResult(new AppendReport(refusal is null ? 1 : 0, new ChainTip(Headers()[^1].Hash, Headers().Count - 1, new ChainWork(1)), refusal));
+        }
+
+        private async Task<ChainEnd> GetEnd() =>
+            new(await GetTip(), Headers()[^1].Header.Timestamp, Headers()[^1].Header.Difficulty, lastSealers);
+
+        public async Task<MiningWork> WaitForWork(MiningWork? known)
+        {
+            Questions++;
+
+            // A task resumes only its first caller at once, and that could be a call that the miner has dropped.
+            if (known is not null) await (_changed = new TaskCompletionSource()).Task;
+            return new MiningWork(Guid.Empty, await GetEnd() with { IsSealingHeld = IsHeld }, Waiting.Length > 0);
+        }
+
+        public Task<MergedPhases> Contribute(int height, string miner, float coherence, byte[] phases) =>
+            throw new TimeoutException("no phases here");
+
+        public async Task<BlockSelection> SelectForBlock(int maxBytes)
+        {
+            Interlocked.Increment(ref _selections);
+            await MempoolAnswers.Task;
+            return new BlockSelection(MempoolTip ?? Headers()[^1].Hash, 0, TransactionBatch.Of(Waiting.Select(one => one.Bytes)));
+        }
+
+        private static TaskCompletionSource Completed()
+        {
+            var completed = new TaskCompletionSource();
+            completed.SetResult();
+            return completed;
+        }
+
+        private IReadOnlyList<Block> Headers() => [network.Genesis, .. Blocks];
+    }
+}

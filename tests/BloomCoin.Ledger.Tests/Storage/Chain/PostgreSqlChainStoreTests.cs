@@ -1,0 +1,64 @@
+using System.Collections.Concurrent;
+using BloomCoin.Testing;
+using Npgsql;
+
+[assembly: AssemblyFixture(typeof(PostgreSqlServer))]
+
+namespace BloomCoin.Ledger.Tests.Storage.Chain;
+
+/// <summary>Runs the rules on PostgreSQL, in the layout of a new database.</summary>
+[Trait("Needs", "Processes")]
+public class PostgreSqlChainStoreTests(PostgreSqlServer server) : ChainStoreRules
+{
+    /// <summary>An empty database in each layout. Copying it takes less time than to run the scripts again for each test.</summary>
+    private static readonly ConcurrentDictionary<Compaction, Task<string>> Schemas = new();
+
+    private string _connectionString = "";
+
+    protected virtual Compaction Compaction => Compaction.IfEmpty;
+
+    protected override string History => Compaction == Compaction.Never ? "history" : "entry";
+
+    private PostgreSqlLayout Layout => Compaction == Compaction.Never ? PostgreSqlLayout.Plain : PostgreSqlLayout.Compact;
+
+    protected override async Task CreateEmpty() =>
+        _connectionString = await server.CopyDatabase(await Schemas.GetOrAdd(Compaction, _ => CreateSchema()));
+
+    protected override Task<ChainStorage> Open() => ChainStorage.OpenPostgreSql(_connectionString, null, null, Compaction, default);
+
+    protected override (IChainStore Store, IAsyncDisposable Connections) OpenBeside()
+    {
+        var source = new PostgreSqlHosts(new NpgsqlConnectionStringBuilder(_connectionString));
+        return (new PostgreSqlChainStore(source, Layout), source);
+    }
+
+    private async Task<string> CreateSchema()
+    {
+        var database = await server.CreateDatabase();
+        await using (await ChainStorage.OpenPostgreSql(database, null, null, Compaction, default)) return database;
+    }
+
+    /// <remarks>A server process reports its statistics when it is idle, so all statements use the same one.</remarks>
+    protected override async Task<long> CountRead(Func<ICoinStore, Task> question)
+    {
+        await using var source = new PostgreSqlHosts(new NpgsqlConnectionStringBuilder(_connectionString) { MaxPoolSize = 1 });
+        var before = await CountRows(source);
+        await question(new PostgreSqlChainStore(source, Layout));
+        return await CountRows(source) - before;
+    }
+
+    private static async Task<long> CountRows(PostgreSqlHosts source)
+    {
+        await using (var flush = source.CreateCommand("SELECT pg_stat_force_next_flush()")) await flush.ExecuteNonQueryAsync();
+        await using var count = source.CreateCommand("""
+            SELECT CAST((SELECT sum(seq_tup_read) FROM pg_stat_user_tables) + (SELECT sum(idx_tup_read) FROM pg_stat_user_indexes) AS bigint)
+            """);
+        return (long)(await count.ExecuteScalarAsync())!;
+    }
+}
+
+/// <summary>Runs the rules on a database of an earlier version that was not compacted.</summary>
+public sealed class PlainPostgreSqlChainStoreTests(PostgreSqlServer server) : PostgreSqlChainStoreTests(server)
+{
+    protected override Compaction Compaction => Compaction.Never;
+}

@@ -1,0 +1,57 @@
+using System.Diagnostics;
+using BloomCoin.Testing;
+using Npgsql;
+
+namespace BloomCoin.Ledger.Tests.Storage.Chain;
+
+/// <summary>
+/// Limits the round trips to PostgreSQL per append. Between two machines each takes about a millisecond. To allow more, change the number
+/// here and give the reason.
+/// </summary>
+[Trait("Needs", "Processes")]
+public sealed class StatementCountTests(PostgreSqlServer server)
+{
+    [Theory]
+    [InlineData(1, 2)]
+    [InlineData(500, 2)]   // one batch of a sync; the commit is another round trip
+    public async Task An_append_needs_the_same_number_of_round_trips_for_any_number_of_blocks(int blocks, int roundTrips)
+    {
+        var connectionString = await server.CreateDatabase();
+        await using var storage = await ChainStorage.OpenPostgreSql(connectionString);
+        var chain = TestChain.New(blocks + 1);
+        Assert.True(await storage.Chain.Append(null, chain[..1]));
+
+        var counted = await Count(connectionString, async () => Assert.True(await storage.Chain.Append(TestChain.Tip(chain[0]), chain[1..])));
+        Assert.InRange(counted, 1, roundTrips);
+    }
+
+    [Fact]
+    public async Task A_change_of_the_mempool_takes_its_fence_along_in_one_question()
+    {
+        var connectionString = await server.CreateDatabase();
+        await using var storage = await ChainStorage.OpenPostgreSql(connectionString);
+        var writer = await storage.Writers.TakeOver("mempool");
+        var transactions = TestChain.New(10).Select(block => new KeptTransaction(0, block.Hash, DateTimeOffset.UnixEpoch, IsLocal: true, new byte[100])).ToList();
+        Assert.Equal(1, await Count(connectionString, () => storage.Mempool.Change(writer, new MempoolChange(transactions, [], []))));
+    }
+
+    private static async Task<int> Count(string connectionString, Func<Task> work)
+    {
+        var database = new NpgsqlConnectionStringBuilder(connectionString).Database;
+        var count = 0;
+        using var listener = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == "Npgsql",
+            Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllData,
+            ActivityStopped = statement =>
+            {
+                if (!Equals(statement.GetTagItem("db.namespace"), database)) return;   // a statement of another test
+                Interlocked.Increment(ref count);
+                TestContext.Current.TestOutputHelper?.WriteLine($"{statement.GetTagItem("db.query.text")}");
+            },
+        };
+        ActivitySource.AddActivityListener(listener);
+        await work();
+        return count;
+    }
+}

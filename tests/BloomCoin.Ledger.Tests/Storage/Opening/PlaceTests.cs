@@ -1,0 +1,102 @@
+using BloomCoin.Ledger.Tests.Storage.Chain;
+using BloomCoin.Testing;
+using Npgsql;
+
+namespace BloomCoin.Ledger.Tests.Storage.Opening;
+
+/// <summary>What changes the place of a store, and what must not (spec/finality 4).</summary>
+[Trait("Needs", "Processes")]
+public sealed class PlaceTests(PostgreSqlServer server) : IDisposable
+{
+    private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-place-");
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Fact]
+    public async Task A_data_folder_keeps_its_place_under_another_path_but_a_copy_has_its_own()
+    {
+        var (first, second, copy) = (PathOf("first"), PathOf("second"), PathOf("copy"));
+        var place = (await Step(first)).Place;
+        Directory.Move(first, second);
+        Assert.Equal((place, false), await Step(second) is var moved ? (moved.Place, moved.IsRestored) : default);
+
+        Copy(second, copy);
+        Assert.NotEqual(place, (await Step(copy)).Place);
+    }
+
+    [Fact]
+    public async Task A_copy_that_is_written_over_the_files_counts_as_restored_but_an_emptied_folder_does_not()
+    {
+        var (data, copy) = (PathOf("data"), PathOf("copy"));
+        await Step(data);
+        Copy(data, copy);
+        await Step(data);
+        Copy(copy, data);
+        Assert.True((await Step(data)).IsRestored);
+        Assert.Single(Directory.GetFiles(data, "*.revision-*"));
+
+        File.Delete(Path.Combine(data, "chain.db"));
+        Assert.False((await Step(data)).IsRestored);
+    }
+
+    [Fact]
+    public async Task A_database_keeps_its_place_through_compaction_and_for_every_login_but_a_copy_has_its_own()
+    {
+        var database = await server.CreateDatabase();
+        var place = await PlaceOf(database, Compaction.Never);
+        Assert.DoesNotContain("unknown", place);
+        Assert.Equal(place, await PlaceOf(database, Compaction.Now));
+
+        await Execute(database, "VACUUM FULL");
+        var ordinary = new NpgsqlConnectionStringBuilder(database) { Options = "-c role=pg_read_all_data" };
+        await using (var hosts = new PostgreSqlHosts(ordinary))
+        {
+            await hosts.Start();
+            Assert.Equal(place, (await new PostgreSqlChainStore(hosts, PostgreSqlLayout.Compact).ReadState()).Place);
+        }
+
+        Assert.NotEqual(place, await PlaceOf(await server.CopyDatabase(database)));
+    }
+
+    [Fact]
+    public async Task A_table_that_is_restored_into_the_same_database_has_another_place()
+    {
+        var database = await server.CreateDatabase();
+        var place = await PlaceOf(database);
+        await Execute(database, "CREATE TABLE dumped AS TABLE finality; DROP TABLE finality; ALTER TABLE dumped RENAME TO finality");
+        Assert.NotEqual(place, await PlaceOf(database));
+    }
+
+    /// <summary>Opens a folder as a node does, stores a step, and returns what the store has said before it.</summary>
+    private static async Task<StoredFinality> Step(string folder)
+    {
+        await using var storage = await ChainStorage.OpenSqlite(folder);
+        if (await storage.Chain.ReadTip() is null) await storage.Chain.Append(null, TestChain.New(1));
+        var (stored, fence) = (await storage.Votes.ReadState(), await storage.Votes.TakeOver());
+        Assert.NotNull(await storage.Votes.Save(fence, new FinalityWrite("{}", 0, fence.Tip, [])));
+        return stored;
+    }
+
+    /// <summary>Copies as <c>cp</c> does: a file that exists is overwritten, and stays the same file.</summary>
+    private static void Copy(string from, string to)
+    {
+        Directory.CreateDirectory(to);
+        foreach (var file in Directory.GetFiles(from))
+            File.WriteAllBytes(Path.Combine(to, Path.GetFileName(file)), File.ReadAllBytes(file));
+    }
+
+    private static async Task<string?> PlaceOf(string database, Compaction compaction = Compaction.IfEmpty)
+    {
+        await using var storage = await ChainStorage.OpenPostgreSql(database, null, null, compaction, CancellationToken.None);
+        return (await storage.Votes.ReadState()).Place;
+    }
+
+    private static async Task Execute(string database, string sql)
+    {
+        await using var source = NpgsqlDataSource.Create(database);
+        await using var command = source.CreateCommand(sql);
+        await command.ExecuteNonQueryAsync();
+    }
+
+    private string PathOf(string name) => Path.Combine(_folder.FullName, name);
+}

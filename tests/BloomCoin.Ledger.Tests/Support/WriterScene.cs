@@ -1,0 +1,74 @@
+using System.Collections.Concurrent;
+using BloomCoin.Chain;
+using BloomCoin.Ledger.Blocks;
+using BloomCoin.Ledger.Sealing;
+using BloomCoin.Ledger.Storage;
+using BloomCoin.Testing;
+using Microsoft.Extensions.Logging;
+
+namespace BloomCoin.Ledger.Tests.Support;
+
+/// <summary>The chain's writer on a separate SQLite store, without a silo.</summary>
+internal sealed class WriterScene : ILogger, IAsyncDisposable
+{
+    private readonly string _folder;
+    private readonly ChainStorage _storage;
+    private readonly ChainParameters _parameters;
+
+    private WriterScene(string folder, ChainStorage storage, ChainParameters parameters) => (_folder, _storage, _parameters) = (folder, storage, parameters);
+
+    public ChainWriter Writer { get; private set; } = null!;
+
+    /// <summary>The store, which records its calls.</summary>
+    public FailingStore Calls { get; } = new();
+
+    public IChainStore Store => _storage.Chain;
+
+    public ICoinStore Coins => _storage.Coins;
+
+    /// <summary>The blocks that the writer published with new tips.</summary>
+    public ConcurrentQueue<StoredBlock> Published { get; } = new();
+
+    /// <summary>The log messages of level Information and above.</summary>
+    public ConcurrentQueue<(LogLevel Level, string Text)> Log { get; } = new();
+
+    public static async Task<WriterScene> Start(ChainParameters? parameters = null)
+    {
+        var folder = StoreFolder.Create("bloom-writer-").FullName;
+        var scene = new WriterScene(folder, await ChainStorage.OpenSqlite(folder), parameters ?? TestBranch.Parameters);
+        await GenesisBlock.Plant(scene.Store, scene._parameters, CancellationToken.None);
+        await scene.Restart();
+        return scene;
+    }
+
+    /// <summary>Replaces the writer by a new one on the same store.</summary>
+    public async Task Restart() => Writer = await Open(Calls.Around(Store), Calls.Around(_storage.Coins));
+
+    /// <summary>Opens a second writer on the same store, as during a partition. Its calls are not recorded.</summary>
+    public Task<ChainWriter> OpenAnother() => Open(Store, _storage.Coins);
+
+    private async Task<ChainWriter> Open(IChainStore store, ICoinStore coins)
+    {
+        var writer = new ChainWriter(
+            store, coins, _parameters, new ChainMetrics(new TestMeters(), TimeProvider.System), new SealerKeys(null, TimeProvider.System), TimeProvider.System, this, change =>
+            {
+                foreach (var block in change.Blocks) Published.Enqueue(block);
+                return Task.CompletedTask;
+            });
+        await writer.Load();
+        return writer;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _storage.DisposeAsync();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
+
+    bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
+
+    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        Log.Enqueue((logLevel, formatter(state, exception)));
+}
