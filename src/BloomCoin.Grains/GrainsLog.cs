@@ -32,29 +32,8 @@ internal static partial class GrainsLog
     [LoggerMessage(2011, LogLevel.Warning, "{Peer}: its record could not be stored; the next write contains it")]
     public static partial void PeerNotStored(this ILogger log, Exception exception, string peer);
 
-    [LoggerMessage(2020, LogLevel.Information, "Syncing from {Peer}, which claims height {Height}")]
-    public static partial void SyncStarted(this ILogger log, string peer, uint height);
-
-    [LoggerMessage(2021, LogLevel.Information, "Sync from {Peer} ended at height {Height}: {Outcome}")]
-    public static partial void SyncEnded(this ILogger log, string peer, int height, string outcome);
-
     [LoggerMessage(2022, LogLevel.Error, "The sync failed; it starts again with the next report of a gateway")]
     public static partial void SyncFailed(this ILogger log, Exception exception);
-
-    [LoggerMessage(2023, LogLevel.Information, "{Peer} is slow: no {What} after {After}; asking other peers")]
-    public static partial void PeerSlow(this ILogger log, string peer, string what, TimeSpan after);
-
-    [LoggerMessage(2024, LogLevel.Debug, "{Peer}: an event could not be reported to its grain, or the peer could not be disconnected")]
-    public static partial void VerdictLost(this ILogger log, Exception exception, string peer);
-
-    [LoggerMessage(2025, LogLevel.Debug, "{Peer}: the request for {Count} blocks from height {Start} on failed")]
-    public static partial void BlocksLost(this ILogger log, Exception? exception, string peer, int count, int start);
-
-    [LoggerMessage(2026, LogLevel.Information, "{Peer} delivered {Count} of {Asked} blocks from height {Start} on; asking other peers for the rest")]
-    public static partial void BlocksMissing(this ILogger log, string peer, int count, int asked, int start);
-
-    [LoggerMessage(2027, LogLevel.Debug, "{Peer} has no better chain: {Detail}")]
-    public static partial void NothingToFollow(this ILogger log, string peer, string detail);
 
     [LoggerMessage(2035, LogLevel.Information, "Gateway {Silo} did not check its signatures ({Reason}); it gets none for {Seconds} s")]
     public static partial void GatewayCheckedNothing(this ILogger log, SiloAddress silo, string reason, double seconds);

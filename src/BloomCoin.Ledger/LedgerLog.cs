@@ -30,6 +30,27 @@ internal static partial class LedgerLog
     [LoggerMessage(2015, LogLevel.Warning, "Stored {Count} blocks again, which the store had acknowledged and lost; the chain is at height {Height}")]
     public static partial void BlocksStoredAgain(this ILogger log, int count, int height);
 
+    [LoggerMessage(2020, LogLevel.Information, "Syncing from {Peer}, which claims height {Height}")]
+    public static partial void SyncStarted(this ILogger log, string peer, uint height);
+
+    [LoggerMessage(2021, LogLevel.Information, "Sync from {Peer} ended at height {Height}: {Outcome}")]
+    public static partial void SyncEnded(this ILogger log, string peer, int height, string outcome);
+
+    [LoggerMessage(2023, LogLevel.Information, "{Peer} is slow: no {What} after {After}; asking other peers")]
+    public static partial void PeerSlow(this ILogger log, string peer, string what, TimeSpan after);
+
+    [LoggerMessage(2024, LogLevel.Debug, "{Peer}: an event could not be reported to its grain, or the peer could not be disconnected")]
+    public static partial void VerdictLost(this ILogger log, Exception exception, string peer);
+
+    [LoggerMessage(2025, LogLevel.Debug, "{Peer}: the request for {Count} blocks from height {Start} on failed")]
+    public static partial void BlocksLost(this ILogger log, Exception? exception, string peer, int count, int start);
+
+    [LoggerMessage(2026, LogLevel.Information, "{Peer} delivered {Count} of {Asked} blocks from height {Start} on; asking other peers for the rest")]
+    public static partial void BlocksMissing(this ILogger log, string peer, int count, int asked, int start);
+
+    [LoggerMessage(2027, LogLevel.Debug, "{Peer} has no better chain: {Detail}")]
+    public static partial void NothingToFollow(this ILogger log, string peer, string detail);
+
     [LoggerMessage(2030, LogLevel.Information, "Loaded {Count} transactions into the mempool, valid after height {Height}")]
     public static partial void MempoolRecovered(this ILogger log, int count, int height);
 

@@ -1,14 +1,12 @@
 using System.Diagnostics;
-using System.Diagnostics.Metrics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Grains.Chain;
 using BloomCoin.Grains.Health;
 using BloomCoin.Grains.Hosting;
-using BloomCoin.Ledger;
 using BloomCoin.Ledger.Storage;
-using BloomCoin.Peering;
+using BloomCoin.Ledger.Sync;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -35,10 +33,7 @@ internal sealed class SyncGrain : Grain, ISyncGrain, ISyncFeed, IDisposable
         _stopping = CancellationTokenSource.CreateLinkedTokenSource(silo.ApplicationStopping);
         (_writes, _log) = (writes, log);
         _coordinator = new SyncCoordinator(
-            key => GrainFactory.GetGrain<IPeerGrain>(key), GrainFactory.GetGrain<IChainGrain>(0), store, parameters, time, log)
-        {
-            Ignore = (descendant, refused) => GrainFactory.GetGrain<IChainFeed>(0).Ignore(descendant, refused),
-        };
+            key => new PeerLink(GrainFactory.GetGrain<IPeerGrain>(key)), new ChainLink(GrainFactory), store, parameters, time, log);
         _shown = metrics.Show(_coordinator);
     }
 
@@ -96,47 +91,32 @@ internal sealed class SyncGrain : Grain, ISyncGrain, ISyncFeed, IDisposable
             _log.SyncFailed(exception);
         }
     }
-}
 
-/// <summary>The metrics of the sync, reported by the silo that runs it.</summary>
-internal sealed class SyncMetrics
-{
-    private readonly HeldHere<SyncCoordinator> _sync = new();
-
-    public SyncMetrics(IMeterFactory meters)
+    private sealed class ChainLink(IGrainFactory grains) : IChainLink
     {
-        var meter = meters.CreateBloomMeter();
-        meter.CreateObservableGauge("bloom.sync.state", States, "{sync}", "1 for the current state of the sync, 0 for the others.");
-        meter.CreateObservableGauge("bloom.sync.headers", () => _sync.Measure(sync => sync.Progress.Headers), "{block}", "Height of the best checked header.");
-        meter.CreateObservableGauge("bloom.sync.blocks", () => _sync.Measure(sync => sync.Progress.Blocks), "{block}", "Height of the tip, as last read by the sync.");
-        meter.CreateObservableGauge("bloom.sync.peers", () => _sync.Measure(sync => sync.Progress.Peers), "{peer}", "Peers that the sync can use.");
-        meter.CreateObservableGauge("bloom.sync.requests", () => _sync.Measure(sync => sync.Progress.Requests), "{request}", "Requests for blocks in flight.");
+        private readonly IChainGrain _chain = grains.GetGrain<IChainGrain>(0);
+
+        public Task<ChainTip> GetTip() => _chain.GetTip();
+
+        public Task<Ancestry?> GetAncestors(Hash256 block, int count) => _chain.GetAncestors(block, count);
+
+        public Task<int> FindCondemned(byte[] hashes) => _chain.FindCondemned(hashes);
+
+        public Task<AppendReport> Append(BlockBatch blocks) => _chain.Append(blocks);
+
+        public Task Ignore(Hash256 descendant, Hash256 refused) => grains.GetGrain<IChainFeed>(0).Ignore(descendant, refused);
     }
 
-    /// <inheritdoc cref="HeldHere{T}.Show"/>
-    public IDisposable Show(SyncCoordinator sync) => _sync.Show(() => sync);
+    private sealed class PeerLink(IPeerGrain peer) : IPeerLink
+    {
+        public Task<HeaderRange> RequestHeaders(PeerSocket socket, int start, int count) => peer.RequestHeaders(socket, start, count);
 
-    private IEnumerable<Measurement<int>> States() => Enum.GetValues<SyncState>()
-        .SelectMany(state => _sync.Measure(sync => sync.Progress.State == state ? 1 : 0, new KeyValuePair<string, object?>("state", state.ToString())));
-}
+        public Task<BlockBatch> RequestBlocks(PeerSocket socket, BlockRequest request) => peer.RequestBlocks(socket, request);
 
-/// <summary>The progress of the sync.</summary>
-/// <param name="State">The current activity.</param>
-/// <param name="Headers">The height of the best checked header.</param>
-/// <param name="Blocks">The height of the tip, as last read by the sync.</param>
-/// <param name="Peers">The number of peers that the sync can use.</param>
-/// <param name="Requests">The number of requests for blocks in flight.</param>
-internal readonly record struct SyncProgress(SyncState State, int Headers, int Blocks, int Peers, int Requests);
+        public Task Note(PeerEvent what, int count) => peer.Note(what, count);
 
-/// <summary>The activity of the sync.</summary>
-internal enum SyncState
-{
-    /// <summary>No peer may have a better chain.</summary>
-    Idle,
+        public Task Disconnect(PeerSocket socket, PeerFault fault, string detail) => peer.Disconnect(socket, fault, detail);
 
-    /// <summary>The sync requests headers to find a branch with more work.</summary>
-    Headers,
-
-    /// <summary>The sync downloads the blocks of a branch.</summary>
-    Blocks,
+        public bool IsLostCall(Exception exception) => exception is OrleansException or TimeoutException;
+    }
 }

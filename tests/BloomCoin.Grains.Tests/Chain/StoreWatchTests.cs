@@ -1,5 +1,4 @@
 using BloomCoin.Grains.Health;
-using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Peering;

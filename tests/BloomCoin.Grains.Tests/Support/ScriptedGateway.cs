@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using BloomCoin.Abstractions;
+using BloomCoin.Ledger.Tests.Support;
 using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Grains.Tests.Support;

@@ -1,8 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Ledger.Tests.Support;
 
-namespace BloomCoin.Grains.Tests.Support;
+namespace BloomCoin.Ledger.Tests.Support;
 
 /// <summary>A peer that serves a branch and misbehaves as the test requires.</summary>
 internal sealed class ScriptedPeer(string key, TestBranch branch)

@@ -1,9 +1,8 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Tests.Support;
 
-namespace BloomCoin.Grains.Tests.Sync;
+namespace BloomCoin.Ledger.Tests.Sync;
 
 /// <summary>
 /// spec/wire-protocol 5: headers first, from the peer that proves the most work; a claimed height is only a hint (docs/scenarios 13 to 18).

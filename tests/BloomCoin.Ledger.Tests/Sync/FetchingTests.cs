@@ -1,8 +1,7 @@
 using BloomCoin.Chain.Finality;
-using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Tests.Support;
 
-namespace BloomCoin.Grains.Tests.Finality;
+namespace BloomCoin.Ledger.Tests.Sync;
 
 /// <summary>What finality needs of the sync (spec/finality 2.1 and 4).</summary>
 public sealed class FetchingTests

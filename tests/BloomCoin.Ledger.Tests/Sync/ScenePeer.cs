@@ -1,10 +1,12 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Ledger.Sync;
+using BloomCoin.Ledger.Tests.Support;
 using Microsoft.Extensions.Time.Testing;
 
-namespace BloomCoin.Grains.Tests.Support;
+namespace BloomCoin.Ledger.Tests.Sync;
 
-/// <summary>The grain of a scripted peer, with the gateway's deadline for answers.</summary>
-internal sealed class ScenePeer(ScriptedPeer script, FakeTimeProvider time) : IPeerGrain
+/// <summary>The link to a scripted peer, with the gateway's deadline for answers.</summary>
+internal sealed class ScenePeer(ScriptedPeer script, FakeTimeProvider time) : IPeerLink
 {
     /// <summary>How long the gateway waits for an answer before it ends the connection (spec/wire-protocol 6.2, message_timeout).</summary>
     private static readonly TimeSpan MessageTimeout = TimeSpan.FromSeconds(30);
@@ -66,13 +68,7 @@ internal sealed class ScenePeer(ScriptedPeer script, FakeTimeProvider time) : IP
         return Task.CompletedTask;
     }
 
-    public Task Connected(PeerConnected connection) => throw new NotSupportedException();
-
-    public Task Disconnected(Guid connection, string reason) => throw new NotSupportedException();
-
-    public Task<PeerState> GetState() => throw new NotSupportedException();
-
-    public Task<PeerState> GetRecord() => throw new NotSupportedException();
+    public bool IsLostCall(Exception exception) => exception is TimeoutException;
 
     /// <summary>Sends answers one after the other. The gateway's deadline restarts with each block that arrives.</summary>
     private Task Carry(int bytes)

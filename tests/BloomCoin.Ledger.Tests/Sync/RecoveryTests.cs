@@ -1,8 +1,7 @@
-using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Tests.Support;
 
-namespace BloomCoin.Grains.Tests.Sync;
+namespace BloomCoin.Ledger.Tests.Sync;
 
 /// <summary>
 /// Continuation after the loss of a silo, a gateway or the store (docs/scenarios 25), and after a round without progress (spec/wire-protocol 6.2,

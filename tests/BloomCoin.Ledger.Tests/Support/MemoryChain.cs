@@ -1,14 +1,14 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Storage;
-using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Ledger.Sync;
 
-namespace BloomCoin.Grains.Tests.Support;
+namespace BloomCoin.Ledger.Tests.Support;
 
 /// <summary>
-/// A chain in memory, as the chain's grain and as the store, for tests of the sync. Accepts every block unless the test refuses it.
+/// A chain in memory, as the chain's writer and as the store, for tests of the sync. Accepts every block unless the test refuses it.
 /// </summary>
-internal sealed class MemoryChain : IChainGrain, IChainStore
+internal sealed class MemoryChain : IChainLink, IChainStore
 {
     private readonly Dictionary<Hash256, StoredHeader> _headers = [];
     private readonly List<Hash256> _best = [];
@@ -72,14 +72,7 @@ internal sealed class MemoryChain : IChainGrain, IChainStore
     public Task<int[]> Locate(IReadOnlyList<Hash256> hashes, CancellationToken cancellation = default) =>
         Task.FromResult(hashes.Select(Locate).ToArray());
 
-    public Task<ChainEnd> GetEnd() =>
-        throw new NotSupportedException();
-
-    public Task<ChainIdentity> GetIdentity() =>
-        throw new NotSupportedException();
-
-    public Task<AppendReport> Offer(BlockBatch block, Guid? source) =>
-        throw new NotSupportedException();
+    public Task Ignore(Hash256 descendant, Hash256 refused) => Task.CompletedTask;
 
     public Task<ChainTip?> ReadTip(CancellationToken cancellation = default) =>
         throw new NotSupportedException();

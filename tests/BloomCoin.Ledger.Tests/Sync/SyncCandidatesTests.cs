@@ -1,10 +1,10 @@
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Grains.Sync;
+using BloomCoin.Ledger.Sync;
 using Microsoft.Extensions.Time.Testing;
 
-namespace BloomCoin.Grains.Tests.Sync;
+namespace BloomCoin.Ledger.Tests.Sync;
 
 /// <summary>The choice of the peer that the sync asks next.</summary>
 public sealed class SyncCandidatesTests

@@ -1,12 +1,11 @@
 using System.Net;
 using BloomCoin.Abstractions;
-using BloomCoin.Grains.Sync;
-using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Ledger.Sync;
 using BloomCoin.Ledger.Tests.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
-namespace BloomCoin.Grains.Tests.Sync;
+namespace BloomCoin.Ledger.Tests.Sync;
 
 /// <summary>The deadline of requests for headers, and the number of peers that are asked in parallel (docs/scenarios 17 and 19).</summary>
 public sealed class HeaderDeadlineTests

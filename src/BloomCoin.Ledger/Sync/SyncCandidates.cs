@@ -4,11 +4,11 @@ using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Sync;
 
-namespace BloomCoin.Grains.Sync;
+namespace BloomCoin.Ledger.Sync;
 
 /// <summary>The peers that the sync can use, as reported by the gateways.</summary>
 /// <remarks>Bounded: a gateway reports at most 64 peers, and they are removed when the gateway has sent no report for ten seconds.</remarks>
-internal sealed class SyncCandidates(Func<string, IPeerGrain> peers, TimeProvider time)
+internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider time)
 {
     /// <summary>The time for which the peers of a round without progress are avoided.</summary>
     public static readonly TimeSpan Avoidance = TimeSpan.FromMinutes(5);
@@ -16,7 +16,7 @@ internal sealed class SyncCandidates(Func<string, IPeerGrain> peers, TimeProvide
     /// <summary>The time for which the last report of a gateway is valid.</summary>
     private static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(10);
 
-    private readonly Dictionary<SiloAddress, Report> _gateways = [];
+    private readonly Dictionary<string, Report> _gateways = [];
     private readonly Dictionary<Guid, SyncCandidate> _candidates = [];
     private long _reports;
 
@@ -65,7 +65,7 @@ internal sealed class SyncCandidates(Func<string, IPeerGrain> peers, TimeProvide
     public void Update(GatewayPeers reported)
     {
         _reports++;
-        _gateways[reported.Gateway] = new Report(reported, time.GetTimestamp());
+        _gateways[reported.Gateway.ToParsableString()] = new Report(reported, time.GetTimestamp());
         foreach (var (gateway, report) in _gateways.ToList())
         {
             if (time.GetElapsedTime(report.ReceivedAt) > ReportLifetime) _gateways.Remove(gateway);
@@ -78,7 +78,7 @@ internal sealed class SyncCandidates(Func<string, IPeerGrain> peers, TimeProvide
             {
                 connections.Add(peer.Connection);
                 if (_candidates.TryGetValue(peer.Connection, out var known)) known.Update(peer);
-                else _candidates[peer.Connection] = Create(peer, report.Peers.Gateway);
+                else _candidates[peer.Connection] = Create(peer, new PeerSocket(report.Peers.Gateway, peer.Connection));
             }
         }
 
@@ -118,8 +118,8 @@ internal sealed class SyncCandidates(Func<string, IPeerGrain> peers, TimeProvide
     private IEnumerable<SyncCandidate> Askable(int height) =>
         _candidates.Values.Where(candidate => candidate.IsWorthAsking(height) && candidate.MayBeAsked);
 
-    private SyncCandidate Create(SyncPeer peer, SiloAddress gateway) =>
-        new(peer, new RemotePeer(peers(peer.Key), peer.Key, new PeerSocket(gateway, peer.Connection)) { IsChosen = peer.IsChosen }, _reports, time);
+    private SyncCandidate Create(SyncPeer peer, PeerSocket socket) =>
+        new(peer, new RemotePeer(peers(peer.Key), peer.Key, socket) { IsChosen = peer.IsChosen }, _reports, time);
 
     private sealed record Report(GatewayPeers Peers, long ReceivedAt);
 }

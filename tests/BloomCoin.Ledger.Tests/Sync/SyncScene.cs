@@ -1,12 +1,12 @@
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Grains.Sync;
+using BloomCoin.Ledger.Sync;
 using BloomCoin.Ledger.Tests.Support;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
-namespace BloomCoin.Grains.Tests.Support;
+namespace BloomCoin.Ledger.Tests.Sync;
 
 /// <summary>The sync coordinator with scripted peers, a chain in memory and a fake clock, without a silo and without other threads.</summary>
 internal sealed class SyncScene(TestBranch held)

@@ -5,7 +5,7 @@ using BloomCoin.Ledger.Storage;
 using BloomCoin.Peering.Sync;
 using Microsoft.Extensions.Logging;
 
-namespace BloomCoin.Grains.Sync;
+namespace BloomCoin.Ledger.Sync;
 
 /// <summary>Synchronises the chain with the peers: finds a branch with more work by its headers, then downloads its blocks from all peers.</summary>
 /// <remarks>
@@ -31,7 +31,7 @@ internal sealed class SyncCoordinator
 {
     private static readonly TimeSpan TickLength = TimeSpan.FromMilliseconds(250);
 
-    private readonly IChainGrain _chain;
+    private readonly IChainLink _chain;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
     private readonly SyncCandidates _candidates;
@@ -44,7 +44,7 @@ internal sealed class SyncCoordinator
     private int _height;
 
     public SyncCoordinator(
-        Func<string, IPeerGrain> peers, IChainGrain chain, IChainStore store, ChainParameters parameters, TimeProvider time, ILogger log)
+        Func<string, IPeerLink> peers, IChainLink chain, IChainStore store, ChainParameters parameters, TimeProvider time, ILogger log)
     {
         (_chain, _time, _log) = (chain, time, log);
         _candidates = new SyncCandidates(peers, time);
@@ -54,12 +54,9 @@ internal sealed class SyncCoordinator
 
         HeaderSource Start(SyncCandidate candidate) => new(
             candidate,
-            new HeaderBranch(candidate.Peer, candidate.Remote, chain, store, parameters, time) { Wanted = _wanted.Block, Ignore = Ignore },
+            new HeaderBranch(candidate.Peer, candidate.Remote, chain, store, parameters, time) { Wanted = _wanted.Block },
             time);
     }
-
-    /// <inheritdoc cref="HeaderBranch.Ignore"/>
-    public Func<Hash256, Hash256, Task>? Ignore { get; init; }
 
     /// <summary>The progress, for metrics. Unlike the other members it may be read on any thread.</summary>
     public SyncProgress Progress

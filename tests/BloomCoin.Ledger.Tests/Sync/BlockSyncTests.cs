@@ -1,10 +1,9 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Tests.Support;
 
-namespace BloomCoin.Grains.Tests.Sync;
+namespace BloomCoin.Ledger.Tests.Sync;
 
 /// <summary>spec/wire-protocol 5: the parallel download of blocks, also from slow and hostile peers (docs/scenarios 19 and 21).</summary>
 public sealed class BlockSyncTests

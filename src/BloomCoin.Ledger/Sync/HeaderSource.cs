@@ -3,7 +3,7 @@ using BloomCoin.Chain;
 using BloomCoin.Ledger.Blocks;
 using Microsoft.Extensions.Logging;
 
-namespace BloomCoin.Grains.Sync;
+namespace BloomCoin.Ledger.Sync;
 
 /// <summary>Requests the headers of one peer: one request at a time, each with a deadline.</summary>
 internal sealed class HeaderSource(SyncCandidate candidate, HeaderBranch branch, TimeProvider time)
@@ -62,7 +62,7 @@ internal sealed class HeaderSource(SyncCandidate candidate, HeaderBranch branch,
         Request = null;
         if (request.Exception?.InnerException is { } exception)
         {
-            if (exception is PeerUnavailableException or OrleansException or TimeoutException)
+            if (candidate.Remote.IsUnavailable(exception))
                 return HeaderStep.Pause(exception.Message, RetryAfter);
             request.GetAwaiter().GetResult();
         }
@@ -263,8 +263,8 @@ internal sealed class UnconfirmedHeaders(HeaderSource source, TimeProvider time)
         answer.IsCompletedSuccessfully && answer.GetAwaiter().GetResult().Count == IChainSegmentGrain.Heights;
 }
 
-/// <summary>Sends requests to a peer over one connection, through its grain.</summary>
-internal sealed class RemotePeer(IPeerGrain grain, string key, PeerSocket socket)
+/// <summary>Sends requests to a peer over one connection.</summary>
+internal sealed class RemotePeer(IPeerLink link, string key, PeerSocket socket)
 {
     /// <summary>The peer as "address:port".</summary>
     public string Address { get; } = PeerAddress.Display(key);
@@ -272,13 +272,16 @@ internal sealed class RemotePeer(IPeerGrain grain, string key, PeerSocket socket
     /// <inheritdoc cref="SyncPeer.IsChosen"/>
     public bool IsChosen { get; init; }
 
-    public Task<HeaderRange> RequestHeaders(int start, int count) => grain.RequestHeaders(socket, start, count);
+    public Task<HeaderRange> RequestHeaders(int start, int count) => link.RequestHeaders(socket, start, count);
 
-    public Task<BlockBatch> RequestBlocks(BlockRequest request) => grain.RequestBlocks(socket, request);
+    public Task<BlockBatch> RequestBlocks(BlockRequest request) => link.RequestBlocks(socket, request);
 
-    public Task Note(PeerEvent what, int count) => grain.Note(what, count);
+    public Task Note(PeerEvent what, int count) => link.Note(what, count);
 
-    public Task Disconnect(PeerFault fault, string detail) => grain.Disconnect(socket, fault, detail);
+    public Task Disconnect(PeerFault fault, string detail) => link.Disconnect(socket, fault, detail);
+
+    /// <summary>Returns whether a request has failed only because the connection or a call was lost.</summary>
+    public bool IsUnavailable(Exception exception) => exception is PeerUnavailableException || link.IsLostCall(exception);
 }
 
 /// <summary>

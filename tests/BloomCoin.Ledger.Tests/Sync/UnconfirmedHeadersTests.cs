@@ -1,10 +1,9 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Tests.Support;
 
-namespace BloomCoin.Grains.Tests.Sync;
+namespace BloomCoin.Ledger.Tests.Sync;
 
 /// <summary>Headers of a long chain come from several peers, but only those that the followed peer confirms count.</summary>
 public sealed class UnconfirmedHeadersTests

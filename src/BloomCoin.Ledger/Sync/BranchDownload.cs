@@ -5,13 +5,13 @@ using BloomCoin.Peering;
 using BloomCoin.Peering.Sync;
 using Microsoft.Extensions.Logging;
 
-namespace BloomCoin.Grains.Sync;
+namespace BloomCoin.Ledger.Sync;
 
 /// <summary>
 /// Downloads the blocks of checked headers from many peers in parallel, and appends them to the chain in order, one range at a time.
 /// </summary>
 internal sealed class BranchDownload(
-    HashQueue hashes, IChainGrain chain, BlockRequestSize size, PeerVerdicts verdicts, TimeProvider time, ILogger log)
+    HashQueue hashes, IChainLink chain, BlockRequestSize size, PeerVerdicts verdicts, TimeProvider time, ILogger log)
 {
     /// <summary>
     /// The size at which an answer ends, in bytes. Requests are sized by the length of earlier blocks, so an answer reaches twice the target only
@@ -190,7 +190,7 @@ internal sealed class RequestTrace
     }
 
     /// <summary>Appends the delivered blocks to the chain, in the same trace.</summary>
-    public async Task<AppendReport> Append(IChainGrain chain, BlockBatch blocks)
+    public async Task<AppendReport> Append(IChainLink chain, BlockBatch blocks)
     {
         using var span = _context == default ? null : Instrumentation.Source.StartActivity("bloom.sync.append", ActivityKind.Internal, _context);
         return await chain.Append(blocks);
@@ -204,7 +204,7 @@ internal sealed class RequestTraces
 
     public void Delivered(int start, RequestTrace trace) => _traces[start] = trace;
 
-    public Task<AppendReport> Append(int start, IChainGrain chain, BlockBatch blocks) =>
+    public Task<AppendReport> Append(int start, IChainLink chain, BlockBatch blocks) =>
         _traces.TryGetValue(start, out var trace) ? trace.Append(chain, blocks) : chain.Append(blocks);
 
     public void DropBelow(int height)

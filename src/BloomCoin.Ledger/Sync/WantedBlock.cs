@@ -1,6 +1,6 @@
 using BloomCoin.Chain.Finality;
 
-namespace BloomCoin.Grains.Sync;
+namespace BloomCoin.Ledger.Sync;
 
 /// <summary>
 /// The block that the chain lacks although it has seen a quorum for it, or although its definition names it (spec/finality 2).

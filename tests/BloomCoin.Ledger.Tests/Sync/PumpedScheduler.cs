@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 
-namespace BloomCoin.Grains.Tests.Support;
+namespace BloomCoin.Ledger.Tests.Sync;
 
 /// <summary>
 /// Runs tasks one at a time and only when the test requests it, like the scheduler of a grain. With a fake clock every run is deterministic.

@@ -5,7 +5,7 @@ using BloomCoin.Chain.Rules;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Peering.Sync;
 
-namespace BloomCoin.Grains.Sync;
+namespace BloomCoin.Ledger.Sync;
 
 /// <summary>
 /// One peer's chain from its fork off ours on, as far as its headers are known. All headers are checked before any block is requested.
@@ -27,7 +27,7 @@ namespace BloomCoin.Grains.Sync;
 /// </para>
 /// </remarks>
 internal sealed class HeaderBranch(
-    SyncPeer source, RemotePeer peer, IChainGrain chain, IChainStore store, ChainParameters parameters, TimeProvider time)
+    SyncPeer source, RemotePeer peer, IChainLink chain, IChainStore store, ChainParameters parameters, TimeProvider time)
 {
     /// <summary>The largest number of hashes of one branch, and so the number of headers that may be known before their blocks.</summary>
     public const int MaxHeld = 20_000;
@@ -69,9 +69,6 @@ internal sealed class HeaderBranch(
 
     /// <summary>A block that makes the branch worth downloading even if it is not better than our tip; null if there is none.</summary>
     public BlockId? Wanted { get; init; }
-
-    /// <summary>Tells the chain that the wanted block descends from one that it has refused for contradicting the final block.</summary>
-    public Func<Hash256, Hash256, Task>? Ignore { get; init; }
 
     /// <summary>The hashes of the blocks to download, once <see cref="IsProven"/>.</summary>
     public HashQueue Hashes { get; private set; } = new(0);
@@ -219,8 +216,8 @@ internal sealed class HeaderBranch(
         var report = await chain.Append(answer);
         if (report.Refusal is { } refusal)
         {
-            if (refusal.Kind == RefusalKind.NotNews && Ignore is not null && HasWanted && Wanted!.Value.Height < Hashes.End)
-                await Ignore(Wanted.Value.Hash, Hashes[height]);
+            if (refusal.Kind == RefusalKind.NotNews && HasWanted && Wanted!.Value.Height < Hashes.End)
+                await chain.Ignore(Wanted.Value.Hash, Hashes[height]);
             return refusal.Kind switch
             {
                 RefusalKind.NotNews => HeaderStep.Done(refusal.ToString()),
