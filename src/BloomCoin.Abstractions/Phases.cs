@@ -199,6 +199,9 @@ public sealed record PhaseContributor(
     /// <summary>The name of the gateway that has received a trusted peer's phases. Otherwise null.</summary>
     [Id(7)]
     public string? Gateway { get; init; }
+
+    /// <summary>True for a miner of this node and for a trusted peer. Only their phases are merged.</summary>
+    public bool IsTrusted => Network == 0;
 }
 
 /// <summary>

@@ -137,7 +137,7 @@ internal sealed class ConnectedPeers(GatewayContext context, SessionRegistry ses
     {
         var sealers = sessions.AllEstablished.Where(session => session.Trust.Role == KeyRole.Sealer)
             .ToLookup(session => phases.Peers.Find(session)?.Key, session => session.Trust.Key);
-        return round with { Contributors = Array.ConvertAll(round.Contributors, one => one.Network == 0 ? Named(one) : one) };
+        return round with { Contributors = Array.ConvertAll(round.Contributors, one => one.IsTrusted ? Named(one) : one) };
 
         PhaseContributor Named(PhaseContributor one) => one with
         {

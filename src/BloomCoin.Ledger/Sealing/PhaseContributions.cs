@@ -1,5 +1,6 @@
 using System.Buffers;
 using BloomCoin.Abstractions;
+using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Phases;
 
@@ -34,7 +35,7 @@ internal sealed class PhaseContributions(TimeProvider time)
 
     private readonly Dictionary<ulong, int> _rowOf = [];
 
-    /// <summary>The number of contributions of each network; key 0 stands for miners and trusted peers.</summary>
+    /// <summary>The number of contributions of each network; <see cref="NetworkGroup.None"/> stands for miners and trusted peers.</summary>
     private readonly Dictionary<ulong, int> _networks = [];
 
     private readonly CircularMerge _merge = new();
@@ -124,10 +125,10 @@ internal sealed class PhaseContributions(TimeProvider time)
         merged.Contributors == 0 ? 0 : OrderParameter.Of(merged.Quantized).Psi,
         [
             .. contributors
-                .OrderByDescending(one => one.Network == 0)
+                .OrderByDescending(one => one.IsTrusted)
                 .ThenByDescending(one => one.Coherence)
                 .Take(MaxDescribed)
-                .Select(one => one with { Share = one.Network == 0 && weight > 0 ? one.Coherence / weight : 0 }),
+                .Select(one => one with { Share = one.IsTrusted && weight > 0 ? one.Coherence / weight : 0 }),
         ]);
 
     /// <summary>Sets the weight of every row: its coherence if it counts, otherwise 0.</summary>
@@ -182,7 +183,7 @@ internal sealed class PhaseContributions(TimeProvider time)
     /// </summary>
     private void Evict()
     {
-        var largest = _networks.OrderBy(network => network.Key == 0).ThenByDescending(network => network.Value).First();
+        var largest = _networks.OrderBy(network => network.Key == NetworkGroup.None).ThenByDescending(network => network.Value).First();
         var oldest = Enumerable.Range(0, Count)
             .Where(row => _entries[row].Network == largest.Key && _entries[row].Miner is null)
             .OrderBy(row => _entries[row].Arrived)
@@ -201,7 +202,7 @@ internal sealed class PhaseContributions(TimeProvider time)
     private readonly record struct Entry(ulong Peer, ulong Network, float Coherence, long Arrived, string? Miner)
     {
         /// <summary>True for a miner of this node and for a trusted peer.</summary>
-        public bool IsMerged => Network == 0;
+        public bool IsMerged => Network == NetworkGroup.None;
     }
 }
 
