@@ -14,7 +14,8 @@ public interface ISilosGrain : IGrainWithIntegerKey
 /// <param name="Name">Its name.</param>
 /// <param name="Started">The time at which it started, in whole seconds.</param>
 [GenerateSerializer, Immutable, Alias("silos.silo.v1")]
-public sealed record ActiveSilo([property: Id(0)] SiloAddress Address, [property: Id(1)] string Name, [property: Id(2)] DateTimeOffset Started)
+public sealed record ActiveSilo(
+    [property: Id(0)] SiloAddress Address, [property: Id(1)] string Name, [property: Id(2)] DateTimeOffset Started)
 {
     /// <summary>Gateway, Compute or All; null while they are unknown.</summary>
     [Id(3)]

@@ -126,7 +126,8 @@ internal sealed class ConnectedPeers(GatewayContext context, SessionRegistry ses
     {
         var (traffic, outbound) = (context.Metrics.Traffic, sessions.AllEstablished.ToLookup(session => session.Outbound));
         return new GatewayLoad(
-            silo.Name, outbound[false].Count(), outbound[true].Count(), traffic.MessagesReceived, traffic.MessagesSent, traffic.BytesReceived, traffic.BytesSent)
+            silo.Name, outbound[false].Count(), outbound[true].Count(), traffic.MessagesReceived, traffic.MessagesSent,
+            traffic.BytesReceived, traffic.BytesSent)
         {
             PhasesReceived = traffic.ReceivedOf(MessageType.Phase),
         };

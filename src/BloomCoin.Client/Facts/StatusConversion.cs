@@ -200,7 +200,8 @@ public static class PhasesConversion
     extension(ContributionFacts)
     {
         public static ContributionFacts Of(PhaseContributor contributor) => new(
-            ContributionFacts.OriginOf(contributor), contributor.Coherence, Math.Round(contributor.Share, 4), Math.Round(contributor.Age.TotalSeconds, 1))
+            ContributionFacts.OriginOf(contributor), contributor.Coherence, Math.Round(contributor.Share, 4),
+            Math.Round(contributor.Age.TotalSeconds, 1))
         {
             Name = contributor.Name,
             Gateway = contributor.Gateway,

@@ -106,7 +106,8 @@ function showContributions() {
   const all = merge.contributions.length > 0 ? merge.contributions : own;
   text("contributors", number(Math.max(merge.contributors, own.length)));
   replace(element("contributions"), all.slice(0, MaxContributions).map(one => make("tr", null,
-    make("td", null, one.name ?? one.origin), make("td", null, one.coherence.toFixed(2)), make("td", null, one.share ? percent(one.share) : "–"))));
+    make("td", null, one.name ?? one.origin), make("td", null, one.coherence.toFixed(2)),
+    make("td", null, one.share ? percent(one.share) : "–"))));
   showMerge(merge);
 }
 
