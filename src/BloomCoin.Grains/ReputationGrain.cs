@@ -100,22 +100,10 @@ internal sealed class ReputationGrain(
         var score = _score.ValueAt(time.GetUtcNow());
         if (score >= ReputationScore.BanBelow || LiveBan is not null) return;
         _repeatBan ??= this.RegisterGrainTimer(RepeatBan, new GrainTimerCreationOptions(RepeatBanEvery, RepeatBanEvery));
-        if (await IsTrusted())
+        if (await GrainFactory.GetGrain<IGatewayDirectoryGrain>(IGatewayDirectoryGrain.Key).Trusts(_address))
             SetScore(_score with { Value = ReputationScore.BanBelow });
         else
             await Ban(ReputationScore.BanLength, FormattableString.Invariant($"score {score:0.00}, last for {_lastFault}"), isManual: false);
-    }
-
-    private async Task<bool> IsTrusted()
-    {
-        try
-        {
-            return await GrainFactory.GetGrain<IGatewayDirectoryGrain>(IGatewayDirectoryGrain.Key).Trusts(_address);
-        }
-        catch (TypeLoadException)
-        {
-            return true;   // during an upgrade: the directory is on a silo of an earlier build, which does not know this call. A later fault leads to the ban
-        }
     }
 
     private async Task Ban(TimeSpan length, string reason, bool isManual)

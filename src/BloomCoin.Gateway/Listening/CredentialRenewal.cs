@@ -46,7 +46,7 @@ internal sealed class CredentialRenewal(GatewayContext context)
         }
     }
 
-    /// <summary>Asks once. Does not throw: during an upgrade, the compute silos may not have the grain yet.</summary>
+    /// <summary>Asks once. Does not throw: the gateway also works while no compute silo answers.</summary>
     public async Task Renew()
     {
         if (!PeerTls.IsAvailable) return;

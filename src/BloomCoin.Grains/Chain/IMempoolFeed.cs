@@ -2,7 +2,7 @@ using BloomCoin.Abstractions;
 
 namespace BloomCoin.Grains.Chain;
 
-/// <summary>What other grains wait for at the Mempool grain. Key: 0. Silos before version 0.3.0 refuse these calls.</summary>
+/// <summary>What other grains wait for at the Mempool grain. Key: 0.</summary>
 [Alias("mempool.feed.v1")]
 internal interface IMempoolFeed : IGrainWithIntegerKey
 {

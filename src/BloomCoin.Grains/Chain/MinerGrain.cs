@@ -108,7 +108,7 @@ internal sealed class MinerCalls(IGrainFactory grains, TimeProvider time) : IMin
         }
         catch (Exception)
         {
-            // The mempool is moving to another silo, or is on one of an earlier version. If these calls fail too, the miner logs why.
+            // The mempool is moving to another silo. If these calls fail too, the miner logs why.
             if (known is not null) await Task.Delay(RetryAfter, time);
             return new MiningWork(null, await _chain.GetEnd(), (await _mempool.List(1)).Count > 0);
         }

@@ -46,7 +46,8 @@ internal sealed class SharedSignatureChecks(
     private List<SiloAddress> FindGateways()
     {
         foreach (var old in _failed.Where(one => time.GetElapsedTime(one.Value) >= RetryAfter)) _failed.TryRemove(old);
-        return [.. gateways.Silos.Where(silo => !silo.Equals(self.SiloAddress) && metadata.ChecksSignatures(silo)).Except(_failed.Keys)];
+        var others = gateways.Silos.Where(silo => !silo.Equals(self.SiloAddress) && metadata.HasRole(silo, SiloRoles.Gateway));
+        return [.. others.Except(_failed.Keys)];
     }
 
     private async Task<int[]> Ask(SiloAddress gateway, IReadOnlyList<SignatureClaim>[] share)

@@ -7,7 +7,7 @@ using Orleans.Services;
 
 namespace BloomCoin.Grains.Chain;
 
-/// <summary>Lends the cores of a gateway silo to the mempool. Silos before version 0.3.0 lack this service.</summary>
+/// <summary>Lends the cores of a gateway silo to the mempool.</summary>
 /// <remarks>Do not move or rename the interface: Orleans addresses a grain service by the hash of its full name.</remarks>
 [Alias("signatures.v1")]
 internal interface ISignatureService : IGrainService

@@ -58,15 +58,11 @@ internal static class RoleMetadata
     public static bool HasRole(this ISiloMetadataCache cache, SiloAddress silo, SiloRoles role) =>
         cache.RolesOf(silo)?.HasFlag(role) == true;
 
-    /// <summary>Returns the address with which a silo seals, or "none". Null if it is unknown, as for silos of earlier versions.</summary>
+    /// <summary>Returns the address with which a silo seals, or "none". Null until its metadata has arrived.</summary>
     public static string? SealerOf(this ISiloMetadataCache cache, SiloAddress silo) =>
         cache.GetSiloMetadata(silo).Metadata.GetValueOrDefault(SealerKey);
 
     public static bool HasSealerKey(this ISiloMetadataCache cache, SiloAddress silo) => cache.SealerOf(silo) is not (null or NoSealer);
-
-    /// <summary>Returns whether a silo is a gateway that verifies signatures for the mempool, as all do that report their sealer.</summary>
-    public static bool ChecksSignatures(this ISiloMetadataCache cache, SiloAddress silo) =>
-        cache.HasRole(silo, SiloRoles.Gateway) && cache.SealerOf(silo) is not null;
 
     /// <summary>Returns the roles of a silo; null until its metadata has arrived.</summary>
     public static SiloRoles? RolesOf(this ISiloMetadataCache cache, SiloAddress silo) =>

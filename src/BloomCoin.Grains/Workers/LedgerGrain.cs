@@ -160,19 +160,6 @@ internal sealed class LedgerGrain(IChainStore chain, ICoinStore coins, IVoteStor
         return blocks.Length > 0 && BlockHeader.HashOf(blocks[0].Header) == header.Hash ? blocks[0].Confirmations : null;
     }
 
-    private static async Task<PendingFunds> AskMempool(IMempoolGrain mempool, Hash256 address, OutPoint[] outputs, Hash256? tip)
-    {
-        try
-        {
-            return await mempool.GetFunds(address, outputs);
-        }
-        catch (TypeLoadException)
-        {
-            // During an upgrade: the mempool is on a silo of an earlier build, which does not know this call. The change of pending payments is missing.
-            return new PendingFunds(tip, await mempool.FindSpent(outputs), [], 0);
-        }
-    }
-
     /// <summary>Reads the available funds, and returns whether the store and the mempool had the same tip.</summary>
     private async Task<(AvailableFunds Funds, bool IsConsistent)> ReadAvailable(Hash256 address)
     {
@@ -187,7 +174,7 @@ internal sealed class LedgerGrain(IChainStore chain, ICoinStore coins, IVoteStor
             var last = page.Count == 0 ? null : page[^1];
             page = await Ask(Patience, end => coins.ReadLargest(address, last, Payment.MaxInputs, end));
             var mature = page.Where(one => !one.IsCoinbase || height + 1 - one.Height >= Constants.CoinbaseMaturity).ToArray();
-            pending = await AskMempool(mempool, address, Array.ConvertAll(mature, one => one.Output), balance.Tip?.Hash);
+            pending = await mempool.GetFunds(address, Array.ConvertAll(mature, one => one.Output));
             isConsistent &= pending.Tip == balance.Tip?.Hash;
             for (var i = 0; i < mature.Length; i++)
             {

@@ -97,7 +97,7 @@ internal sealed class MempoolCluster : IAsyncDisposable
         _addRoles = silo => silo.AddBloomCoinGrains(SiloRoles.Gateway).AddIncomingGrainCallFilter(filter ?? (call => call.Invoke()));
         var gateway = await _silos.StartAdditionalSiloAsync();
         var metadata = _silos.Silos[0].ServiceProvider.GetRequiredService<ISiloMetadataCache>();
-        await Eventually.True("the first silo knows the gateway", () => metadata.ChecksSignatures(gateway.SiloAddress));
+        await Eventually.True("the first silo knows the gateway", () => metadata.HasRole(gateway.SiloAddress, SiloRoles.Gateway));
         return gateway.ServiceProvider;
     }
 

@@ -17,18 +17,32 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
 {
     private const ulong Price = 1_000_000;
 
+    /// <summary>./dev test builds these commits before the tests begin.</summary>
+    private const string Version020 = "240a8747", PreviousRelease = "7463889c";
+
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-upgrade-");
     private readonly PrivateKey _miner = PrivateKey.OfDevnet(), _customer = PrivateKey.Generate(), _shop = PrivateKey.Generate();
     private int _payments;
 
     private string MinerKey => Path.Combine(_folder.FullName, "miner.key");
 
-    // ./dev test builds these commits before the tests begin.
-    [Theory, InlineData("25ae8ab8", false), InlineData("240a8747", true), InlineData("7463889c", true)]
-    public async Task Payments_are_confirmed_while_a_cluster_is_upgraded_silo_by_silo(string commit, bool servesNewBloom)
+    [Fact]
+    public async Task The_library_pays_through_a_node_of_0_2_0_which_lacks_some_of_its_calls()
+    {
+        using var store = NodeStore.Sqlite();
+        await using var old = await NodeProcess.Start(Settings(store) with { Program = await ReleasedBuild.ProgramOf(Version020) });
+        await using var application = await Bloom.Connect(old);
+        var node = application.Node;
+        await FundTheCustomer(node);
+        var coinbase = (await node.Chain.ReadBlocks(start: 1).FirstAsync()).Transactions[0];
+        Assert.Equal(coinbase.Bytes.ToArray(), (await node.Chain.FindTransaction(coinbase.Id))!.Bytes);
+    }
+
+    [Fact]
+    public async Task Payments_are_confirmed_while_a_cluster_is_upgraded_silo_by_silo()
     {
         KeyFile.Create(MinerKey, _miner);
-        var released = await ReleasedBuild.ProgramOf(commit);
+        var released = await ReleasedBuild.ProgramOf(PreviousRelease);
         var database = await server.CreateDatabase();
         await using var cluster =
             await SiloCluster.Start(database, store => Settings(store) with { Program = released }, compute: 1, gateways: 1);
@@ -36,16 +50,12 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
         await using (var application = await Bloom.Connect(oldGateway))
         {
             var node = application.Node;
-            await Eventually.True("there are mature coins", async () => (await node.Chain.GetTip()).Height > Constants.CoinbaseMaturity + 1, TimeSpan.FromMinutes(1));
-            await Pay(node, _miner, _customer.Address, 1000 * Price);
-            var coinbase = (await node.Chain.ReadBlocks(start: 1).FirstAsync()).Transactions[0];
-            Assert.Equal(coinbase.Bytes.ToArray(), (await node.Chain.FindTransaction(coinbase.Id))!.Bytes);   // these silos lack the call
-
+            await FundTheCustomer(node);
             await WhilePaying(node, async () =>
             {
                 // The new silos update the schema while the old ones are running. The grains are still on the old compute silo.
                 await cluster.Add(new ClusterSilo("compute-2", database, Settings), new ClusterSilo("gateway-2", database, Settings));
-                if (servesNewBloom) await PayTheShop(cluster["gateway-2"].Node);
+                await PayTheShop(cluster["gateway-2"].Node);
                 await Task.WhenAll(PayTheShop(cluster["gateway-2"].Node), Stop(oldCompute));
             });
             await PayTheShop(node);
@@ -68,6 +78,12 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
     {
         await silo.Process.Terminate();
         Assert.Equal(0, await silo.Process.Exit());
+    }
+
+    private async Task FundTheCustomer(IBloomClient node)
+    {
+        await Eventually.True("there are mature coins", async () => (await node.Chain.GetTip()).Height > Constants.CoinbaseMaturity + 1);
+        await Pay(node, _miner, _customer.Address, 1000 * Price);
     }
 
     /// <summary>Makes one payment after the other through an old silo, until a step of the upgrade has ended.</summary>
