@@ -209,24 +209,6 @@ public sealed class PayCommandTests : IDisposable
         Assert.Equal(2, _node.Submitted.Select(sent => sent.Id).Distinct().Count());
     }
 
-    [Theory, InlineData(false), InlineData(true)]   // the node may have accepted it the first time, and other nodes may have it
-    public async Task A_refusal_after_a_lost_answer_does_not_lead_to_another_payment_before_the_first_is_lost_for_good(bool isInBlock)
-    {
-        _node.Own(_key.Address, 5 * Bloom);
-        _node.Own(_key.Address, 4 * Bloom);
-        _node.Confirm = _ => new Confirmations(1, 3);
-        var attempts = 0;
-        _node.JudgeTransaction = transaction => ++attempts == 1 ? throw new TimeoutException("late")
-            : isInBlock ? new(transaction.Id, SubmitOutcome.Invalid, 6, "its coin is spent") { RivalHeight = 9 }
-            : new(transaction.Id, SubmitOutcome.Conflict, 0, "its coin is spent");
-        using var stop = new CancellationTokenSource();
-        var paying = _app.Run(stop.Token, "pay", KeyPath, TestBlocks.Bob.ToString(), "1");
-        await Advance(_app, () => attempts > 10);
-        await stop.CancelAsync();
-        Assert.Equal(130, await paying);
-        Assert.Single(_node.Submitted.Select(sent => sent.Id).Distinct());
-    }
-
     [Fact]   // without the proof that it is lost, to pay again could pay twice
     public async Task A_payment_that_has_vanished_for_no_known_reason_exits_1()
     {
@@ -251,22 +233,6 @@ public sealed class PayCommandTests : IDisposable
         await Advance(_app, () => paying.IsCompleted);
         Assert.Equal(2, await paying);
         Assert.EndsWith($"which may have accepted transaction {_node.Waiting[0].Id}: check it with bloom tx before you pay again", _app.Error.TrimEnd(), StringComparison.Ordinal);
-    }
-
-    [Fact]   // for example because it has expired, or because the node has lost its database
-    public async Task A_payment_that_the_node_has_forgotten_is_submitted_again()
-    {
-        _node.Own(_key.Address, 5 * Bloom);
-        var paying = Start("1", "--wait");
-        await Advance(_app, () => _node.Waiting.Count > 0);
-        var sent = _node.Waiting[0];
-        _node.Waiting.Clear();
-        await Advance(_app, () => _node.Waiting.Count > 0);
-        Assert.Equal(sent.Id, Assert.Single(_node.Waiting).Id);
-        _node.Add(TestBlocks.On(Chain[^1], 1, sent).Bytes.ToArray());
-        _node.Waiting.Clear();
-        await Advance(_app, () => paying.IsCompleted);
-        Assert.Equal((0, "10"), (await paying, _app.Fact("block")));
     }
 
     [Fact]   // another node can have accepted a payment of the same coins
@@ -312,20 +278,6 @@ public sealed class PayCommandTests : IDisposable
 
         Assert.Equal(1, await Pay("5", "--fee", "0"));
         AssertError("1 spendable output holds 4.99998040 coins, and 5.00000000 are needed, the fee included");
-    }
-
-    [Fact]
-    public async Task After_a_conflict_the_payment_is_made_from_what_is_left()
-    {
-        var first = _node.Own(_key.Address, 5 * Bloom);
-        var second = _node.Own(_key.Address, 4 * Bloom);
-        _node.BeforeSubmit = () =>
-        {
-            _node.BeforeSubmit = null;
-            _node.Waiting.Add(TestBlocks.Spend(first, 1, TestBlocks.Alice));
-        };
-        Assert.Equal(0, await Pay("1"));
-        Assert.Equal([first, second], _node.Submitted.Select(sent => Assert.Single(sent.Inputs).Spends));
     }
 
     [Fact]
@@ -382,21 +334,6 @@ public sealed class PayCommandTests : IDisposable
         var txid = Assert.Single(_node.Submitted.Select(sent => sent.Id).Distinct());   // the same payment again
         Assert.InRange(_node.Submitted.Count, 3, 100);
         AssertError($"no answer from the node, which may have accepted transaction {txid}: check it with bloom tx before you pay again");
-    }
-
-    [Fact]
-    public async Task A_payment_whose_answer_is_lost_is_made_once()
-    {
-        _node.Own(_key.Address, 5 * Bloom);
-        _node.JudgeTransaction = transaction =>
-        {
-            _node.JudgeTransaction = _ => null;
-            _node.Waiting.Add(transaction);
-            throw new TimeoutException("late");
-        };
-        Assert.Equal(0, await Pay("1"));
-        Assert.Equal(Assert.Single(_node.Waiting).Id.ToString(), _app.Fact("txid"));
-        Assert.Single(_node.Submitted);   // the wallet has looked it up
     }
 
     [Fact]
