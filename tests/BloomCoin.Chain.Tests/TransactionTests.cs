@@ -1,5 +1,3 @@
-using BloomCoin.Chain.Tests.Vectors;
-
 namespace BloomCoin.Chain.Tests;
 
 // spec/chain 4.1 and 4.3

@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Http.Json;
 using BloomCoin.Api;
 using BloomCoin.Chain;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Network;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Relay;

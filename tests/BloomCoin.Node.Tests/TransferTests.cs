@@ -1,6 +1,5 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Verbs;
 
@@ -63,7 +62,7 @@ public sealed class TransferTests(PostgreSqlServer server)
         var exported = await File.ReadAllBytesAsync(path);
         var height = 0;
         for (ReadOnlyMemory<byte> rest = exported; BlockBatch.TryTake(ref rest, out var block); height++)
-            Assert.True(block.Span.SequenceEqual(ReferenceChain.Stored(height)), $"the exported block {height} is not that of the reference file");
+            Assert.True(block.Span.SequenceEqual(ReferenceChain.Block(height)), $"the exported block {height} is not that of the reference file");
         Assert.Equal(ReferenceChain.TipHeight + 1, height);
     }
 }

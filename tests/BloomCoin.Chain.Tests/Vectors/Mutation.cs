@@ -46,7 +46,7 @@ internal static class Mutation
 
     /// <summary>Returns the window that ends with the parent of a height of the reference chain.</summary>
     public static HeaderWindow WindowBefore(int height) => HeaderWindow.FromAncestors(
-        ReferenceChain.Headers(Math.Max(0, height - HeaderWindow.Length), height - 1), height - 1);
+        ReferenceChain.Headers(Math.Max(0, height - HeaderWindow.Length), Math.Min(height, HeaderWindow.Length)), height - 1);
 
     /// <summary>Checks rules 1 to 5 for bytes in place of the original block. Returns the first violation, or null.</summary>
     public static RuleViolation? Judge(ReadOnlyMemory<byte> bytes)

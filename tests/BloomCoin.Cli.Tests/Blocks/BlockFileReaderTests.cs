@@ -7,7 +7,7 @@ namespace BloomCoin.Cli.Tests.Blocks;
 
 public sealed class BlockFileReaderTests
 {
-    private static readonly byte[] Reference = TestChain.ReferenceFile();
+    private static readonly byte[] Reference = LinkedBlocks.ReferenceFile();
 
     private static readonly Gen<byte[][]> Files = Gen.Byte.Array[0, 300].Array[0, 20];
 
@@ -26,12 +26,12 @@ public sealed class BlockFileReaderTests
     // spec/chain 7.1: an incomplete block cannot be parsed.
     [Fact]
     public Task A_truncated_file_has_the_complete_blocks_and_reports_the_incomplete_one() =>
-        Files.SelectMany(blocks => Gen.Int[0, TestChain.File(blocks).Length], (blocks, cut) => (blocks, cut)).SampleAsync(async sample =>
+        Files.SelectMany(blocks => Gen.Int[0, LinkedBlocks.File(blocks).Length], (blocks, cut) => (blocks, cut)).SampleAsync(async sample =>
         {
-            var file = TestChain.File(sample.blocks)[..sample.cut];
+            var file = LinkedBlocks.File(sample.blocks)[..sample.cut];
             var (read, reader) = await ReadAll(new MemoryStream(file));
             Assert.Equal(sample.blocks[..read.Count], read);
-            var whole = TestChain.File(sample.blocks[..read.Count]).Length;
+            var whole = LinkedBlocks.File(sample.blocks[..read.Count]).Length;
             Assert.Equal(whole, reader.Position);
             Assert.Equal(whole != sample.cut, reader.IsTorn);
             Assert.Equal(whole == sample.cut ? null : read.Count, reader.Fault?.Height);
@@ -41,7 +41,7 @@ public sealed class BlockFileReaderTests
     public Task A_stream_that_returns_partial_reads_gives_the_same_blocks() =>
         Gen.Select(Files, Gen.Int[1, 40]).SampleAsync(async (blocks, piece) =>
         {
-            var (read, reader) = await ReadAll(new PiecesStream(TestChain.File(blocks), piece));
+            var (read, reader) = await ReadAll(new PiecesStream(LinkedBlocks.File(blocks), piece));
             Assert.Equal(blocks, read);
             Assert.Null(reader.Fault);
         });
@@ -51,7 +51,7 @@ public sealed class BlockFileReaderTests
     public Task A_length_over_32_MiB_is_an_invalid_block_and_not_a_truncated_file() =>
         Gen.Select(Files, Gen.UInt[Constants.MaxBlockLength + 1u, uint.MaxValue]).SampleAsync(async (blocks, length) =>
         {
-            byte[] file = [.. TestChain.File(blocks), .. BitConverter.GetBytes(length), .. new byte[100]];
+            byte[] file = [.. LinkedBlocks.File(blocks), .. BitConverter.GetBytes(length), .. new byte[100]];
             var (read, reader) = await ReadAll(new MemoryStream(file));
             Assert.Equal(blocks, read);
             Assert.Equal(new(blocks.Length, 1, $"the block has {length} bytes; the maximum is {32 * 1024 * 1024}"), reader.Fault);
@@ -63,7 +63,7 @@ public sealed class BlockFileReaderTests
         Gen.Byte.Array[0, 500].SampleAsync(async bytes =>
         {
             var (read, reader) = await ReadAll(new MemoryStream(bytes));
-            Assert.Equal(reader.Position, TestChain.File(read).Length);
+            Assert.Equal(reader.Position, LinkedBlocks.File(read).Length);
             Assert.Equal(reader.Position == bytes.Length, reader.Fault is null);
             Assert.False(await reader.Read(CancellationToken.None));
         });

@@ -8,7 +8,7 @@ namespace BloomCoin.Cli.Tests.Blocks;
 [Trait("Needs", "Processes")]
 public sealed class PipedFileTests : IDisposable
 {
-    private static readonly byte[][] Chain = TestChain.Build(300);
+    private static readonly byte[][] Chain = LinkedBlocks.Build(300);
 
     private readonly FakeNode _empty = new(Chain[..1]);
     private readonly TestApp _app;
@@ -23,17 +23,17 @@ public sealed class PipedFileTests : IDisposable
         var (code, lines) = await BloomShell.Run(new FakeNode(Chain), _app.PathOf(""), line);
         Assert.Equal(0, code);
         Assert.Contains("exported", lines, StringComparison.Ordinal);
-        Assert.Equal(TestChain.File(Chain), await File.ReadAllBytesAsync(_app.PathOf("out")));
+        Assert.Equal(LinkedBlocks.File(Chain), await File.ReadAllBytesAsync(_app.PathOf("out")));
     }
 
     [Fact]
     public async Task An_export_ends_quietly_when_its_reader_has_exited() =>
-        Assert.Equal((0, "4"), await BloomShell.Run(new FakeNode(TestChain.Build(1000, length: 10_000)), _app.PathOf(""), "bloom export - | head -c 4 | wc -c"));
+        Assert.Equal((0, "4"), await BloomShell.Run(new FakeNode(LinkedBlocks.Build(1000, length: 10_000)), _app.PathOf(""), "bloom export - | head -c 4 | wc -c"));
 
     [Theory, InlineData("bloom import - < chain"), InlineData("cat chain | bloom import -"), InlineData("gzip < chain | bloom import /dev/stdin")]
     public async Task Blocks_can_be_imported_from_a_pipe(string line)
     {
-        await File.WriteAllBytesAsync(_app.PathOf("chain"), TestChain.File(Chain));
+        await File.WriteAllBytesAsync(_app.PathOf("chain"), LinkedBlocks.File(Chain));
         var (code, lines) = await BloomShell.Run(_empty, _app.PathOf(""), line);
         Assert.Equal((0, $"imported 299 blocks, tip 299 {Hash256.Parse(TipOf(Chain))}"), (code, lines.Split('\n')[^1]));   // a slow import shows its progress first
     }
@@ -41,14 +41,14 @@ public sealed class PipedFileTests : IDisposable
     [Fact]
     public async Task A_file_compressed_with_gzip_can_be_imported()
     {
-        Assert.Equal(0, await _app.Run("import", _app.FileWith(Compress(TestChain.File(Chain)))));
+        Assert.Equal(0, await _app.Run("import", _app.FileWith(Compress(LinkedBlocks.File(Chain)))));
         Assert.StartsWith("imported 299 blocks", _app.Output, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task An_incomplete_compressed_file_is_reported_in_one_line()
     {
-        Assert.NotEqual(0, await _app.Run("import", _app.FileWith(Compress(TestChain.File(Chain))[..^100])));
+        Assert.NotEqual(0, await _app.Run("import", _app.FileWith(Compress(LinkedBlocks.File(Chain))[..^100])));
         Assert.Single(_app.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 

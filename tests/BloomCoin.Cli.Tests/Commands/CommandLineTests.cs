@@ -5,7 +5,7 @@ namespace BloomCoin.Cli.Tests.Commands;
 // Scripts rely on the exit codes: 0 success, 1 rejected, 2 could not run. Every failure is one line on standard error.
 public sealed class CommandLineTests : IDisposable
 {
-    private static readonly byte[][] Chain = TestChain.Build(30);
+    private static readonly byte[][] Chain = LinkedBlocks.Build(30);
 
     /// <summary>A transaction with one input and one output.</summary>
     private const string HexOfATransaction =
@@ -24,7 +24,7 @@ public sealed class CommandLineTests : IDisposable
     [Fact]
     public async Task Import_prints_the_number_of_blocks_and_the_tip()
     {
-        Assert.Equal(0, await _app.Run("import", _app.FileWith(TestChain.File(Chain))));
+        Assert.Equal(0, await _app.Run("import", _app.FileWith(LinkedBlocks.File(Chain))));
         Assert.Equal($"imported 29 blocks, tip 29 {_node.Best[^1]}{Environment.NewLine}", _app.Output);
         Assert.Empty(_app.Error);
     }
@@ -43,7 +43,7 @@ public sealed class CommandLineTests : IDisposable
     [Fact]
     public async Task An_invalid_block_exits_1_with_its_height_and_rule()
     {
-        Assert.Equal(1, await _app.Run("import", _app.FileWith([.. TestChain.File(Chain[..3]), 1, 2])));
+        Assert.Equal(1, await _app.Run("import", _app.FileWith([.. LinkedBlocks.File(Chain[..3]), 1, 2])));
         AssertOneLine("bloom: block 3 breaks rule 1: the file ends after 2 of the 4 bytes of the length prefix; the node has all blocks before it");
     }
 
@@ -54,7 +54,7 @@ public sealed class CommandLineTests : IDisposable
         Assert.Equal(1, await _app.Run("export", path));
         Assert.Equal("something else", await File.ReadAllTextAsync(path));
         Assert.Equal(0, await _app.Run("export", "--overwrite", path));
-        Assert.Equal(TestChain.File(Chain[..1]), await File.ReadAllBytesAsync(path));
+        Assert.Equal(LinkedBlocks.File(Chain[..1]), await File.ReadAllBytesAsync(path));
     }
 
     [Theory]

@@ -6,7 +6,7 @@ namespace BloomCoin.Cli.Tests.Commands;
 
 public sealed class PhasesCommandTests : IDisposable
 {
-    private readonly FakeNode _node = new(TestChain.Build(4));
+    private readonly FakeNode _node = new(LinkedBlocks.Build(4));
     private readonly TestApp _app;
 
     public PhasesCommandTests()

@@ -11,7 +11,7 @@ public sealed class ResumeCommandTests
     [InlineData("", 0, "--yes")]
     public async Task The_risk_is_named_and_only_a_yes_resumes_the_sealer(string answer, int code, params string[] options)
     {
-        var node = new FakeNode(TestChain.Build(1)) { IsSealerWaiting = true };
+        var node = new FakeNode(LinkedBlocks.Build(1)) { IsSealerWaiting = true };
         using var app = new TestApp(node) { Input = new StringReader(answer) };
 
         Assert.Equal(code, await app.Run(["resume", .. options]));

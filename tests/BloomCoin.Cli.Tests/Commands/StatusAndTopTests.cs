@@ -10,7 +10,7 @@ namespace BloomCoin.Cli.Tests.Commands;
 
 public sealed class StatusAndTopTests : IDisposable
 {
-    private readonly FakeNode _node = new(TestChain.Build(1));
+    private readonly FakeNode _node = new(LinkedBlocks.Build(1));
     private readonly TestApp _app;
 
     public StatusAndTopTests() => _app = new TestApp(_node);

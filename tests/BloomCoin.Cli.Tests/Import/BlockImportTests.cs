@@ -9,12 +9,12 @@ namespace BloomCoin.Cli.Tests.Import;
 
 public sealed class BlockImportTests
 {
-    private static readonly byte[][] Chain = TestChain.Build(2600);
+    private static readonly byte[][] Chain = LinkedBlocks.Build(2600);
 
     [Fact]
     public async Task The_reference_chain_is_imported_completely()
     {
-        var file = TestChain.ReferenceFile();
+        var file = LinkedBlocks.ReferenceFile();
         ReadOnlyMemory<byte> rest = file;
         Assert.True(BlockBatch.TryTake(ref rest, out var genesis));
         var node = new FakeNode([genesis.ToArray()], "mainnet");
@@ -28,7 +28,7 @@ public sealed class BlockImportTests
         Gen.Int[1, Chain.Length].SampleAsync(async have =>
         {
             var node = new FakeNode(Chain[..have]);
-            var done = Assert.IsType<ImportResult.Done>(await Import(node, TestChain.File(Chain)));
+            var done = Assert.IsType<ImportResult.Done>(await Import(node, LinkedBlocks.File(Chain)));
             Assert.Equal(Chain.Length - have, node.Batches.Sum(batch => batch.Split().Count));
             Assert.Equal(Chain.Length - 1, done.Height);
         }, iter: 10);
@@ -37,7 +37,7 @@ public sealed class BlockImportTests
     public async Task Nothing_is_sent_to_a_node_that_is_ahead_of_the_file()
     {
         var node = new FakeNode(Chain);
-        var done = Assert.IsType<ImportResult.Done>(await Import(node, TestChain.File(Chain[..100])));
+        var done = Assert.IsType<ImportResult.Done>(await Import(node, LinkedBlocks.File(Chain[..100])));
         Assert.Equal((0, Chain.Length - 1), (done.Imported, done.Height));
         Assert.Empty(node.Batches);
     }
@@ -47,8 +47,8 @@ public sealed class BlockImportTests
         Gen.Select(Gen.Int[1, 300], Gen.Int[1, 300]).SampleAsync(async (at, length) =>
         {
             var node = new FakeNode(Chain[..400]);
-            var fork = TestChain.Extend(Chain[..at], length, salt: 2);
-            var done = Assert.IsType<ImportResult.Done>(await Import(node, TestChain.File(fork)));
+            var fork = LinkedBlocks.Extend(Chain[..at], length, salt: 2);
+            var done = Assert.IsType<ImportResult.Done>(await Import(node, LinkedBlocks.File(fork)));
             Assert.Equal(length, node.Batches.Sum(batch => batch.Split().Count));
             Assert.Equal(Math.Max(400, fork.Length) - 1, done.Height);
         }, iter: 10);
@@ -57,7 +57,7 @@ public sealed class BlockImportTests
     public async Task A_pipe_is_imported_from_its_beginning()
     {
         var node = new FakeNode(Chain[..700]);
-        using var pipe = new PiecesStream(TestChain.File(Chain), 50_000);
+        using var pipe = new PiecesStream(LinkedBlocks.File(Chain), 50_000);
         var done = Assert.IsType<ImportResult.Done>(await Import(node, pipe));
         Assert.Equal(Chain.Length - 1, done.Height);
     }
@@ -65,10 +65,10 @@ public sealed class BlockImportTests
     [Fact]
     public async Task A_block_that_exceeds_a_request_is_sent_alone()
     {
-        var blocks = TestChain.Extend(TestChain.Extend(Chain[..3], 1, salt: 4, length: 5_000_000), 2, salt: 5);
+        var blocks = LinkedBlocks.Extend(LinkedBlocks.Extend(Chain[..3], 1, salt: 4, length: 5_000_000), 2, salt: 5);
         var steps = new Steps();
         var node = new FakeNode(Chain[..1]);
-        await Import(node, new MemoryStream(TestChain.File(blocks)), steps);
+        await Import(node, new MemoryStream(LinkedBlocks.File(blocks)), steps);
         Assert.Equal([3, 4, 6], steps.Select(step => step.Height));
         Assert.Equal(1, steps[^1].Fraction);
     }
@@ -80,7 +80,7 @@ public sealed class BlockImportTests
         {
             Judge = height => height == 1234 ? new(1234, 3, "the merkle root does not match.", RefusalKind.Invalid, null) : null,
         };
-        Assert.Equal("block 1234 breaks rule 3: the merkle root does not match; the node has all blocks before it", await Refuse(node, TestChain.File(Chain)));
+        Assert.Equal("block 1234 breaks rule 3: the merkle root does not match; the node has all blocks before it", await Refuse(node, LinkedBlocks.File(Chain)));
         Assert.Equal(1234, node.Best.Count);
     }
 
@@ -89,7 +89,7 @@ public sealed class BlockImportTests
     public async Task A_truncated_file_breaks_rule_1_after_its_complete_blocks_were_sent(int left)
     {
         var node = new FakeNode(Chain[..1]);
-        var file = TestChain.File(Chain[..701]);
+        var file = LinkedBlocks.File(Chain[..701]);
         var refused = Assert.IsType<ImportResult.Refused>(await Import(node, file[..(file.Length - 104 + left)]));
         Assert.StartsWith("block 700 breaks rule 1: ", refused.Reason, StringComparison.Ordinal);
         Assert.Equal(700, node.Best.Count);
@@ -98,7 +98,7 @@ public sealed class BlockImportTests
     [Fact]
     public async Task A_file_of_another_network_is_rejected_with_both_genesis_blocks()
     {
-        var reason = await Refuse(new FakeNode([ChainParameters.Devnet.Genesis.Bytes.ToArray()], "devnet"), TestChain.ReferenceFile());
+        var reason = await Refuse(new FakeNode([ChainParameters.Devnet.Genesis.Bytes.ToArray()], "devnet"), LinkedBlocks.ReferenceFile());
         Assert.StartsWith("the blocks belong to another network: they begin with the genesis block 1a63c5e07a79be7a693111e0680f12dc2da17d795b736acccea06c0db3788e49", reason, StringComparison.Ordinal);
         Assert.Contains($"the node is on devnet, genesis {ChainParameters.Devnet.GenesisHash}", reason, StringComparison.Ordinal);
     }
@@ -113,15 +113,15 @@ public sealed class BlockImportTests
     [Fact]
     public async Task A_cancelled_import_can_be_continued()
     {
-        var blocks = TestChain.Build(50, length: 100_000);   // 9 in each request
+        var blocks = LinkedBlocks.Build(50, length: 100_000);   // 9 in each request
         using var stop = new CancellationTokenSource();
         var node = new FakeNode(blocks[..1]);
         node.BeforeAppend = () =>
         {
             if (node.Batches.Count == 2) stop.Cancel();
         };
-        Assert.Equal(new ImportResult.Stopped(19), await Import(node, new MemoryStream(TestChain.File(blocks)), cancellation: stop.Token));
-        Assert.Equal(49, Assert.IsType<ImportResult.Done>(await Import(node, TestChain.File(blocks))).Height);
+        Assert.Equal(new ImportResult.Stopped(19), await Import(node, new MemoryStream(LinkedBlocks.File(blocks)), cancellation: stop.Token));
+        Assert.Equal(49, Assert.IsType<ImportResult.Done>(await Import(node, LinkedBlocks.File(blocks))).Height);
     }
 
     private static Task<ImportResult> Import(FakeNode node, byte[] file) => Import(node, new MemoryStream(file));

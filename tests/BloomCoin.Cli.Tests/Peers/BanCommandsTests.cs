@@ -6,7 +6,7 @@ namespace BloomCoin.Cli.Tests.Peers;
 
 public sealed class BanCommandsTests : IDisposable
 {
-    private readonly FakeNode _node = new(TestChain.Build(1));
+    private readonly FakeNode _node = new(LinkedBlocks.Build(1));
     private readonly TestApp _app;
 
     public BanCommandsTests() => _app = new(_node);

@@ -5,7 +5,7 @@ namespace BloomCoin.Cli.Tests.Peers;
 
 public sealed class ConnectionCommandsTests : IDisposable
 {
-    private readonly FakeNode _node = new(TestChain.Build(1));
+    private readonly FakeNode _node = new(LinkedBlocks.Build(1));
     private readonly TestApp _app;
 
     public ConnectionCommandsTests()

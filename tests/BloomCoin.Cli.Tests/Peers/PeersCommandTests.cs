@@ -23,7 +23,7 @@ public sealed class PeersCommandTests : IDisposable
         },
         Far = new("[2001:db8::1]:51234", false, "/other  node\u001b/", 1, 1, 7, null, null, 0, 999, TimeSpan.FromSeconds(5), "two", 1);
 
-    private readonly FakeNode _node = new(TestChain.Build(1));
+    private readonly FakeNode _node = new(LinkedBlocks.Build(1));
     private readonly TestApp _app;
 
     public PeersCommandTests()

@@ -31,7 +31,7 @@ public sealed class ConnectionTests
     [Fact]
     public async Task A_node_of_another_cluster_does_not_answer()
     {
-        await using var silo = await TestSilo.Start(new FakeNode(TestChain.Build(1)), cluster: "another");
+        await using var silo = await TestSilo.Start(new FakeNode(LinkedBlocks.Build(1)), cluster: "another");
         await Assert.ThrowsAsync<NodeUnreachableException>(() => Connect(
             ("Bloom:Client:ConnectTimeout", "00:00:01"),
             ("Bloom:Client:Gateways:0", $"127.0.0.1:{silo.ClientPort}")));

@@ -8,7 +8,7 @@ namespace BloomCoin.Client.Tests.Silo;
 [Collection(TestSilo.Alone)]
 public sealed class PeersAndBansTests
 {
-    private readonly FakeNode _node = new(TestChain.Build(1)) { SilentGateways = 2 };
+    private readonly FakeNode _node = new(LinkedBlocks.Build(1)) { SilentGateways = 2 };
 
     [Fact]
     public async Task Peers_can_be_listed_connected_and_disconnected()

@@ -9,7 +9,7 @@ public sealed class PhasesAndMinersTests
 {
     private const int Tip = 150;
 
-    private readonly FakeNode _node = new(TestChain.Build(Tip + 1));
+    private readonly FakeNode _node = new(LinkedBlocks.Build(Tip + 1));
 
     [Fact]
     public async Task The_answers_of_the_grains_are_returned_unchanged()

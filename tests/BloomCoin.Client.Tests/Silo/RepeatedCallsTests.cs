@@ -10,7 +10,7 @@ namespace BloomCoin.Client.Tests.Silo;
 [Collection(TestSilo.Alone)]
 public sealed class RepeatedCallsTests
 {
-    private readonly FakeNode _node = new(TestChain.Build(1));
+    private readonly FakeNode _node = new(LinkedBlocks.Build(1));
 
     [Fact]
     public async Task Every_lost_call_is_retried_except_those_that_are_not_idempotent()

@@ -12,7 +12,7 @@ public sealed class ReferenceGateway : IAsyncLifetime
 
     internal GatewayCluster Cluster => _cluster!;
 
-    public async ValueTask InitializeAsync() => _cluster = await GatewayCluster.Start(ReferenceChain.Height, maxConnections: 1000);
+    public async ValueTask InitializeAsync() => _cluster = await GatewayCluster.Start(ReferenceChain.TipHeight, maxConnections: 1000);
 
     public ValueTask DisposeAsync() => _cluster!.DisposeAsync();
 }

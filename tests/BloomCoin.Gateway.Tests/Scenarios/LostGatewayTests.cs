@@ -11,7 +11,7 @@ public sealed class LostGatewayTests(ReferenceGateway reference)
 {
     private static readonly GatewayOptions Options = new() { Trusted = "", Listen = "127.0.0.1:0" };
 
-    private static readonly ServedChain Chain = ReferenceChain.ServedTo(ReferenceChain.Height);
+    private static readonly ServedChain Chain = ReferenceChain.ServedTo(ReferenceChain.TipHeight);
 
     private readonly TaskCompletionSource _isKilled = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -40,7 +40,7 @@ public sealed class LostGatewayTests(ReferenceGateway reference)
 
         Assert.Subset(other.BlocksAsked.ToHashSet(), owed);
         byte[] headers = [.. await cluster.Store.ReadHeaders(0, 2000), .. await cluster.Store.ReadHeaders(2000, 2000)];
-        Assert.Equal(Chain.Headers(0, ReferenceChain.Height + 1), headers);
+        Assert.Equal(Chain.Headers(0, ReferenceChain.TipHeight + 1), headers);
         Assert.Equal(await reference.Cluster.Coins.ReadSupply(), await cluster.Coins.ReadSupply());
     }
 

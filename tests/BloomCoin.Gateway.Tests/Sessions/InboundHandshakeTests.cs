@@ -24,7 +24,7 @@ public sealed class InboundHandshakeTests(ReferenceGateway gateway) : BesideAWit
         Assert.Equal(1u, version.Version);
         Assert.Equal(
             NodeServices.Blocks | NodeServices.Phases | NodeServices.Mempool | NodeServices.Votes | NodeServices.Tls, version.Services);
-        Assert.Equal((uint)ReferenceChain.Height, version.StartHeight);
+        Assert.Equal((uint)ReferenceChain.TipHeight, version.StartHeight);
         Assert.Matches(@"^/BloomCoin\.Orleans:\d+\.\d+\.\d+/$", version.PrintableUserAgent());
         Assert.Equal(peer.Key, "peer:" + version.Receiver);
         Assert.Empty(await peer.Expect(MessageType.Verack));

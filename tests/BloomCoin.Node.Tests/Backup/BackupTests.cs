@@ -1,7 +1,6 @@
 using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Node.Configuration;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Verbs;
 using Npgsql;
@@ -42,7 +41,7 @@ public sealed class BackupTests(PostgreSqlServer server) : IDisposable
         // The mark by which a sealer on this database would wait.
         await using (var storage = await restored.Open()) Assert.True((await storage.Votes.ReadState()).IsRestored);
         await using var again = await HostedNode.Start(new NodeSettings(restored));
-        Assert.Equal(ReferenceChain.Hashes[ReferenceChain.TipHeight].ToString(), (await VerbOutput.Json(again, "tip")).GetProperty("hash").GetString());
+        Assert.Equal(ReferenceChain.Ids[ReferenceChain.TipHeight].ToString(), (await VerbOutput.Json(again, "tip")).GetProperty("hash").GetString());
         Assert.Equal(["203.0.113.7"], (await VerbOutput.Json(again, "bans")).GetProperty("bans").EnumerateArray().Select(ban => ban.GetProperty("address").GetString()));
         await Eventually.True("the payment is pending again", async () =>
             (await VerbOutput.Json(again, "mempool")).GetProperty("transactions").EnumerateArray().Select(one => one.GetProperty("txid").GetString()).SequenceEqual([payment]));

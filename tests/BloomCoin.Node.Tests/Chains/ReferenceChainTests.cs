@@ -8,6 +8,6 @@ public sealed class ReferenceChainTests
     {
         Assert.Equal(2500, ReferenceChain.TipHeight);
         Assert.Equal(9, ReferenceChain.Stated.Count);
-        Assert.All(ReferenceChain.Stated, stated => Assert.Equal(stated.Value, ReferenceChain.Hashes[stated.Key]));
+        Assert.All(ReferenceChain.Stated, stated => Assert.Equal(stated.Value, ReferenceChain.Ids[stated.Key]));
     }
 }

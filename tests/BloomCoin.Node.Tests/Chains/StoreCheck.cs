@@ -14,7 +14,7 @@ internal static class StoreCheck
         await using var storage = await store.Open();
         var blocks = await HoldsOneChain(storage);
         for (var height = 0; height < blocks.Count; height++)
-            Assert.True(ReferenceChain.Stored(height).AsSpan().SequenceEqual(blocks[height]), $"the block at height {height} is not whole");
+            Assert.True(ReferenceChain.Block(height).AsSpan().SequenceEqual(blocks[height]), $"the block at height {height} is not whole");
         return blocks.Count - 1;
     }
 

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using BloomCoin.Chain;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.HostileHour;
 using BloomCoin.Peering.Protocol;
 

@@ -21,7 +21,7 @@ public sealed class OlderDataTests(PostgreSqlServer server)
         await using (var node = await HostedNode.Start(new NodeSettings(store)))
         {
             await using var client = await Bloom.Connect(node);
-            Assert.Equal(ReferenceChain.Hashes[TipHeight], (await client.Node.Chain.GetTip()).Hash);
+            Assert.Equal(ReferenceChain.Ids[TipHeight], (await client.Node.Chain.GetTip()).Hash);
             Assert.Equal("203.0.113.7", Assert.Single(await client.Node.Reputation.GetBans(0, 10)).Address);
             await ItsAddressesGetAHistory(client.Node);
         }
@@ -41,7 +41,7 @@ public sealed class OlderDataTests(PostgreSqlServer server)
     private static async Task ItsAddressesGetAHistory(IBloomClient node)
     {
         await Eventually.True("the history is complete", async () => (await node.Ledger.GetHistory(default, null, 1)).IndexedHeight == TipHeight);
-        var unspent = StoreCheck.UnspentAfter(Enumerable.Range(0, TipHeight + 1).Select(ReferenceChain.Stored)).Values.ToLookup(output => output.Address, output => (long)output.Amount);
+        var unspent = StoreCheck.UnspentAfter(Enumerable.Range(0, TipHeight + 1).Select(ReferenceChain.Block)).Values.ToLookup(output => output.Address, output => (long)output.Amount);
         foreach (var address in ReferenceBalances.ByAddress.Keys)
         {
             var balance = unspent[address].Sum();

@@ -1,6 +1,5 @@
 using System.Net;
 using BloomCoin.Abstractions;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.HostileHour;
 using BloomCoin.Node.Tests.Observability;
 using BloomCoin.Node.Tests.Processes;
@@ -53,8 +52,8 @@ public sealed class OneNodeOfProcessesTests(PostgreSqlServer server)
         for (var height = Imported + 1; height <= ReferenceChain.TipHeight; height++)
         {
             var sent = TimeProvider.System.GetTimestamp();
-            await senders[height % senders.Count].Send(Frames.Around(MessageType.Block, ReferenceChain.Block(height).ToArray()));
-            await observer.Hear(ReferenceChain.Hashes[height]);
+            await senders[height % senders.Count].Send(Frames.Around(MessageType.Block, ReferenceChain.Blocks[height].ToArray()));
+            await observer.Hear(ReferenceChain.Ids[height]);
             times.Add(TimeProvider.System.GetElapsedTime(sent).TotalMilliseconds);
         }
 
@@ -105,7 +104,7 @@ public sealed class OneNodeOfProcessesTests(PostgreSqlServer server)
             for (var peer = 0; peer < peers.Count; peer++)
             {
                 var first = ((time * peers.Count) + peer) * Blocks;   // not read before, so not cached
-                await peers[peer].Send(Frames.GetBlocks([.. ReferenceChain.Hashes.Skip(first).Take(Blocks)]));
+                await peers[peer].Send(Frames.GetBlocks([.. ReferenceChain.Ids.Skip(first).Take(Blocks)]));
             }
 
             await using var cut = source.CreateCommand(

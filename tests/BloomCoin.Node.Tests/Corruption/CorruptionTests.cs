@@ -1,7 +1,6 @@
 using System.Globalization;
 using BloomCoin.Cli.Blocks;
 using BloomCoin.Client;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Wallet;
 
@@ -66,9 +65,9 @@ public sealed class CorruptionTests
         var tip = await node.Chain.GetTip(CancellationToken.None);
         var (height, hash) = expected.Outcome switch
         {
-            Outcome.Refused => (flip.Height - 1, ReferenceChain.Hashes[flip.Height - 1]),
+            Outcome.Refused => (flip.Height - 1, ReferenceChain.Ids[flip.Height - 1]),
             Outcome.Orphans => (flip.Height, ReferenceChain.HashOf(flip.CorruptRecord().AsSpan(ReferenceChain.PrefixLength))),
-            _ => (flip.Height + 1, ReferenceChain.Hashes[flip.Height + 1]),
+            _ => (flip.Height + 1, ReferenceChain.Ids[flip.Height + 1]),
         };
         Assert.True((tip.Height, tip.Hash) == (height, hash), $"{place}, but the tip is {tip.Height} {tip.Hash}: {line}");
         var says = expected.Outcome == Outcome.Unnoticed

@@ -1,5 +1,3 @@
-using BloomCoin.Node.Tests.Chains;
-
 namespace BloomCoin.Node.Tests.Corruption;
 
 /// <summary>A changed byte in the reference chain.</summary>

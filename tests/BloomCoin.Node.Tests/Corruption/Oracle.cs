@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using BloomCoin.Node.Tests.Chains;
 
 namespace BloomCoin.Node.Tests.Corruption;
 
@@ -71,7 +70,7 @@ internal sealed class Oracle(DateTimeOffset now)
     private Expectation JudgeTimestamp(byte[] record, int height)
     {
         var timestamp = BinaryPrimitives.ReadUInt32LittleEndian(record.AsSpan(TimestampOffset));
-        var parent = BinaryPrimitives.ReadUInt32LittleEndian(ReferenceChain.Block(height - 1)[(TimestampOffset - 4)..]);
+        var parent = BinaryPrimitives.ReadUInt32LittleEndian(ReferenceChain.Blocks[height - 1].Span[(TimestampOffset - 4)..]);
         return timestamp <= parent || timestamp > now.ToUnixTimeSeconds() + MaxSecondsAhead ? Expectation.Breaks(4) : Expectation.Orphans;
     }
 

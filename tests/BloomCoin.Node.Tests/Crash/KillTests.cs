@@ -82,7 +82,7 @@ public sealed class KillTests
 
     /// <summary>Returns the minimum number of bytes that a sync still has to transfer: headers and blocks above a height.</summary>
     private static int BytesAbove(int height) =>
-        Enumerable.Range(height + 1, ReferenceChain.TipHeight - height).Sum(above => BlockHeader.Length + ReferenceChain.Stored(above).Length);
+        Enumerable.Range(height + 1, ReferenceChain.TipHeight - height).Sum(above => BlockHeader.Length + ReferenceChain.Block(above).Length);
 
     /// <summary>Starts a node and kills it shortly after the proxy has forwarded a number of bytes.</summary>
     /// <returns>The ports of the node, for its next start.</returns>

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using BloomCoin.Chain;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
 
@@ -11,9 +10,9 @@ internal static partial class Attacks
 {
     private const int PreviousHashAt = 4, NonceAt = 76, CertificateAt = BlockHeader.Length + sizeof(uint);
 
-    private static readonly ServedChain Longer = ReferenceChain.ServedTo(ReferenceChain.TipHeight).Extend(10, nonce: 9, withBlocks: false);
+    private static readonly ServedChain Longer = ReferenceChain.OriginalTo(ReferenceChain.TipHeight).Extend(10, nonce: 9, withBlocks: false);
 
-    private static readonly ServedChain Next = ReferenceChain.ServedTo(ReferenceChain.TipHeight).Extend(1, nonce: 9, withBlocks: true);
+    private static readonly ServedChain Next = ReferenceChain.OriginalTo(ReferenceChain.TipHeight).Extend(1, nonce: 9, withBlocks: true);
 
     /// <summary>Announces ten more blocks than the node has. The second of their headers has an unknown parent.</summary>
     private static Task Unlinked(Stranger node, CancellationToken over) => Serve(node, (uint)Longer.Height, (start, count) =>

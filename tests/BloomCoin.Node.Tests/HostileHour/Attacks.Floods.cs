@@ -1,6 +1,5 @@
 using System.Net;
 using BloomCoin.Chain;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Node.Tests.HostileHour;
@@ -9,7 +8,7 @@ namespace BloomCoin.Node.Tests.HostileHour;
 internal static partial class Attacks
 {
     /// <summary>A GET_BLOCKS for 500 blocks, the limit of one message.</summary>
-    private static byte[] AskForMuch => Frames.GetBlocks(ReferenceChain.Hashes.AsSpan(1, GetBlocksMessage.MaxCount));
+    private static byte[] AskForMuch => Frames.GetBlocks(ReferenceChain.Ids.AsSpan(1, GetBlocksMessage.MaxCount));
 
     private static byte[] Garbage(Random random)
     {
@@ -21,7 +20,7 @@ internal static partial class Attacks
     /// <summary>Creates a transaction that is valid except for its signature, a new one each time. It spends an existing output.</summary>
     private static byte[] Unsigned(Random random)
     {
-        Assert.True(Block.TryParse(ReferenceChain.Block(random.Next(1, ReferenceChain.TipHeight)).ToArray(), out var block, out _));
+        Assert.True(Block.TryParse(ReferenceChain.Blocks[random.Next(1, ReferenceChain.TipHeight)].ToArray(), out var block, out _));
         var coinbase = block.Transactions[0].Id;
         var transaction = Transaction.Create(
             [new TransactionInput(new OutPoint(coinbase, 0), default)], [new TransactionOutput((ulong)random.Next(1, 1_000_000), coinbase)]);

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using BloomCoin.Chain;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Node.Tests.HostileHour;
@@ -67,7 +66,7 @@ internal sealed record HonestPeer(IPAddress Address)
                     break;
                 case 2:
                     var height = _random.Next(ReferenceChain.TipHeight);
-                    await Ask(MessageType.Block, KeyOf(ReferenceChain.Hashes[height]), Frames.GetBlocks(ReferenceChain.Hashes[height]), over);
+                    await Ask(MessageType.Block, KeyOf(ReferenceChain.Ids[height]), Frames.GetBlocks(ReferenceChain.Ids[height]), over);
                     break;
                 case 4:
                     var working = (uint)ReferenceChain.TipHeight + 1;

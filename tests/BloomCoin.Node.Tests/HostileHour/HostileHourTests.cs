@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;

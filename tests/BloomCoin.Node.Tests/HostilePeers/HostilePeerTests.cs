@@ -1,5 +1,4 @@
 using System.Net;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Node.Tests.HostilePeers;
@@ -15,9 +14,9 @@ public sealed class HostilePeerTests
     public Task Endless_headers_with_little_work()
     {
         // The blocks are five times too fast, so 861 of them have as much work as tens of thousands of the easiest.
-        var heavy = ReferenceChain.ServedTo(0).Extend(861, nonce: 1, withBlocks: true, seconds: 84);
-        var longer = ReferenceChain.ServedTo(0).Extend(911, nonce: 1, withBlocks: true, seconds: 84);
-        var light = ReferenceChain.ServedTo(0);
+        var heavy = ReferenceChain.OriginalTo(0).Extend(861, nonce: 1, withBlocks: true, seconds: 84);
+        var longer = ReferenceChain.OriginalTo(0).Extend(911, nonce: 1, withBlocks: true, seconds: 84);
+        var light = ReferenceChain.OriginalTo(0);
         return new Meeting(new PeerScript(Hostile(1), light) { Claims = 5_000_000, Headers = light.HeadersWithoutEnd })
         {
             Held = heavy,

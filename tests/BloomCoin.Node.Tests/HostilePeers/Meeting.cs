@@ -1,5 +1,4 @@
 using System.Net;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Testing.Peers;
 

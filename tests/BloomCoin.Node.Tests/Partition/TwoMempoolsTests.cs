@@ -5,7 +5,6 @@ using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Client.Connection;
 using BloomCoin.Node.Hosting;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Crash;
 using BloomCoin.Node.Tests.Processes;

@@ -2,7 +2,6 @@ using System.Security.Cryptography;
 using System.Text;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
-using BloomCoin.Node.Tests.Chains;
 
 namespace BloomCoin.Node.Tests.Relay;
 
@@ -38,7 +37,7 @@ internal static class ReferenceOwners
         var unspent = new Dictionary<OutPoint, TransactionOutput>();
         for (var height = 0; height <= ReferenceChain.TipHeight; height++)
         {
-            Assert.True(Block.TryParse(ReferenceChain.Block(height).ToArray(), out var block, out _));
+            Assert.True(Block.TryParse(ReferenceChain.Blocks[height].ToArray(), out var block, out _));
             foreach (var transaction in block.Transactions)
             {
                 foreach (var input in transaction.Inputs) unspent.Remove(input.Spends);

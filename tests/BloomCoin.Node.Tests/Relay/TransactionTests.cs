@@ -1,5 +1,4 @@
 using BloomCoin.Abstractions;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Processes;
 
 namespace BloomCoin.Node.Tests.Relay;

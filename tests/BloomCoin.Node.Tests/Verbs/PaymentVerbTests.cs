@@ -1,4 +1,3 @@
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Processes;
 
 namespace BloomCoin.Node.Tests.Verbs;

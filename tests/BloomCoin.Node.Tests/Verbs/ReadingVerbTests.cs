@@ -1,5 +1,4 @@
 using BloomCoin.Chain;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Web;
 
@@ -30,7 +29,7 @@ public sealed class ReadingVerbTests(ExplorerNode reference)
     private static async Task CheckBlocks(TestNode node)
     {
         const int height = 2001;
-        var raw = Convert.ToHexStringLower(ReferenceChain.Stored(height));
+        var raw = Convert.ToHexStringLower(ReferenceChain.Block(height));
         Assert.Equal((0, raw), await Bloom.Run(node, "block", ReferenceChain.Stated[height].ToString(), "--raw"));
         Assert.Equal((0, raw[..(2 * BlockHeader.Length)]), await Bloom.Run(node, "header", "2001", "--raw"));
         Assert.Equal(ReferenceChain.Stated[height].ToString(), (await VerbOutput.Facts(node, "block", "2001"))["hash"]);

@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
-using BloomCoin.Node.Tests.Chains;
 
 namespace BloomCoin.Node.Tests.Verbs;
 

@@ -4,7 +4,6 @@ using System.Text.Json;
 using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Verbs;
@@ -60,9 +59,9 @@ public sealed class ApiEverywhereTests(PostgreSqlServer server)
         var rest = await ApiClient.Read(await node.Import(file.AsMemory(half)), ApiJson.Default.ImportFacts);
         Assert.Equal((1001, 501, ReferenceChain.Tip.ToString()), (rest.Blocks, rest.New, rest.Hash));
 
-        byte[] stored = [.. Enumerable.Range(0, ReferenceChain.TipHeight + 1).Select(ReferenceChain.Stored).SelectMany(block => (byte[])[.. BitConverter.GetBytes(block.Length), .. block])];
+        byte[] stored = [.. Enumerable.Range(0, ReferenceChain.TipHeight + 1).Select(ReferenceChain.Block).SelectMany(block => (byte[])[.. BitConverter.GetBytes(block.Length), .. block])];
         Assert.Equal(stored, await node.GetBytes("blocks/raw"));
-        Assert.Equal(ReferenceChain.Stored(ReferenceChain.TipHeight), (await node.GetBytes($"blocks/raw?start={ReferenceChain.TipHeight}"))[ReferenceChain.PrefixLength..]);
+        Assert.Equal(ReferenceChain.Block(ReferenceChain.TipHeight), (await node.GetBytes($"blocks/raw?start={ReferenceChain.TipHeight}"))[ReferenceChain.PrefixLength..]);
         Assert.Equal(HttpStatusCode.NotFound, await node.Status(HttpMethod.Get, "blocks/raw?start=1000000"));
     }
 

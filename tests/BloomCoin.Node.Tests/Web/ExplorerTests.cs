@@ -1,6 +1,5 @@
 using BloomCoin.Api;
 using BloomCoin.Chain;
-using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Processes;
 using Microsoft.Playwright;
 
@@ -37,7 +36,7 @@ public sealed class ExplorerTests(ExplorerNode explorer)
     [Fact]
     public async Task Everything_has_a_URL_that_can_be_searched_reloaded_and_left_again()
     {
-        var hash = ReferenceChain.Hashes[1000].ToString();
+        var hash = ReferenceChain.Ids[1000].ToString();
         await using var browser = await Open("/block/1000");
         var page = browser.Page;
         await IsAt(page, "/block/1000", "Block 1,000");

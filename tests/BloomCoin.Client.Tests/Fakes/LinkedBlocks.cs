@@ -5,7 +5,7 @@ using BloomCoin.Chain;
 namespace BloomCoin.Client.Tests.Fakes;
 
 /// <summary>Creates blocks of any size with linked headers. They are otherwise not valid.</summary>
-internal static class TestChain
+internal static class LinkedBlocks
 {
     /// <summary>Creates a block on a parent. The salt distinguishes branches.</summary>
     public static byte[] Block(Hash256 parent, uint salt, int length = 100)
@@ -44,19 +44,6 @@ internal static class TestChain
     }
 
     /// <summary>tests/vectors/reference-chain-2500.blocks: heights 0 to 2500, created by the public implementation.</summary>
-    public static byte[] ReferenceFile() => System.IO.File.ReadAllBytes(PathOf("reference-chain-2500.blocks"));
-
-    private static string PathOf(string name)
-    {
-        for (var at = new DirectoryInfo(AppContext.BaseDirectory); at is not null; at = at.Parent)
-        {
-            var path = Path.Combine(at.FullName, "tests", "vectors", name);
-            if (System.IO.File.Exists(path))
-            {
-                return path;
-            }
-        }
-
-        throw new FileNotFoundException(name);
-    }
+    public static byte[] ReferenceFile() =>
+        System.IO.File.ReadAllBytes(Path.Combine(Repository.Root, "tests", "vectors", "reference-chain-2500.blocks"));
 }
