@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using BloomCoin.Node.Tests.Network;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Peering.Protocol;
 
@@ -28,7 +27,7 @@ public sealed class NodeTests
             Assert.Equal(HttpStatusCode.OK, await first.Health("live"));
             if (OperatingSystem.IsLinux())   // a watch on the working directory would cost an event for each write of the database
                 Assert.DoesNotContain(new DirectoryInfo($"/proc/{first.Process.Id}/fd").GetFiles(), file => file.LinkTarget == "anon_inode:inotify");
-            using (var peer = await RawPeer.Connect(first.Ports.Gateway))
+            using (var peer = await Stranger.Establish(first.Ports.Gateway))
             {
                 Assert.Equal(0u, peer.Node.Height);
                 Assert.True(peer.Node.Services.HasFlag(NodeServices.Blocks));
@@ -47,12 +46,12 @@ public sealed class NodeTests
 
         await using var second = await HostedNode.Start(settings, first.Ports);
         Assert.Equal(first.Ports, second.Ports);
-        using var again = await RawPeer.Connect(second.Ports.Gateway);
+        using var again = await Stranger.Establish(second.Ports.Gateway);
     }
 
     private static async Task StopsGracefully(NodeProcess node)
     {
-        using var peer = await RawPeer.Connect(node.Ports.Gateway);
+        using var peer = await Stranger.Establish(node.Ports.Gateway);
         var stopping = TimeProvider.System.GetTimestamp();
         await node.Process.Terminate();
 

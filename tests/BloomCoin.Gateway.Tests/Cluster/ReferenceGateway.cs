@@ -1,5 +1,4 @@
 using BloomCoin.Gateway.Tests.Cluster;
-using BloomCoin.Gateway.Tests.Scripted;
 
 [assembly: AssemblyFixture(typeof(ReferenceGateway))]
 

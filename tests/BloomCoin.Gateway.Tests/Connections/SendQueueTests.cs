@@ -1,6 +1,5 @@
 using System.Buffers;
 using BloomCoin.Gateway.Connections;
-using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering.Protocol;
 using CsCheck;
 using Microsoft.Extensions.Time.Testing;

@@ -1,7 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Phases;
 using BloomCoin.Gateway.Sessions;
-using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 

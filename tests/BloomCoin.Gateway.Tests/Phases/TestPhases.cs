@@ -1,6 +1,5 @@
 using System.Runtime.InteropServices;
 using BloomCoin.Abstractions;
-using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Phases;
 

@@ -3,7 +3,6 @@ using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Tests.Cluster;
-using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Testing.Peers;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Tests.Cluster;
-using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Scenarios;

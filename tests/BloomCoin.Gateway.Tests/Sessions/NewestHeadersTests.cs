@@ -2,7 +2,6 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Sessions;
-using BloomCoin.Gateway.Tests.Scripted;
 
 namespace BloomCoin.Gateway.Tests.Sessions;
 

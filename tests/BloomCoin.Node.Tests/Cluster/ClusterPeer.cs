@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using BloomCoin.Chain;
-using BloomCoin.Node.Tests.HostileHour;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Node.Tests.Cluster;
@@ -27,21 +26,8 @@ internal sealed class ClusterPeer : IDisposable
 
     /// <summary>Connects from 127.network.0.1 and completes the handshake.</summary>
     /// <exception cref="SocketException">The gateway rejects the connection.</exception>
-    public static async Task<ClusterPeer> Join(byte network, int port)
-    {
-        using var limit = new CancellationTokenSource(Patience, TimeProvider.System);
-        var stranger = await Stranger.Connect(new IPAddress([127, network, 0, 1]), port, limit.Token);
-        try
-        {
-            await stranger.Shake(limit.Token, NodeServices.Phases, (uint)ReferenceChain.TipHeight);
-            return new ClusterPeer(stranger);
-        }
-        catch
-        {
-            stranger.Dispose();
-            throw;
-        }
-    }
+    public static async Task<ClusterPeer> Join(byte network, int port) => new(
+        await Stranger.Establish(port, new IPAddress([127, network, 0, 1]), NodeServices.Phases, ReferenceChain.TipHeight, Patience));
 
     public Task Send(byte[] frames) => _gateway.Send(frames, CancellationToken.None);
 
@@ -59,7 +45,7 @@ internal sealed class ClusterPeer : IDisposable
         {
             while (await _gateway.Next(CancellationToken.None) is { } message)
             {
-                if (message.Type == MessageType.Ping) await Send(Frames.Around(MessageType.Pong, message.Payload));
+                if (message.Type == MessageType.Ping) await Send(Wire.Frame(MessageType.Pong, message.Payload));
                 else if (message.Type == MessageType.Block) Block(BlockHeader.HashOf(message.Payload.AsSpan(0, BlockHeader.Length))).TrySetResult();
                 else if (message.Type == MessageType.Headers) HearHeaders(message.Payload);
                 _counts.AddOrUpdate(message.Type, 1, (_, count) => count + 1);

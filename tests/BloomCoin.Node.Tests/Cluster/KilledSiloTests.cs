@@ -6,7 +6,6 @@ using BloomCoin.Keys;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Tests.Chains;
 using BloomCoin.Node.Tests.Client;
-using BloomCoin.Node.Tests.Network;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Verbs;
 using BloomCoin.Peering.Protocol;
@@ -116,7 +115,7 @@ public sealed class KilledSiloTests(PostgreSqlServer server)
     {
         try
         {
-            using var peer = await RawPeer.Connect(port);
+            using var peer = await Stranger.Establish(port);
             return true;
         }
         catch (SocketException)

@@ -46,13 +46,13 @@ public sealed class OneNodeOfProcessesTests(PostgreSqlServer server)
     {
         var senders = await Join(one, 1, (ReferenceChain.TipHeight - Imported) / PerSender);
         using var observer = await ClusterPeer.Join(20, other);
-        await observer.Send(Frames.Around(MessageType.Ping, new byte[sizeof(ulong)]));
+        await observer.Send(Wire.Frame(MessageType.Ping, new byte[sizeof(ulong)]));
         await observer.Receive(MessageType.Pong);   // the gateway has completed the handshake too
         var times = new List<double>();
         for (var height = Imported + 1; height <= ReferenceChain.TipHeight; height++)
         {
             var sent = TimeProvider.System.GetTimestamp();
-            await senders[height % senders.Count].Send(Frames.Around(MessageType.Block, ReferenceChain.Blocks[height].ToArray()));
+            await senders[height % senders.Count].Send(Wire.Frame(MessageType.Block, ReferenceChain.Blocks[height].ToArray()));
             await observer.Hear(ReferenceChain.Ids[height]);
             times.Add(TimeProvider.System.GetElapsedTime(sent).TotalMilliseconds);
         }

@@ -32,12 +32,12 @@ internal static partial class Attacks
         {
             if (message.Type == MessageType.GetHeaders && GetHeadersMessage.TryRead(message.Payload, out var asked, out _))
             {
-                var answer = Frames.Headers(asked.StartHeight, headers(asked.StartHeight, (int)asked.Count));
+                var answer = Wire.Headers(asked.StartHeight, headers(asked.StartHeight, (int)asked.Count));
                 await node.Send(answer, over);
             }
             else if (message.Type == MessageType.Ping)
             {
-                await node.Send(Frames.Around(MessageType.Pong, message.Payload), over);
+                await node.Send(Wire.Frame(MessageType.Pong, message.Payload), over);
             }
         }
     }
@@ -46,10 +46,10 @@ internal static partial class Attacks
     private static async Task BadBlocks(Stranger node, CancellationToken over)
     {
         var block = Next.BlockAt(Next.Height)!.ToArray();
-        BinaryPrimitives.WriteUInt32LittleEndian(block.AsSpan(NonceAt), (uint)Stranger.NewNonce());
+        BinaryPrimitives.WriteUInt32LittleEndian(block.AsSpan(NonceAt), (uint)Wire.NewNonce());
         block[CertificateAt] ^= 1;
         await node.Shake(over);
-        await node.Send(Frames.Of(new BlockMessage(block)), over);
+        await node.Send(Wire.Frame(new BlockMessage(block)), over);
         await node.ReadToTheEnd(over);
     }
 }

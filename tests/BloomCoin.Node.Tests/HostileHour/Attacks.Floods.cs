@@ -14,7 +14,7 @@ internal static partial class Attacks
     {
         var bytes = new byte[random.Next(1, 2000)];
         random.NextBytes(bytes);
-        return Frames.Around(MessageType.Tx, bytes);
+        return Wire.Frame(MessageType.Tx, bytes);
     }
 
     /// <summary>Creates a transaction that is valid except for its signature, a new one each time. It spends an existing output.</summary>
@@ -24,7 +24,7 @@ internal static partial class Attacks
         var coinbase = block.Transactions[0].Id;
         var transaction = Transaction.Create(
             [new TransactionInput(new OutPoint(coinbase, 0), default)], [new TransactionOutput((ulong)random.Next(1, 1_000_000), coinbase)]);
-        return Frames.Of(new TxMessage(transaction.Bytes.Span));
+        return Wire.Frame(new TxMessage(transaction.Bytes.Span));
     }
 
     /// <summary>Creates an ADDR with ten addresses of possibly existing machines. The node is configured not to connect to them.</summary>
@@ -36,7 +36,7 @@ internal static partial class Attacks
             var address = new IPEndPoint(new IPAddress([5, (byte)random.Next(256), (byte)random.Next(256), (byte)random.Next(256)]), 8333);
             return new AddressEntry(seen, NodeServices.Blocks, NetworkAddress.From(address));
         }).ToArray();
-        return Frames.Of(new AddrMessage(ItemList.Encode<AddressEntry, AddressEntry>(entries, new byte[entries.Length * AddressEntry.Size])));
+        return Wire.Frame(new AddrMessage(ItemList.Encode<AddressEntry, AddressEntry>(entries, new byte[entries.Length * AddressEntry.Size])));
     }
 
     /// <summary>Creates a PHASE that claims a coherence of 1 for phases with almost none.</summary>
@@ -44,7 +44,7 @@ internal static partial class Attacks
     {
         var phases = new byte[126];
         random.NextBytes(phases);
-        return Frames.Of(new PhaseMessage((uint)ReferenceChain.TipHeight + 1, 1, phases));
+        return Wire.Frame(new PhaseMessage((uint)ReferenceChain.TipHeight + 1, 1, phases));
     }
 
     /// <summary>
@@ -57,7 +57,7 @@ internal static partial class Attacks
         while (true)
         {
             await Task.Delay(Second * 3, TimeProvider.System, over);
-            await node.Send(Frames.Of(new PingMessage(1)), over);
+            await node.Send(Wire.Frame(new PingMessage(1)), over);
         }
     }
 }

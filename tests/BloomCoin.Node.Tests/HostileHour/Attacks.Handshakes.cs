@@ -6,13 +6,13 @@ namespace BloomCoin.Node.Tests.HostileHour;
 internal static partial class Attacks
 {
     /// <summary>A GET_BLOCKS that announces 501 hashes and contains none.</summary>
-    private static byte[] CountOverMaximum => Frames.Around(MessageType.GetBlocks, 0x01, 0xF5);
+    private static byte[] CountOverMaximum => Wire.Frame(MessageType.GetBlocks, 0x01, 0xF5);
 
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     private static async Task Drip(Stranger node, CancellationToken over)
     {
-        foreach (var one in Frames.Version(Stranger.NewNonce(), default, 0))
+        foreach (var one in Wire.Version())
         {
             await node.Send(new[] { one }, over);
             await Task.Delay(Second, TimeProvider.System, over);
@@ -22,7 +22,7 @@ internal static partial class Attacks
     /// <summary>Learns the node's nonce in one handshake and uses it in another.</summary>
     private static async Task OwnNonce(Stranger node, CancellationToken over)
     {
-        await node.Send(Frames.Version(await NonceOf(node, over), default, 0), over);
+        await node.Send(Wire.Version(nonce: await NonceOf(node, over)), over);
         await node.ReadToTheEnd(over);
     }
 
@@ -44,7 +44,7 @@ internal static partial class Attacks
         var reading = node.ReadToTheEnd(over);
         for (byte type = 0x80; !reading.IsCompleted; type = (byte)(0x80 | (type + 1)))
         {
-            await node.Send(Frames.Around((MessageType)type, new byte[1024]), over);
+            await node.Send(Wire.Frame((MessageType)type, new byte[1024]), over);
             await Task.Delay(Second / 10, TimeProvider.System, over);
         }
 

@@ -17,13 +17,13 @@ internal static partial class Attacks
         Violation("wrong magic", 8, Sends(Frames.WithWrongMagic())),
         Violation("wrong checksum", 8, AfterHandshake(Frames.WithWrongChecksum())),
         Violation("length over its cap", 8, Sends(Frames.WithWrongLength())),
-        Violation("message before the handshake", 8, Sends(Frames.Of(new PingMessage(1)))),
-        Violation("second VERSION", 8, AfterHandshake(Frames.Version(1, default, 0))),
+        Violation("message before the handshake", 8, Sends(Wire.Frame(new PingMessage(1)))),
+        Violation("second VERSION", 8, AfterHandshake(Wire.Version(nonce: 1))),
         Violation("count over its maximum", 8, AfterHandshake(CountOverMaximum)),
         new("silence before the handshake", 16, (node, over) => node.ReadToTheEnd(over)) { Ends = DisconnectReason.HandshakeTimeout, Network = 250 },
         new("one byte per second", 8, Drip) { Ends = DisconnectReason.HandshakeTimeout },
         new("the node's own nonce", 4, OwnNonce) { Ends = DisconnectReason.SelfConnection, OrEnds = [DisconnectReason.RemoteClosed] },
-        Violation("PING flood", 8, Flood(_ => Frames.Of(new PingMessage(1)))),
+        Violation("PING flood", 8, Flood(_ => Wire.Frame(new PingMessage(1)))),
         Violation("TX flood, garbage", 8, Flood(Garbage)),
         new("TX flood, unsigned", 8, Flood(Unsigned)) { Ends = DisconnectReason.Banned, OrEnds = [DisconnectReason.ProtocolViolation], IsBanned = true },
         Violation("GET_BLOCKS flood", 8, Flood(_ => AskForMuch)),
@@ -56,7 +56,7 @@ internal static partial class Attacks
     private static Func<Stranger, CancellationToken, Task> Flood(Func<Random, byte[]> frame) => async (node, over) =>
     {
         const int AtOnce = 20;
-        var random = new Random((int)Stranger.NewNonce());
+        var random = new Random((int)Wire.NewNonce());
         await node.Shake(over);
         var reading = node.ReadToTheEnd(over);
         while (!reading.IsCompleted)

@@ -56,13 +56,13 @@ internal sealed record HonestPeer(IPAddress Address)
         await Task.Delay(Between * _random.NextDouble(), TimeProvider.System, over);
         for (var turn = 0; ; turn++)
         {
-            var nonce = Stranger.NewNonce();
-            await Ask(MessageType.Pong, nonce, Frames.Of(new PingMessage(nonce)), over);
+            var nonce = Wire.NewNonce();
+            await Ask(MessageType.Pong, nonce, Wire.Frame(new PingMessage(nonce)), over);
             switch (turn % 5)
             {
                 case 1:
                     var start = (uint)_random.Next(ReferenceChain.TipHeight - 100);
-                    await Ask(MessageType.Headers, start, Frames.Of(new GetHeadersMessage(start, 100)), over);
+                    await Ask(MessageType.Headers, start, Wire.Frame(new GetHeadersMessage(start, 100)), over);
                     break;
                 case 2:
                     var height = _random.Next(ReferenceChain.TipHeight);
@@ -116,14 +116,14 @@ internal sealed record HonestPeer(IPAddress Address)
                     Settle(message.Type, coherence.Pairs[0].Height);
                     break;
                 case MessageType.Ping:
-                    await Node.Send(Frames.Around(MessageType.Pong, message.Payload), over);
+                    await Node.Send(Wire.Frame(MessageType.Pong, message.Payload), over);
                     break;
                 case MessageType.GetHeaders when GetHeadersMessage.TryRead(message.Payload, out var asked, out _):
-                    var answer = Frames.Headers(asked.StartHeight, ReferenceChain.Served.Headers((int)asked.StartHeight, (int)asked.Count));
+                    var answer = Wire.Headers(asked.StartHeight, ReferenceChain.Served.Headers((int)asked.StartHeight, (int)asked.Count));
                     await Node.Send(answer, over);
                     break;
                 case MessageType.GetBlocks:
-                    await Node.Send(Frames.NotFound(message.Payload[sizeof(ushort)..]), over);
+                    await Node.Send(Wire.NotFound(message.Payload[sizeof(ushort)..]), over);
                     break;
             }
         }

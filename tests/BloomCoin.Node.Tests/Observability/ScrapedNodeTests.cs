@@ -1,4 +1,3 @@
-using BloomCoin.Node.Tests.Network;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Node.Tests.Observability;
@@ -43,7 +42,7 @@ public sealed class ScrapedNodeTests(ScrapedNode node) : IClassFixture<ScrapedNo
     [Fact]
     public async Task A_remote_peer_cannot_add_time_series()
     {
-        using var stranger = await RawPeer.Connect(node.Port);
+        using var stranger = await Stranger.Establish(node.Port);
         await node.Look();
         Every_label_has_only_known_values();
     }

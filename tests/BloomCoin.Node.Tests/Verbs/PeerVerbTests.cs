@@ -1,4 +1,3 @@
-using BloomCoin.Node.Tests.Network;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Peering.Protocol;
 
@@ -12,8 +11,8 @@ public sealed class PeerVerbTests
     {
         using var store = NodeStore.Sqlite();
         await using var node = await HostedNode.Start(new NodeSettings(store, Network: "devnet"));
-        using var peer = await RawPeer.Connect(node.Ports.Gateway);
-        await Eventually.True("the peer is listed", async () => await Agents(node) == "/raw:1/");
+        using var peer = await Stranger.Establish(node.Ports.Gateway);
+        await Eventually.True("the peer is listed", async () => await Agents(node) == "/scripted:1/");
 
         var ban = await VerbOutput.Facts(node, "ban", "127.0.0.1", "--for", "30m", "--reason", "too loud");
         Assert.Equal(("127.0.0.1", "too loud"), (ban["address"], ban["reason"]));

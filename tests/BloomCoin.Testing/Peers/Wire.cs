@@ -1,13 +1,17 @@
 using System.Net;
 using BloomCoin.Chain;
 using BloomCoin.Peering.Protocol;
+using HashList = BloomCoin.Peering.Protocol.ItemList<System.ReadOnlySpan<byte>, BloomCoin.Peering.Protocol.HashLayout>;
+using HeaderList = BloomCoin.Peering.Protocol.ItemList<System.ReadOnlySpan<byte>, BloomCoin.Peering.Protocol.HeaderLayout>;
 
-namespace BloomCoin.Gateway.Tests.Scripted;
+namespace BloomCoin.Testing.Peers;
 
 /// <summary>Builds frames, both well-formed and malformed.</summary>
-internal static class Wire
+public static class Wire
 {
     private static long _nonces = 1000;
+
+    public static ulong NewNonce() => (ulong)Interlocked.Increment(ref _nonces);
 
     public static byte[] Frame<TMessage>(scoped TMessage message)
         where TMessage : IMessage, allows ref struct
@@ -47,7 +51,7 @@ internal static class Wire
             Timestamp = (ulong)Math.Max(0, time.ToUnixTimeSeconds()),
             Receiver = default,
             Sender = default,
-            Nonce = nonce ?? (ulong)Interlocked.Increment(ref _nonces),
+            Nonce = nonce ?? NewNonce(),
             UserAgent = "/scripted:1/"u8,
             StartHeight = startHeight,
             GenesisHash = genesisHash,

@@ -1,0 +1,150 @@
+using System.Net;
+using System.Net.Sockets;
+using BloomCoin.Peering.Protocol;
+
+namespace BloomCoin.Testing.Peers;
+
+/// <summary>A TCP connection to the node from its own address. All addresses in 127.0.0.0/8 belong to this machine.</summary>
+public sealed class Stranger(Socket socket) : IDisposable
+{
+    private readonly SemaphoreSlim _sending = new(1);
+    private byte[] _received = new byte[4 * 1024];
+    private int _count;
+
+    /// <summary>What the node has said in its VERSION.</summary>
+    public (string UserAgent, NodeServices Services, uint Height) Node { get; private set; }
+
+    /// <summary>The local address.</summary>
+    public IPAddress From => ((IPEndPoint)socket.LocalEndPoint!).Address;
+
+    /// <summary>The address of the node.</summary>
+    public int Port => ((IPEndPoint)socket.RemoteEndPoint!).Port;
+
+    /// <summary>Connects. If the node rejects the connection, the first read or write fails.</summary>
+    public static async Task<Stranger> Connect(IPAddress from, int port, CancellationToken over, int? receiveBuffer = null)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            if (receiveBuffer is { } bytes) socket.ReceiveBufferSize = bytes;
+            socket.Bind(new IPEndPoint(from, 0));
+            await socket.ConnectAsync(new IPEndPoint(IPAddress.Loopback, port), over);
+            return new Stranger(socket);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Connects, by default from 127.0.0.1, and completes the handshake.</summary>
+    /// <exception cref="SocketException">The node rejects the connection.</exception>
+    public static async Task<Stranger> Establish(
+        int port, IPAddress? from = null, NodeServices services = NodeServices.None, uint claims = 0, TimeSpan? within = null)
+    {
+        using var limit = new CancellationTokenSource(within ?? Eventually.Limit, TimeProvider.System);
+        var stranger = await Connect(from ?? IPAddress.Loopback, port, limit.Token);
+        try
+        {
+            await stranger.Shake(limit.Token, services, claims);
+            return stranger;
+        }
+        catch
+        {
+            stranger.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>
+    /// Completes the handshake (spec/wire-protocol 3) and returns the nonce in the node's VERSION. Throws if the node disconnects.
+    /// </summary>
+    public async Task<ulong> Shake(CancellationToken over, NodeServices services = NodeServices.None, uint claims = 0)
+    {
+        await Send(Wire.Version(services: services, startHeight: claims), over);
+        var version = await Expect(MessageType.Version, over);
+        await Send(Wire.Verack(), over);
+        await Expect(MessageType.Verack, over);
+        if (!VersionMessage.TryRead(version, out var said, out _)) throw new InvalidDataException("the node sent an invalid VERSION");
+        Node = (said.PrintableUserAgent(), said.Services, said.StartHeight);
+        return said.Nonce;
+    }
+
+    public async Task Send(ReadOnlyMemory<byte> bytes, CancellationToken over)
+    {
+        await _sending.WaitAsync(over);
+        try
+        {
+            while (!bytes.IsEmpty) bytes = bytes[await socket.SendAsync(bytes, over)..];
+        }
+        finally
+        {
+            _sending.Release();
+        }
+    }
+
+    /// <summary>Returns the next message; null if the node closed the connection.</summary>
+    public async Task<NodeMessage?> Next(CancellationToken over)
+    {
+        while (true)
+        {
+            if (Take() is { } message) return message;
+            if (_count == _received.Length) Array.Resize(ref _received, _count * 2);
+            var count = await socket.ReceiveAsync(_received.AsMemory(_count), over);
+            if (count == 0) return null;
+            _count += count;
+        }
+    }
+
+    /// <summary>Ignores messages and answers PINGs until the node closes the connection.</summary>
+    public async Task ReadToTheEnd(CancellationToken over)
+    {
+        while (await Next(over) is { } message)
+        {
+            if (message.Type == MessageType.Ping) await Send(Wire.Frame(MessageType.Pong, message.Payload), over);
+        }
+    }
+
+    /// <summary>Ignores messages until the node closes the connection. Returns false if it is reset instead.</summary>
+    public async Task<bool> IsClosedOrderly()
+    {
+        using var limit = new CancellationTokenSource(Eventually.Limit, TimeProvider.System);
+        try
+        {
+            while (await socket.ReceiveAsync(_received, limit.Token) > 0)
+            {
+                // A PING or an announcement.
+            }
+
+            return true;
+        }
+        catch (SocketException)
+        {
+            return false;
+        }
+    }
+
+    public void Dispose()
+    {
+        socket.Dispose();
+        _sending.Dispose();
+    }
+
+    private async Task<byte[]> Expect(MessageType type, CancellationToken over) =>
+        await Next(over) is { } message && message.Type == type
+            ? message.Payload
+            : throw new SocketException((int)SocketError.ConnectionReset);
+
+    private NodeMessage? Take()
+    {
+        if (FrameReader.TryRead(_received.AsSpan(0, _count), out var frame, out _) != FrameStatus.Complete) return null;
+        var message = new NodeMessage(frame.Type, frame.Payload.ToArray());
+        _received.AsSpan(frame.Length, _count - frame.Length).CopyTo(_received);
+        _count -= frame.Length;
+        return message;
+    }
+}
+
+/// <summary>A message from the node.</summary>
+public sealed record NodeMessage(MessageType Type, byte[] Payload);
