@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using BloomCoin.Testing;
 using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Client.Tests.Packages;
@@ -51,7 +52,8 @@ public sealed class PackageTests : IDisposable
         _folder.CreateSubdirectory(name);
         foreach (var source in Directory.GetFiles(Path.Combine(Repository.Root, sources), "*.cs")) File.Copy(source, PathOf(name, Path.GetFileName(source)));
         var version = Path.GetFileNameWithoutExtension(PackageOf("Client"))["BloomCoin.Client.".Length..];
-        await File.WriteAllTextAsync(PathOf(name, $"{name}.csproj"), ProjectOf(version));
+        var project = ConsoleProject.With($"""<PackageReference Include="BloomCoin.Client" Version="{version}" />""");
+        await File.WriteAllTextAsync(PathOf(name, $"{name}.csproj"), project);
     }
 
     /// <summary>Returns the program in the README, which a reader pastes into an empty project.</summary>
@@ -71,22 +73,6 @@ public sealed class PackageTests : IDisposable
         Assert.DoesNotContain("Package Description", specification.ReadToEnd(), StringComparison.Ordinal);   // the default when the project has no description
         Assert.Single(Directory.GetFiles(Packages, $"BloomCoin.{library}.*.snupkg"));
     }
-
-    private static string ProjectOf(string version) => $"""
-        <Project Sdk="Microsoft.NET.Sdk">
-          <PropertyGroup>
-            <OutputType>Exe</OutputType>
-            <TargetFramework>net10.0</TargetFramework>
-            <Nullable>enable</Nullable>
-            <ImplicitUsings>enable</ImplicitUsings>
-            <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
-            <NuGetAudit>false</NuGetAudit>
-          </PropertyGroup>
-          <ItemGroup>
-            <PackageReference Include="BloomCoin.Client" Version="{version}" />
-          </ItemGroup>
-        </Project>
-        """;
 
     /// <summary>Uses the package cache of this repository's restore as the only source, so that nothing is downloaded.</summary>
     private async Task<string> SourcesAndWhatIsHere()

@@ -39,32 +39,19 @@ public sealed class ClientPageTests : IDisposable
     private async Task Build(string[] samples)
     {
         var libraries = Path.Combine(AppContext.BaseDirectory, "sample");
+        var project = ConsoleProject.With(
+            $"""<Reference Include="{libraries}/*.dll" Exclude="{libraries}/BloomCoin.Client.Sample.dll" />""");
         foreach (var (number, sample) in samples.Index())
         {
             var folder = _folder.CreateSubdirectory($"{number}");
             await File.WriteAllTextAsync($"{folder}/Program.cs", sample);
-            await File.WriteAllTextAsync($"{folder}/sample{number}.csproj", $"""
-                <Project Sdk="Microsoft.NET.Sdk">
-                  <PropertyGroup>
-                    <OutputType>Exe</OutputType>
-                    <TargetFramework>net10.0</TargetFramework>
-                    <Nullable>enable</Nullable>
-                    <ImplicitUsings>enable</ImplicitUsings>
-                    <TreatWarningsAsErrors>true</TreatWarningsAsErrors>
-                    <UseAppHost>false</UseAppHost>
-                    <NuGetAudit>false</NuGetAudit>
-                  </PropertyGroup>
-                  <ItemGroup>
-                    <Reference Include="{libraries}/*.dll" Exclude="{libraries}/BloomCoin.Client.Sample.dll" />
-                  </ItemGroup>
-                </Project>
-                """);
+            await File.WriteAllTextAsync($"{folder}/sample{number}.csproj", project);
         }
 
         var projects = samples.Select((_, number) => $"<Project Path=\"{number}/sample{number}.csproj\" />");
         await File.WriteAllTextAsync($"{_folder}/samples.slnx", $"<Solution>{string.Concat(projects)}</Solution>");
         await using var build = ChildProcess.StartCommand(
-            "build", ["dotnet", "build", "-v", "quiet", "-m:1", "--disable-build-servers"], _folder.FullName);
+            "build", ["dotnet", "build", "-v", "quiet", "-m:1", "-p:UseAppHost=false", "--disable-build-servers"], _folder.FullName);
         var (code, lines) = await build.ExitAndLines();
         Assert.True(code == 0, lines);
     }
