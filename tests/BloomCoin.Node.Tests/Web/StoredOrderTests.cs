@@ -81,9 +81,10 @@ public sealed class StoredOrderTests(ShopNode shop) : IDisposable
         await phone.Confirm("No answer yet");
         await shop.Pay(new Payee(_guest.Address, 100 * Coin));
         await phone.Page.RouteAsync("**/available", route => Change(route, funds => funds["fee_rate"] = 2));
-        await phone.Page.GotoAsync(Browser.At(shop.Node, "/icon.svg").AbsoluteUri);
+        await phone.Leave();   // the page has just heard of the coins, and submits again
         isRaised = true;
         await phone.Page.GotoAsync(Browser.At(shop.Node, Request).AbsoluteUri);
+        await phone.Says("Not decided yet");
         await phone.Page.Locator("#raise").ClickAsync();
         await phone.Confirm("No answer yet");
 
@@ -99,14 +100,14 @@ public sealed class StoredOrderTests(ShopNode shop) : IDisposable
     public async Task Without_a_block_that_frees_the_coins_the_page_says_after_a_minute_that_nothing_was_sent()
     {
         await using var phone = await shop.OpenPhone(_guest, "/wallet");
-        await phone.Page.Clock.InstallAsync();
         await phone.Page.RouteAsync("**/available", route => Change(route, funds => funds["waiting"] = Coin));
         await phone.Order(_owner.Address, "all");
         await phone.Shows("#confirm", "Pay 1 SHOP");
-        await phone.Page.RunAndWaitForRequestFinishedAsync(
-            () => phone.Confirm("Paying…"),
-            new() { Predicate = request => request.Url.EndsWith("/available", StringComparison.Ordinal) });
-        await phone.Page.Clock.FastForwardAsync(61_000);
+        await phone.Confirm("Paying…");
+        await phone.Page.WaitForRequestAsync("**/available");   // so the minute has begun
+
+        // Only the date moves. Timers that move too would end a request in flight.
+        await phone.Page.EvaluateAsync("() => { const { now } = Date; Date.now = () => now() + 61_000; }");
         await phone.Shows(".verdict", "Nothing was sent");
     }
 

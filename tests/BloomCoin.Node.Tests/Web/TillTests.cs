@@ -98,11 +98,14 @@ public sealed class TillTests(ShopNode shop) : IDisposable
         await wallet.SaveBothSchemes("wallet-390");
         using var stranger = PrivateKey.Generate();
         foreach (var browser in (Browser[])[wallet, till]) await Assertions.Expect(browser.Page.Locator("#status")).ToHaveTextAsync("live");
-        await shop.Pay(new Payee(stranger.Address, Coin, null));   // meanwhile, the pages finish their first requests
-
-        var before = (wallet.Requests.Count, till.Requests.Count);
-        for (var block = 0; block < 3; block++) await shop.Pay(new Payee(stranger.Address, Coin, null));
-        Assert.Equal(before, (wallet.Requests.Count, till.Requests.Count));
+        var (quiet, before) = (0, 0);
+        await Eventually.True("after their first requests, the pages make none for three blocks", async () =>
+        {
+            await shop.Pay(new Payee(stranger.Address, Coin, null));
+            var requests = wallet.Requests.Count + till.Requests.Count;
+            (quiet, before) = (requests == before ? quiet + 1 : 0, requests);
+            return quiet == 3;
+        });
         await shop.Pay(new Payee(_owner.Address, Coin, null));
         await wallet.Shows(".balance .figure", "2 SHOP");
 

@@ -43,6 +43,15 @@ internal static class WalletSteps
         await page.Keyboard.PressAsync("Enter");
     }
 
+    /// <summary>
+    /// Leaves a page whose requests must not reach the node. Chromium can let one pass all routes if it starts as its page ends.
+    /// </summary>
+    public static async Task Leave(this Browser browser)
+    {
+        await browser.Page.EvaluateAsync("() => { window.fetch = () => new Promise(() => {}); }");
+        await browser.Page.GotoAsync(new Uri(new Uri(browser.Page.Url), "/icon.svg").AbsoluteUri);
+    }
+
     /// <summary>Opens the same URL in another tab.</summary>
     public static Task<IPage> OpenTab(this Browser browser) =>
         browser.Page.RunAndWaitForPopupAsync(() => browser.Page.EvaluateAsync("void window.open(location.href)"));
