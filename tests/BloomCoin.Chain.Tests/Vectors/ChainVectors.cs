@@ -13,6 +13,9 @@ internal static class ChainVectors
     /// <summary>tests/vectors/finality-vectors.json: a list, votes, their messages, and receipts.</summary>
     public static readonly JsonElement Finality = JsonDocument.Parse(File.ReadAllBytes(PathOf("finality-vectors.json"))).RootElement;
 
+    /// <summary>tests/vectors/amendment-vectors.json: an amendment, its approvals, and its proof.</summary>
+    public static readonly JsonElement Amendments = JsonDocument.Parse(File.ReadAllBytes(PathOf("amendment-vectors.json"))).RootElement;
+
     /// <summary>tests/vectors/money-vectors.json: addresses with letters that carry a check, and references.</summary>
     public static readonly JsonElement Money = JsonDocument.Parse(File.ReadAllBytes(PathOf("money-vectors.json"))).RootElement;
 
