@@ -36,9 +36,10 @@ internal static class BlockDemand
             ? (long)Math.Min(idle, Math.ScaleB(network.BlockTime, open))
             : end.IsBlockRequested ? Math.Min(idle, DueBlocks.RequestedIdleTime) : idle;
 
-    /// <summary>Returns whether the last block with a payment is final.</summary>
+    /// <summary>Returns whether the last block with a payment is final, and the sealers of an amendment have shown that they work.</summary>
     private static bool IsFinal(NetworkDefinition network, ChainEnd end)
     {
+        if (network.Amendments is [.., var last] && last.Height == end.Tip.Height) return false;
         if (end.BlocksSincePayment is not { } since) return true;
         var height = end.Tip.Height - since;
         return since < end.Sealers.Length

@@ -47,8 +47,8 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// </summary>
     public TimeSpan? WaitFor(int bytes) => Wait * Math.Min(1 + (bytes / BytesPerWait), MaxWaits);
 
-    /// <summary>Whether it is the first block of the sealers that an amendment has put in charge.</summary>
-    public bool FollowsAmendment => _network.Amendments is [.., var last] && Parent.Tip.Height <= last.Commits.Ballot.Height;
+    /// <summary>Whether it is one of the first two blocks of the sealers that an amendment has put in charge.</summary>
+    public bool FollowsAmendment => _network.Amendments is [.., var last] && Parent.Tip.Height <= last.Commits.Ballot.Height + 1;
 
     /// <summary>Whether this is still the next block: the chain has the same tip, and the same keys may seal.</summary>
     public bool IsNext(ChainTip tip) => tip.Hash == Parent.Tip.Hash && ReferenceEquals(Rules.Network, _network);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
@@ -9,6 +10,8 @@ namespace BloomCoin.Ledger.Votes;
 /// <summary>Answers what operators and gateways ask of amendments. Takes the writer's lock only where a step must follow. Thread-safe.</summary>
 internal sealed class Amending(Voting voting, IVoteStore store, ChainParameters parameters, PrivateKey? key, TimeProvider time)
 {
+    private static readonly ConditionalWeakTable<NetworkDefinition, string> Files = [];
+
     private ProposalPool Pool => voting.Votes.Amendments.Pool;
 
     private NetworkDefinition Network => parameters.Definition!;
@@ -17,8 +20,9 @@ internal sealed class Amending(Voting voting, IVoteStore store, ChainParameters 
     public AmendmentView GetView()
     {
         var network = Network;
+        var file = Files.GetValue(network, static one => one.ToJson());
         Pool.Sweep(AmendmentRules.FindList(network), time.GetUtcNow());
-        return new AmendmentView(network.ToJson(), [.. Pool.Open], [.. network.Amendments], key?.Address, FindObstacle(network));
+        return new AmendmentView(file, [.. Pool.Open], [.. network.Amendments], key?.Address, FindObstacle(network));
     }
 
     /// <inheritdoc cref="IAmendmentGrain.Approve"/>

@@ -1,6 +1,7 @@
 using System.Reflection;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Grains.Health;
 using BloomCoin.Grains.Tests.Health;
@@ -47,12 +48,14 @@ internal sealed class VotingScene : IStorage<ChainIncidents>, IAsyncDisposable
 
     public JumpingTime Time { get; } = new(new DateTimeOffset(2026, 1, 1, 0, 0, 0, TimeSpan.Zero));
 
-    public ChainParameters Network { get; }
+    public ChainParameters Network { get; private set; }
 
     public Block Genesis => Network.Genesis;
 
     /// <summary>That of the newest activation.</summary>
     public Voting Voting { get; private set; } = null!;
+
+    public Amending Amending { get; private set; } = null!;
 
     public ChainWriter Writer => Voting.Writer;
 
@@ -112,6 +115,30 @@ internal sealed class VotingScene : IStorage<ChainIncidents>, IAsyncDisposable
         return blocks;
     }
 
+    /// <summary>Seals a block that claims nothing, without giving it to the node.</summary>
+    public Block MakeBare(Block parent, char sealer, Proposal? carried = null)
+    {
+        Time.Advance(TimeSpan.FromSeconds(1));
+        var block = SealedBlocks.Bare(Network, _ends[parent.Hash], _keys[sealer - 'a'], Time.GetUtcNow().ToUnixTimeSeconds(), carried);
+        _ends[block.Hash] = _ends[parent.Hash].After(block);
+        return block;
+    }
+
+    /// <summary>Returns an amendment that ends in an hour, with approvals.</summary>
+    public Proposal Propose(NetworkChange change, string keys)
+    {
+        var end = (uint)Time.GetUtcNow().AddHours(1).ToUnixTimeSeconds();
+        var amendment = new Amendment(Network.GenesisHash, AmendmentRules.FindList(Network.Definition)!.Hash, end, change);
+        return new Proposal(amendment, keys.Select(key => _keys[key - 'a'].Approve(amendment)));
+    }
+
+    /// <summary>Starts another process on the same database, which knows only the file.</summary>
+    public Task Reboot()
+    {
+        Network = ChainParameters.Sealed(Network.FileDefinition!);
+        return Restart();
+    }
+
     public Task<AppendReport> Append(params Block[] blocks) => Writer.Append(TestBranch.BatchOf(blocks));
 
     /// <summary>Stores a block of the node's own miner.</summary>
@@ -154,6 +181,7 @@ internal sealed class VotingScene : IStorage<ChainIncidents>, IAsyncDisposable
             PublishFinality = Publish,
         };
         Voting = new Voting(writer, votes, _chain, _votes, Network, Time);
+        Amending = new Amending(Voting, _votes, Network, own, Time);
         await Writer.Load();
         await Writer.Settle();
         return before;

@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Keys;
 
@@ -17,9 +18,23 @@ public static class SealedBlocks
     {
         var (rules, height) = ((SealedRules)network.Rules, parent.Height + 1);
         var coinbase = Transaction.CreateCoinbase(height, Rewards.At(height), key.Address, version: rules.CoinbaseVersion);
-        List<Transaction> all = [coinbase, .. payments];
+        return Seal(network, parent, key, timestamp, nonce: 7, [coinbase, .. payments]);
+    }
+
+    /// <summary>Returns a block that claims nothing: an attempt, or one that carries a proposal.</summary>
+    public static Block Bare(ChainParameters network, ChainEnd parent, PrivateKey key, long timestamp, Proposal? carried)
+    {
+        var plain = Transaction.CreateCoinbase(parent.Height + 1, 0, key.Address, version: ((SealedRules)network.Rules).CoinbaseVersion);
+        var coinbase = Transaction.Create(plain.Inputs, [.. plain.Outputs, .. carried?.ToOutputs() ?? []], version: plain.Version);
+        return Seal(network, parent, key, timestamp, carried is null ? 7 : Proposal.CarrierNonce, [coinbase]);
+    }
+
+    private static Block Seal(ChainParameters network, ChainEnd parent, PrivateKey key, long timestamp, uint nonce, List<Transaction> all)
+    {
+        var difficulty = ((SealedRules)network.Rules).NextDifficulty(parent.Difficulty, timestamp - parent.Timestamp);
         var header = new BlockHeader(
-            1, parent.Hash, MerkleRoot.Compute([.. all.Select(one => one.Id)], out _), (uint)timestamp, rules.NextDifficulty(parent.Difficulty, timestamp - parent.Timestamp), 7, 1, 0, Constants.Oscillators);
+            1, parent.Hash, MerkleRoot.Compute([.. all.Select(one => one.Id)], out _), (uint)timestamp, difficulty, nonce, 1, 0,
+            Constants.Oscillators);
         var certificate = Certificate.Create(0, [1, 1, 1, 1, 1, 1, 1], new float[7], new float[Constants.Oscillators]);
         return key.Seal(Block.Create(header, certificate, all), network.GenesisHash);
     }
