@@ -4,6 +4,7 @@ using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Votes;
+using BloomCoin.Peering;
 using static BloomCoin.Chain.Finality.VoteKind;
 
 namespace BloomCoin.Grains.Tests.Finality;

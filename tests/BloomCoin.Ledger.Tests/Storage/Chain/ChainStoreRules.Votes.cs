@@ -1,5 +1,8 @@
+using System.Text.Json.Nodes;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Ledger.Tests.Storage.Chain;
 
@@ -86,6 +89,38 @@ public abstract partial class ChainStoreRules
 
         Assert.Equal([first with { Seen = later.Seen }], await Votes.ReadEvidence());
     }
+
+    [Fact]
+    public async Task A_proof_is_kept_once_and_only_with_its_step()
+    {
+        var chain = TestChain.New(1);
+        await Fill(chain);
+        var (proof, fence) = (ReadVectorProof(), await Votes.TakeOver());
+        var write = new FinalityWrite("{}", 0, chain[0].Hash, []) { Amendments = [proof] };
+        Assert.Null(await Votes.Save(fence with { Epoch = fence.Epoch - 1 }, write));
+        Assert.Empty(await Votes.ReadAmendments());
+
+        await Votes.Save(fence, write);
+        await Votes.Save(await Votes.ReadFence(), write);
+        Assert.Equal(proof.Bytes.ToArray(), Assert.Single(await Votes.ReadAmendments()).Bytes.ToArray());
+    }
+
+    [Fact]
+    public async Task A_proposal_is_replaced_by_its_newest_approvals_and_deleted_after_its_end()
+    {
+        var both = ReadVectorProof().Proposal;
+        var (amendment, end) = (both.Amendment, DateTimeOffset.FromUnixTimeSeconds(both.Amendment.End));
+        await Votes.AddProposal(new Proposal(amendment, both.Approvals[0]), end);
+        await Votes.AddProposal(both, end);
+        Assert.Equal(both.ToArray(), Assert.Single(await Votes.ReadProposals()).ToArray());
+
+        var later = new Proposal(new Amendment(amendment.Genesis, amendment.Replaces, uint.MaxValue, amendment.Change), both.Approvals);
+        await Votes.AddProposal(later, end.AddSeconds(1));
+        Assert.Equal(later.Amendment.Id, Assert.Single(await Votes.ReadProposals()).Amendment.Id);
+    }
+
+    private static AmendmentProof ReadVectorProof() => AmendmentProof.Read(Convert.FromHexString(
+        (string)JsonNode.Parse(File.ReadAllBytes(RepositoryFile.Path("tests", "vectors", "amendment-vectors.json")))!["proof"]!["bytes"]!));
 
     private static VoteSet CommitsOf(StoredBlock block) =>
         new(new Ballot(VoteKind.Commit, block.Height, block.Hash, default), new Vote(block.Hash, new byte[Vote.SignatureLength]));
