@@ -38,6 +38,9 @@ public sealed record NetworkDefinition(
     /// <summary>The longest idle time, in seconds.</summary>
     public const uint MaxIdleTime = 600;
 
+    /// <summary>The seconds before an entry of <see cref="Changes"/> during which blocks do not pause: seven days.</summary>
+    public const uint MaxNotice = 7 * 24 * 3600;
+
     /// <summary>The highest fee rate that a definition can set, in units a byte: a usual payment then costs about two coins.</summary>
     public const ulong MaxFeeRate = 1_000_000;
 

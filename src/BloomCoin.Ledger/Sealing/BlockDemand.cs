@@ -23,6 +23,21 @@ internal static class BlockDemand
         return left > TimeSpan.Zero ? left : TimeSpan.Zero;
     }
 
+    /// <summary>
+    /// Returns the time until a sealer makes the next block. Before a change of the definition it does not pause, or the change would come
+    /// many times later than planned. These blocks are not due: the other sealers may not have the file yet, which is no stall.
+    /// </summary>
+    /// <inheritdoc cref="UntilDue"/>
+    public static TimeSpan UntilNext(NetworkDefinition network, ChainEnd end, bool hasPayments, DateTimeOffset now)
+    {
+        var due = UntilDue(network, end, hasPayments, now);
+        var blocks = network.Changes.FirstOrDefault(change => change.Height > end.Tip.Height)?.Height - end.Tip.Height;
+        if (blocks is not { } left || (left - 1L) * network.BlockTime > NetworkDefinition.MaxNotice) return due;
+        if (GetPause(network, end) > TimeSpan.Zero) return due;   // without a quorum, blocks must still slow down
+        var planned = DateTimeOffset.FromUnixTimeSeconds((long)end.Timestamp + network.BlockTime) - now;
+        return planned < TimeSpan.Zero ? TimeSpan.Zero : planned < due ? planned : due;
+    }
+
     /// <summary>Returns how long the tip must have been the tip before a sealer seals on it, whatever makes a block due.</summary>
     public static TimeSpan GetPause(NetworkDefinition network, ChainEnd end) =>
         DueBlocks.GetPause(network, end.FinalHeight ?? 0, end.Tip.Height);

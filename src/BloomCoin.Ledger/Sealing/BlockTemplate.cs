@@ -62,7 +62,7 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// <param name="end">The newest state of <see cref="Parent"/>.</param>
     /// <param name="hasPayments">Whether a payment waits that it could take.</param>
     /// <param name="now">The current time.</param>
-    public TimeSpan UntilDue(ChainEnd end, bool hasPayments, DateTimeOffset now) => BlockDemand.UntilDue(_network, end, hasPayments, now);
+    public TimeSpan UntilDue(ChainEnd end, bool hasPayments, DateTimeOffset now) => BlockDemand.UntilNext(_network, end, hasPayments, now);
 
     /// <inheritdoc cref="BlockDemand.GetPause"/>
     public TimeSpan GetPause(ChainEnd end) => BlockDemand.GetPause(_network, end);

@@ -45,6 +45,19 @@ public sealed class BlockDemandTests
             TimeSpan.FromSeconds(seconds), BlockDemand.UntilDue(network, end, hasPayments: false, DateTimeOffset.FromUnixTimeSeconds(100)));
     }
 
+    [Theory]
+    [InlineData(10, 0, 2), InlineData(10 + 302_400, 0, 2)]
+    [InlineData(9, 0, 60), InlineData(11 + 302_400, 0, 60)]   // it has come, or is more than seven days ahead
+    [InlineData(10, 2, 8)]                                    // blocks wait for votes
+    public void Sealers_do_not_pause_before_a_change_although_no_block_is_due(int height, int open, int seconds)
+    {
+        var end = new ChainEnd(new ChainTip(default, 9, default), 100, 0, []) { FinalHeight = 9 - open };
+        var now = DateTimeOffset.FromUnixTimeSeconds(100);
+        var network = Network with { BlockTime = 2, IdleTime = IdleTime, Quorum = 2, Changes = [new(height, Network.Sealers)] };
+        Assert.Equal(seconds, BlockDemand.UntilNext(network, end, hasPayments: false, now).TotalSeconds);
+        Assert.Equal(open > 0 ? seconds : 60, BlockDemand.UntilDue(network, end, hasPayments: false, now).TotalSeconds);
+    }
+
     [Fact]
     public async Task A_chain_whose_tip_is_not_final_is_not_idle()
     {
