@@ -106,12 +106,17 @@ public static class Receipts
         Require(
             signers.Count >= list.Quorum,
             $"block {receipt.Height} has valid commits of {signers.Count} sealers, and needs {list.Quorum}: "
-                + "it is forged, or the definition is outdated");
+                + (list.Parent is null ? "it is forged, or the definition is outdated"
+                    : "it is forged, its block was undone by an entry with parent, or the definition is outdated"));
+        Require(
+            schedule!.Restarts.All(term => term.From != receipt.Height + 1 || term.List.Parent == ballot.Block),
+            $"its block {receipt.Height} was undone: the definition names another one as parent");
 
         var (height, time) = (receipt.Height - headers.Count + 1, DateTimeOffset.FromUnixTimeSeconds(header.Timestamp));
         return new ReceiptProof(transaction, height, time, signers)
         {
-            ReplacedAt = schedule!.Terms.FirstOrDefault(term => term.From > receipt.Height)?.From,
+            ReplacedAt = schedule.Terms.FirstOrDefault(term => term.From > receipt.Height)?.From,
+            RestartedAt = schedule.Restarts.FirstOrDefault(term => term.From - 1 > receipt.Height)?.From,
         };
     }
 
@@ -175,4 +180,10 @@ public sealed record ReceiptProof(Transaction Transaction, int Height, DateTimeO
     /// stolen, and the receipt is only as good as the keys that have signed it.
     /// </summary>
     public int? ReplacedAt { get; init; }
+
+    /// <summary>
+    /// The height of an entry whose <c>parent</c> is above the receipt's last header; null if the definition has none. If the operators
+    /// have repaired broken finality with it, the receipt may be from the branch that lost. Only a node can tell.
+    /// </summary>
+    public int? RestartedAt { get; init; }
 }

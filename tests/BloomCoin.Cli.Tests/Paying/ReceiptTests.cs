@@ -91,6 +91,24 @@ public sealed class ReceiptTests : IDisposable
     }
 
     [Fact]
+    public async Task A_receipt_that_parent_may_have_undone_is_not_plainly_final()
+    {
+        var own = BlockHeader.HashOf(Convert.FromHexString(Valid.Headers[^1]));
+        Assert.True(Valid.TryVerify(ChainParameters.Sealed(Restarted(Valid.Height, own)), out var proof, out _));
+        Assert.Null(proof.RestartedAt);
+
+        Assert.Equal(1, await Verify(Vectors["receipt"]!.ToJsonString(), Restarted(Valid.Height, TestBlocks.Alice)));
+        Assert.Contains($"its block {Valid.Height} was undone", _app.Error, StringComparison.Ordinal);
+
+        Assert.Equal(0, await Verify(Vectors["receipt"]!.ToJsonString(), Restarted(Valid.Height + 1, TestBlocks.Alice)));
+        Assert.EndsWith("unless it was undone later: see the warning", _app.Fact("state"), StringComparison.Ordinal);
+        Assert.Contains("may be on the branch that lost", _app.Fact("warning"), StringComparison.Ordinal);
+
+        static NetworkDefinition Restarted(int height, Hash256 parent) =>
+            Definition with { Changes = [new SealerChange(height + 1, Definition.Sealers) { Parent = parent }] };
+    }
+
+    [Fact]
     public void A_receipt_proves_nothing_on_another_network_or_under_another_list()
     {
         NetworkDefinition[] others =

@@ -78,13 +78,14 @@ public static class VerifyCommand
         var facts = new VerifiedFacts(
             network.Name, proof.Transaction.Id.ToString(), proof.Height, UtcTime.Format(proof.Time),
             [.. proof.Payees.Select(payee => new VerifiedPayeeFacts(payee.Address.ToString(), payee.Amount, payee.Reference))],
-            [.. proof.Sealers.Select(key => key.ToString())], proof.ReplacedAt);
+            [.. proof.Sealers.Select(key => key.ToString())], proof.ReplacedAt, proof.RestartedAt);
         return context.Show(facts, PayingJson.Default.VerifiedFacts, asJson, Write);
     }
 
     private static void Write(VerifiedFacts facts, FactSheet sheet)
     {
-        sheet.Add("state", $"final, by the votes of {facts.Sealers.Count} sealers");
+        var doubt = facts.RestartedAt is null ? "" : ", unless it was undone later: see the warning";
+        sheet.Add("state", $"final, by the votes of {facts.Sealers.Count} sealers{doubt}");
         sheet.Add("network", facts.Network);
         sheet.Add("txid", facts.Txid);
         sheet.Add("block", $"{facts.Height}");
@@ -93,6 +94,12 @@ public static class VerifyCommand
         {
             sheet.Add("payee", $"{sheet.Address(payee.Address)} {sheet.Coins(payee.Amount)}");
             if (payee.Reference is not null) sheet.Add("  reference", payee.Reference);
+        }
+
+        if (facts.RestartedAt is { } restart)
+        {
+            sheet.Add("warning", FormattableString.Invariant($"the definition restarts the votes at height {restart}. ")
+                + "If that was a repair, this block may be on the branch that lost: ask a node with bloom tx");
         }
 
         if (facts.ReplacedAt is { } height)
