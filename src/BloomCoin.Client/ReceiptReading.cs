@@ -19,7 +19,11 @@ public static class ReceiptReading
         if (block.Height == 0) return (null, "the coins that exist from the start need no receipt: the definition has them");
         if (block.Confirmations is { IsFinal: false }) return (null, Invariant($"block {block.Height} is not final yet"));
         if (await chain.FindCommits(block.Height, cancellation) is not { } commits)
-            return (null, Invariant($"block {block.Height} is final without votes, and only votes make a receipt"));
+        {
+            return (null, block.Confirmations?.Quorum is null
+                ? Invariant($"block {block.Height} is final without votes, and only votes make a receipt")
+                : Invariant($"block {block.Height} has no votes under the node's present definition: ask again after the next block"));
+        }
 
         var count = commits.Ballot.Height - block.Height + 1;
         if (count > Receipts.MaxHeaders)

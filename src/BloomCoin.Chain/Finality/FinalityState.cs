@@ -35,8 +35,8 @@ internal sealed record FinalityState(BlockId Final, BlockId Anchor)
     public IReadOnlyList<TermId> Restarts { get; init; } = [];
 
     /// <summary>
-    /// What was voted for a block of the best chain at a height that a late definition has changed; null if there is none. Nodes that get
-    /// the block only now may refuse it, so the definition needs <c>parent</c>.
+    /// What was voted for a block of the best chain at a height that a late definition has changed; null if there is none. If no later
+    /// block becomes final, the definition needs <c>parent</c>.
     /// </summary>
     public Ballot? Misfit { get; init; }
 

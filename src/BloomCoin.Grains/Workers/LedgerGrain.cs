@@ -91,7 +91,21 @@ internal sealed class LedgerGrain(IChainStore chain, ICoinStore coins, IVoteStor
         })];
     }
 
-    public Task<VoteSet?> FindCommits(int height) => votes.FindCommits(height);
+    /// <remarks>
+    /// A definition that came late has another list at some heights than the stored commits. These prove nothing under it, so the search
+    /// goes on behind them, in steps that double.
+    /// </remarks>
+    public async Task<VoteSet?> FindCommits(int height)
+    {
+        for (var step = 1L; await votes.FindCommits(height) is { Ballot: var ballot } commits; step *= 2)
+        {
+            if (parameters.Definition is { } network && SealerList.At(network, ballot.Height)?.Hash == ballot.List) return commits;
+            height = (int)Math.Min(ballot.Height + step, await votes.ReadFinalHeight());
+            if (height <= ballot.Height) break;
+        }
+
+        return null;
+    }
 
     /// <remarks>Every transaction has an output 0, and the store keeps outputs after they are spent, each with the height of its block.</remarks>
     public async Task<FoundBlock?> FindBlockOf(Hash256 txid)

@@ -14,8 +14,8 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
 {
     private const int MostNamed = 5;
 
-    private const string WriteParent = "Agree with the other operators on the last block that counts, add an entry with its hash as parent "
-        + "(bloom network change --parent), and give the file to all nodes";
+    private const string WriteParent = "Compare the final blocks of all nodes (bloom tip), name the highest that counts with bloom network "
+        + "change --parent, and give the file to all nodes. It undoes payments that are final in other or later blocks";
 
     /// <inheritdoc cref="ChainVotes.Stop"/>
     public BlockId? Stop { get; init; }
@@ -99,9 +99,16 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
 
         if (state.FindFault(network) is { } fault)
             return $"The node neither seals nor votes under its definition, because {fault}. Put the earlier file back. Or: {WriteParent}";
-        if (state.Misfit is { } misfit)
-            return $"The definition came too late: a quorum had voted for block {misfit.Height} under the earlier one. {WriteParent}";
-        if (!isStalled || InCharge(tip.Height) is not { Count: > 1 } lists) return null;
+        if (!isStalled) return null;
+
+        // Once a later block is final, the new sealers have taken over, and a stall has another cause.
+        if (state.Misfit is { } misfit && misfit.Height >= state.Final.Height)
+        {
+            return $"The definition came too late: a quorum had voted for block {misfit.Height} under the earlier one. Start all sealers "
+                + $"with this definition. If no block becomes final then: {WriteParent}";
+        }
+
+        if (InCharge(tip.Height) is not { Count: > 1 } lists) return null;
 
         var lacking = lists.SkipLast(1).FirstOrDefault(list => FindAbsent(turnout, list).Count > list.MayFail);
         return lacking is null ? null
@@ -120,7 +127,8 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         var start = $"A quorum has committed block {seen.Theirs.Ballot.Height}, {seen.Theirs.Ballot.Block}, which contradicts this node's "
             + $"final block. {keys}. ";
         return start + (seen.IsInCharge
-            ? $"Finality is broken, and this node calls nothing new final. Stop delivering, and replace these keys: {WriteParent}"
+            ? "Finality is broken, and this node calls nothing new final. Stop delivering. Not each of these keys is at fault: look for a "
+                + $"sealer that was restored or ran twice, and replace only a key that may be stolen. {WriteParent}"
             : "These keys are retired, so this node goes on. They can deceive nodes that join, and forge old receipts: destroy all copies "
                 + "of them");
     }

@@ -117,8 +117,9 @@ internal sealed class DefinitionWatch(
         if (refused is null) _fitting = definition;
         conditions.Report(ConditionKind.DefinitionTooLate, refused is not var (height, sealer) ? null
             : $"The definition came too late for block {height}, whose sealer {sealer} it does not allow there. Nodes that had it in time refuse this chain. "
-                + "Move the change to a height above the tips of all nodes (bloom tip)"
-                + (definition.QuorumAt(height) is null ? "" : ", with the hash of the block before it as parent")
+                + (definition.QuorumAt(height) is null ? "Move the change to a height above the tips of all nodes (bloom tip)"
+                    : "Stop the payments, because the repair undoes those that become final during it. Then name the highest final block "
+                        + "of all nodes (bloom tip) with bloom network change --parent, which moves the change")
                 + ", and give that file to all of them");
     }
 

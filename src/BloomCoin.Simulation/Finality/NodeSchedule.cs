@@ -146,7 +146,8 @@ internal sealed class NodeSchedule : IDisposable
     {
         Await(() => "they watch", TimeSpan.FromSeconds(30));
         var asks = Left.Exists(node =>
-            node.HasRefused || node.Running?.Silo.Complaints.Any(one => one.Kind == ConditionKind.ParentNeeded) == true);
+            node.HasRefused || node.Running?.Silo.Votes.State.Misfit is not null   // a real node may report DefinitionTooLate
+            || node.Running?.Silo.Complaints.Any(one => one.Kind == ConditionKind.ParentNeeded) == true);
         if (!asks && !_setting.Has(Faults.LostSealers)) return false;
         var parent = Left.Select(node => node.Database.State).Select(state => state.Best[state.FinalHeight]).MaxBy(final => final.Height)!;
         var restart = new SealerChange(parent.Height + 1, [.. Left.Select(node => node.Key.Address)])

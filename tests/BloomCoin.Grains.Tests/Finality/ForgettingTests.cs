@@ -269,6 +269,7 @@ public sealed class ForgettingTests
         Assert.Equal(ours[0].Hash, node.State.Final.Hash);
         Assert.Contains(
             $"Both sides were signed by {node.Name('b')}. Finality is broken", await node.Read(ConditionKind.FinalityContradicted));
+        Assert.Contains("replace only a key that may be stolen", await node.Read(ConditionKind.FinalityContradicted));
     }
 
     [Fact]

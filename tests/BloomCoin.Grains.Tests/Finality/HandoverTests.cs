@@ -33,10 +33,7 @@ public sealed class HandoverTests
         await node.Prepare(blocks[1], "efb");
         Assert.Equal([(Prepare, blocks[1].Hash)], node.OwnVotes);
 
-        await node.Read(ConditionKind.ParentNeeded);
-        node.Time.Advance(TimeSpan.FromMinutes(1));
-        await node.Read(ConditionKind.ParentNeeded);
-        Assert.StartsWith("The handover to the new sealers cannot succeed", await node.Read(ConditionKind.ParentNeeded));
+        Assert.StartsWith("The handover to the new sealers cannot succeed", await ReadAfterStall(node));
 
         await node.Prepare(blocks[1], "c");
         await node.Commit(blocks[1], "e");
@@ -58,7 +55,25 @@ public sealed class HandoverTests
 
         Assert.Equal(blocks[1].Hash, node.State.Anchor.Hash);
         Assert.Equal([(Prepare, blocks[1].Hash)], node.OwnVotes);
-        Assert.StartsWith("The definition came too late", await node.Read(ConditionKind.ParentNeeded));
+        Assert.StartsWith("The definition came too late", await ReadAfterStall(node));
+    }
+
+    [Fact]
+    public async Task A_late_file_under_which_finality_goes_on_needs_no_parent_and_receipts_use_the_new_votes()
+    {
+        await using var node = await VotingScene.Start();
+        var blocks = await node.Add(node.Genesis, "bcbcb");
+        foreach (var block in blocks) await node.Commit(block, "bc");
+        await node.Redefine(new SealerChange(2, node.Keys("abc")) { Quorum = 3 });
+        Assert.Null(await node.Read(ConditionKind.ParentNeeded));
+        Assert.Equal(1, (await node.Ledger.FindCommits(1))!.Ballot.Height);
+        Assert.Null(await node.Ledger.FindCommits(2));
+
+        var next = await node.Add(blocks[^1], "cb");
+        await node.Commit(next[0], "abc");
+        Assert.Equal(6, (await node.Ledger.FindCommits(2))!.Ballot.Height);
+        Assert.Null(await ReadAfterStall(node));
+        Assert.NotNull(await node.Read(ConditionKind.FinalityStalled));
     }
 
     [Fact]
@@ -116,5 +131,13 @@ public sealed class HandoverTests
         Assert.Null(await node.Ledger.FindCommits(1));
         Assert.StartsWith("Blocks 2 to 3 were final, and undone", await node.Read(ConditionKind.ConfirmedBlockUndone));
         Assert.Null(await node.Read(ConditionKind.ParentNeeded));
+    }
+
+    private static async Task<string?> ReadAfterStall(VotingScene node)
+    {
+        await node.Read(ConditionKind.ParentNeeded);
+        node.Time.Advance(TimeSpan.FromMinutes(1));
+        await node.Read(ConditionKind.ParentNeeded);
+        return await node.Read(ConditionKind.ParentNeeded);
     }
 }
