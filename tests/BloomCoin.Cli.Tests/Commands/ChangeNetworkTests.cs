@@ -51,15 +51,27 @@ public sealed class ChangeNetworkTests : IDisposable
         Assert.Contains(
             $"""
             Everybody who runs a node of shop needs {_file} before block 729.
-            This block comes at 2025-01-01 01:04 UTC at the earliest. While nobody pays, it can come as late as 2025-01-03 12:04 UTC.
+            This block comes at about 2025-01-01 01:04 UTC if the sealers get the file now: with it, they make blocks without a pause.
 
             """.ReplaceLineEndings(), _app.Output.ReplaceLineEndings(), StringComparison.Ordinal);
 
-        Assert.Equal(0, await _app.Run("network", "change", _file, "--reward", "1.5", "--after", "1s"));   // after the first change, on which it builds
+        Assert.Equal(0, await _app.Run("network", "change", _file, "--reward", "1.5"));   // after the first change, on which it builds
         Assert.Equal((730, 150_000_000ul), (Read().Changes[1].Height, Read().RewardAt(730)));
         Assert.Equal(change.Sealers, Read().SealersAt(730));
         Assert.Equal("1.50000000 SHOP a block", _app.Fact("reward"));
         Assert.Equal(Definition.ComputeIdentity(), Read().ComputeIdentity());
+    }
+
+    [Fact]
+    public async Task A_change_that_cannot_come_when_it_is_asked_for_is_refused()
+    {
+        Assert.Equal(1, await _app.Run("network", "change", _file, "--reward", "1", "--after", "8d"));
+        Assert.Contains("--after is at most 7d on a network whose blocks pause", _app.Error, StringComparison.Ordinal);
+
+        Assert.Equal(0, await _app.Run("network", "change", _file, "--reward", "1", "--after", "7d"));
+        Assert.Equal(1, await _app.Run("network", "change", _file, "--remove", $"{Keys[1]}", "--after", "10s"));
+        Assert.Contains("the file plans a change at height 120969, and this one can only follow it", _app.Error, StringComparison.Ordinal);
+        Assert.Single(Read().Changes);
     }
 
     [Fact]
@@ -119,16 +131,20 @@ public sealed class ChangeNetworkTests : IDisposable
         Assert.Equal(0, await _app.Run("network", "change", _file, "--remove", $"{Keys[0]}", "--remove", $"{Keys[1]}", "--reward", "1"));
         Assert.Null(Assert.Single(Read().Changes).Parent);
         var tip = TestBlocks.Chain(10).Last().Hash;
-        Assert.Contains($"If they cannot, run: bloom network change FILE --parent {tip}", _app.Output, StringComparison.Ordinal);
+        Assert.Contains("If the chain stops, bloom status says how to go on with --parent", _app.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain($"{tip}", _app.Output, StringComparison.Ordinal);
 
         Assert.Equal(0, await _app.Run("network", "change", _file, "--parent", $"{tip}"));
         var (imposed, later) = (Read().Changes[0], Read().Changes[1]);
         Assert.Equal((10, tip, 1, Keys[2]), (imposed.Height, imposed.Parent, imposed.Quorum, Assert.Single(imposed.Sealers)));
         Assert.Equal((729, 100_000_000ul), (later.Height, later.Reward));
-        Assert.DoesNotContain("WARNING", _app.Output, StringComparison.Ordinal);
+        Assert.Contains("also those that become final until", _app.Output, StringComparison.Ordinal);
+        Assert.Empty(_app.Error);
 
-        Assert.Equal(0, await _app.Run("network", "change", _file, "--parent", $"{TestBlocks.Chain(10).ElementAt(5).Hash}"));
-        Assert.Contains("WARNING: the node calls block 9 final", _app.Output, StringComparison.Ordinal);
+        string[] undo = ["network", "change", _file, "--parent", $"{TestBlocks.Chain(10).ElementAt(5).Hash}"];
+        Assert.Equal((1, 10), (await _app.Run(undo), Read().Changes[0].Height));
+        Assert.Contains($"block 9 final, {tip}. This parent undoes the final blocks 6 to 9", _app.Error, StringComparison.Ordinal);
+        Assert.Equal((0, 6), (await _app.Run([.. undo, "--yes"]), Read().Changes[0].Height));
     }
 
     [Theory]

@@ -23,6 +23,11 @@ internal static class ChangeNetwork
 
     private const string Example = "bloom network change shop/network.json --reward 0";
 
+    private const string Meanwhile = """
+        Each node that gets this file undoes the payments that are final in other or later blocks there, also those that become final until
+        then, and their receipts. If blocks still become final, stop the payments, and repeat this command with the newest final block.
+        """;
+
     private static readonly TimeSpan UsualNotice = TimeSpan.FromHours(1);
 
     public static Verb Create(CommandContext context, NodeOption node)
@@ -36,7 +41,7 @@ internal static class ChangeNetwork
         var parent = new Option<string?>("--parent")
         {
             Description = "Declares this block final, and lets the change begin after it without a handover by the old sealers. Only for when "
-                + "too few of them are left, a file came too late, or finality was broken.",
+                + "too few of them are left, a file came too late, or finality was broken. It undoes the payments of later blocks.",
             HelpName = "HASH",
         };
         var notice = new Option<TimeSpan?>("--after")
@@ -45,7 +50,8 @@ internal static class ChangeNetwork
             HelpName = "TIME",
             CustomParser = DurationParser.Parse,
         };
-        var command = new Verb("change", Description, Example) { file, added, removed, quorum, reward, feeRate, notice, parent };
+        var yes = new Option<bool>("--yes") { Description = "Accept a --parent that undoes blocks which the node calls final." };
+        var command = new Verb("change", Description, Example) { file, added, removed, quorum, reward, feeRate, notice, parent, yes };
         var members = MemberOptions.AddToChange(command);
         command.Validators.Add(result =>
         {
@@ -74,26 +80,35 @@ internal static class ChangeNetwork
             var (sealers, wrong) = Replace(definition.SealersAt(int.MaxValue), parsed.GetValue(removed) ?? [], parsed.GetValue(added) ?? []);
             if (wrong is not null) return context.End(ExitCode.Unusable, wrong);
 
-            var sync = await api.Get("sync", ApiJson.Default.SyncFacts, cancellation);
-            var (tip, blocks) = (Math.Max(sync.Height, sync.HeaderHeight), (int)Math.Ceiling((parsed.GetValue(notice) ?? UsualNotice) / before.BlockTime));
-            var height = Math.Max(tip + blocks, definition.Changes is [.., var last] ? last.Height + 1 : 2);
-            var change = new SealerChange(height, sealers)
+            var change = new SealerChange(0, sealers)
             {
                 Quorum = parsed.GetValue(quorum) ?? Handover.QuorumFor(definition, sealers.Count),
                 Reward = parsed.GetValue(reward),
                 FeeRate = parsed.GetValue(feeRate),
             };
-            var final = await Handover.FindFinal(api, definition, cancellation);
-            if (parsed.GetValue(parent) is not { } hash)
+            if (parsed.GetValue(parent) is { } hash)
             {
-                var advice = Handover.Advise(definition, change, network, tip, final);
-                return Write(
-                    context, path, definition with { Changes = [.. definition.Changes, change] }, change.Height, height - tip, advice);
+                var branch = await NodeBranch.Read(api, Hash256.Parse(hash), cancellation);
+                change = change with { Height = branch.Height + 1, Parent = Hash256.Parse(hash) };
+                var (imposed, moves, misfit) = await new ParentEntry(branch, definition, network).Impose(change);
+                if (misfit is not null) return context.End(ExitCode.Refused, $"{path} is not changed: {misfit}");
+                if (await branch.DescribeUndone() is { } undone)
+                {
+                    await context.Error.WriteLineAsync(undone);
+                    if (!parsed.GetValue(yes))
+                        return context.End(ExitCode.Refused, $"{path} is not changed: name the final block, or add --yes to undo these");
+                }
+
+                return Write(context, path, imposed, change.Height, blocks: null, string.Join(Environment.NewLine, [.. moves, Meanwhile]));
             }
 
-            var block = (await api.Get($"blocks/{hash}", ApiJson.Default.BlockFacts, cancellation)).Header;
-            change = change with { Height = block.Height + 1, Parent = Hash256.Parse(hash) };
-            return Write(context, path, Handover.Impose(definition, change), change.Height, blocks: null, Handover.Warn(block, final));
+            var sync = await api.Get("sync", ApiJson.Default.SyncFacts, cancellation);
+            var tip = Math.Max(sync.Height, sync.HeaderHeight);
+            var (height, late) = Handover.Plan(definition, tip, parsed.GetValue(notice) ?? UsualNotice);
+            if (late is not null) return context.End(ExitCode.Refused, late);
+            change = change with { Height = height };
+            var advice = Handover.Advise(definition, change, network, tip);
+            return Write(context, path, definition with { Changes = [.. definition.Changes, change] }, height, height - tip, advice);
         }, cancellation);
     }
 
@@ -137,12 +152,12 @@ internal static class ChangeNetwork
                 return;
             }
 
-            var now = context.Time.GetUtcNow();
-            var idle = definition.IdleTime is { } pause ? Invariant($" While nobody pays, it can come as late as {now.AddSeconds((double)blocks * pause):yyyy-MM-dd HH:mm} UTC.") : "";
+            var time = context.Time.GetUtcNow().AddSeconds((double)blocks * definition.BlockTime);
+            var idle = definition.IdleTime is null ? "" : " if the sealers get the file now: with it, they make blocks without a pause";
             sheet.AddLine($"""
 
                 Everybody who runs a node of {facts.Name} needs {path} before block {change.Height}.
-                This block comes at {now.AddSeconds((double)blocks * definition.BlockTime):yyyy-MM-dd HH:mm} UTC at the earliest.{idle}
+                This block comes at about {time:yyyy-MM-dd HH:mm} UTC{idle}.
                 Nodes read it without a restart. One that has the old file then refuses the blocks of others or loses its own, until it gets the new one.
                 """);
         });

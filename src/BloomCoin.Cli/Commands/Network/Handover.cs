@@ -1,6 +1,5 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Cli.Http;
 using static System.FormattableString;
 
 namespace BloomCoin.Cli.Commands.Network;
@@ -20,55 +19,36 @@ internal static class Handover
             : null;
     }
 
-    /// <summary>
-    /// Returns the node's newest final block; null on a network without votes, or if none of its last 50 blocks is final.
-    /// </summary>
-    public static async Task<BlockSummaryFacts?> FindFinal(NodeApi node, NetworkDefinition network, CancellationToken cancellation) =>
-        network.QuorumAt(int.MaxValue) is null
-            ? null
-            : (await node.Get("blocks?limit=50", ApiJson.Default.BlockPage, cancellation)).Blocks
-                .FirstOrDefault(block => block.Confirmations?.Final != false);
+    /// <summary>Returns the height for a change, or why it cannot come after the time that was asked for.</summary>
+    public static (int Height, string? Fault) Plan(NetworkDefinition network, int tip, TimeSpan notice)
+    {
+        if (network.IdleTime > network.BlockTime && notice.TotalSeconds > NetworkDefinition.MaxNotice)
+            return (0, "--after is at most 7d on a network whose blocks pause, or the change would come many times later");
 
-    /// <summary>Says when a change needs <c>--parent</c>; null if nothing suggests that.</summary>
+        var blocks = (int)Math.Ceiling(notice.TotalSeconds / network.BlockTime);
+        var earliest = network.Changes is [.., var last] ? last.Height + 1 : 2;
+        var slack = Math.Max(2, blocks / 10);   // several commands in a row may ask for the same time
+        return earliest <= tip + blocks + slack
+            ? (Math.Max(tip + blocks, earliest), null)
+            : (0, Invariant($"the file plans a change at height {earliest - 1}, and this one can only follow it, with --after ")
+                + Invariant($"{(long)(earliest - tip) * network.BlockTime}s. To make it sooner, first delete that entry from the file"));
+    }
+
+    /// <summary>Says when a change may need <c>--parent</c>; null if nothing suggests that.</summary>
+    /// <remarks>It names no hash: by the time that somebody pastes the command, later blocks are final, which it would undo.</remarks>
     /// <param name="file">The definition before the change.</param>
     /// <param name="change">The change.</param>
     /// <param name="node">The definition that the node has.</param>
     /// <param name="tip">The height of its chain.</param>
-    /// <param name="final">Its final block.</param>
-    public static string? Advise(NetworkDefinition file, SealerChange change, NetworkFacts node, int tip, BlockSummaryFacts? final)
+    public static string? Advise(NetworkDefinition file, SealerChange change, NetworkFacts node, int tip)
     {
+        const string Remedy = "If the chain stops, bloom status says how to go on with --parent.";
         if (SealerList.At(file, int.MaxValue) is not { } old) return null;
-        var remedy = $"run: bloom network change FILE --parent {final?.Hash ?? "HASH"}";
         if (file.Changes.FirstOrDefault(one => one.Height <= tip && node.Changes.All(known => known.Height != one.Height)) is { } late)
-            return Invariant(
-                $"Warning: the node lacks the file's change at height {late.Height}, which its chain has passed. To repair that, {remedy}");
+            return Invariant($"Warning: the node lacks the file's change at height {late.Height}, which its chain has passed. {Remedy}");
         return old.IsQuorum(change.Sealers.Where(old.Contains))
             ? null
-            : Invariant(
-                $"Warning: {old.Quorum} of the old sealers must run until they have handed over, and fewer stay. If they cannot, {remedy}");
-    }
-
-    /// <summary>Says which final blocks <c>--parent</c> undoes; null if it undoes none.</summary>
-    public static string? Warn(HeaderFacts parent, BlockSummaryFacts? final) =>
-        final is null || (parent.Branch == "best" && parent.Height >= final.Height)
-        ? null
-        : Invariant($"WARNING: the node calls block {final.Height} final, which this file can undo, with its payments. To keep it, use --parent {final.Hash}");
-
-    /// <summary>
-    /// Returns the definition with a change that has a parent. It replaces the sealers and quorums of entries from its height on; their
-    /// rewards and fee rates stay at their heights.
-    /// </summary>
-    public static NetworkDefinition Impose(NetworkDefinition network, SealerChange change)
-    {
-        var same = network.Changes.FirstOrDefault(one => one.Height == change.Height);
-        var later = network.Changes.Where(one => one.Height > change.Height && one is not { Reward: null, FeeRate: null })
-            .Select(one => new SealerChange(one.Height, change.Sealers) { Reward = one.Reward, FeeRate = one.FeeRate });
-        var imposed = change with
-        {
-            Quorum = change.Quorum ?? network.QuorumAt(int.MaxValue),
-            Reward = change.Reward ?? same?.Reward,
-            FeeRate = change.FeeRate ?? same?.FeeRate,
-        };
-        return network with { Changes = [.. network.Changes.Where(one => one.Height < change.Height), imposed, .. later] };
+            : Invariant($"Warning: fewer than {old.Quorum} of the old sealers stay. That many must run with their old keys, beside the ")
+                + $"nodes of the new ones, until they have handed over. {Remedy}";
     }
 }
