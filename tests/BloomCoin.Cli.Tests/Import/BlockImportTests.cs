@@ -120,7 +120,8 @@ public sealed class BlockImportTests
         {
             if (node.Batches.Count == 2) stop.Cancel();
         };
-        Assert.Equal(new ImportResult.Stopped(19), await Import(node, new MemoryStream(LinkedBlocks.File(blocks)), cancellation: stop.Token));
+        Assert.Equal(new ImportResult.Stopped(19),
+            await Import(node, new MemoryStream(LinkedBlocks.File(blocks)), cancellation: stop.Token));
         Assert.Equal(49, Assert.IsType<ImportResult.Done>(await Import(node, LinkedBlocks.File(blocks))).Height);
     }
 

@@ -10,7 +10,8 @@ internal static partial class Attacks
 {
     private const int PreviousHashAt = 4, NonceAt = 76, CertificateAt = BlockHeader.Length + sizeof(uint);
 
-    private static readonly ServedChain Longer = ReferenceChain.OriginalTo(ReferenceChain.TipHeight).Extend(10, nonce: 9, withBlocks: false);
+    private static readonly ServedChain Longer =
+        ReferenceChain.OriginalTo(ReferenceChain.TipHeight).Extend(10, nonce: 9, withBlocks: false);
 
     private static readonly ServedChain Next = ReferenceChain.OriginalTo(ReferenceChain.TipHeight).Extend(1, nonce: 9, withBlocks: true);
 
