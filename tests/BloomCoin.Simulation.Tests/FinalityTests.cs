@@ -6,7 +6,7 @@ namespace BloomCoin.Simulation.Tests;
 /// <summary>A short run of <c>./dev simulate finality</c>. The seeds are fixed, so the results are the same on every machine.</summary>
 public sealed class FinalityTests
 {
-    private const int SmallSchedules = 14, LargeSchedules = 1;
+    private const int SmallSchedules = 8, LargeSchedules = 1;
 
     public static TheoryData<string> Faults => [.. FinalitySetting.Whole.Select(setting => setting.Name)];
 

@@ -81,14 +81,14 @@ public sealed class FinalityScenario : IScenario
     private static Table TabulateFaults(IEnumerable<(FinalitySetting Setting, FinalityResult[] Runs)> rows)
     {
         var table = new Table().AddColumns(
-            "faults", "blocks", "payments", "unsafe", "stuck", "needed parent", "recovery, s: median (most)");
+            "faults", "blocks", "payments", "amendments", "unsafe", "stuck", "needed parent", "recovery, s: median (most)");
         foreach (var (setting, runs) in rows)
         {
             var recovery = new Distribution(runs.Where(run => run.IsGood).Select(run => run.Seconds));
             table.AddRow(
                 setting.Name, Format(runs.Sum(run => run.Blocks)), Format(runs.Sum(run => run.Payments)),
-                Format(runs.Count(run => run.Fault is not null)), Format(runs.Count(run => run.IsStuck)),
-                Format(runs.Count(run => run.NeededParent)),
+                Format(runs.Sum(run => run.Amendments)), Format(runs.Count(run => run.Fault is not null)),
+                Format(runs.Count(run => run.IsStuck)), Format(runs.Count(run => run.NeededParent)),
                 recovery.Count == 0 ? "" : Invariant($"{recovery.Quantile(0.5):0} ({recovery.Quantile(1):0})"));
         }
 

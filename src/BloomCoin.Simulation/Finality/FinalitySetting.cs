@@ -51,6 +51,15 @@ internal enum Faults
     /// <summary>Clocks jump either way, by up to an hour.</summary>
     Clocks = 16_384,
 
+    /// <summary>The sealers approve up to four amendments, some of them rivals. Nodes that are no sealers yet may join late.</summary>
+    Amendments = 32_768,
+
+    /// <summary>Some nodes get a file with an entry while the sealers approve amendments.</summary>
+    Entries = 65_536,
+
+    /// <summary>Some nodes do not know amendments. They get the exported file, or are upgraded.</summary>
+    OldNodes = 131_072,
+
     /// <summary>The faults by which a sealer forgets what it has signed.</summary>
     Forgetting = Restores | Failovers | Copies,
 }
@@ -82,6 +91,8 @@ internal sealed record FinalitySetting(string Name, Faults Faults, RuleOfFinalit
 
     private const Faults Machines = Faults.Links | Faults.Crashes | Faults.Pauses | Faults.Stores;
 
+    private const Faults Amended = Faults.Amendments | Faults.Links | Faults.Crashes;
+
     /// <summary>The schedules that the node must survive.</summary>
     public static IReadOnlyList<FinalitySetting> Whole { get; } =
     [
@@ -102,6 +113,12 @@ internal sealed record FinalitySetting(string Name, Faults Faults, RuleOfFinalit
         new("lost-sealers", Faults.Links | Faults.LostSealers),
         new("mixed", Machines | Faults.Liars | Faults.Forgetting),
         new("mixed-changes", Machines | Faults.Liars | Late | Faults.MovedEntries),
+        new("amendments", Faults.Amendments),
+        new("amend-mixed", Amended | Machines | Faults.Liars),
+        new("amend-restores", Amended | Faults.Forgetting),
+        new("amend-files", Amended | Faults.Entries),
+        new("amend-parent", Amended | Faults.LostSealers),
+        new("amend-old", Amended | Faults.Liars | Faults.OldNodes),
     ];
 
     /// <summary>For each rule, schedules without it.</summary>
@@ -126,6 +143,9 @@ internal sealed record FinalitySetting(string Name, Faults Faults, RuleOfFinalit
     /// <summary>Whether databases go back without any sign of it, as with the snapshot of a whole disk. No rule survives that.</summary>
     public bool KeepsPlace { get; init; }
 
+    /// <summary>Whether nothing goes wrong, so that no node may ever report a condition.</summary>
+    public bool IsCalm => Faults is Faults.None or Faults.Amendments;
+
     /// <summary>Returns whether it has one of some faults.</summary>
     public bool Has(Faults faults) => (Faults & faults) != Faults.None;
 }
@@ -143,6 +163,9 @@ internal sealed record FinalityResult(int Seed, string? Fault, int Blocks, int? 
 
     /// <summary>The number of payments that nodes have accepted.</summary>
     public int Payments { get; init; }
+
+    /// <summary>The number of amendments that nodes have adopted.</summary>
+    public int Amendments { get; init; }
 
     /// <summary>The time from the end of the faults until every accepted payment was final or lost.</summary>
     public double Seconds { get; init; }

@@ -1,5 +1,7 @@
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Ledger.Votes;
 using BloomCoin.Simulation.Finality.Nodes;
 using BloomCoin.Simulation.Finality.Stores;
 using BloomCoin.Wallet;
@@ -7,59 +9,102 @@ using BloomCoin.Wallet;
 namespace BloomCoin.Simulation.Finality;
 
 /// <summary>Checks every write of every database, and every vote, against all that has happened before.</summary>
-/// <param name="world">The schedule.</param>
-/// <param name="checksReceipts">Whether receipts must verify. They need not while nodes have different definitions.</param>
-internal sealed class Judge(World world, bool checksReceipts)
+internal sealed class Judge
 {
-    /// <summary>The highest block that any node has called final, for each number of obeyed <c>parent</c> entries.</summary>
-    private readonly Dictionary<int, LinkedBlock> _finals = [];
+    private readonly FinalitySetting _setting;
+    private readonly World _world;
+    private readonly List<Machine> _nodes;
+
+    /// <summary>The highest block that has been final anywhere, before and after the operators' <c>parent</c>.</summary>
+    private readonly Dictionary<bool, LinkedBlock> _finals = [];
 
     private readonly Dictionary<(Hash256 Key, VoteKind Kind, int Height, Hash256 List), Hash256> _votes = [];
     private readonly HashSet<Hash256> _blocks = [];
 
+    /// <summary>The stop blocks of the adopted amendments, by the list that each replaces.</summary>
+    private readonly Dictionary<Hash256, Hash256> _adopted = [];
+
+    /// <summary>The nodes that have ever written without knowing amendments.</summary>
+    private readonly HashSet<Machine> _old = [];
+
+    public Judge(FinalitySetting setting, World world, List<Machine> nodes)
+    {
+        (_setting, _world, _nodes) = (setting, world, nodes);
+        foreach (var node in nodes) node.Database.Written += before => CheckWrite(node, before);
+    }
+
     /// <summary>The number of blocks that any node has had as its tip.</summary>
     public int Blocks => _blocks.Count;
 
-    /// <summary>The highest final block since the last <c>parent</c>; null before the first.</summary>
-    public LinkedBlock? Final => _finals.Count == 0 ? null : _finals[_finals.Keys.Max()];
+    /// <summary>The number of amendments that any node has adopted.</summary>
+    public int Amendments => _adopted.Count;
 
-    public void Watch(Machine node) => node.Database.Written += before =>
-    {
-        var state = node.Database.State;
-        if (state.Tip is not { Height: > 0 } tip) return;
-        _blocks.Add(tip.Hash);
-        if (before.Tip == tip && before.FinalHeight == state.FinalHeight) return;
-        var stored = node.Stored;
-        if (stored.Final.Height != state.FinalHeight || state.Best.ElementAtOrDefault(state.FinalHeight)?.Hash != stored.Final.Hash)
-            world.Fail($"the final block {stored.Final.Height} has left the best chain of {node.Name}");
-        else if (state.FinalHeight < before.FinalHeight && stored.Restarts.Count == 0)
-            world.Fail($"{node.Name} has lowered its final block from {before.FinalHeight} to {state.FinalHeight}");
-        else if (state.FinalHeight != before.FinalHeight)
-            CheckFinal(node, state.Best[state.FinalHeight], before.FinalHeight, stored.Restarts.Count);
-    };
+    /// <summary>The term that begins with the operators' <c>parent</c>, which alone may undo final blocks; null while there is none.</summary>
+    public TermId? Emergency { get; set; }
 
     /// <summary>Checks a vote that leaves an honest node. One whose database has gone back may have forgotten another.</summary>
-    public void CheckVote(Machine node, VoteSet vote)
+    public void CheckVote(Machine node, NetworkDefinition network, VoteSet vote)
     {
         if (node.IsLiar || node.Database.Setbacks > 0) return;
         var (kind, height, block, list) = vote.Ballot;
         var slot = (node.Key.Address, kind, height, list);
-        if (!_votes.TryAdd(slot, block) && _votes[slot] != block) world.Fail($"{node.Name} has voted twice at height {height}");
+        if (!_votes.TryAdd(slot, block) && _votes[slot] != block) _world.Fail($"{node.Name} has voted twice at height {height}");
         var stored = node.Stored;
-        if (stored.Restarts.Count == 0 && !((kind == VoteKind.Prepare ? stored.OwnPrepare : stored.OwnCommit)?.Ballot.Height >= height))
-            world.Fail($"{node.Name} has sent a vote for block {height} that it has not stored");
+        var isForgotten = stored.Restarts is [.., var restart] && restart.List != list;
+        if (!isForgotten && !((kind == VoteKind.Prepare ? stored.OwnPrepare : stored.OwnCommit)?.Ballot.Height >= height))
+            _world.Fail($"{node.Name} has sent a vote for block {height} that it has not stored");
+
+        // Whoever collects a quorum of commits has a receipt, even if no node calls the block final.
+        if (kind != VoteKind.Commit || Emergency is not null || _setting.Has(Faults.Forgetting)) return;
+        var signers = _nodes.Where(one => one.IsLiar || _votes.GetValueOrDefault(slot with { Address = one.Key.Address }) == block);
+        if (SealerList.At(network, height) is { } sealers && sealers.Hash == list && sealers.IsQuorum(signers.Select(one => one.Key.Address)))
+            CheckFinal("a quorum", WithoutAttempts(node.Database.State.Blocks[block], list), isRestarted: false);
     }
 
-    private void CheckFinal(Machine node, LinkedBlock final, int before, int restarts)
+    /// <summary>Returns the block below if a block ends a run of empty ones above an amendment of its list, and else the block.</summary>
+    private static LinkedBlock WithoutAttempts(LinkedBlock block, Hash256? list) =>
+        block.Chain.Last(one => one.Stored.Transactions is not [{ Outputs: [{ Amount: 0 }] }]) is { Height: > 0 } below
+        && Proposal.FindIn(below.Stored.Transactions[0]) is { } carried && carried.Amendment.Replaces == list ? below : block;
+
+    private void CheckWrite(Machine node, StoreState before)
     {
-        var known = _finals.GetValueOrDefault(restarts, final.Chain[0]);
+        var state = node.Database.State;
+        if (node.IsOld) _old.Add(node);
+        foreach (var proof in state.Amendments.Skip(before.Amendments.Count))
+        {
+            if (!_adopted.TryAdd(proof.Amendment.Replaces, proof.Block) && _adopted[proof.Amendment.Replaces] != proof.Block)
+                _world.Fail($"{node.Name} adopts {proof.Amendment.Id} in block {proof.Height}, but its list has had another stop block");
+        }
+
+        if (state.Tip is not { Height: > 0 } tip) return;
+        _blocks.Add(tip.Hash);
+        if (before.Tip == tip && before.FinalHeight == state.FinalHeight) return;
+        var stored = node.Stored;
+        var isRestarted = Emergency is not null && stored.Restarts.Contains(Emergency);
+        if (stored.Final.Height != state.FinalHeight || state.Best.ElementAtOrDefault(state.FinalHeight)?.Hash != stored.Final.Hash)
+            _world.Fail($"the final block {stored.Final.Height} has left the best chain of {node.Name}");
+        else if (state.FinalHeight < before.FinalHeight && !isRestarted && state.FinalHeight < FinalOf(before).Height)
+            _world.Fail($"{node.Name} has lowered its final block from {before.FinalHeight} to {state.FinalHeight}");
+        else if (state.FinalHeight != before.FinalHeight)
+            CheckFinal(node.Name, FinalOf(state), isRestarted);
+
+        if (_setting.Has(Faults.LateFiles | Faults.Entries)) return;   // receipts need not verify while nodes have different definitions
+        foreach (var block in state.Best.Take((before.FinalHeight + 1)..(state.FinalHeight + 1)).Where(one => one.Stored.Transactions.Count > 1))
+            CheckReceipt(node, block, mustExist: stored.Restarts.Count == 0);
+
+        LinkedBlock FinalOf(StoreState one) => _old.Contains(node)
+            ? WithoutAttempts(one.Best[one.FinalHeight], FinalityJson.Read(one.Finality, node.Genesis).FinalList?.Hash)
+            : one.Best[one.FinalHeight];
+    }
+
+    private void CheckFinal(string who, LinkedBlock final, bool isRestarted)
+    {
+        var known = _finals.GetValueOrDefault(isRestarted, final.Chain[0]);
         var (lower, higher) = final.Height <= known.Height ? (final, known) : (known, final);
         if (!higher.Contains(lower))
-            world.Fail($"{node.Name} calls block {final.Height} final, but {known.Height}, {known.Hash}, is final on another branch");
+            _world.Fail($"{who} calls block {final.Height} final, but {known.Height}, {known.Hash}, is final on another branch");
         else if (higher != known) CheckCoins(higher);
-        _finals[restarts] = higher;
-        foreach (var block in final.Chain.Skip(before + 1).Where(block => checksReceipts && block.Stored.Transactions.Count > 1))
-            CheckReceipt(node, block, mustExist: restarts == 0);
+        _finals[isRestarted] = higher;
     }
 
     /// <summary>Checks without the node's rules that each final payment spends outputs that exist, and that no other one spends.</summary>
@@ -71,7 +116,7 @@ internal sealed class Judge(World world, bool checksReceipts)
             foreach (var transaction in block.Stored.Transactions)
             {
                 if (block.Height > 0 && !transaction.IsCoinbase && !transaction.Inputs.All(input => unspent.Remove(input.Spends)))
-                    world.Fail($"{transaction.Id} is final, and spends a coin that does not exist or is spent");
+                    _world.Fail($"{transaction.Id} is final, and spends a coin that does not exist or is spent");
                 unspent.UnionWith(transaction.Outputs.Select((_, index) => new OutPoint(transaction.Id, (uint)index)));
             }
         }
@@ -83,13 +128,14 @@ internal sealed class Judge(World world, bool checksReceipts)
         var (state, transactions) = (node.Database.State, block.Stored.Transactions);
         if (state.FindCommits(block.Height) is not { } commits)
         {
-            if (mustExist) world.Fail($"{node.Name} has no receipts for its final block {block.Height}");
+            if (mustExist) _world.Fail($"{node.Name} has no receipts for its final block {block.Height}");
             return;
         }
 
         var headers = state.Best.Take(block.Height..(commits.Ballot.Height + 1)).Select(one => one.Header);
-        var receipt = Receipts.Create(node.Parameters.GenesisHash, transactions, transactions.Count - 1, headers, commits);
-        if (!receipt.TryVerify(node.Parameters, out _, out var fault))
-            world.Fail($"the receipt of {node.Name} for block {block.Height} does not verify: {fault}");
+        var network = ChainParameters.Sealed(AmendmentRules.Complete(node.File, state.Amendments));
+        var receipt = Receipts.Create(node.Genesis, transactions, transactions.Count - 1, headers, commits);
+        if (!receipt.TryVerify(network, out _, out var fault))
+            _world.Fail($"the receipt of {node.Name} for block {block.Height} does not verify: {fault}");
     }
 }

@@ -17,7 +17,7 @@ internal sealed class NodeSchedule : IDisposable
     /// <summary>The time after the faults in which every accepted payment must be final or lost, and every wait be over.</summary>
     public static readonly TimeSpan LongestRecovery = TimeSpan.FromMinutes(2);
 
-    private static readonly TimeSpan Troubled = TimeSpan.FromSeconds(30), Look = TimeSpan.FromSeconds(0.5);
+    private static readonly TimeSpan Troubled = TimeSpan.FromSeconds(30), Watch = TimeSpan.FromSeconds(30), Look = TimeSpan.FromSeconds(0.5);
 
     private readonly FinalitySetting _setting;
     private readonly int _seed;
@@ -28,6 +28,8 @@ internal sealed class NodeSchedule : IDisposable
     private readonly Judge _judge;
     private readonly Payers _payers;
     private readonly Troubles _troubles;
+    private readonly Liars _liars;
+    private readonly Operators _operators;
 
     public NodeSchedule(FinalitySetting setting, int seed, bool tellsStory)
     {
@@ -44,15 +46,16 @@ internal sealed class NodeSchedule : IDisposable
         var first = _files[setting.Has(Faults.Changes) && !setting.Has(Faults.LateFiles) ? 1 : 0];
         var links = new Links(_keys.Count - 1);
         _nodes = [.. _keys.Skip(1).Select((key, number) => new Machine(_world, links, number, key, first))];
-        _judge = new Judge(_world, checksReceipts: !setting.Has(Faults.LateFiles));
-        _nodes.ForEach(_judge.Watch);
+        _judge = new Judge(setting, _world, _nodes);
         links.OnVote = (gateway, vote) =>
         {
             _world.Story?.Tell(gateway.Silo.Process.Name, $"votes: {vote.Ballot.Kind} {vote.Ballot.Height}, {vote.Ballot.Block}");
-            _judge.CheckVote(_nodes[gateway.Node], vote);
+            _judge.CheckVote(_nodes[gateway.Node], gateway.Silo.Parameters.Definition!, vote);
         };
         _payers = new Payers(_world, payer, first.CreateGenesisTransaction()!);
         _troubles = new Troubles(setting, _world, links, _files, _nodes);
+        _liars = new Liars(_world, links, _files, _nodes, _troubles, _payers);
+        _operators = new Operators(setting, _world, _files, _nodes, _troubles);
     }
 
     public string? Story => _world.Story?.ToString();
@@ -63,14 +66,16 @@ internal sealed class NodeSchedule : IDisposable
     {
         foreach (var term in _files.SelectMany(file => SealerSchedule.Of(file).Terms).DistinctBy(one => (one.From, one.List.Hash)))
             _world.Story?.Tell("", $"FROM HEIGHT {term.From}, {term.List.Quorum} of {string.Join(" ", term.List.Sealers)} must vote");
+        if (_setting.Has(Faults.Liars)) _liars.Begin();
         _troubles.Begin();
+        if (_setting.Has(Faults.Amendments)) _operators.Begin();
         _troubles.Often(0.1, _world.Pick([2, 5]), () => _payers.Pay(_world.Pick(_nodes)));
         Await(() => "the faults last", Troubled);
         _troubles.End();
         _payers.Pay(_world.Pick(Left));   // no later payment helps this one
 
         var (healed, blocks) = (_world.Time.Elapsed, _judge.Blocks);
-        var needsParent = _setting.Has(Faults.LostSealers | Faults.LateFiles) && AwaitOperators();
+        var needsParent = _setting.Has(Faults.LostSealers | Faults.LateFiles | Faults.Entries) && AwaitOperators();
         var stuck = Await(FindOpen, LongestRecovery);
         var (recovery, seconds) = (_judge.Blocks - blocks, (_world.Time.Elapsed - healed).TotalSeconds);
         stuck ??= CheckHealth();
@@ -79,6 +84,7 @@ internal sealed class NodeSchedule : IDisposable
         {
             Stuck = stuck,
             Payments = _payers.Accepted,
+            Amendments = _judge.Amendments,
             Seconds = seconds,
         };
     }
@@ -99,15 +105,15 @@ internal sealed class NodeSchedule : IDisposable
         for (var end = _world.Time.Elapsed + longest; ;)
         {
             _world.Time.RunUntil(() => _world.Fault is not null, _world.Time.Elapsed + Look);
-            if (_setting.Faults == Faults.None && FindComplaint() is { } complaint) _world.Fail(complaint);
+            if (_setting.IsCalm && FindComplaint() is { } complaint) _world.Fail(complaint);
             if (_world.Fault is not null || findOpen() is not { } open) return null;
             if (_world.Time.Elapsed >= end) return Invariant($"after {longest.TotalSeconds} s, {open}");
         }
     }
 
-    private string? FindOpen() => _payers.FindOpen(Left) ?? Left.Select(node =>
+    private string? FindOpen() => _payers.FindOpen(Left) ?? _operators.FindOpen() ?? Left.Select(node =>
         node.Running?.Silo is not { Process.IsPaused: false } silo ? $"{node.Name} does not run"
-        : silo.Writer.End.IsSealingHeld && _files[^1].MaySeal(node.Key.Address) ? $"{node.Name} may not seal"
+        : silo.Writer.End.IsSealingHeld && silo.Parameters.Definition!.MaySeal(node.Key.Address) ? $"{node.Name} may not seal"
         : null).FirstOrDefault(open => open is not null);
 
     /// <summary>
@@ -135,33 +141,28 @@ internal sealed class NodeSchedule : IDisposable
         from complaint in node.Running?.Silo.Complaints ?? []
         where complaint.Kind switch
         {
-            ConditionKind.SealerNotVoting => _setting.Faults == Faults.None,   // it lasts until the sealer's next turn
+            ConditionKind.SealerNotVoting => _setting.IsCalm,   // it lasts until the sealer's next turn
             ConditionKind.SealerKeyTwice => !_nodes.Exists(one => one.IsLiar || one.Database.Setbacks > 0),
             _ => true,
         }
         select $"{node.Name} reports {complaint.Kind}").FirstOrDefault();
 
-    /// <summary>Restarts the votes after the highest final block, with all nodes, as operators do when status asks for it.</summary>
+    /// <summary>Lets the operators write <c>parent</c> if sealers are lost or status asks for it, and returns whether they have.</summary>
     private bool AwaitOperators()
     {
-        Await(() => "they watch", TimeSpan.FromSeconds(30));
-        var asks = Left.Exists(node =>
-            node.HasRefused || node.Running?.Silo.Votes.State.Misfit is not null   // a real node may report DefinitionTooLate
-            || node.Running?.Silo.Complaints.Any(one => one.Kind == ConditionKind.ParentNeeded) == true);
-        if (!asks && !_setting.Has(Faults.LostSealers)) return false;
-        var parent = Left.Select(node => node.Database.State).Select(state => state.Best[state.FinalHeight]).MaxBy(final => final.Height)!;
-        var restart = new SealerChange(parent.Height + 1, [.. Left.Select(node => node.Key.Address)])
+        Await(() => "they watch", Watch);
+        if (_setting.Has(Faults.Entries))
         {
-            Quorum = NetworkDefinition.SmallestQuorum(Left.Count),
-            Parent = parent.Hash,
-        };
-        _world.Story?.Tell("", $"THE OPERATORS name block {parent.Height}, {parent.Hash}, as parent");
+            _operators.RemoveEntry();
+            Await(() => "they watch", Watch);
+        }
 
-        // The earlier entries must allow the blocks up to the parent, under whichever files they were sealed.
-        var history = parent.Chain.Skip(1).Select(block => new SealerChange(block.Height, [block.Stored.Block.Sealer]) { Quorum = 1 });
-        _files.Add(_files[0] with { Changes = [.. history, restart] });
-        foreach (var node in Left) _world.Time.Schedule(_world.Between(0, 10), () => node.Redefine(_files[^1]));
-        Await(() => "the file is on its way", TimeSpan.FromSeconds(10));
+        var asks = Left.Select(node => node.Running?.Silo).OfType<Silo>().Any(silo =>
+            silo.Votes.State.Misfit is not null   // a real node may report DefinitionTooLate
+            || silo.Complaints.Any(one => one.Kind is ConditionKind.ParentNeeded or ConditionKind.DefinitionRefused));
+        if (!asks && !_setting.Has(Faults.LostSealers)) return false;
+        _judge.Emergency = _operators.WriteParent();
+        Await(() => "the file is on its way", Operators.Delivery);
         return true;
     }
 }

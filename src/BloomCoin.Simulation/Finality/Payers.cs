@@ -38,6 +38,9 @@ internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
     /// <summary>Pays with a new coin.</summary>
     public Transaction PayNew(Machine node) => Submit(node, Create(NextCoin()));
 
+    /// <summary>Makes a payment that no node is given, with one of the last coins, which others do not use.</summary>
+    public Transaction CreateSecret() => Create(new OutPoint(genesis.Id, (uint)(Coins - world.Random.Next(1, 4))));
+
     /// <summary>
     /// Describes an accepted payment that is neither final nor lost at one of the nodes; null if there is none. A node that is gone, or
     /// whose database has gone back since, is not held to its word.

@@ -1,9 +1,10 @@
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 
 namespace BloomCoin.Simulation.Finality;
 
-/// <summary>The definitions of a schedule, in the order in which the operators write them.</summary>
+/// <summary>The definitions of a schedule, in the order in which the operators write them, and the changes that they plan.</summary>
 internal sealed class SealerFiles : List<NetworkDefinition>
 {
     private static readonly (int Sealers, int Quorum)[] Sizes =
@@ -19,6 +20,7 @@ internal sealed class SealerFiles : List<NetworkDefinition>
         var first = complete(new NetworkDefinition("simulated", 0, 2, NewKeys(size), [], []) { Quorum = quorum });
         if (setting.Has(Faults.Changes) && random.Next(6) == 0) first = first with { Quorum = null };   // the change switches votes on
         Add(first);
+        if (setting.Has(Faults.Amendments)) Plan([.. first.Sealers, .. NewKeys(random.Next(1, 3))]);
         if (!setting.Has(Faults.Changes)) return;
 
         (size, quorum) = PickSize();
@@ -30,6 +32,18 @@ internal sealed class SealerFiles : List<NetworkDefinition>
         if (setting.Has(Faults.MovedEntries) && first.Quorum is not null)
             Add(first with { Changes = [change with { Height = change.Height + random.Next(1, 9) }] });
 
+        void Plan(Hash256[] keys)
+        {
+            for (var count = random.Next(1, 5); Planned.Count < count;)
+            {
+                var (sealers, votes) = PickSize();
+                if (sealers > keys.Length) continue;
+                random.Shuffle(keys);
+                var coins = new NetworkChange { Reward = Pick<ulong?>([null, 0, 50]), FeeRate = Pick<ulong?>([null, 0, 2]) };
+                Planned.Add(random.Next(4) == 0 ? coins with { Reward = 7 } : coins with { Sealers = keys[..sealers], Quorum = votes });
+            }
+        }
+
         // A lone sealer that forgets undoes what nobody else has got from it, whatever the rules.
         (int Sealers, int Quorum) PickSize() => Pick(Sizes[(setting.Has(Faults.Forgetting) ? 1 : 0)..(setting.IsSmall ? 6 : ^0)]);
 
@@ -38,8 +52,12 @@ internal sealed class SealerFiles : List<NetworkDefinition>
         Hash256[] NewKeys(int count) => [.. Enumerable.Range(0, count).Select(_ => newKey())];
     }
 
-    /// <summary>The lists of all definitions.</summary>
-    public IEnumerable<SealerList> Lists => this.SelectMany(file => SealerSchedule.Of(file).Terms).Select(term => term.List);
+    /// <summary>What the operators will propose as amendments.</summary>
+    public List<NetworkChange> Planned { get; } = [];
+
+    /// <summary>The sealers and quorums of all definitions and planned changes.</summary>
+    public IEnumerable<SealerList> Lists => this.SelectMany(file => SealerSchedule.Of(file).Terms).Select(term => term.List)
+        .Concat(Planned.Where(change => change.Sealers is not null).Select(change => new SealerList(change.Quorum!.Value, change.Sealers!)));
 
     /// <summary>The keys of all sealers.</summary>
     public IEnumerable<Hash256> Keys =>

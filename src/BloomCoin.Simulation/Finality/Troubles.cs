@@ -1,9 +1,6 @@
-using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Chain.Rules;
-using BloomCoin.Ledger.Sealing;
-using BloomCoin.Phases.Kuramoto;
 using BloomCoin.Simulation.Finality.Nodes;
 using static System.FormattableString;
 
@@ -12,22 +9,22 @@ namespace BloomCoin.Simulation.Finality;
 /// <summary>Inflicts the faults of a schedule at random times, but never more of them than the node promises to survive.</summary>
 internal sealed class Troubles(FinalitySetting setting, World world, Links links, SealerFiles files, List<Machine> nodes)
 {
-    private bool _isOver;
-
     /// <summary>The time until which the links stay as they are.</summary>
     private TimeSpan _steadyUntil;
+
+    public bool IsOver { get; private set; }
 
     public void Begin()
     {
         links.Delay = (_, _, kind) => GetDelay(kind);
         if (setting.Has(Faults.Links)) DisturbLinks();
-        if (setting.Has(Faults.Liars)) ChooseLiars();
         if (setting.Has(Faults.Restarts)) Restart();
         if (setting.Has(Faults.Crashes)) Strike(4, node => node.Crash(world.Between(0, 6)));
         if (setting.Has(Faults.Pauses)) Strike(6, node => node.Pause(world.Between(0, world.Pick([1, 10])), world.Chance(0.6)));
         if (setting.Has(Faults.Stores)) DisturbStores();
         if (setting.Has(Faults.Forgetting)) SetStoresBack();
         if (setting.Has(Faults.Clocks)) SetClocks();
+        if (setting.Has(Faults.Amendments) && !setting.IsCalm) DisturbAmendments();
         foreach (var node in nodes)
         {
             var arrival = TimeSpan.Zero;
@@ -40,8 +37,8 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
     public void End()
     {
         world.Story?.Tell("", "THE FAULTS END");
-        (_isOver, links.Delay) = (true, (_, _, kind) => GetDelay(kind));
-        var (gone, isBare) = (new List<Hash256>(), !setting.Has(Faults.Forgetting) && setting.Faults != Faults.None && world.Chance(0.5));
+        (IsOver, links.Delay) = (true, (_, _, kind) => GetDelay(kind));
+        var (gone, isBare) = (new List<Hash256>(), !setting.Has(Faults.Forgetting) && !setting.IsCalm && world.Chance(0.5));
         foreach (var node in nodes[..^1].OrderBy(node => !node.IsLiar).ThenBy(_ => world.Random.Next()))
         {
             var mayFail = isBare && files.Tolerate(gone.Append(node.Key.Address), list => list.MayFail);
@@ -53,7 +50,7 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
         foreach (var node in nodes)
         {
             (node.Database.FailureRate, node.Database.DownUntil, node.ClockError) = (0, TimeSpan.Zero, TimeSpan.Zero);
-            node.Redefine(files[^1]);
+            if (setting.Has(Faults.Changes)) node.Redefine(files[^1]);
         }
     }
 
@@ -64,9 +61,10 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
         Often(least, most, action);
     });
 
-    private void Later(TimeSpan after, Action action) => world.Time.Schedule(after, () =>
+    /// <summary>Does something after a time, unless the faults have ended.</summary>
+    public void Later(TimeSpan after, Action action) => world.Time.Schedule(after, () =>
     {
-        if (!_isOver) action();
+        if (!IsOver) action();
     });
 
     /// <summary>Lets a fault strike random nodes, each time at an await.</summary>
@@ -75,7 +73,7 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
         var node = world.Pick(nodes);
         node.Trap(() =>
         {
-            if (!_isOver) fault(node);
+            if (!IsOver) fault(node);
         });
     });
 
@@ -107,6 +105,17 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
     {
         var (next, down) = (world.Random.Next(nodes.Count), world.Between(3, 12));
         Often(down.TotalSeconds, down.TotalSeconds, () => nodes[next++ % nodes.Count].Crash(down - TimeSpan.FromSeconds(1)));
+    }
+
+    /// <summary>Lets nodes that are no sealers yet join late, and others crash soon after they have got a stop block.</summary>
+    private void DisturbAmendments()
+    {
+        foreach (var node in nodes.Where(node => !files[0].MaySeal(node.Key.Address) && world.Chance(0.3))) node.Crash(world.Between(10, 35));
+        links.OnTip += gateway =>
+        {
+            if (IsOver || gateway.Silo.Database.State.Tip?.Stored.Block.Header.Nonce != Proposal.CarrierNonce) return;
+            if (world.Chance(0.3)) gateway.Silo.Process.Trap(world.Random.Next(100), () => nodes[gateway.Node].Crash(world.Between(0, 3)));
+        };
     }
 
     private void DisturbStores() => Often(0, 4, () =>
@@ -185,45 +194,5 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
         _steadyUntil = world.Time.Elapsed + world.Between(5, 15);
 
         bool IsChosen(Faults one) => one is Faults.Restores or Faults.Failovers or Faults.Copies && setting.Has(one);
-    }
-
-    /// <summary>Liars vote for the tip of every node under every definition, and seal blocks on earlier tips too.</summary>
-    private void ChooseLiars()
-    {
-        foreach (var node in nodes[..^1])
-            node.IsLiar = files.Tolerate(nodes.Where(one => one.IsLiar || one == node).Select(one => one.Key.Address), list => list.MayLie);
-        var (liars, ends) = (nodes.FindAll(node => node.IsLiar), new List<ChainEnd>());
-        if (liars.Count == 0) return;
-        world.Story?.Tell("", $"LIARS {string.Concat(liars.Select(liar => liar.Name))}");
-        links.OnTip = gateway =>
-        {
-            var end = gateway.Silo.Writer.End;
-            if (_isOver || ends.Exists(known => known.Tip == end.Tip)) return;
-            ends.Add(end);
-            foreach (var liar in liars) Vote(liar, end.Tip);
-        };
-        Often(0, 3, () =>
-        {
-            if (ends.Count > 0) Seal(world.Pick(liars), world.Pick(ends[^Math.Min(3, ends.Count)..]));
-        });
-    }
-
-    private void Vote(Machine liar, ChainTip tip)
-    {
-        foreach (var list in files.Select(file => SealerList.At(file, tip.Height)?.Hash).OfType<Hash256>().Distinct())
-        {
-            foreach (var ballot in Enum.GetValues<VoteKind>().Select(kind => new Ballot(kind, tip.Height, tip.Hash, list)))
-                liar.Running?.Send(new VoteSet(ballot, liar.Key.Vote(ballot, liar.Parameters.GenesisHash)), source: null);
-        }
-    }
-
-    private void Seal(Machine liar, ChainEnd parent)
-    {
-        var (template, now) = (new BlockTemplate(parent, (SealedRules)liar.Parameters.Rules, liar.Key), world.Time.GetUtcNow());
-        var run = new MiningRun(template, KuramotoProfile.Standard, now, world.Random.Next(100));
-        if (template.Wait is null || !run.Advance(rounds: 5_000)) return;
-        var block = run.Seal(payments: null, now);
-        liar.Tell($"SEALS A RIVAL block {template.Height}, {block.Hash}");
-        liar.Running?.Send(block);
     }
 }

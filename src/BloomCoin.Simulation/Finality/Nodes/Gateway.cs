@@ -1,7 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Keys;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Votes;
 using BloomCoin.Simulation.Finality.Stores;
@@ -27,7 +27,7 @@ internal sealed class Links(int nodes)
 
 /// <summary>A model of a silo's gateway and sync. It sends what they send, and repeats no more than they do.</summary>
 /// <remarks>
-/// A lost message ends its connection, as with TCP. Unlike with TCP, messages overtake each other. It does not verify votes.
+/// A lost message ends its connection, as with TCP. Unlike with TCP, messages overtake each other. It verifies no signatures.
 /// </remarks>
 internal sealed class Gateway : ISiloPeers
 {
@@ -40,16 +40,17 @@ internal sealed class Gateway : ISiloPeers
     /// <summary>The time from which a peer that does not answer counts as absent.</summary>
     private readonly TimeSpan _dialsUntil;
 
+    private NetworkDefinition? _lastDefinition;
     private bool _isSyncing, _isBehind;
     private TimeSpan _requestedUntil;
     private int _connections, _lastHeight, _turn;
     private (BlockId? Block, TimeSpan Until) _searched;
 
-    public Gateway(int node, Links links, VirtualProcess process, Database database, ChainParameters parameters, PrivateKey key)
+    public Gateway(Machine node, Links links, VirtualProcess process)
     {
-        (Node, _links, _world, Key) = (node, links, process.World, key.Address);
+        (Node, _links, _world, Key, IsLiar) = (node.Number, links, process.World, node.Key.Address, node.IsLiar);
         _dialsUntil = _world.Time.Elapsed + (10 * Second);
-        Silo = new Silo(process, database, parameters, key, this);
+        Silo = new Silo(process, node, this);
         links.Gateways.RemoveAll(gateway => !gateway.Silo.Process.IsAlive);
         links.Gateways.Add(this);
         Silo.Start();
@@ -64,7 +65,7 @@ internal sealed class Gateway : ISiloPeers
     public Silo Silo { get; }
 
     /// <summary>Whether it belongs to a liar, whose own lies do not bind it when they come back.</summary>
-    public bool IsLiar { get; init; }
+    public bool IsLiar { get; }
 
     public PeerContact Contact =>
         (_peers.Count < _links.Nodes - 1 && _world.Time.Elapsed < _dialsUntil) || _peers.Exists(peer => !peer.WasTried)
@@ -97,6 +98,13 @@ internal sealed class Gateway : ISiloPeers
         foreach (var own in news.Source is null ? news.Votes : []) _links.OnVote?.Invoke(this, own);
         foreach (var votes in news.Votes) Send(votes, news.Source);
         if (news.Final is { } final) Send(final, source: null);
+        foreach (var peer in _peers.FindAll(peer => news.Approved is not null && peer.Id != news.Source)) Send(peer, news.Approved!);
+    }
+
+    public void Send(AmendmentProof proof)
+    {
+        Reconsider();
+        foreach (var peer in _peers.ToList()) Send(peer, null, (to, from) => to.OnProof(from, proof));
     }
 
     public void Send(VoteSet votes, Guid? source)
@@ -127,6 +135,9 @@ internal sealed class Gateway : ISiloPeers
     }
 
     private void Send(Peer peer, VoteSet votes) => Send(peer, votes.Ballot.Kind, (to, from) => to.OnVotes(from, votes));
+
+    private void Send(Peer peer, Proposal proposal) =>
+        Send(peer, null, (to, from) => to.Silo.Amending?.AddApprovals(proposal, from.Id) ?? Task.CompletedTask);
 
     /// <summary>Sends a message. Its handler gets the receiver, and the sender as a peer of that.</summary>
     private void Send(Peer peer, VoteKind? kind, Func<Gateway, Peer, Task> arrives)
@@ -180,6 +191,8 @@ internal sealed class Gateway : ISiloPeers
     {
         Silo.Begin(Sync);
         foreach (var votes in Silo.Voting.GetView().Greeting) Send(peer, votes);
+        foreach (var proposal in Silo.Amending?.GetView().Open ?? []) Send(peer, proposal);
+        AskForProof(peer);
         if (await Silo.Pool.GetInventory(int.MaxValue) is not { Length: > 0 } txids) return;
         peer.Known.UnionWith(Hash256.Split(txids));
         Send(peer, null, (to, from) => to.OnInventory(from, txids, rivals: null));
@@ -192,10 +205,30 @@ internal sealed class Gateway : ISiloPeers
         var (view, before) = (Silo.Voting.GetView(), _lastHeight);
         var height = _lastHeight = view.Scope.TipHeight;
         foreach (var peer in view.NeedsBlock ? _peers.ToList() : []) Send(peer, null, (to, _) => to.OnBlockRequested());
+        var isRedefined = !ReferenceEquals(Interlocked.Exchange(ref _lastDefinition, Silo.Parameters.Definition), _lastDefinition);
+        foreach (var peer in view.NeedsProof || isRedefined ? _peers.ToList() : []) AskForProof(peer);
         if (view.IsTipFinal) return Task.CompletedTask;
         foreach (var votes in view.Greeting) Send(votes, source: null);
         if (height == before && _peers.Count > 0) Send(_peers[_turn++ % _peers.Count], null, (to, from) => to.OnGetVotes(from, height));
         return Task.CompletedTask;
+    }
+
+    /// <summary>Asks for the proof that follows the node's last one.</summary>
+    private void AskForProof(Peer peer)
+    {
+        if (Silo.Amending is null) return;
+        var last = Silo.Parameters.Definition!.Amendments is [.., var newest] ? newest.Height : 0;
+        Send(peer, null, (asked, asker) =>
+        {
+            if (asked.Silo.Parameters.Definition!.Amendments.FirstOrDefault(proof => proof.Height > last) is { } next)
+                asked.Send(asker, null, (to, from) => to.OnProof(from, next));
+            return Task.CompletedTask;
+        });
+    }
+
+    private async Task OnProof(Peer from, AmendmentProof proof)
+    {
+        if (Silo.Amending is { } amending && await amending.AddProof(proof)) AskForProof(from);
     }
 
     private Task OnBlockRequested()
@@ -214,6 +247,7 @@ internal sealed class Gateway : ISiloPeers
     {
         var (height, block) = (votes.Ballot.Height, votes.Ballot.Block);
         var isQuorum = SealerList.At(Silo.Parameters.Definition!, height)?.IsQuorum(votes.Keys) == true;
+        if (Silo.Voting.Scope.Screen(Silo.Parameters.Definition!, votes).Verdict == VoteVerdict.OtherList) AskForProof(from);
         if (IsLiar && !isQuorum && votes.Keys.Contains(Key)) return;
         if (!isQuorum || !await Silo.Voting.IsFinal(height, block)) await Silo.Voting.AddVotes(votes, from.Id);
     }

@@ -6,7 +6,7 @@ using BloomCoin.Simulation.Finality.Stores;
 
 namespace BloomCoin.Simulation.Finality.Nodes;
 
-/// <summary>A node: its key, definition, clock and database, and a supervisor that starts its silo whenever none runs.</summary>
+/// <summary>A node: its key, file, clock and database, and a supervisor that starts its silo whenever none runs.</summary>
 internal sealed class Machine
 {
     private readonly World _world;
@@ -16,7 +16,7 @@ internal sealed class Machine
 
     public Machine(World world, Links links, int number, PrivateKey key, NetworkDefinition file)
     {
-        (_world, _links, Number, Key, Parameters) = (world, links, number, key, ChainParameters.Sealed(file));
+        (_world, _links, Number, Key, File, Genesis) = (world, links, number, key, file, ChainParameters.Sealed(file).GenesisHash);
         world.Story?.Name(key.Address, Name);
         world.Time.Schedule(world.Between(0, 0.5), Supervise);
     }
@@ -27,7 +27,13 @@ internal sealed class Machine
 
     public PrivateKey Key { get; }
 
-    public ChainParameters Parameters { get; }
+    public Hash256 Genesis { get; }
+
+    /// <summary>Its definition file. A silo starts with it, whatever an earlier one has refused.</summary>
+    public NetworkDefinition File { get; private set; }
+
+    /// <summary>Whether its next silo does not know amendments, as those of version 0.3.0.</summary>
+    public bool IsOld { get; set; }
 
     public Database Database { get; } = new();
 
@@ -39,14 +45,11 @@ internal sealed class Machine
     /// <summary>Whether it is down for good.</summary>
     public bool IsGone => _downUntil == TimeSpan.MaxValue;
 
-    /// <summary>Whether it has refused the last definition that it got.</summary>
-    public bool HasRefused { get; private set; }
-
     /// <summary>The gateway of its newest silo; null while that does not run.</summary>
     public Gateway? Running => Newest is { Silo.IsUp: true } ? Newest : null;
 
     /// <summary>The state of finality in its database.</summary>
-    public FinalityState Stored => FinalityJson.Read(Database.State.Finality, Parameters.GenesisHash);
+    public FinalityState Stored => FinalityJson.Read(Database.State.Finality, Genesis);
 
     private Gateway? Newest { get; set; }
 
@@ -77,10 +80,9 @@ internal sealed class Machine
 
     public void Redefine(NetworkDefinition file)
     {
-        if (ReferenceEquals(file, Parameters.Definition)) return;
-        HasRefused = Stored.FindFault(file) is not null;
-        Tell(HasRefused ? "REFUSES a new definition" : "GETS a new definition");
-        if (!HasRefused) Parameters.Redefine(file);
+        if (file.ToJson() == File.ToJson()) return;
+        Tell($"GETS A FILE with entries at: {string.Join(" ", file.Changes.Select(entry => entry.Height))}");
+        File = file;
     }
 
     private void Supervise()
@@ -89,6 +91,6 @@ internal sealed class Machine
         _world.Time.Schedule(_world.Between(0.2, 1), Supervise);
         if (Newest?.Silo.Process.IsAlive == true || _world.Time.Elapsed < _downUntil) return;
         var process = new VirtualProcess(_world, $"{Name}{++_starts}", () => ClockError);
-        Newest = new Gateway(Number, _links, process, Database, Parameters, Key) { IsLiar = IsLiar };
+        Newest = new Gateway(this, _links, process);
     }
 }

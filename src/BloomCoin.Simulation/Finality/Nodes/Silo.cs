@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Keys;
@@ -20,6 +21,7 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
 {
     private const double RoundsPerSecond = 200;
 
+    private readonly Machine _machine;
     private readonly PrivateKey _key;
     private readonly StoreConnection _store;
     private readonly StoryLog _log;
@@ -27,14 +29,16 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
 
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private MiningWork? _work;
+    private string? _refusal;
     private bool _hasPayments, _hasPoolFailed;
 
-    public Silo(VirtualProcess process, Database database, ChainParameters parameters, PrivateKey key, ISiloPeers peers)
+    public Silo(VirtualProcess process, Machine machine, ISiloPeers peers)
     {
-        (Process, Database, Parameters, _key, Peers) = (process, database, parameters, key, peers);
+        var (database, parameters, key) = (machine.Database, ChainParameters.Sealed(machine.File), machine.Key);
+        (Process, _machine, Database, Parameters, _key, Peers) = (process, machine, database, parameters, key, peers);
         (_store, _log, _pace) = (new StoreConnection(database, process), new StoryLog(process, database), new PaceWatch(Time));
         var (cores, verified, meters) = (new VirtualCores(process), new VerifiedTransactions(), NoMeters.Instance);
-        Votes = new ChainVotes(_store, _store, parameters, key, Time);
+        Votes = new ChainVotes(_store, _store, parameters, key, Time, knowsAmendments: !machine.IsOld);
         Writer = new ChainWriter(
             _store, _store, parameters, new ChainMetrics(meters, Time), new SealerKeys(key.Address, Time), Time, _log, Publish, Votes)
         {
@@ -43,6 +47,7 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
             PublishFinality = Publish,
         };
         Voting = new Voting(Writer, Votes, _store, _store, parameters, Time);
+        Amending = machine.IsOld ? null : new Amending(Voting, _store, parameters, key, Time);
         Pool = new Mempool(
             this, _store, this, _store, _store, cores, verified, parameters, new MempoolLimits(), new MempoolMetrics(meters), Time,
             process.World.Random, _log);
@@ -59,6 +64,9 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
     public ChainVotes Votes { get; }
 
     public Voting Voting { get; }
+
+    /// <summary>Null if the silo does not know amendments.</summary>
+    public Amending? Amending { get; }
 
     public Mempool Pool { get; }
 
@@ -96,6 +104,7 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
         Every(TimeSpan.FromSeconds(10), Writer.CheckTip);
         Every(TimeSpan.FromSeconds(2), CheckPoolFence);
         Every(TimeSpan.FromSeconds(2), Look);
+        Every(TimeSpan.FromSeconds(1), FollowFile);
         Every(new MempoolLimits().Upkeep, Pool.Upkeep);
         Every(Parameters.BlockTime, Pool.Retry);
         while (!Parameters.Definition!.MaySeal(_key.Address)) await Task.Delay(TimeSpan.FromSeconds(1), Time);
@@ -182,6 +191,7 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
     {
         var tip = change.Blocks[^1];
         Story?.Tell(Process.Name, $"has the tip {tip.Height}, {tip.Hash}, by {tip.Block.Sealer}"
+            + (Proposal.FindIn(tip.Transactions[0]) is { } carried ? $" +{carried.Amendment.Id}" : "")
             + string.Concat(tip.Transactions.Where(one => !one.IsCoinbase).Select(payment => $" +{payment.Id}")));
         Pool.Enqueue(change);
         await Process.Delay(Process.World.Between(0, 0.001));
@@ -193,6 +203,12 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
     {
         if (news.Votes is { } votes) Peers.Send(votes);
         if (news.Change is not var (before, after, _, _, sealingChanged)) return;
+        if (news.Change.Adopted is { } proof)
+        {
+            Story?.Tell(Process.Name, $"adopts {proof.Amendment.Id} in block {proof.Height}, {proof.Block}");
+            Peers.Send(proof);
+        }
+
         if (after.Wait != before.Wait) Story?.Tell(Process.Name, after.Wait is { } wait ? $"waits: {wait.Cause}" : "waits no more");
         if (after.Final != before.Final) Story?.Tell(Process.Name, $"calls block {after.Final.Height}, {after.Final.Hash}, final");
         if (after.Final != before.Final || sealingChanged) OnTip();
@@ -218,6 +234,16 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
         await Votes.Evidence.Save();
     }
 
+    private async Task FollowFile()
+    {
+        var file = _machine.File;
+        var isNew = !ReferenceEquals(file, Parameters.FileDefinition);
+        _refusal = isNew ? await DefinitionCheck.FindFault(_store, file, Parameters, CancellationToken.None) : null;
+        if (!isNew || _refusal is not null) return;
+        Story?.Tell(Process.Name, "follows its new file");
+        Parameters.Redefine(file);
+    }
+
     private async Task CheckPoolFence() => _hasPoolFailed = !await Try(async () =>
     {
         await _store.Confirm(Epoch);
@@ -228,9 +254,10 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
     {
         var (network, now, tip) = (Parameters.Definition!, Time.GetUtcNow(), Writer.Tip);
         var pace = await _pace.Judge(network, Writer.End, () => Task.FromResult(Pool.HasPayments), () => Task.FromResult(false));
-        var report = new FinalityReport(network, Votes.State, new BlockId(tip.Height, tip.Hash), _key.Address);
+        var report = new FinalityReport(network, Votes.State, new BlockId(tip.Height, tip.Hash), _key.Address) { Stop = Votes.Stop };
         (ConditionKind Kind, string? Text)[] all =
         [
+            (ConditionKind.DefinitionRefused, _refusal),
             (ConditionKind.ClockDiffers, SealerClock.Describe(Votes.FindClockJump(Writer.Stored.Best.Timestamp))),
             (ConditionKind.TooFewSealers, _pace.LacksBlocks ? "A block has been due for too long" : null),
             (ConditionKind.FinalityStalled, _pace.LacksVotes ? report.DescribeStall(Votes.Turnout) : null),
@@ -260,6 +287,8 @@ internal interface ISiloPeers
     void Send(TipChange change);
 
     void Send(VoteNews news);
+
+    void Send(AmendmentProof proof);
 
     void Send(TransactionNews news);
 }
