@@ -68,7 +68,7 @@ public sealed class ChainParameters
     {
         if (Rules is not SealedRules rules || definition.ComputeIdentity() != rules.Network.ComputeIdentity())
             throw new ArgumentException($"it defines another network than {Name}", nameof(definition));
-        lock (_lock) Complete(definition, Proofs);
+        lock (_lock) Set(definition, Proofs, AmendmentRules.Complete(definition, Proofs));
     }
 
     /// <summary>Completes the definition by amendments (spec/amendments 4). The caller has checked their proofs.</summary>
@@ -77,7 +77,14 @@ public sealed class ChainParameters
     {
         using var locked = _lock.EnterScope();
         var all = Proofs.UnionBy(proofs, proof => proof.Block).ToList();
-        if (all.Count > Proofs.Count) Complete(FileDefinition ?? throw new InvalidOperationException($"{Name} has no sealers"), all);
+        if (all.Count == Proofs.Count) return;
+        var file = FileDefinition ?? throw new InvalidOperationException($"{Name} has no sealers");
+
+        // A node that joins adopts hundreds one by one, so a later amendment is applied to the result of the earlier ones.
+        var added = all[Proofs.Count..];
+        var isLater = Proofs.Count > 0 && added.Min(proof => proof.Height) > Proofs.Max(proof => proof.Height);
+        if (isLater) Set(file, all, AmendmentRules.Extend(Definition! with { Members = file.Members }, added));
+        else Set(file, all, AmendmentRules.Complete(file, all));
     }
 
     /// <summary>Returns the parameters of a sealed network.</summary>
@@ -94,9 +101,9 @@ public sealed class ChainParameters
     public static ChainParameters Unsealed(string name, uint genesisTimestamp, uint blockSeconds) =>
         new(name, blockSeconds, Chain.Genesis.Create(genesisTimestamp, default), new MainnetRules(blockSeconds));
 
-    private void Complete(NetworkDefinition file, IReadOnlyList<AmendmentProof> proofs)
+    private void Set(NetworkDefinition file, IReadOnlyList<AmendmentProof> proofs, NetworkDefinition completed)
     {
-        (FileDefinition, Proofs, ((SealedRules)Rules).Network) = (file, proofs, AmendmentRules.Complete(file, proofs));
+        (FileDefinition, Proofs, ((SealedRules)Rules).Network) = (file, proofs, completed);
         Interlocked.Exchange(ref _redefined, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
 }

@@ -69,9 +69,12 @@ public static class AmendmentRules
     }
 
     /// <summary>Returns the definition of a node: its file, completed by those of its proofs that the file does not contradict.</summary>
-    public static NetworkDefinition Complete(NetworkDefinition file, IEnumerable<AmendmentProof> proofs)
+    public static NetworkDefinition Complete(NetworkDefinition file, IEnumerable<AmendmentProof> proofs) =>
+        Extend(file.Amendments.Count == 0 ? file : file with { Amendments = [] }, proofs);
+
+    /// <summary>Completes a definition that has the members of its file by proofs above all that it has.</summary>
+    internal static NetworkDefinition Extend(NetworkDefinition network, IEnumerable<AmendmentProof> proofs)
     {
-        var network = file.Amendments.Count == 0 ? file : file with { Amendments = [] };
         foreach (var proof in proofs.OrderBy(proof => proof.Height)) network = Apply(network, proof) ?? network;
 
         // With a later parent the operators take the network over, and their file says who its members are.
