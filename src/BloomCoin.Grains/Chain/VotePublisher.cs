@@ -1,4 +1,5 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Grains.Events;
 using BloomCoin.Grains.Hosting;
@@ -11,7 +12,7 @@ namespace BloomCoin.Grains.Chain;
 /// <summary>Passes the news of finality to the gateways, the miners, the sync and the event log. It neither waits nor fails.</summary>
 internal sealed class VotePublisher(
     IGrainFactory grains, GatewayClient gateways, EventPublisher events, FinalityMetrics metrics, TimeProvider time,
-    ILogger<ChainGrain> log)
+    ChainParameters parameters, ILogger<ChainGrain> log)
 {
     public void Publish(FinalityNews news)
     {
@@ -39,7 +40,8 @@ internal sealed class VotePublisher(
         if (after.Contradiction is { Theirs.Ballot: var theirs } seen && theirs != before.Contradiction?.Theirs.Ballot)
             log.FinalContradicted(theirs.Height, theirs.Block, string.Join(", ", seen.FindCommonKeys()));
         if (change.Adopted is { } proof) log.AmendmentAdopted(proof.Amendment.Id, proof.Height + 1);
-        else if (change.StaysFinal is not null) log.VotesRestarted(after.Used[0].From);
+        else if (change.StaysFinal is not null && !parameters.Proofs.Any(earlier => earlier.Height + 1 == after.Used[0].From))
+            log.VotesRestarted(after.Used[0].From);   // a node that joins reaches a stop block after it has adopted its amendment
         if (change.Undone is var (from, to)) log.FinalUndone(from, to);
     }
 }

@@ -1,6 +1,8 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Rules;
+using BloomCoin.Keys;
 using BloomCoin.Peering;
 using Microsoft.Extensions.Logging;
 
@@ -59,7 +61,7 @@ internal sealed class Refusals(ChainParameters parameters, ChainMetrics metrics,
     public BlockRefusal Refuse(int height, ReadOnlyMemory<CandidateBlock> candidates, RuleViolation violation)
     {
         var refused = candidates.Span[0];
-        var kind = KindOf(violation);
+        var kind = MayBeLateAttempt(refused, violation) ? RefusalKind.NotNews : KindOf(violation);
         if (kind == RefusalKind.Condemned && refused.Hash is { } hash) Condemn(hash, candidates.Span[1..]);
         return new BlockRefusal(height, (int)violation.Rule, violation.Detail, kind, refused.Hash);
     }
@@ -105,6 +107,19 @@ internal sealed class Refusals(ChainParameters parameters, ChainMetrics metrics,
                 parents.Enqueue(orphan.Hash.Value);
             }
         }
+    }
+
+    /// <summary>
+    /// Returns whether a block would be allowed if an amendment had not replaced the sealers. Its sender may not have adopted that yet.
+    /// </summary>
+    private bool MayBeLateAttempt(CandidateBlock refused, RuleViolation violation)
+    {
+        if (violation.Fault is not (Fault.NoSealer or Fault.SealedTooSoon)) return false;
+        if (refused.Block is not { Transactions: [var coinbase, ..] } block) return false;
+        var (network, height) = (parameters.Definition!, coinbase.Inputs[0].Spends.Index);
+        return network.Amendments.LastOrDefault(proof => proof.Height < height) is { } last
+            && height - last.Height < AmendmentProof.MaxHeaders && network.SealersAt(last.Height).Contains(block.Sealer)
+            && SignatureCheck.Verifies(BlockSeal.Of(block, parameters.GenesisHash));
     }
 
     private RefusalKind KindOf(RuleViolation violation) => violation.Fault switch

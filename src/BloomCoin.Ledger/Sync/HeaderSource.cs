@@ -155,7 +155,11 @@ internal sealed class HeaderScouts(SyncCandidates candidates, Func<SyncCandidate
         {
             if (_scouts.Count == MaxAtOnce && _scouts.Find(scout => scout.Age >= ReplaceAfter) is { } longest)
                 Drop(longest, HeaderStep.Pause("other peers are waiting to be asked", ReplaceAfter));
-            if (_scouts.Count < MaxAtOnce) _scouts.Add(start(next));
+            if (_scouts.Count < MaxAtOnce)
+            {
+                next.Begin();
+                _scouts.Add(start(next));
+            }
         }
 
         foreach (var scout in _scouts.Where(scout => scout.MayAsk)) scout.Ask();

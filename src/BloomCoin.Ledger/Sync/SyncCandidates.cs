@@ -61,6 +61,12 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
         foreach (var candidate in _candidates.Values) candidate.Reconsider();
     }
 
+    /// <summary>Forgets all that was found out under an earlier definition, which may have refused valid blocks.</summary>
+    public void Redefine()
+    {
+        foreach (var candidate in _candidates.Values) candidate.Redefine();
+    }
+
     /// <summary>Replaces the peers of one gateway by its new report, and removes those of gateways whose reports have expired.</summary>
     public void Update(GatewayPeers reported)
     {
@@ -139,6 +145,9 @@ internal sealed class SyncCandidate(SyncPeer peer, RemotePeer remote, long arriv
 
     private bool _isExamined;
 
+    /// <summary>Whether the definition has changed since the last examination began.</summary>
+    private bool _isRedefined;
+
     public SyncPeer Peer { get; private set; } = peer;
 
     public RemotePeer Remote => remote;
@@ -199,13 +208,20 @@ internal sealed class SyncCandidate(SyncPeer peer, RemotePeer remote, long arriv
     /// <param name="step">The last step.</param>
     public void Tried(SyncPeer asked, HeaderStep step)
     {
-        _attempt = new Attempt(asked.ClaimedHeight, asked.Announced, time.GetTimestamp(), step.Retry, step.Kind == HeaderStepKind.Pause);
         WasTried = true;
+        if (_isRedefined) return;
+        _attempt = new Attempt(asked.ClaimedHeight, asked.Announced, time.GetTimestamp(), step.Retry, step.Kind == HeaderStepKind.Pause);
         if (step.Kind == HeaderStepKind.Done) (_examined, _isExamined) = (asked.Announced, true);
     }
 
     /// <summary>Forgets that its headers were examined. A pause stays.</summary>
     public void Reconsider() => (_isExamined, _attempt) = (false, _attempt is { IsPause: true } ? _attempt : null);
+
+    /// <summary>Forgets that its headers were examined, its pause, and what a running examination finds.</summary>
+    public void Redefine() => (_isExamined, _attempt, _isRedefined) = (false, null, true);
+
+    /// <summary>Records the start of an examination of its headers.</summary>
+    public void Begin() => _isRedefined = false;
 
     /// <summary>Records the work and height of a chain of valid headers that it delivered.</summary>
     public void Proved(ChainWork work, int height)

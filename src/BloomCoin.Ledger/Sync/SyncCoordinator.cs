@@ -32,6 +32,7 @@ internal sealed class SyncCoordinator
     private static readonly TimeSpan TickLength = TimeSpan.FromMilliseconds(250);
 
     private readonly IChainLink _chain;
+    private readonly ChainParameters _parameters;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
     private readonly SyncCandidates _candidates;
@@ -39,6 +40,7 @@ internal sealed class SyncCoordinator
     private readonly PeerVerdicts _verdicts;
     private readonly HeaderScouts _scouts;
     private readonly BlockRequestSize _size = new();
+    private NetworkDefinition? _definition;
     private SyncRound? _round;
     private Task _tick = Task.CompletedTask;
     private int _height;
@@ -46,7 +48,7 @@ internal sealed class SyncCoordinator
     public SyncCoordinator(
         Func<string, IPeerLink> peers, IChainLink chain, IChainStore store, ChainParameters parameters, TimeProvider time, ILogger log)
     {
-        (_chain, _time, _log) = (chain, time, log);
+        (_chain, _parameters, _definition, _time, _log) = (chain, parameters, parameters.Definition, time, log);
         _candidates = new SyncCandidates(peers, time);
         _wanted = new WantedBlock(time);
         _verdicts = new PeerVerdicts(log);
@@ -135,6 +137,9 @@ internal sealed class SyncCoordinator
     /// <summary>Sends all requests that are due.</summary>
     private void Assign()
     {
+        var definition = _parameters.Definition;
+        if (!ReferenceEquals(_definition, definition)) _candidates.Redefine();
+        _definition = definition;
         _round?.Assign(_candidates.Deliverers);
         if (_round is null or { IsHeldUp: true }) _scouts.Assign(_height, _round?.Source.Candidate);
         else _scouts.Clear();

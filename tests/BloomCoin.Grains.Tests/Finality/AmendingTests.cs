@@ -66,7 +66,8 @@ public sealed class AmendingTests
         Assert.Equal([(Prepare, stop.Hash)], node.OwnVotes);
 
         await node.Commit(stop, "bc");
-        Assert.Equal(RefusalKind.UnknownSealer, (await node.Append(byOld)).Refusal!.Kind);
+        Assert.Equal(RefusalKind.NotNews, (await node.Append(byOld)).Refusal!.Kind);   // its sender may adopt a moment later
+        Assert.Equal(RefusalKind.UnknownSealer, (await node.Append(node.Make(stop, "e")[0])).Refusal!.Kind);
         Assert.Equal(byNew.Hash, (await node.Append(byNew)).Tip.Hash);
         Assert.Equal(stop.Hash, (await node.Storage.Votes.FindCommits(1))!.Ballot.Block);
     }

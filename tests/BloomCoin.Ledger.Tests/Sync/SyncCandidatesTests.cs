@@ -179,6 +179,19 @@ public sealed class SyncCandidatesTests
     }
 
     [Fact]
+    public void A_new_definition_ends_a_pause_and_voids_an_examination_that_was_running()
+    {
+        var (peer, pause) = (Peer(20), HeaderStep.Pause("its sealer is unknown", HeaderSource.RetryAfter));
+        Tried(peer, pause);
+        _candidates.Redefine();
+        Tried(peer, pause);
+
+        Candidate(20).Begin();
+        Tried(peer, pause);
+        Assert.Null(Next(5));
+    }
+
+    [Fact]
     public void A_report_replaces_the_previous_one()
     {
         Report(Peer(20), Peer(30));
