@@ -122,4 +122,7 @@ internal static partial class GrainsLog
 
     [LoggerMessage(2109, LogLevel.Information, "The network has adopted the amendment {Id}, which holds from height {Height} on")]
     public static partial void AmendmentAdopted(this ILogger log, Hash256 id, int height);
+
+    [LoggerMessage(2120, LogLevel.Debug, "The chain does not answer about amendments; this silo asks again")]
+    public static partial void AmendmentsNotFollowed(this ILogger log, Exception exception);
 }

@@ -67,6 +67,7 @@ public static class GrainsServices
             .AddSingleton<LocalSignatureChecks>()
             .AddSingleton<SharedSignatureChecks>()
             .AddSingleton<LocalChain>()
+            .AddHostedService<AmendmentFollower>()
             .AddTransient<WriterFence>()
             .AddTransient<ChainWatch>()
             .AddTransient<VotePublisher>()

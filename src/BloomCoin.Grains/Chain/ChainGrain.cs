@@ -11,6 +11,7 @@ using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Votes;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Core;
@@ -30,6 +31,9 @@ internal sealed class ChainGrain : Grain, IChainGrain, IFinalityGrain, IAmendmen
 
     /// <summary>The same after a failed write, until a check succeeds.</summary>
     private static readonly TimeSpan RecheckPeriod = TimeSpan.FromSeconds(1);
+
+    /// <summary>The longest wait for a proof. An activation cannot end while a call waits.</summary>
+    private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
 
     private const string NoVotes = "the network has no votes";
 
@@ -145,6 +149,18 @@ internal sealed class ChainGrain : Grain, IChainGrain, IFinalityGrain, IAmendmen
     public Task AddApprovals(Proposal proposal, Guid? source) => _amending?.AddApprovals(proposal, source) ?? Task.CompletedTask;
 
     public async Task<bool> AddProof(AmendmentProof proof) => _amending is not null && await RecheckOnFailure(_amending.AddProof(proof));
+
+    public async Task<AmendmentProof[]> WaitForProofs(Hash256[] known)
+    {
+        var redefined = _parameters.Redefined;
+        if (FindNew() is { Length: > 0 } proofs) return proofs;
+        var stopping = ServiceProvider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        await redefined.WaitAsync(LongestWait, _time, stopping)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        return FindNew();
+
+        AmendmentProof[] FindNew() => [.. _parameters.Proofs.ExceptBy(known, proof => proof.Block)];
+    }
 
     async Task<ChainSummary> IChainView.GetState() => ChainSummary.Of(_parameters.Name, await GetEnd(), _writer.Orphans);
 

@@ -1,8 +1,9 @@
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 
 namespace BloomCoin.Grains.Chain;
 
-/// <summary>What the Sync grain tells the Chain grain on a network with votes. Key: 0.</summary>
+/// <summary>What the Sync grain and other silos need of the Chain grain on a network with votes. Key: 0.</summary>
 [Alias("chain.feed.v1")]
 internal interface IChainFeed : IGrainWithIntegerKey
 {
@@ -11,4 +12,12 @@ internal interface IChainFeed : IGrainWithIntegerKey
     /// </summary>
     [Alias("ignore")]
     Task Ignore(Hash256 descendant, Hash256 refused);
+
+    /// <summary>
+    /// Returns the proofs of amendments that the caller lacks, as soon as there are any; none after two seconds. Every other silo has one
+    /// such call open. Silos of version 0.3.0 refuse it.
+    /// </summary>
+    /// <param name="known">The hashes of the stop blocks whose proofs the caller has.</param>
+    [Alias("proofs")]
+    Task<AmendmentProof[]> WaitForProofs(Hash256[] known);
 }

@@ -1,4 +1,6 @@
+using System.Data;
 using System.Globalization;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Keys;
 using Microsoft.Data.Sqlite;
 
@@ -90,6 +92,22 @@ public static class SqliteBackup
         finally
         {
             File.Delete(copy);
+        }
+    }
+
+    /// <summary>Returns the proofs in a restored database without updating its schema; none if it is older or damaged.</summary>
+    public static IReadOnlyList<AmendmentProof> ReadAmendments(string directory)
+    {
+        try
+        {
+            using var database = Open(Path.Combine(directory, ChainStorage.ChainFile));
+            using var query = new SqliteCommand("SELECT proof FROM amendment", database);
+            using var rows = query.ExecuteReader();
+            return [.. rows.Cast<IDataRecord>().Select(row => AmendmentProof.Read((byte[])row[0]))];
+        }
+        catch (Exception exception) when (exception is SqliteException or FormatException)
+        {
+            return [];   // the start of the node reports damage
         }
     }
 

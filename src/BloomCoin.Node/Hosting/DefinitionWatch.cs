@@ -29,6 +29,12 @@ internal sealed class DefinitionWatch(
     /// <summary>The last definition that allowed the stored blocks.</summary>
     private NetworkDefinition? _fitting;
 
+    /// <summary>What amendments override in the file, and the definition for which that was found.</summary>
+    private (NetworkDefinition? Definition, string? Fields) _overridden;
+
+    /// <summary>The number of proofs when the node started, or when the bans were last lifted for one.</summary>
+    private int _proofs = parameters.Proofs.Count;
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         parameters.File = path;
@@ -38,38 +44,58 @@ internal sealed class DefinitionWatch(
             try
             {
                 await FollowFile(stoppingToken);
+                await FollowAmendments(stoppingToken);
                 await CheckSealers(parameters.Definition!, stoppingToken);
             }
             catch (Exception exception) when (!stoppingToken.IsCancellationRequested)
             {
                 log.DefinitionNotCompared(exception);
             }
+
+            conditions.Report(ConditionKind.DefinitionRefused, Describe());
         }
         while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
     private async Task FollowFile(CancellationToken cancellation)
     {
-        if (Read() is not { } definition || parameters.FileDefinition is not { } before)
-        {
-            if (_fault is not null)
-                conditions.Report(
-                    ConditionKind.DefinitionRefused, $"The node keeps its earlier definition, and could not start with {path}: {_fault}");
-            return;
-        }
-
+        if (Read() is not { } definition || parameters.FileDefinition is not { } before) return;
         var isNew = definition.ToJson() != before.ToJson();
         var refusal = isNew ? await DefinitionCheck.FindFault(votes, definition, parameters, cancellation) : null;
         if (refusal is not null && refusal != _refusal) log.DefinitionRefused(path, refusal);
         _refusal = refusal;
-        conditions.Report(ConditionKind.DefinitionRefused, refusal is null ? null
-            : $"The node keeps its earlier definition and refuses {path}, because {refusal}. Put the earlier file back, or add such an "
-                + "entry (bloom network change --parent)");
         if (!isNew || refusal is not null) return;
         parameters.Redefine(definition);
         log.DefinitionChanged(path, Compare(before, definition));
         await CheckReward(before, definition, cancellation);
         await LiftBans();
+    }
+
+    private async Task FollowAmendments(CancellationToken cancellation)
+    {
+        var (definition, proofs) = (parameters.Definition, parameters.Proofs.Count);
+        if (!ReferenceEquals(definition, _overridden.Definition))
+            _overridden = (definition, await DefinitionCheck.FindOverridden(votes, parameters, cancellation));
+        if (proofs != _proofs) await LiftBans();
+        _proofs = proofs;
+    }
+
+    /// <summary>Says why the node does not follow its file, or a part of it; null if it does.</summary>
+    private string? Describe()
+    {
+        if (_fault is not null) return $"The node keeps its earlier definition, and could not start with {path}: {_fault}";
+        if (_refusal is not null)
+        {
+            // A parent would void the amendment, which is no remedy for a file that has merely missed it.
+            var remedy = _refusal.Contains("amendment", StringComparison.Ordinal)
+                ? "and propose changes with bloom network propose"
+                : "or add such an entry (bloom network change --parent)";
+            return $"The node keeps its earlier definition and refuses {path}, because {_refusal}. Put the earlier file back, {remedy}";
+        }
+
+        return _overridden.Fields is not { } fields ? null
+            : $"An amendment overrides a part of {path}, which has no effect: {fields}. Replace the file by the output of "
+                + "bloom network export, and propose changes with bloom network propose";
     }
 
     /// <summary>Returns the definition in the file; null while there is none of this network, which is logged once.</summary>
@@ -114,6 +140,7 @@ internal sealed class DefinitionWatch(
         if (ReferenceEquals(definition, _fitting)) return;
         var tip = (await store.ReadTip(cancellation))!.Height;
         var refused = await FindRefused(definition, tip, cancellation);
+        if (!ReferenceEquals(definition, parameters.Definition)) return;   // the blocks may be those of a newer amendment
         if (refused is null) _fitting = definition;
         conditions.Report(ConditionKind.DefinitionTooLate, refused is not var (height, sealer) ? null
             : $"The definition came too late for block {height}, whose sealer {sealer} it does not allow there. Nodes that had it in time refuse this chain. "

@@ -28,7 +28,8 @@ internal sealed class MinerHost(IGrainFactory grains, MiningPlan plan, ChainPara
         if (!parameters.Definition!.MaySeal(key)) log.NoSealer(key, parameters.Name);
         try
         {
-            while (!parameters.Definition.MaySeal(key)) await Task.Delay(Interval, time, stoppingToken);   // a changed definition can allow it
+            for (var redefined = parameters.Redefined; !parameters.Definition.MaySeal(key); redefined = parameters.Redefined)
+                await redefined.WaitAsync(stoppingToken);
             while (true)
             {
                 var started = await Task.WhenAll(Enumerable.Range(0, plan.Miners).Select(number => Start(MinerName.Of(number))));

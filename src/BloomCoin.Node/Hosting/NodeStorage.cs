@@ -11,6 +11,7 @@ namespace BloomCoin.Node.Hosting;
 /// <summary>Opens the configured store, updates its schema, and adds the genesis block if the store is empty.</summary>
 internal static class NodeStorage
 {
+    /// <summary>Also completes the definition of <paramref name="parameters"/> by the stored amendments.</summary>
     /// <exception cref="StartupException">The store cannot be used. The message says why.</exception>
     public static async Task<ChainStorage> Open(
         IConfiguration configuration, ChainParameters parameters, CancellationToken cancellation,
@@ -25,11 +26,12 @@ internal static class NodeStorage
                 ? await ChainStorage.OpenSqlite(await FolderOf(parameters, node, cancellation), Check, cancellation)
                 : await ChainStorage.OpenPostgreSql(options.ConnectionString!, Check, Console.Error.WriteLine, compaction, cancellation);
             await GenesisBlock.Plant(storage.Chain, parameters, cancellation);
+            parameters.Adopt(await storage.Votes.ReadAmendments(cancellation));
             if (options.Provider == StorageProvider.Sqlite)
                 await LocalMembership.Clear(storage.Orleans, configuration.Bind<ClusterOptions>(ClusterOptions.Section).Id, cancellation);
             return storage;
         }
-        catch (Exception exception) when (exception is StorageException or DbException or IOException)
+        catch (Exception exception) when (exception is StorageException or DbException or IOException or FormatException)
         {
             if (storage is not null) await storage.DisposeAsync();
             var reason = exception is StorageException ? exception.Message : $"the store cannot be used: {exception.Message}";
@@ -58,6 +60,7 @@ internal static class NodeStorage
                 if (genesis != network.GenesisHash.ToString())
                     throw new InvalidDataException($"it belongs to another network: its genesis block is {genesis}, that of {network.Name} is {network.GenesisHash}");
             });
+            if (network.Definition is not null) network.Adopt(SqliteBackup.ReadAmendments(folder));
             return $"restored {network.Name} at height {height} in {folder}{(former is null ? "" : $"; the former database is {former}")}"
                 + DescribeWait(network, height);
         }
