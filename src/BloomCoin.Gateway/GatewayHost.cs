@@ -76,6 +76,7 @@ internal sealed class GatewayHost(
         using var arriving = CancellationTokenSource.CreateLinkedTokenSource(_arriving.Token, stoppingToken);
         await Task.WhenAll(
         [
+            FollowDefinition(stoppingToken),
             listener.Run(arriving.Token),
             configured.Run(arriving.Token),
             outbound.Run(arriving.Token),
@@ -119,6 +120,19 @@ internal sealed class GatewayHost(
     private void CloseSessions()
     {
         foreach (var session in sessions.All) session.Connection.Close(DisconnectReason.ShuttingDown, "this node is stopping");
+    }
+
+    /// <summary>Tells the features of each new definition of the network.</summary>
+    private async Task FollowDefinition(CancellationToken stopping)
+    {
+        for (var redefined = context.Network.Redefined; ;)
+        {
+            await redefined.WaitAsync(stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (stopping.IsCancellationRequested) return;
+            (redefined, context.RedefinedAt) = (context.Network.Redefined, context.Time.GetTimestamp());
+            foreach (var feature in messages.Features) feature.OnRedefined();
+            sessions.SignalChange();
+        }
     }
 
     /// <summary>Checks the deadlines of all sessions and does the features' regular work once a second.</summary>

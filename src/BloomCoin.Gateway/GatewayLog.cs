@@ -172,4 +172,7 @@ internal static partial class GatewayLog
 
     [LoggerMessage(3200, LogLevel.Debug, "The chain does not answer about votes; peers repeat them")]
     public static partial void VotesUnavailable(this ILogger log, Exception exception);
+
+    [LoggerMessage(3201, LogLevel.Debug, "The chain does not answer about amendments; peers repeat them")]
+    public static partial void AmendmentsUnavailable(this ILogger log, Exception exception);
 }

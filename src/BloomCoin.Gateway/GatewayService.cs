@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Gateway.Amendments;
 using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Outbound;
@@ -22,6 +23,7 @@ internal sealed class GatewayService(
     SessionRegistry sessions,
     BlockRelay blocks,
     VoteRelay votes,
+    ApprovalRelay approvals,
     TransactionRelay transactions,
     PhaseGossip phases,
     BanHeartbeat bans,
@@ -44,6 +46,7 @@ internal sealed class GatewayService(
     public Task OnVotes(VoteNews news)
     {
         votes.OnNews(news);
+        if (news.Approved is { } approved) approvals.OnNews(approved, news.Source);
         return Task.CompletedTask;
     }
 

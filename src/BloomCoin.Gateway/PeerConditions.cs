@@ -82,6 +82,7 @@ internal sealed class PeerConditions(
         var unknown =
             (from session in sessions.AllEstablished
              let sealer = blocks.Peers.Find(session)?.UnknownSealer
+             where !session.MayHaveAdopted
              where sealer is not null && !definition.MaySeal(sealer.Key) && context.Time.GetElapsedTime(sealer.At) < SealersCount
              group (session, sealer) by sealer.Key into same
              where same.Any(one => one.session.IsTrusted) || same.DistinctBy(one => one.session.Account).Count() > 1
@@ -98,7 +99,7 @@ internal sealed class PeerConditions(
     private string? DescribeLists()
     {
         if (context.Network.Definition is not { } definition) return null;
-        var other = sessions.AllEstablished.Select(votes.Peers.Find).OfType<PeerVotes>()
+        var other = sessions.AllEstablished.Where(session => !session.MayHaveAdopted).Select(votes.Peers.Find).OfType<PeerVotes>()
             .Where(peer => peer.OtherList?.IsCurrent(context.Finality?.FinalHeight ?? 0, definition) == true).ToList();
         if (!other.Exists(peer => peer.Session.IsTrusted) && other.DistinctBy(peer => peer.Session.Account).Count() < 2) return null;
         var file = context.Network.File is { } path ? $"definition {path}" : "definition";

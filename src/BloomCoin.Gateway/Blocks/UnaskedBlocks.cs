@@ -107,11 +107,12 @@ internal sealed class UnaskedBlocks
         span?.SetTag("bloom.block", hash.ToString()).SetTag("network.peer.address", session.Connection.Remote.Address.ToString());
         try
         {
+            var redefined = session.Context.Network.Redefined;
             var report = await session.Context.Grains.GetGrain<IChainGrain>(0).Offer(block, session.Connection.Id);
             End(hash, isAccepted: report.Refusal is null);
             if (report.Refusal is { } refusal)
             {
-                OnRefused(peer, hash, refusal, block);
+                OnRefused(peer, hash, refusal, block, redefined);
             }
             else if (report.New > 0)
             {
@@ -132,18 +133,21 @@ internal sealed class UnaskedBlocks
         }
     }
 
-    private static void OnRefused(PeerBlocks peer, Hash256 hash, BlockRefusal refusal, BlockBatch block)
+    private static void OnRefused(PeerBlocks peer, Hash256 hash, BlockRefusal refusal, BlockBatch block, Task redefined)
     {
         var reason = $"rule {refusal.Rule}: {refusal.Reason}";
+        if (refusal.Kind == RefusalKind.UnknownSealer) peer.Session.NoteOtherDefinition();
         switch (refusal.Kind)
         {
             case RefusalKind.UnknownSealer when peer.Session.IsChosen:
                 peer.UnknownSealer = UnknownSealer.Of(block.Split()[0], peer.Session.Context.Time.GetTimestamp());
                 peer.Announce(hash);   // the sync requests it again until the definition has changed
                 break;
+            case RefusalKind.UnknownSealer or RefusalKind.NotNews when peer.Session.KnowsAmendments:
+                _ = AwaitProof(peer, hash, refusal.Kind, reason, redefined);
+                break;
             case RefusalKind.Invalid or RefusalKind.Condemned or RefusalKind.UnknownSealer:
-                peer.Session.Note(PeerEvent.InvalidBlock, 1);
-                peer.Session.Connection.Close(DisconnectReason.InvalidBlock, reason);
+                Punish(peer.Session, reason);
                 break;
             case RefusalKind.Orphan or RefusalKind.TooEarly:
                 peer.Announce(hash);   // the sync requests its ancestors, from this peer first, or the block again in time
@@ -152,6 +156,26 @@ internal sealed class UnaskedBlocks
                 peer.Session.Context.Log.UnaskedBlockLeft(peer.Session.Key, reason);
                 break;
         }
+    }
+
+    /// <summary>
+    /// Postpones the verdict on a block whose sender may have adopted an amendment a moment earlier. If the definition changes in time, the
+    /// sync requests the block again.
+    /// </summary>
+    private static async Task AwaitProof(PeerBlocks peer, Hash256 hash, RefusalKind kind, string reason, Task redefined)
+    {
+        var session = peer.Session;
+        await redefined.WaitAsync(OtherDefinition.ProofTimeout, session.Context.Time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (redefined.IsCompleted) peer.Announce(hash);
+        else if (kind == RefusalKind.UnknownSealer) Punish(session, reason);
+        else session.Context.Log.UnaskedBlockLeft(session.Key, reason);
+    }
+
+    private static void Punish(PeerSession session, string reason)
+    {
+        session.Note(PeerEvent.InvalidBlock, 1);
+        session.Connection.Close(DisconnectReason.InvalidBlock, reason);
     }
 
     /// <summary>Reserves memory for a complete block, which takes precedence over all blocks that are still arriving.</summary>

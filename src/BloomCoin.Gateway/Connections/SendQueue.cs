@@ -293,7 +293,7 @@ internal enum SendLane
     /// <summary>Handshake, keepalive and requests: small messages that the peer waits for. Never delayed by the bandwidth limit.</summary>
     Control,
 
-    /// <summary>Blocks and headers.</summary>
+    /// <summary>Blocks, headers, and the proofs of amendments, which must not arrive after the blocks of new sealers.</summary>
     Chain,
 
     /// <summary>All other messages, which may arrive a second later.</summary>
@@ -314,7 +314,9 @@ internal static class SendLanes
         MessageType.Version or MessageType.Verack or MessageType.Ping or MessageType.Pong => SendLane.Control,
         MessageType.GetHeaders or MessageType.GetBlocks or MessageType.GetTx or MessageType.GetPhase or MessageType.GetAddr => SendLane.Control,
         MessageType.Votes or MessageType.GetVotes => SendLane.Control,   // a vote must not wait for the next block
-        MessageType.Block or MessageType.Headers => SendLane.Chain,
+        MessageType.GetAmendment => SendLane.Control,
+        MessageType.Block or MessageType.Headers or MessageType.Amendment => SendLane.Chain,
+        MessageType.Approvals => SendLane.Bulk,
         MessageType.Tx or MessageType.Mempool or MessageType.Phase or MessageType.Coherence or MessageType.Addr => SendLane.Bulk,
         _ => throw new ArgumentOutOfRangeException(nameof(type), type, "is in no lane"),
     };
@@ -345,6 +347,15 @@ internal abstract class SharedFrame
 
     /// <summary>Ends a connection's use of the payload, sent or not.</summary>
     public abstract void Return();
+}
+
+/// <summary>A shared frame whose memory the garbage collector releases.</summary>
+internal sealed class ConstantFrame(MessageType type, ReadOnlyMemory<byte> payload)
+    : SharedFrame(FrameHeader.For(type, payload.Span), payload)
+{
+    public override void Return()
+    {
+    }
 }
 
 /// <summary>The bytes that the socket gets next.</summary>

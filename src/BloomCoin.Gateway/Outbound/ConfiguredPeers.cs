@@ -71,7 +71,6 @@ internal sealed class ConfiguredPeers(GatewayContext context, SessionHost host, 
 /// <summary>Maintains the connection to one configured peer: dials it, runs the session, waits, and dials again.</summary>
 internal sealed class OutboundConnector(DnsEndPoint target, SessionHost host, GatewayContext context)
 {
-    private readonly ReconnectBackoff _backoff = new(context.Random, ReconnectBackoff.LongestForConfigured);
     private volatile MissingPeer? _missing;
 
     /// <summary>Why the peer is not connected; null while it is, and before the first attempt has failed.</summary>
@@ -91,8 +90,10 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionHost host, Ga
     {
         try
         {
+            var backoff = NewBackoff();
             while (true)
             {
+                var redefined = context.Network.Redefined;
                 if (await DialAndHold(stopping) is not { } established)
                 {
                     (_missing, WasTried) = (null, true);
@@ -100,15 +101,21 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionHost host, Ga
                     return;
                 }
 
-                var wait = _backoff.Next(established);
+                var wait = backoff.Next(established);
                 context.Log.DialAgain(target.Host, target.Port, wait);
-                await Task.Delay(wait, context.Time, stopping);
+
+                // A new definition ends connections whose role it changes, and may admit this node or its peer.
+                await redefined.WaitAsync(wait, context.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                stopping.ThrowIfCancellationRequested();
+                if (redefined.IsCompleted) backoff = NewBackoff();
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
             context.Log.DiallingEnded(target.Host, target.Port);
         }
+
+        ReconnectBackoff NewBackoff() => new(context.Random, ReconnectBackoff.LongestForConfigured);
     }
 
     /// <returns>How long the connection was established; zero if it never was; null if the target is this node itself.</returns>

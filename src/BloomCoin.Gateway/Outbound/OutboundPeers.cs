@@ -57,6 +57,9 @@ internal sealed class OutboundPeers
     private Queue<IPEndPoint>? _anchors;
     private NetworkDefinition? _definition;
 
+    /// <summary>Ends the wait for the next beat.</summary>
+    private volatile TaskCompletionSource _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     public OutboundPeers(
         GatewayContext context, SessionRegistry sessions, SessionHost host, Admission admission, BanView bans, AddressRelay addresses,
         IOptions<GatewayOptions> options, ChainParameters chain, OutboundSettings settings)
@@ -78,8 +81,13 @@ internal sealed class OutboundPeers
         using var timer = new PeriodicTimer(_settings.Beat, _context.Time);
         try
         {
-            do await TryBeat(stopping);
-            while (await timer.WaitForNextTickAsync(stopping));
+            for (Task tick = Task.CompletedTask; ; stopping.ThrowIfCancellationRequested())
+            {
+                var (wake, redefined) = (_wake = new(TaskCreationOptions.RunContinuationsAsynchronously), _context.Network.Redefined);
+                await TryBeat(stopping);
+                if (tick.IsCompleted) tick = timer.WaitForNextTickAsync(stopping).AsTask();
+                await Task.WhenAny(tick, wake.Task, redefined);
+            }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
@@ -139,13 +147,13 @@ internal sealed class OutboundPeers
         }
     }
 
-    /// <summary>Starts the backoff of every address whose dial has ended.</summary>
+    /// <summary>Starts the backoff of every address whose dial has ended, unless a new definition may have ended it.</summary>
     private void ProcessEnded()
     {
         while (_ended.TryDequeue(out var ended))
         {
             if (ended.Dial.Session?.Trust.Role == KeyRole.Sealer) _sealers.Add(ended.Dial.Address);
-            BackOff(ended.Dial.Address, ended.Connected);
+            if (!ended.Dial.Redefined.IsCompleted) BackOff(ended.Dial.Address, ended.Connected);
         }
     }
 
@@ -265,7 +273,7 @@ internal sealed class OutboundPeers
     /// <summary>Starts to dial an address. Returns false if it must not be dialled.</summary>
     private bool Begin(IPEndPoint address, OutboundKind kind, CancellationToken stopping)
     {
-        var dial = new OutboundDial(address, kind);
+        var dial = new OutboundDial(address, kind) { Redefined = _context.Network.Redefined };
         if (!(kind == OutboundKind.Chosen ? MayChoose(address) : MayDial(address)) || !_dials.TryAdd(dial.Address, dial))
         {
             BackOff(dial.Address, TimeSpan.Zero);
@@ -347,6 +355,7 @@ internal sealed class OutboundPeers
 
             if (dial.Reported is null) await book.Good(dial.EndPoint, (ulong)held.Services, isHeld: false);
             await book.Left(dial.EndPoint);
+            if (dial.Redefined.IsCompleted) _wake.TrySetResult();
         }
         catch (Exception exception)
         {
@@ -396,6 +405,9 @@ internal sealed class OutboundDial(IPEndPoint endpoint, OutboundKind kind)
     public NetworkAddress Address { get; } = NetworkAddress.From(endpoint);
 
     public OutboundKind Kind { get; } = kind;
+
+    /// <summary>Complete if the definition of the network has changed since the dial began.</summary>
+    public required Task Redefined { get; init; }
 
     /// <summary>The session; null until the connection is open.</summary>
     public PeerSession? Session { get; set; }

@@ -65,6 +65,9 @@ internal sealed class GatewayContext : IDisposable
         set => Interlocked.Exchange(ref _blockRequested, value ?? 0);
     }
 
+    /// <summary>The timestamp at which the definition of the network last changed; null if it never did.</summary>
+    public long? RedefinedAt { get; set; }
+
     /// <summary>The network as VERSION names it.</summary>
     public NetworkIdentity Identity { get; }
 

@@ -114,6 +114,11 @@ internal interface IPeerFeature
     {
     }
 
+    /// <summary>Called when a file or an amendment has changed the definition of the network.</summary>
+    void OnRedefined()
+    {
+    }
+
     /// <summary>Does work that is due once a second.</summary>
     void Beat()
     {

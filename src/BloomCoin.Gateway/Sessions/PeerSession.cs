@@ -11,7 +11,8 @@ namespace BloomCoin.Gateway.Sessions;
 internal sealed class PeerSession : IFrameSink
 {
     /// <summary>The services that this node offers (spec/wire-protocol 3).</summary>
-    public const NodeServices OwnServices = NodeServices.Blocks | NodeServices.Phases | NodeServices.Mempool | NodeServices.Votes;
+    public const NodeServices OwnServices =
+        NodeServices.Blocks | NodeServices.Phases | NodeServices.Mempool | NodeServices.Votes | NodeServices.Amendments;
 
     /// <summary>The time after which a peer that reads nothing of a 64 KiB piece is disconnected.</summary>
     public static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(90);
@@ -76,6 +77,15 @@ internal sealed class PeerSession : IFrameSink
 
     /// <summary>Whether the peer's VERSION has <see cref="NodeServices.FastSync"/>.</summary>
     public bool OffersFastSync => Peer?.Services.HasFlag(NodeServices.FastSync) == true;
+
+    /// <summary>Whether amendments are exchanged with the peer: it understands them, and the network has votes.</summary>
+    public bool KnowsAmendments => Peer?.Services.HasFlag(NodeServices.Amendments) == true && Context.Network.Definition?.HasVotes == true;
+
+    /// <summary>The last sign that the peer has another definition than this node; null if there was none.</summary>
+    public OtherDefinition? OtherDefinition { get; private set; }
+
+    /// <summary>Whether a proof may still explain why the peer has another definition.</summary>
+    public bool MayHaveAdopted => KnowsAmendments && (IsRecent(OtherDefinition?.Since) || IsRecent(Context.RedefinedAt));
 
     /// <summary>
     /// The peer's clock, with which that of this machine is compared; null unless the peer is chosen and has sent its VERSION.
@@ -190,6 +200,13 @@ internal sealed class PeerSession : IFrameSink
         }
     }
 
+    /// <summary>Notes that the peer has sent votes, a block or a proof that do not fit this node's definition.</summary>
+    public void NoteOtherDefinition()
+    {
+        var (own, last) = (Context.Network.Definition, OtherDefinition);
+        OtherDefinition = new(own, last is not null && ReferenceEquals(last.Own, own) ? last.Since : Context.Time.GetTimestamp());
+    }
+
     /// <summary>Closes the connection because the peer broke a protocol rule.</summary>
     public void Violate(MessageType type, ViolationKind kind, string rule)
     {
@@ -237,7 +254,7 @@ internal sealed class PeerSession : IFrameSink
     /// <summary>Closes the connection if the peer has missed a deadline (spec/wire-protocol 3 and 6). Called once a second.</summary>
     public void CheckDeadlines()
     {
-        Trust.Review();
+        if (Trust.Review() is { } cause) Dismiss(cause);
         if (!IsEstablished)
         {
             if (Context.Time.GetElapsedTime(Connection.Opened) >= Handshake.Timeout)
@@ -278,6 +295,21 @@ internal sealed class PeerSession : IFrameSink
     void IFrameSink.OnSkipped(MessageType type) => Context.Log.UnknownMessageSkipped((byte)type, Key);
 
     void IFrameSink.OnViolation(MessageType type, ProtocolViolation violation) => Violate(type, violation);
+
+    private bool IsRecent(long? timestamp) => timestamp is { } at && Context.Time.GetElapsedTime(at) < OtherDefinition.ProofTimeout;
+
+    /// <summary>Ends a connection for a new definition. After an amendment, the peer has until the next call to read its proof.</summary>
+    private void Dismiss(CloseCause cause)
+    {
+        if (Connection.IsFinishing || !IsEstablished || !KnowsAmendments || Context.Network.Proofs.Count == 0)
+        {
+            Connection.Close(cause.Reason, cause.Detail);
+            return;
+        }
+
+        foreach (var feature in _messages.Features) feature.CheckDeadlines(this);
+        Connection.Finish(cause.Reason, cause.Detail);
+    }
 
     /// <summary>
     /// Refuses a peer that has proved no key. One that dialled plain and knows TLS still gets this node's VERSION: a sealer learns only
@@ -397,6 +429,15 @@ internal sealed class PeerReport(PeerSession session)
             session.Context.Log.ReportFailed(exception, session.Key);
         }
     }
+}
+
+/// <summary>A sign that a peer has another definition. Usually it has adopted an amendment a moment earlier.</summary>
+/// <param name="Own">This node's definition at that time.</param>
+/// <param name="Since">The timestamp of the first such sign under that definition.</param>
+internal sealed record OtherDefinition(NetworkDefinition? Own, long Since)
+{
+    /// <summary>The time in which the peer's proof is expected. Until then there is neither a penalty nor an alarm.</summary>
+    public static readonly TimeSpan ProofTimeout = TimeSpan.FromSeconds(5);
 }
 
 /// <summary>The content of a peer's VERSION.</summary>

@@ -70,16 +70,15 @@ internal sealed class PeerTrust(PeerConnection connection, GatewayContext contex
         return keys.IsPrivate && Role == KeyRole.Stranger ? new CloseCause(DisconnectReason.NotAdmitted, ExplainRefusal(lack)) : null;
     }
 
-    /// <summary>Closes the connection if the keys of the network have changed for this peer. Called once a second.</summary>
-    public void Review()
+    /// <summary>Returns why the connection must end if the keys of the network have changed for this peer; null otherwise.</summary>
+    public CloseCause? Review()
     {
-        if (!_isChecked) return;
+        if (!_isChecked) return null;
         var keys = context.Membership.Keys;
         var role = keys.RoleOf(Key);
-        if (keys.IsPrivate && role == KeyRole.Stranger)
-            connection.Close(DisconnectReason.NotAdmitted, ExplainRefusal("it has shown no key"));
-        else if (role != Role)
-            connection.Close(DisconnectReason.Reconnecting, $"its key {Key} is now that of a {role}, and was that of a {Role}");
+        return keys.IsPrivate && role == KeyRole.Stranger ? new(DisconnectReason.NotAdmitted, ExplainRefusal("it has shown no key"))
+            : role != Role ? new(DisconnectReason.Reconnecting, $"its key {Key} is now that of a {role}, and was that of a {Role}")
+            : null;
     }
 
     private string ExplainRefusal(string lack) =>

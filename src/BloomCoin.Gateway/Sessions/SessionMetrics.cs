@@ -81,4 +81,7 @@ internal enum ViolationKind
 
     /// <summary>The peer sent votes of an unknown kind, with a key twice, or with a wrong signature.</summary>
     InvalidVotes,
+
+    /// <summary>The peer sent approvals or a proof that are malformed, or have a wrong signature.</summary>
+    InvalidAmendment,
 }

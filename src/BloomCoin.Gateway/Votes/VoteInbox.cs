@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Keys;
@@ -20,10 +22,20 @@ internal sealed class VoteInbox(GatewayContext context, PeerState<PeerVotes> pee
     /// <summary>The most calls that wait for the chain. Further votes are dropped, and their senders repeat them.</summary>
     public const int MaxInFlight = 1000;
 
+    /// <summary>The most messages with another list hash that are kept until the definition changes.</summary>
+    public const int MaxEarly = 128;
+
     private readonly SeenVotes _seen = new(context.Time);
+
+    /// <summary>Votes of new sealers often arrive just before this node has adopted their amendment.</summary>
+    private readonly ConcurrentQueue<(PeerSession Session, VoteSet Votes)> _early = [];
+
     private int _inFlight;
 
     private IFinalityGrain Chain => field ??= context.Grains.GetGrain<IFinalityGrain>(0);
+
+    private VoteScope Scope =>
+        (context.Finality ?? new VoteScope(0, context.Network.GenesisHash, null, 0)) with { TipHeight = context.Tip.Height };
 
     public void OnVotes(PeerSession session, VotesMessage message)
     {
@@ -34,7 +46,7 @@ internal sealed class VoteInbox(GatewayContext context, PeerState<PeerVotes> pee
         }
 
         if (context.Network.Definition is not { } network) return;
-        var scope = (context.Finality ?? new VoteScope(0, context.Network.GenesisHash, null, 0)) with { TipHeight = context.Tip.Height };
+        var scope = Scope;
         switch (scope.Screen(network, received))
         {
             case (VoteVerdict.Counts, { } votes):
@@ -43,10 +55,32 @@ internal sealed class VoteInbox(GatewayContext context, PeerState<PeerVotes> pee
             case (VoteVerdict.PastQuorum, { } votes):
                 session.Answers.Add(new PastQuorum(this, session, votes, IsRequested: peers.Find(session)?.CompleteRequest() == true));
                 break;
-            case (VoteVerdict.OtherList, _) when session.IsChosen:
-                peers[session].OtherList = new OtherList(received.Ballot.Height, network);
+            case (VoteVerdict.OtherList, _) when !network.Amendments.Any(proof => proof.Amendment.Replaces == received.Ballot.List):
+                OnOtherList(session, received, network);
                 break;
         }
+    }
+
+    /// <summary>Counts the votes that have come before their list.</summary>
+    public void CountEarly()
+    {
+        for (var left = _early.Count; left > 0 && _early.TryDequeue(out var early); left--)
+        {
+            var (network, scope) = (context.Network.Definition!, Scope);
+            var (verdict, votes) = scope.Screen(network, early.Votes);
+            if (verdict == VoteVerdict.Counts) _ = Count(early.Session, votes!, scope.IsQuorum(network, votes!.Ballot, votes.Keys));
+            else if (verdict == VoteVerdict.OtherList) _early.Enqueue(early);
+        }
+    }
+
+    private void OnOtherList(PeerSession session, VoteSet votes, NetworkDefinition network)
+    {
+        session.NoteOtherDefinition();
+        if (session.IsChosen) peers[session].OtherList = new OtherList(votes.Ballot.Height, network);
+        if (!session.KnowsAmendments) return;
+        _early.Enqueue((session, votes));
+        if (_early.Count > MaxEarly) _early.TryDequeue(out _);
+        if (!ReferenceEquals(network, context.Network.Definition)) CountEarly();
     }
 
     /// <summary>Verifies votes and passes them on. Does not fail.</summary>

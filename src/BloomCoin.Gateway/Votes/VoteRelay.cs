@@ -36,6 +36,9 @@ internal sealed class VoteRelay : IPeerFeature
     /// <summary>The number of pushed news. An answer to a heartbeat is outdated if one arrived while it was under way.</summary>
     private long _pushed;
 
+    /// <summary>Ends the wait for the next heartbeat.</summary>
+    private volatile TaskCompletionSource _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     public VoteRelay(GatewayContext context, SessionRegistry sessions)
     {
         _context = context;
@@ -45,6 +48,12 @@ internal sealed class VoteRelay : IPeerFeature
     }
 
     public PeerState<PeerVotes> Peers { get; } = new(peer => new PeerVotes(peer));
+
+    /// <inheritdoc cref="_view"/>
+    public FinalityView? View => _view;
+
+    /// <inheritdoc cref="VoteAudience.Close"/>
+    public IEnumerable<PeerSession> Close => _audience.Close.Select(peer => peer.Session);
 
     private bool HasVotes => _context.Network.Definition?.HasVotes == true;
 
@@ -66,7 +75,12 @@ internal sealed class VoteRelay : IPeerFeature
         var (final, greeting) = (_final, _view?.Greeting ?? []);
         if (final is not null) peer.Send(new VotesMessage(final.ToArray()));
         foreach (var votes in greeting.Where(votes => votes.Ballot != final?.Ballot)) peer.Send(new VotesMessage(votes.ToArray()));
+
+        // The greeting is as old as the last heartbeat, and a sealer that reconnects in its new role may have missed the newest votes.
+        if (peer.Trust.Role == KeyRole.Sealer) _wake.TrySetResult();
     }
+
+    public void OnRedefined() => _inbox.CountEarly();
 
     public void OnEnded(PeerSession peer, CloseCause cause)
     {
@@ -88,6 +102,7 @@ internal sealed class VoteRelay : IPeerFeature
     {
         while (!stopping.IsCancellationRequested)
         {
+            var wake = _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
             try
             {
                 await Refresh();
@@ -97,7 +112,7 @@ internal sealed class VoteRelay : IPeerFeature
                 _context.Log.VotesUnavailable(exception);
             }
 
-            await Task.Delay(Period, _context.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await wake.Task.WaitAsync(Period, _context.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

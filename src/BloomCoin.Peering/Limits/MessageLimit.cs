@@ -115,6 +115,9 @@ public sealed class MessageRates
         [MessageType.Block] = Math.Max(MainnetBlocks, (int)(TimeSpan.FromMinutes(3) / blockTime)),
         [MessageType.Phase] = 120,
         [MessageType.GetVotes] = 600,
+        [MessageType.Approvals] = 600,
+        [MessageType.Amendment] = 600,
+        [MessageType.GetAmendment] = 600,
     });
 
     /// <summary>

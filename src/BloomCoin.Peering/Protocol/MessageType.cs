@@ -57,6 +57,15 @@ public enum MessageType : byte
     /// <summary>Requests the commits that made a block final; see <see cref="GetVotesMessage"/>.</summary>
     GetVotes = 0x16,
 
+    /// <summary>An amendment with approvals of sealers; see <see cref="ApprovalsMessage"/>.</summary>
+    Approvals = 0x17,
+
+    /// <summary>The proof of an adopted amendment; see <see cref="AmendmentMessage"/>.</summary>
+    Amendment = 0x18,
+
+    /// <summary>Requests the next proof; see <see cref="GetAmendmentMessage"/>.</summary>
+    GetAmendment = 0x19,
+
     /// <summary>One transaction; see <see cref="TxMessage"/>.</summary>
     Tx = 0x20,
 

@@ -196,6 +196,9 @@ public enum NodeServices : ulong
 
     /// <summary>Bit 5: accepts TLS on its port for peers (spec/members 2). It counts only in a VERSION, not in an ADDR.</summary>
     Tls = 1 << 5,
+
+    /// <summary>Bit 6: understands amendments. Only such peers are sent APPROVALS, AMENDMENT and GET_AMENDMENT.</summary>
+    Amendments = 1 << 6,
 }
 
 /// <summary>PING (0x42): tests whether the peer answers. Answered with a PONG of the same nonce; a peer that sends nothing for 90 s after it is disconnected.</summary>

@@ -1,17 +1,24 @@
 using System.Collections.Concurrent;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 
 namespace BloomCoin.Gateway.Tests.Scripted;
 
-/// <summary>Records the votes that a gateway passes on, and answers what the test has set.</summary>
+/// <summary>Records the votes, approvals and proofs that a gateway passes on, and answers what the test has set.</summary>
 /// <remarks>Abstract, because the silos of the tests would otherwise find two classes for the interface, and choose neither.</remarks>
-internal abstract class ScriptedFinality : IFinalityGrain
+internal abstract class ScriptedFinality : IFinalityGrain, IAmendmentGrain
 {
     public static ScriptedFinality Create() => new Instance();
 
     public ConcurrentQueue<VoteSet> Added { get; } = new();
+
+    public ConcurrentQueue<Proposal> Approved { get; } = new();
+
+    public ConcurrentQueue<AmendmentProof> Proved { get; } = new();
+
+    public Proposal[] Open { get; set; } = [];
 
     public FinalityView View { get; set; } = new(new VoteScope(0, default, null, 0), [], IsTipFinal: true);
 
@@ -34,6 +41,22 @@ internal abstract class ScriptedFinality : IFinalityGrain
     public Task<int?> FindMissing(int from) => Task.FromResult(Missing.Where(start => start >= from).Min(start => (int?)start));
 
     public Task<bool> Resume() => throw new NotSupportedException();
+
+    public Task<AmendmentView> GetAmendments() => Task.FromResult(new AmendmentView(null, Open, [], null, null));
+
+    public Task<ApprovalReport> Approve(Amendment amendment) => throw new NotSupportedException();
+
+    public Task AddApprovals(Proposal proposal, Guid? source)
+    {
+        Approved.Enqueue(proposal);
+        return Task.CompletedTask;
+    }
+
+    public Task<bool> AddProof(AmendmentProof proof)
+    {
+        Proved.Enqueue(proof);
+        return Task.FromResult(false);
+    }
 
     private sealed class Instance : ScriptedFinality;
 }

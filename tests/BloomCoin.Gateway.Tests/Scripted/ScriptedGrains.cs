@@ -35,7 +35,7 @@ public class ScriptedGrains : DispatchProxy
         ({ } type, string key) when type == typeof(IPeerGrain) => _peers!.Peer(key),
         ({ } type, _) when type == typeof(IReputationGrain) => _reputation,
         ({ } type, _) when type == typeof(IAddressBookGrain) => _book,
-        ({ } type, _) when type == typeof(IFinalityGrain) => _finality,
+        ({ } type, _) when type == typeof(IFinalityGrain) || type == typeof(IAmendmentGrain) => _finality,
         _ => throw new NotSupportedException(targetMethod?.Name),
     };
 }

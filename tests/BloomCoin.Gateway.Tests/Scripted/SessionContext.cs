@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Addresses;
+using BloomCoin.Gateway.Amendments;
 using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Phases;
@@ -58,10 +59,12 @@ internal sealed class SessionContext : IDisposable
         };
         Blocks = new BlockRelay(Context, Sessions, gossip);
         Votes = new VoteRelay(Context, Sessions);
+        Proofs = new ProofRelay(Context, Sessions, Votes);
+        Approvals = new ApprovalRelay(Context, Sessions, Votes);
         Relay = new TransactionRelay(Context, Sessions);
         Gossip = new PhaseGossip(Context, Sessions, gossip);
         Addresses = new AddressRelay(Context, Sessions);
-        Messages = new MessageTable([Blocks, Votes, Relay, Gossip, Addresses]);
+        Messages = new MessageTable([Blocks, Votes, Proofs, Approvals, Relay, Gossip, Addresses]);
         Bans = new BanView(Sessions, Context.Trusted, Time);
         Admission = new Admission(Context, options, Bans);
         _ = new GatewayMetrics(meters, Context, Sessions, Admission, Blocks, Relay, Gossip);
@@ -93,6 +96,10 @@ internal sealed class SessionContext : IDisposable
     public BlockRelay Blocks { get; }
 
     public VoteRelay Votes { get; }
+
+    public ProofRelay Proofs { get; }
+
+    public ApprovalRelay Approvals { get; }
 
     public TransactionRelay Relay { get; }
 

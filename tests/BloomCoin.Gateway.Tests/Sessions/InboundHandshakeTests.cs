@@ -23,7 +23,9 @@ public sealed class InboundHandshakeTests(ReferenceGateway gateway) : BesideAWit
         Assert.True(VersionMessage.TryRead(payload, out var version, out _));
         Assert.Equal(1u, version.Version);
         Assert.Equal(
-            NodeServices.Blocks | NodeServices.Phases | NodeServices.Mempool | NodeServices.Votes | NodeServices.Tls, version.Services);
+            NodeServices.Blocks | NodeServices.Phases | NodeServices.Mempool | NodeServices.Votes | NodeServices.Tls
+                | NodeServices.Amendments,
+            version.Services);
         Assert.Equal((uint)ReferenceChain.TipHeight, version.StartHeight);
         Assert.Matches(@"^/BloomCoin\.Orleans:\d+\.\d+\.\d+/$", version.PrintableUserAgent());
         Assert.Equal(peer.Key, "peer:" + version.Receiver);

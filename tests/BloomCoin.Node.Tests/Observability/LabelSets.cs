@@ -23,7 +23,7 @@ internal static class LabelSets
         ["direction"] = Of(["inbound", "outbound"]),
         ["reason"] = Of([.. Enum.GetNames<DisconnectReason>(), "Banned", "PendingHandshakes", "NetworkShare", "Full"]),
         ["kind"] = Of([.. Enum.GetNames<RefusalKind>(), .. Enum.GetNames<ProtocolViolation>(), "BeforeHandshake", "Flood", "TooManyHeaders",
-            "UnaskedHeaders", "WrongCredential", "InvalidVotes", "Score", "Manual"]),
+            "UnaskedHeaders", "WrongCredential", "InvalidVotes", "InvalidAmendment", "Score", "Manual"]),
         ["event"] = Of<PeerEvent>(),
         ["outcome"] = Of<SubmitOutcome>(),
         ["branch"] = Of(["Best", "Side"]),

@@ -2,7 +2,7 @@ using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Peering.Tests.Protocol;
 
-/// <summary>The reader and the writer of one message type as delegates, so that a test can cover all seventeen types.</summary>
+/// <summary>The reader and the writer of one message type as delegates, so that a test can cover all types.</summary>
 /// <param name="Type">The type.</param>
 /// <param name="Judge">Reads a payload and returns the violation, or None.</param>
 /// <param name="Rewrite">Reads a valid payload and writes the message again.</param>
@@ -16,6 +16,7 @@ internal sealed record Codec(
         Of<GetHeadersMessage>(), Of<NotFoundMessage>(), Of<TxMessage>(), Of<GetTxMessage>(), Of<MempoolMessage>(),
         Of<PhaseMessage>(), Of<GetPhaseMessage>(), Of<CoherenceMessage>(), Of<AddrMessage>(), Of<GetAddrMessage>(),
         Of<PingMessage>(), Of<PongMessage>(), Of<VotesMessage>(), Of<GetVotesMessage>(),
+        Of<ApprovalsMessage>(), Of<AmendmentMessage>(), Of<GetAmendmentMessage>(),
     }.ToDictionary(codec => codec.Type);
 
     private static Codec Of<TMessage>()

@@ -16,7 +16,7 @@ public sealed class FrameAllocationTests
         byte[] stream = [.. Codec.All.Keys.SelectMany(Samples.Frame)];
         AssertAllocatesNothing(() =>
         {
-            if (ReadAll(stream) != 19) throw new InvalidOperationException("A frame was not read.");
+            if (ReadAll(stream) != 22) throw new InvalidOperationException("A frame was not read.");
         });
     }
 
@@ -89,6 +89,9 @@ public sealed class FrameAllocationTests
         MessageType.NotFound => NotFoundMessage.TryRead(frame.Payload, out var message, out _) && Walk(message.Hashes),
         MessageType.Votes => VotesMessage.TryRead(frame.Payload, out _, out _),
         MessageType.GetVotes => GetVotesMessage.TryRead(frame.Payload, out _, out _),
+        MessageType.Approvals => ApprovalsMessage.TryRead(frame.Payload, out _, out _),
+        MessageType.Amendment => AmendmentMessage.TryRead(frame.Payload, out _, out _),
+        MessageType.GetAmendment => GetAmendmentMessage.TryRead(frame.Payload, out _, out _),
         MessageType.Tx => TxMessage.TryRead(frame.Payload, out _, out _),
         MessageType.GetTx => GetTxMessage.TryRead(frame.Payload, out var message, out _) && Walk(message.Txids),
         MessageType.Mempool => MempoolMessage.TryRead(frame.Payload, out var message, out _) && Walk(message.Txids),

@@ -15,6 +15,9 @@ public sealed class MessageCapsTests
         [0x14] = 32_003,
         [0x15] = 19_270,
         [0x16] = 4,
+        [0x17] = 44_890,
+        [0x18] = 1_048_576,
+        [0x19] = 4,
         [0x20] = 100_000,
         [0x21] = 32_002,
         [0x22] = 160_002,
@@ -38,7 +41,7 @@ public sealed class MessageCapsTests
         }
     }
 
-    [Fact]   // spec/wire-protocol 2: 19 types
+    [Fact]   // spec/wire-protocol 2: 22 types
     public void The_enum_names_the_pages_types() => Assert.Equal(
         Page.Keys.Order(), Enum.GetValues<MessageType>().Where(type => type != MessageType.None).Select(type => (byte)type).Order());
 

@@ -1,0 +1,162 @@
+using System.Runtime.Versioning;
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
+using BloomCoin.Node.Tests.Cluster;
+using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Node.Tests.Verbs;
+using BloomCoin.Peering;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace BloomCoin.Node.Tests.Finality;
+
+/// <summary>Amendments reach peers, the other silos of a cluster and backups (spec/amendments 3 and 4).</summary>
+[UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+public sealed class AmendedNetworkTests(PostgreSqlServer server)
+{
+    [Fact]
+    public async Task Three_sealers_replace_a_key_while_payments_go_on_and_a_node_joins_with_the_first_file()
+    {
+        await using var network = new RelayedNetwork(nodes: 4, all => all with { Sealers = [.. all.Sealers.Take(3)], Quorum = 2 });
+        await network.Start(network.All);
+        await network.Pay(network.All);
+
+        var amendment = Propose(network[0], Sealers(network, quorum: 3, 0, 1, 3));
+        await Approve(network[0], amendment);
+        await Eventually.True("the new sealer has the proposal", async () => (await Grain(network[3]).GetAmendments()).Open is [_]);
+        var paying = network.Pay(2);
+        var start = TimeProvider.System.GetTimestamp();
+        await Approve(network[1], amendment);
+        await AwaitProofs(network[1], 1);
+        await network.Pay(1);   // which needs the new sealer
+        TestContext.Current.SendDiagnosticMessage($"final {TimeProvider.System.GetElapsedTime(start)} after the last approval");
+        await paying;
+
+        await network.Stop(2);
+        amendment = Propose(network[0], new NetworkChange { FeeRate = 2 });
+        foreach (var sealer in (int[])[0, 1, 3]) await Approve(network[sealer], amendment);
+        await AwaitProofs(network[0], 2);
+        using var empty = NodeStore.Sqlite();
+        network[2] = await HostedNode.Start(network.SettingsOf(2, empty) with { RoundsPerSecond = null });
+        await network.HealAndVerify();
+        Assert.Equal(Parameters(network[0]).Definition!.ToJson(), Parameters(network[2]).Definition!.ToJson());
+        await network.Stop(2);
+    }
+
+    [Fact]
+    public async Task A_private_pair_replaces_a_key_and_finds_together_although_the_new_key_is_not_in_its_own_definition()
+    {
+        await using var network = new RelayedNetwork(nodes: 3, all => all with { Sealers = [.. all.Sealers.Take(2)], Members = [] });
+        await Start(0);
+        await Start(1);
+        var amendment = Propose(network[0], Sealers(network, quorum: 2, 0, 2));
+        await Approve(network[0], amendment);
+        await Approve(network[1], amendment);
+        await network.AwaitReason(1, "this node is no member");
+        await Eventually.True("the former sealer is cut off", async () => await CountPeers(network[0]) == 0);
+        await network.Stop(1);
+
+        await Start(2);
+        await network.Pay(0, 2);
+
+        async Task Start(int node) => network[node] = await HostedNode.Start(
+            network.SettingsOf(node) with { More = [.. network.SettingsOf(node).More, "--Bloom:Http:Public=true"] });
+
+        static async Task<int> CountPeers(TestNode node) => (await VerbOutput.Json(node, "peers")).GetProperty("total").GetInt32();
+    }
+
+    [Fact]
+    public async Task All_silos_of_a_cluster_adopt_an_amendment_and_have_it_after_a_restart()
+    {
+        using var files = new OwnNetwork(sealers: 1, change: plain => plain with { Quorum = 1 });
+        var database = await server.CreateDatabase();
+        await using (var cluster = await HostedCluster.Start(database, store => files.Sealer(0, store)))
+        {
+            await Approve(cluster.Gateway, Propose(cluster.Gateway, new NetworkChange { FeeRate = 2 }));
+            await AwaitProofs(cluster.Gateway, 1);
+        }
+
+        int? proofsAtStart = null;
+        await using var again = await HostedCluster.Start(database, store => files.Sealer(0, store) with
+        {
+            Services = services => proofsAtStart = services.Select(one => one.IsKeyedService ? null : one.ImplementationInstance)
+                .OfType<ChainParameters>().Single().Proofs.Count,
+        });
+        Assert.Equal(1, proofsAtStart);
+        await Approve(again.Gateway, Propose(again.Gateway, new NetworkChange { FeeRate = 3 }));
+        await AwaitProofs(again.Gateway, 2);
+    }
+
+    [Fact]
+    public async Task A_node_says_which_edits_of_its_file_an_amendment_overrides_and_its_backup_has_the_proof()
+    {
+        await using var network = new RelayedNetwork(nodes: 2, all => all with { Sealers = [all.Sealers[0]], Quorum = 1 });
+        var (file, first, member) = (network.Files.Network, network.Files.Definition, network.Files.Keys[1].Address);
+        var settings = network.SettingsOf(0);
+        network[0] = await HostedNode.Start(settings with { More = [.. settings.More, "--Bloom:Http:Public=true"] });
+        await Approve(network[0], Propose(network[0], new NetworkChange { Members = [member] }));
+        await AwaitProofs(network[0], 1);
+
+        await Replace(file, (first with { Members = [] }).ToJson());
+        await network.AwaitReason(0, "has no effect: its members. Replace the file by the output of bloom network export");
+        await Replace(file, (first with { Changes = [new SealerChange(1_000, [member])] }).ToJson());
+        await network.AwaitReason(0, "Put the earlier file back, and propose changes");
+        await Replace(file, Parameters(network[0]).Definition!.ToJson());
+        await Eventually.True("the condition ends", () => !network.ConditionsOf(0).Contains(ConditionKind.DefinitionRefused));
+
+        var backup = Path.Combine(network.Stores[0].Directory, "backup");
+        Assert.Equal(0, (await Bloom.Run(network[0], "backup", backup)).Code);
+        var (code, line) =
+            await ChildProcess.Run("BloomCoin.Node", ["--restore", backup, $"--Bloom:Network={file}", .. network.Stores[1].Arguments]);
+        Assert.True(code == 0, line);
+        await using var restored = await network.Stores[1].Open();
+        Assert.Equal(Parameters(network[0]).Proofs[0].Block, Assert.Single(await restored.Votes.ReadAmendments()).Block);
+    }
+
+    [Fact]
+    public async Task A_node_of_0_3_0_stops_at_the_stop_block_and_goes_on_with_the_exported_file()
+    {
+        await using var network = new RelayedNetwork(nodes: 3, all => all with { Sealers = [all.Sealers[0]], Quorum = 1 });
+        var file = network.Files.Network + ".old";
+        File.Copy(network.Files.Network, file);
+        await network.Start(0, 1);
+        network[2] = await NodeProcess.Start(
+            network.SettingsOf(2) with { Program = await ReleasedBuild.ProgramOf(UpgradeTests.PreviousRelease), Network = file });
+        await network.Pay(network.All);
+
+        await Approve(network[0], Propose(network[0], Sealers(network, quorum: 1, 1)));
+        await AwaitProofs(network[1], 1);
+        var (payment, _) = network.Rivals();
+        await network.Seal(1, payment);
+        await network.AwaitReason(2, "get the new file");
+        Assert.Equal(Parameters(network[1]).Proofs[0].Height, (await network.TipOf(2)).Height);
+
+        await Replace(file, (await Grain(network[1]).GetAmendments()).Definition!);
+        await network.AwaitFinal(network.All, payment);
+    }
+
+    private static ChainParameters Parameters(TestNode node) => ((HostedNode)node).Services.GetRequiredService<ChainParameters>();
+
+    private static IAmendmentGrain Grain(TestNode node) =>
+        ((HostedNode)node).Services.GetRequiredService<IGrainFactory>().GetGrain<IAmendmentGrain>(0);
+
+    private static NetworkChange Sealers(RelayedNetwork network, int quorum, params int[] nodes) =>
+        new() { Sealers = [.. nodes.Select(node => network.Files.Keys[node].Address)], Quorum = quorum };
+
+    private static Amendment Propose(TestNode node, NetworkChange change) => new(
+        Parameters(node).GenesisHash, AmendmentRules.FindList(Parameters(node).Definition)!.Hash,
+        (uint)TimeProvider.System.GetUtcNow().AddHours(1).ToUnixTimeSeconds(), change);
+
+    /// <summary>Approves as soon as the node can: it must have adopted the amendment before.</summary>
+    private static Task Approve(TestNode node, Amendment amendment) =>
+        Eventually.True("the node approves", async () => (await Grain(node).Approve(amendment)).Refusal is null);
+
+    private static Task AwaitProofs(TestNode node, int count) =>
+        Eventually.True($"the node has adopted {count} amendments", () => Parameters(node).Definition!.Amendments.Count == count);
+
+    private static async Task Replace(string file, string definition)
+    {
+        await File.WriteAllTextAsync(file + ".new", definition, TestContext.Current.CancellationToken);
+        File.Move(file + ".new", file, overwrite: true);
+    }
+}
