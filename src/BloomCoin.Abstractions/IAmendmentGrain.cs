@@ -3,7 +3,7 @@ using BloomCoin.Chain.Amendments;
 
 namespace BloomCoin.Abstractions;
 
-/// <summary>Collects the approvals of amendments, gives this node's own, and adopts amendments (spec/amendments). Key: 0.</summary>
+/// <summary>Collects the approvals of amendments, gives this node's own, and adopts amendments (spec/amendments.md). Key: 0.</summary>
 /// <remarks>It is the same activation as <see cref="IChainGrain"/>. It pushes new approvals to the gateways with the votes.</remarks>
 [Alias("amendments.v1")]
 public interface IAmendmentGrain : IGrainWithIntegerKey

@@ -18,16 +18,16 @@ public sealed record NetworkDefinition(
     public const uint MinBlockTime = 2, MaxBlockTime = 3600;
 
     /// <summary>The largest number of sealers.</summary>
-    public const int MaxSealers = 100;
+    public const int MaxSealers = NetworkLimits.MaxSealers;
 
     /// <summary>The largest number of members.</summary>
-    public const int MaxMembers = 1000;
+    public const int MaxMembers = NetworkLimits.MaxMembers;
 
     /// <summary>The largest accepted file, in bytes: enough for a hundred changes of a hundred sealers.</summary>
     public const int MaxFileLength = 1024 * 1024;
 
     /// <summary>The largest reward, in units: 1 000 coins.</summary>
-    public const ulong MaxReward = 1_000 * Constants.UnitsPerBloom;
+    public const ulong MaxReward = NetworkLimits.MaxReward;
 
     /// <summary>The most allocations. Their transaction has 80 KB then.</summary>
     public const int MaxAllocations = 2_000;
@@ -42,7 +42,7 @@ public sealed record NetworkDefinition(
     public const uint MaxNotice = 7 * 24 * 3600;
 
     /// <summary>The highest fee rate that a definition can set, in units a byte: a usual payment then costs about two coins.</summary>
-    public const ulong MaxFeeRate = 1_000_000;
+    public const ulong MaxFeeRate = NetworkLimits.MaxFeeRate;
 
     /// <summary>The symbol of a network that names none.</summary>
     public const string DefaultSymbol = "BLOOM";
@@ -141,7 +141,7 @@ public sealed record NetworkDefinition(
     public bool MaySeal(Hash256 key) => Sealers.Contains(key) || Changes.Any(change => change.Sealers.Contains(key));
 
     /// <summary>Returns the smallest number that is more than half of a number of sealers.</summary>
-    public static int SmallestQuorum(int sealers) => (sealers / 2) + 1;
+    public static int SmallestQuorum(int sealers) => NetworkLimits.SmallestQuorum(sealers);
 
     /// <summary>Reads a definition file.</summary>
     /// <param name="json">The contents of the file, in UTF-8, or in the encoding of its byte order mark.</param>

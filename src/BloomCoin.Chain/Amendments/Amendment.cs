@@ -7,7 +7,7 @@ namespace BloomCoin.Chain.Amendments;
 public sealed class Amendment
 {
     /// <summary>The length of the longest amendment.</summary>
-    public const int MaxLength = ChangeAt + 21 + ((NetworkDefinition.MaxSealers + NetworkDefinition.MaxMembers) * Hash256.Length);
+    public const int MaxLength = ChangeAt + 21 + ((NetworkLimits.MaxSealers + NetworkLimits.MaxMembers) * Hash256.Length);
 
     /// <summary>A node approves only an amendment that ends within this time.</summary>
     public static readonly TimeSpan LongestLife = TimeSpan.FromDays(7);

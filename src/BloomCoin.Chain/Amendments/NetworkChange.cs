@@ -66,14 +66,14 @@ public sealed record NetworkChange
         Require(Sealers is null == Quorum is null, "sealers and quorum go together");
         if (Sealers is { Count: var count })
         {
-            CheckKeys(Sealers, "sealers", 1, NetworkDefinition.MaxSealers);
-            var least = NetworkDefinition.SmallestQuorum(count);
+            CheckKeys(Sealers, "sealers", 1, NetworkLimits.MaxSealers);
+            var least = NetworkLimits.SmallestQuorum(count);
             Require(Quorum >= least && Quorum <= count, $"its quorum is {Quorum}; accepted for {count} sealers: {least} to {count}");
         }
 
-        if (Members is not null) CheckKeys(Members, "members", 0, NetworkDefinition.MaxMembers);
+        if (Members is not null) CheckKeys(Members, "members", 0, NetworkLimits.MaxMembers);
         Require(Members is null || !MakesPublic, "a public network has no members");
-        Require(Reward is not > NetworkDefinition.MaxReward, $"its reward is {Reward} units; accepted: 0 to {NetworkDefinition.MaxReward}");
-        Require(FeeRate is not > NetworkDefinition.MaxFeeRate, $"its fee rate is {FeeRate}; accepted: 0 to {NetworkDefinition.MaxFeeRate}");
+        Require(Reward is not > NetworkLimits.MaxReward, $"its reward is {Reward} units; accepted: 0 to {NetworkLimits.MaxReward}");
+        Require(FeeRate is not > NetworkLimits.MaxFeeRate, $"its fee rate is {FeeRate}; accepted: 0 to {NetworkLimits.MaxFeeRate}");
     }
 }

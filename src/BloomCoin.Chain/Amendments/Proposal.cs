@@ -8,7 +8,7 @@ namespace BloomCoin.Chain.Amendments;
 public sealed class Proposal
 {
     /// <summary>The length of the longest proposal.</summary>
-    public const int MaxLength = Amendment.MaxLength + 1 + (NetworkDefinition.MaxSealers * Vote.Length);
+    public const int MaxLength = Amendment.MaxLength + 1 + (NetworkLimits.MaxSealers * Vote.Length);
 
     /// <summary>The nonce of a block that carries a proposal, so that headers show which blocks can be stop blocks.</summary>
     public const uint CarrierNonce = uint.MaxValue;
@@ -19,7 +19,7 @@ public sealed class Proposal
     public Proposal(Amendment amendment, params IEnumerable<Vote> approvals)
     {
         (Amendment, Approvals) = (amendment, [.. approvals]);
-        Require(Approvals.Count is > 0 and <= NetworkDefinition.MaxSealers, $"it has {Approvals.Count} approvals; accepted: 1 to 100");
+        Require(Approvals.Count is > 0 and <= NetworkLimits.MaxSealers, $"it has {Approvals.Count} approvals; accepted: 1 to 100");
         Require(Keys.Distinct().Count() == Approvals.Count, "a key approves twice");
         Require(Approvals.All(approval => approval.Signature.Length == Vote.SignatureLength), "a signature does not have 64 bytes");
     }

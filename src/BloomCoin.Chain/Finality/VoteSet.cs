@@ -11,7 +11,7 @@ namespace BloomCoin.Chain.Finality;
 public sealed class VoteSet
 {
     /// <summary>The most votes: those of the old and of the new sealers in a handover.</summary>
-    public const int MaxVotes = 2 * NetworkDefinition.MaxSealers;
+    public const int MaxVotes = 2 * NetworkLimits.MaxSealers;
 
     /// <summary>The length of the longest payload.</summary>
     public const int MaxLength = VotesAt + (MaxVotes * Vote.Length);

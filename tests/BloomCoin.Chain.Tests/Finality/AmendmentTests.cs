@@ -8,7 +8,7 @@ using BloomCoin.Keys;
 
 namespace BloomCoin.Chain.Tests.Finality;
 
-// spec/amendments
+// spec/amendments.md
 public sealed class AmendmentTests
 {
     private static readonly PrivateKey[] Keys =

@@ -9,7 +9,7 @@ using static BloomCoin.Chain.Finality.VoteKind;
 
 namespace BloomCoin.Grains.Tests.Finality;
 
-/// <summary>The writer of the sealer a, among a, b and c, when an amendment replaces c by d (spec/amendments).</summary>
+/// <summary>The writer of the sealer a, among a, b and c, when an amendment replaces c by d (spec/amendments.md).</summary>
 public sealed class AmendingTests
 {
     [Fact]
