@@ -1,5 +1,6 @@
 using System.Collections;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Ledger.Tests.Storage.Chain;
 using BloomCoin.Simulation.Finality.Stores;
@@ -57,6 +58,8 @@ public sealed class MemoryStoreTests
             UndoneBlock block => $"{block.Hash} {block.Height} {Show(block.Bytes)}",
             KeptTransaction kept => $"{kept.Id} {kept.Received:O} {kept.IsLocal} {Show(kept.Bytes.ToArray())}",
             StoredFinality state => $"{state.State} {state.Revision} {state.IsRestored}",
+            Proposal proposal => Show(proposal.ToArray()),
+            AmendmentProof proof => Show(proof.Bytes.ToArray()),
             VoteSet votes => Show(votes.ToArray()),
             _ => $"{value}",
         };
@@ -83,13 +86,27 @@ public sealed class MemoryStoreTests
 
         private StoredBlock AnyBlock() => _blocks[random.Next(_blocks.Count)];
 
+        /// <summary>Returns one of five amendments, which end at the seconds 0 to 4, with one of two approvals.</summary>
+        private Proposal AnyProposal() => new(
+            new Amendment(default, default, (uint)random.Next(5), new() { Reward = 1 }), new Vote(_blocks[random.Next(2)].Hash, new byte[64]));
+
+        /// <summary>Returns a proof of one of ten stop blocks. Two proofs of one block can have different commits.</summary>
+        private AmendmentProof AnyProof()
+        {
+            var (bare, genesis) = (Transaction.CreateCoinbase(1, 0, default), ChainParameters.Devnet.Genesis);
+            var coinbase = Transaction.Create([.. bare.Inputs], [.. bare.Outputs, .. AnyProposal().ToOutputs()]);
+            var stop = Block.Create(genesis.Header with { MerkleRoot = coinbase.Id }, genesis.Certificate, [coinbase]);
+            var commits = new VoteSet(new Ballot(VoteKind.Commit, 1, stop.Hash, default), new Vote(AnyBlock().Hash, new byte[64]));
+            return AmendmentProof.Create(stop, stop.Bytes.Span[..BlockHeader.Length], commits);
+        }
+
         private async Task Write()
         {
             var (fence, parent) = (await real.Votes.ReadFence(), AnyBlock());
             var tip = random.Next(6) == 0 ? AnyBlock() : _blocks.Find(block => block.Hash == fence.Tip)!;
             var (epoch, expected) = (fence.Epoch - (fence.Epoch > 0 && random.Next(6) == 0 ? 1 : 0), TestChain.Tip(tip));
             var (next, branch) = (Extend(tip), Extend(parent));
-            switch (random.Next(8))
+            switch (random.Next(9))
             {
                 case 0 or 1:
                     if (await Same(store => store.Chain.Append(epoch, expected, next))) _blocks.AddRange(next);
@@ -108,11 +125,16 @@ public sealed class MemoryStoreTests
                     var step = new FinalityWrite($"{random.Next()}", random.Next(9), parent.Hash, [quorum])
                     {
                         StaysFinal = random.Next(4) == 0 ? random.Next(9) : null,
+                        Amendments = [.. Enumerable.Range(0, random.Next(3)).Select(_ => AnyProof())],
                     };
                     await Same(store => store.Votes.Save(new ChainFence(tip.Hash, epoch, fence.Revision), step));
                     break;
                 case 6:
                     await ChangePool();
+                    break;
+                case 7:
+                    var (proposal, now) = (AnyProposal(), DateTimeOffset.FromUnixTimeSeconds(random.Next(5)));
+                    await Same(store => Passes(() => store.Votes.AddProposal(proposal, now)));
                     break;
                 default:
                     var evidence = new Evidence(
@@ -158,6 +180,8 @@ public sealed class MemoryStoreTests
             await Same(store => store.Votes.FindCommits(start));
             await Same(store => store.Votes.ReadLaterHeaders(hash));
             await Same(store => store.Votes.ReadEvidence());
+            await Same(async store => (await store.Votes.ReadAmendments()).OrderBy(proof => proof.Block));
+            await Same(async store => (await store.Votes.ReadProposals()).OrderBy(proposal => proposal.Amendment.Id));
             await Same(async store => (await store.Pool.ReadUndone(1_000)).OrderBy(block => block.Height).ThenBy(block => block.Hash));
             await Same(async store => (await store.Pool.ReadUndone(count)).Select(block => block.Height));
             await Same(async store => await store.Pool.ReadTransactions(0, count) is [.., var last] page

@@ -118,7 +118,8 @@ internal class MemoryStore(Database database) : IChainStore, ICoinStore, IVoteSt
 
     public Task<IReadOnlyList<Evidence>> ReadEvidence(CancellationToken cancellation = default) => List(() => State.Evidence);
 
-    public Task<IReadOnlyList<AmendmentProof>> ReadAmendments(CancellationToken cancellation = default) => List(() => State.Amendments);
+    public Task<IReadOnlyList<AmendmentProof>> ReadAmendments(CancellationToken cancellation = default) =>
+        List(() => State.Amendments.OrderBy(proof => proof.Block));   // a real store promises no order
 
     public Task AddProposal(Proposal proposal, DateTimeOffset now, CancellationToken cancellation = default) => Call(() =>
     {
