@@ -91,7 +91,7 @@ internal sealed class Decision(
         _state = new FinalityState(parent, parent)
         {
             Key = _state.Key,
-            Wait = _state.Wait,
+            Wait = _state.Wait ?? _state.SuspendedWait,
             Used = [TermId.Of(_schedule.Restarts[^1])],
             Restarts = [.. _state.Restarts.Union(_schedule.Restarts.Select(TermId.Of))],
         };
@@ -141,7 +141,7 @@ internal sealed class Decision(
             else if (!IsHalted)
             {
                 MarkUsed(block.Height);
-                _state = _state with { Final = block, Commits = commits, FinalList = list };
+                _state = _state with { Final = block, Commits = commits, FinalList = list, SuspendedWait = null };
                 _quorums.Add(commits);
                 if (_state.Anchor.Height <= block.Height || !await tree.Descends(_state.Anchor, block))
                     _state = _state with { Anchor = block, Prepares = [] };
@@ -290,7 +290,9 @@ internal sealed class Decision(
             _state = _state with { Wait = wait = wait with { Cause = WaitCause.UsedKey } };
 
         var isLong = circumstances.Now - wait.Since >= SealerWait.LongestWithoutVotes;
-        var isOver = circumstances.IsResumed || wait.GetGoal(signer.Key, Scope.InCharge(network, _tip.Height + 1)) switch
+        var lists = Scope.InCharge(network, _tip.Height + 1);
+        var goal = wait.GetGoal(signer.Key, lists);
+        var isOver = circumstances.IsResumed || goal switch
         {
             WaitGoal.PeersTried => circumstances.Peers != PeerContact.Trying || (_schedule.FirstHeight is null && isLong),
             WaitGoal.FinalBlock => await IsFinalWithout(signer.Key, wait.NewAfter),
@@ -298,7 +300,12 @@ internal sealed class Decision(
             WaitGoal.Operator => false,
             _ => circumstances.Peers == PeerContact.Complete || isLong,
         };
-        if (isOver) _state = _state with { Wait = null };
+        if (!isOver) return;
+
+        // The chains of others end at a stop block for now. A new key that votes from here on could not be told from a used one later.
+        var isPartial = goal == WaitGoal.Chains || (goal == WaitGoal.PeersTried && !lists.Any(list => list.Contains(signer.Key)));
+        var isSuspended = isPartial && !circumstances.IsResumed && await FindStop(_tip) is not null;
+        _state = _state with { Wait = null, SuspendedWait = isSuspended ? wait : null };
     }
 
     /// <summary>

@@ -27,6 +27,12 @@ internal sealed record FinalityState(BlockId Final, BlockId Anchor)
     public SealerWait? Wait { get; init; }
 
     /// <summary>
+    /// A wait that has ended while a stop block was in the best chain; null if there is none. It goes on after the adoption, because the
+    /// sealer may have forgotten votes under the new list too.
+    /// </summary>
+    public SealerWait? SuspendedWait { get; init; }
+
+    /// <summary>
     /// The terms under which the node has voted or made a block final. Only a definition with a new <c>parent</c> may drop one.
     /// </summary>
     public IReadOnlyList<TermId> Used { get; init; } = [];

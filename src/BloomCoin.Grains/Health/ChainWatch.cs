@@ -98,6 +98,7 @@ internal sealed class ChainWatch(
         var report = new FinalityReport(parameters.Definition!, votes.State, new BlockId(chain.Tip.Height, chain.Tip.Hash), Own)
         {
             Stop = votes.Stop,
+            Proofs = parameters.Proofs,
         };
         conditions.Report(ConditionKind.SealerKeyTwice, report.DescribeEvidence(votes.Evidence.Recent) ?? Keys.Describe());
         var jump = Own is null ? null : votes.FindClockJump(chain.Stored.Best.Timestamp);

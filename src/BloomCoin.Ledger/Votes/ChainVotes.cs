@@ -41,9 +41,6 @@ internal sealed class ChainVotes(
     /// <summary>What the last step has decided about the next block.</summary>
     private volatile NextBlock _next = new(null, HasRoom: true, null);
 
-    /// <summary>The highest block that was refused above a stop block. Its sealer has probably adopted the amendment.</summary>
-    private int _refusedHeight;
-
     private WaitCause? _doubt;
     private bool _isResumed;
 
@@ -161,26 +158,15 @@ internal sealed class ChainVotes(
         && !Voter.Early.Any(early => early.Parent == block.Header.PrevHash && early.Sealer == block.Sealer
             && BestChain.AreTwins(early.Timestamp, block.Header.Timestamp));
 
-    /// <remarks>
-    /// Above a stop block only attempts are stored. Other blocks there may be valid under the amended definition, and invalid under this
-    /// one, or the other way round. A run ends with a block that may be a stop block, because that decides about the next one.
-    /// </remarks>
     public async Task<(int Count, string? Refusal)> Screen(StoredTip tip, Branch? parent, ReadOnlyMemory<CandidateBlock> candidates)
     {
         var (network, first) = (Network, candidates.Span[0]);
         if (!network.HasVotes || first.Block is not { } block) return (candidates.Length, null);
         if (parent != tip.Best && first.Violation is null && await IsOffFinal(tip, parent, block))
             return (0, $"it does not descend from the final block {State.Final.Height}");
-        if (parent is null || Voter.Stops is not { } stops) return (candidates.Length, null);
-        if (await stops.Find(network, State.Final, parent.Id) is not { } stop)
-            return (Math.Min(candidates.Length, Count((one, _) => !StopBlocks.MayCarry(one)) + 1), null);
-
-        var attempts = Count((one, i) => AmendmentRules.IsAttempt(one, parent.Height + 1 + i, stop, network));
-        if (attempts > 0 || first.Violation is { Fault: not Fault.NoSealer }) return (Math.Max(attempts, 1), null);
-        _refusedHeight = Math.Max(_refusedHeight, parent.Height + 1);
-        return (0, $"the amendment in block {stop.Height} is not final here yet");
-
-        int Count(Func<Block, int, bool> fits) => candidates.ToArray().TakeWhile((one, i) => one.Block is { } parsed && fits(parsed, i)).Count();
+        return parent is null || Voter.Stops is not { } stops
+            ? (candidates.Length, null)
+            : await Amendments.Screen(stops, network, State.Final, parent.Id, candidates);
     }
 
     public async Task<bool> Competes(StoredTip tip, Branch branch) => await Judge(tip, branch) == BranchStanding.Competes;
@@ -225,7 +211,8 @@ internal sealed class ChainVotes(
     {
         var (network, news, now, tree) = (Network, News, time.GetUtcNow(), TreeOf(tip));
         if (!ReferenceEquals(Interlocked.Exchange(ref _ignoredUnder, network), network)) _ignored.Clear();
-        var hasChains = KnownNode.AreAllAmong(State.KnownNodes, news.Examined) && tree.Tip.Height >= _refusedHeight;
+        await Amendments.LoadApprovals(network);
+        var hasChains = KnownNode.AreAllAmong(State.KnownNodes, news.Examined) && tree.Tip.Height >= Amendments.RefusedHeight;
 
         // Only the beginning counts, so that the operator can end the wait before the news have followed the other node's stop.
         var isShared = news.IsKeyShared && !_news.IsKeyShared && network.HasVotes;
@@ -267,12 +254,10 @@ internal sealed class ChainVotes(
         var (before, step, tip, network) = (_published, pending.Step, pending.Stored, pending.Network);
         var (wanted, sealing) = (Voter.Wanted, (IsSealingHeld, _news.IsBlockRequested, _next));
         Amendments.NoteStored(pending.Proofs);
+        if (step.State.SuspendedWait is not null) Peers = PeerContact.Trying;   // the amended definition may admit more of their blocks
         foreach (var proof in Voter.Apply(network, step)) Evidence.Add(proof);
         (_published, _settledUnder, _doubt, _isResumed, _news, Amendments.Offered) = (step.State, network, null, false, pending.News, null);
-        _next = new NextBlock(
-            step.Stop,
-            step.Stop is not { } stop || AmendmentRules.HasRoomForAttempt(step.Tip.Height + 1, stop, network),
-            Amendments.FindApproved(network, step, tip.Best.Timestamp, time.GetUtcNow()));
+        _next = Amendments.FindNext(network, step, tip.Best.Timestamp, time.GetUtcNow());
 
         var final = step.State.Final == before.Final ? null : step.State.Commits ?? pending.Adopted?.Commits;
         foreach (var votes in step.Votes) Turnout.Add(votes);
@@ -317,11 +302,6 @@ internal sealed class ChainVotes(
     private StoredTree TreeOf(StoredTip tip) => new(tip.Best.Tip, tip.Newest, _ignored, chain, store);
 
     private FinalityState Parse(StoredFinality stored) => FinalityJson.Read(stored.State, parameters.GenesisHash);
-
-    /// <param name="Stop">The stop block of which it is an attempt; null if there is none.</param>
-    /// <param name="HasRoom">False if no further attempt can follow.</param>
-    /// <param name="Approved">What it must carry.</param>
-    private sealed record NextBlock(BlockId? Stop, bool HasRoom, Proposal? Approved);
 
     /// <summary>A step with the definition and the news by which it was decided. Both may have been replaced since.</summary>
     private sealed record PendingStep(

@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
@@ -19,6 +20,9 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
 
     /// <inheritdoc cref="ChainVotes.Stop"/>
     public BlockId? Stop { get; init; }
+
+    /// <inheritdoc cref="ChainParameters.Proofs"/>
+    public IReadOnlyList<AmendmentProof> Proofs { get; init; } = [];
 
     private IReadOnlyList<SealerList> InCharge(int height) => state.ScopeAt(tip).InCharge(network, height);
 
@@ -98,7 +102,14 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         }
 
         if (state.FindFault(network) is { } fault)
-            return $"The node neither seals nor votes under its definition, because {fault}. Put the earlier file back. Or: {WriteParent}";
+        {
+            // The node has started with a file that it would have refused. A parent in that file would void the amendment.
+            return Proofs.Except(network.Amendments).LastOrDefault(proof => state.Used.Any(term => term.From == proof.Height + 1)) is { } lost
+                ? $"The node neither seals nor votes, because its file contradicts the amendment in block {lost.Height}. Put the earlier "
+                    + "file back, or take that of another node (bloom network export)"
+                : $"The node neither seals nor votes under its definition, because {fault}. Put the earlier file back. Or: {WriteParent}";
+        }
+
         if (!isStalled) return null;
 
         // Once a later block is final, the new sealers have taken over, and a stall has another cause.

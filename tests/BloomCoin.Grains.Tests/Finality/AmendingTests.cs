@@ -156,6 +156,68 @@ public sealed class AmendingTests
     }
 
     [Fact]
+    public async Task An_own_approval_counts_again_when_an_entry_with_other_sealers_is_removed()
+    {
+        await using var node = await VotingScene.Start();
+        var theirs = Replace(node, "b");
+        await node.Amending.Approve(theirs.Amendment);
+        await node.Redefine(new SealerChange(100, node.Keys("abe")));
+        await node.Redefine();
+
+        await node.Amending.AddApprovals(theirs, Guid.NewGuid());
+        Assert.Equal(node.Keys("ab"), node.Writer.End.Approved?.Keys);
+    }
+
+    [Fact]
+    public async Task A_node_that_starts_with_a_file_that_contradicts_an_amendment_names_the_export_and_not_parent()
+    {
+        await using var node = await VotingScene.Start();
+        var (file, stop) = (node.Network.Definition!, node.MakeBare(node.Genesis, 'b', Replace(node, "bc")));
+        await node.Append(stop);
+        await node.Commit(stop, "bc");
+        node.Network.Redefine(file with { Changes = [new(50, node.Keys("abe"))] });
+        await node.Reboot();
+
+        Assert.True(node.Writer.End.IsSealingHeld);
+        Assert.EndsWith("block 1. Put the earlier file back, or take that of another node (bloom network export)",
+            await node.Read(ConditionKind.ParentNeeded));
+    }
+
+    [Fact]
+    public async Task A_restored_sealer_of_a_pair_helps_to_adopt_an_amendment_and_then_waits_as_the_new_list_demands()
+    {
+        await using var node = await VotingScene.Start("ab");
+        var stop = node.MakeBare(node.Genesis, 'b', Replace(node, "ab"));
+        await node.Open(await node.BackUp());
+        await node.Restart();
+        await node.Append(stop);
+        await node.Meet(PeerContact.Complete);
+        await node.Prepare(stop, "b");
+        await node.Commit(stop, "b");
+        Assert.Single(node.Network.Proofs);
+
+        await node.Add(stop, "d");
+        await node.Meet(PeerContact.Complete);
+        Assert.Equal([(Prepare, stop.Hash), (Commit, stop.Hash)], node.OwnVotes);
+        Assert.Contains("has become final without it", await node.Read(ConditionKind.SealerWaits));
+    }
+
+    [Fact]
+    public async Task A_new_key_that_an_amendment_names_seals_only_when_the_node_has_tried_its_peers_again()
+    {
+        await using var node = await VotingScene.Start("bcd");
+        var stop = node.MakeBare(node.Genesis, 'b', Replace(node, "bc"));
+        await node.Empty();
+        await node.Append(stop);
+        await node.Meet(PeerContact.Complete);
+        await node.Commit(stop, "bc");
+        Assert.True(node.Writer.End.IsSealingHeld);
+
+        await node.Meet(PeerContact.Complete);
+        Assert.False(node.Writer.End.IsSealingHeld);
+    }
+
+    [Fact]
     public async Task An_edit_of_members_that_an_amendment_overrides_is_named_and_the_first_file_is_not()
     {
         await using var node = await VotingScene.Start();
