@@ -39,7 +39,7 @@ internal sealed class NodeSchedule : IDisposable
         {
             GenesisTime = (uint)World.Start.ToUnixTimeSeconds() - 60,
             IdleTime = setting.Has(Faults.Changes) ? null : 300,   // a change comes at a height
-            Reward = 0,
+            Reward = setting.Has(Faults.Amendments) ? _world.Pick([0ul, 50ul]) : 0,
             Allocations = [.. Enumerable.Repeat(new TransactionOutput(Payers.Coin, payer.Address), Payers.Coins)],
         });
         NewKey();   // the last node only reads

@@ -1,3 +1,4 @@
+using System.Text;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
@@ -57,14 +58,14 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
             select $"{keys.Key} has the approvals of a quorum, and is not adopted").FirstOrDefault();
     }
 
-    /// <summary>Gives all nodes the export of the foremost one, without an entry that has not come into force.</summary>
+    /// <summary>Gives all nodes one file: the export of the foremost one if the entry has come into force, and else one without it.</summary>
     public void RemoveEntry()
     {
-        var (export, final) = (Export(Foremost), Foremost.Database.State.FinalHeight);
-        export = export with { Changes = [.. export.Changes.Where(entry => entry.Height <= final || entry.Parent is not null)] };
-
-        // Where the entry has not come into force, the first file does as well.
-        var file = export.Changes.All(entry => entry.Parent is not null) && world.Chance(0.5) ? files[0] : export;
+        var (own, proofs) = (Foremost.Parameters.Definition!, Foremost.Parameters.Proofs);
+        var without = AmendmentRules.Complete(files[0], proofs);
+        var isInForce = own.Changes is [{ Parent: null } entry, ..] && entry.Height <= Foremost.Database.State.FinalHeight
+            && own.Amendments.Count >= without.Amendments.Count;
+        var file = isInForce ? Export(own) : world.Pick([files[0], Export(without)]);
         world.Story?.Tell("", "THE OPERATORS agree on one file");
         foreach (var node in Left) world.Time.Schedule(world.Between(0, 5), () => node.Redefine(file));
     }
@@ -72,7 +73,7 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
     /// <summary>Restarts the votes after the highest final block, with all nodes. Returns the new term.</summary>
     public TermId WriteParent()
     {
-        var (state, export) = (Foremost.Database.State, Export(Foremost));
+        var (state, export) = (Foremost.Database.State, Export(Foremost.Parameters.Definition!));
         var parent = state.Best[state.FinalHeight];
         var restart = new SealerChange(parent.Height + 1, [.. Left.Select(node => node.Key.Address)])
         {
@@ -90,8 +91,7 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
         return TermId.Of(SealerSchedule.Of(file).Restarts[^1]);
     }
 
-    private static NetworkDefinition Export(Silo silo) =>
-        NetworkDefinition.Parse(System.Text.Encoding.UTF8.GetBytes(silo.Parameters.Definition!.ToJson()));
+    private static NetworkDefinition Export(NetworkDefinition network) => NetworkDefinition.Parse(Encoding.UTF8.GetBytes(network.ToJson()));
 
     private void Propose(NetworkChange change)
     {
@@ -167,8 +167,8 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
             }
 
             Attend(node);
-            var newer = Left.Select(one => one.Running?.Silo).OfType<Silo>()
-                .FirstOrDefault(silo => silo.Parameters.Definition!.Changes.Count > node.File.Changes.Count);
+            var newer = Left.Select(one => one.Running?.Silo.Parameters.Definition)
+                .FirstOrDefault(network => network?.Changes.Count > node.File.Changes.Count);
             if (newer is not null) node.Redefine(Export(newer));
         });
     }

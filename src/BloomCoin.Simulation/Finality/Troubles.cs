@@ -41,7 +41,8 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
         var (gone, isBare) = (new List<Hash256>(), !setting.Has(Faults.Forgetting) && !setting.IsCalm && world.Chance(0.5));
         foreach (var node in nodes[..^1].OrderBy(node => !node.IsLiar).ThenBy(_ => world.Random.Next()))
         {
-            var mayFail = isBare && files.Tolerate(gone.Append(node.Key.Address), list => list.MayFail);
+            var mayFail = isBare && files.Tolerate(gone.Append(node.Key.Address), list => list.MayFail)
+                && gone.Append(node.Key.Address).Count(files[0].Sealers.Contains) * 2 < files[0].Sealers.Count;   // also without votes
             if (!mayFail && !(setting.Has(Faults.LostSealers) && gone.Count <= files.Lists.First().MayFail)) continue;
             gone.Add(node.Key.Address);
             node.Crash(TimeSpan.MaxValue);

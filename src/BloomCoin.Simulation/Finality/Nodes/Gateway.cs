@@ -40,7 +40,6 @@ internal sealed class Gateway : ISiloPeers
     /// <summary>The time from which a peer that does not answer counts as absent.</summary>
     private readonly TimeSpan _dialsUntil;
 
-    private NetworkDefinition? _lastDefinition;
     private bool _isSyncing, _isBehind;
     private TimeSpan _requestedUntil;
     private int _connections, _lastHeight, _turn;
@@ -56,6 +55,8 @@ internal sealed class Gateway : ISiloPeers
         Silo.Start();
         Silo.Every(Second, Beat);
         Silo.Every(2 * Second, RepeatVotes);
+        Silo.Every(10 * Second, RepeatApprovals);
+        Silo.Begin(FollowDefinition);
     }
 
     public int Node { get; }
@@ -82,6 +83,8 @@ internal sealed class Gateway : ISiloPeers
 
     private ChainWriter Writer => Silo.Writer;
 
+    private IReadOnlyList<AmendmentProof> Proofs => Silo.Parameters.Definition!.Amendments;
+
     public void Send(TipChange change)
     {
         _links.OnTip?.Invoke(this);
@@ -99,12 +102,6 @@ internal sealed class Gateway : ISiloPeers
         foreach (var votes in news.Votes) Send(votes, news.Source);
         if (news.Final is { } final) Send(final, source: null);
         foreach (var peer in _peers.FindAll(peer => news.Approved is not null && peer.Id != news.Source)) Send(peer, news.Approved!);
-    }
-
-    public void Send(AmendmentProof proof)
-    {
-        Reconsider();
-        foreach (var peer in _peers.ToList()) Send(peer, null, (to, from) => to.OnProof(from, proof));
     }
 
     public void Send(VoteSet votes, Guid? source)
@@ -191,7 +188,7 @@ internal sealed class Gateway : ISiloPeers
     {
         Silo.Begin(Sync);
         foreach (var votes in Silo.Voting.GetView().Greeting) Send(peer, votes);
-        foreach (var proposal in Silo.Amending?.GetView().Open ?? []) Send(peer, proposal);
+        SendApprovals(peer);
         AskForProof(peer);
         if (await Silo.Pool.GetInventory(int.MaxValue) is not { Length: > 0 } txids) return;
         peer.Known.UnionWith(Hash256.Split(txids));
@@ -205,31 +202,53 @@ internal sealed class Gateway : ISiloPeers
         var (view, before) = (Silo.Voting.GetView(), _lastHeight);
         var height = _lastHeight = view.Scope.TipHeight;
         foreach (var peer in view.NeedsBlock ? _peers.ToList() : []) Send(peer, null, (to, _) => to.OnBlockRequested());
-        var isRedefined = !ReferenceEquals(Interlocked.Exchange(ref _lastDefinition, Silo.Parameters.Definition), _lastDefinition);
-        foreach (var peer in view.NeedsProof || isRedefined ? _peers.ToList() : []) AskForProof(peer);
+        foreach (var peer in view.NeedsProof ? _peers.ToList() : []) AskForProof(peer);
         if (view.IsTipFinal) return Task.CompletedTask;
         foreach (var votes in view.Greeting) Send(votes, source: null);
         if (height == before && _peers.Count > 0) Send(_peers[_turn++ % _peers.Count], null, (to, from) => to.OnGetVotes(from, height));
         return Task.CompletedTask;
     }
 
-    /// <summary>Asks for the proof that follows the node's last one.</summary>
+    /// <summary>Sends each new proof to all peers. After any change of the definition it asks them for theirs, and for their chains.</summary>
+    private async Task FollowDefinition()
+    {
+        for (var before = Proofs; Silo.Process.IsAlive; before = Proofs)
+        {
+            await Silo.Parameters.Redefined;
+            Reconsider();
+            foreach (var peer in _peers.ToList())
+            {
+                foreach (var proof in Proofs.Except(before)) Send(peer, null, (to, _) => to.OnProof(proof));
+                AskForProof(peer);
+            }
+        }
+    }
+
+    private Task RepeatApprovals()
+    {
+        foreach (var peer in _peers.ToList()) SendApprovals(peer);
+        return Task.CompletedTask;
+    }
+
+    private void SendApprovals(Peer peer)
+    {
+        foreach (var proposal in Silo.Amending?.GetView().Open ?? []) Send(peer, proposal);
+    }
+
+    /// <summary>Asks for the first proof that the node lacks.</summary>
     private void AskForProof(Peer peer)
     {
         if (Silo.Amending is null) return;
-        var last = Silo.Parameters.Definition!.Amendments is [.., var newest] ? newest.Height : 0;
+        var known = Proofs.Select(proof => proof.Block).ToList();
         Send(peer, null, (asked, asker) =>
         {
-            if (asked.Silo.Parameters.Definition!.Amendments.FirstOrDefault(proof => proof.Height > last) is { } next)
-                asked.Send(asker, null, (to, from) => to.OnProof(from, next));
+            if (asked.Proofs.FirstOrDefault(proof => !known.Contains(proof.Block)) is { } next)
+                asked.Send(asker, null, (to, _) => to.OnProof(next));
             return Task.CompletedTask;
         });
     }
 
-    private async Task OnProof(Peer from, AmendmentProof proof)
-    {
-        if (Silo.Amending is { } amending && await amending.AddProof(proof)) AskForProof(from);
-    }
+    private Task OnProof(AmendmentProof proof) => Silo.Amending?.AddProof(proof) ?? Task.CompletedTask;
 
     private Task OnBlockRequested()
     {

@@ -203,12 +203,7 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
     {
         if (news.Votes is { } votes) Peers.Send(votes);
         if (news.Change is not var (before, after, _, _, sealingChanged)) return;
-        if (news.Change.Adopted is { } proof)
-        {
-            Story?.Tell(Process.Name, $"adopts {proof.Amendment.Id} in block {proof.Height}, {proof.Block}");
-            Peers.Send(proof);
-        }
-
+        if (news.Change.Adopted is { } proof) Story?.Tell(Process.Name, $"adopts {proof.Amendment.Id} in block {proof.Height}, {proof.Block}");
         if (after.Wait != before.Wait) Story?.Tell(Process.Name, after.Wait is { } wait ? $"waits: {wait.Cause}" : "waits no more");
         if (after.Final != before.Final) Story?.Tell(Process.Name, $"calls block {after.Final.Height}, {after.Final.Hash}, final");
         if (after.Final != before.Final || sealingChanged) OnTip();
@@ -254,7 +249,11 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
     {
         var (network, now, tip) = (Parameters.Definition!, Time.GetUtcNow(), Writer.Tip);
         var pace = await _pace.Judge(network, Writer.End, () => Task.FromResult(Pool.HasPayments), () => Task.FromResult(false));
-        var report = new FinalityReport(network, Votes.State, new BlockId(tip.Height, tip.Hash), _key.Address) { Stop = Votes.Stop };
+        var report = new FinalityReport(network, Votes.State, new BlockId(tip.Height, tip.Hash), _key.Address)
+        {
+            Stop = Votes.Stop,
+            Proofs = Parameters.Proofs,
+        };
         (ConditionKind Kind, string? Text)[] all =
         [
             (ConditionKind.DefinitionRefused, _refusal),
@@ -287,8 +286,6 @@ internal interface ISiloPeers
     void Send(TipChange change);
 
     void Send(VoteNews news);
-
-    void Send(AmendmentProof proof);
 
     void Send(TransactionNews news);
 }
