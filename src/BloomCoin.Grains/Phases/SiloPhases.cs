@@ -32,6 +32,9 @@ internal sealed class SiloPhases(IGrainFactory grains, ILocalSiloDetails silo, T
     private readonly Dictionary<int, Held> _heights = [];
     private long _sequence;
 
+    /// <summary>The emptied contributions of a height, for the next one. New large arrays for each block would cause full collections.</summary>
+    private PhaseContributions? _spare;
+
     /// <summary>Adds verified contributions, and returns a copy of all that count at their height.</summary>
     public PhaseSnapshot Add(PhaseBatch valid)
     {
@@ -101,7 +104,7 @@ internal sealed class SiloPhases(IGrainFactory grains, ILocalSiloDetails silo, T
             {
                 var before = held.Contributions.Count;
                 held.Contributions.Expire();
-                if (held.Contributions.Count == 0) _heights.Remove(height);
+                if (held.Contributions.Count == 0 && _heights.Remove(height)) _spare = held.Contributions;
                 if (held.Contributions.Count == before && time.GetElapsedTime(held.SentAt) < Repeat) continue;
                 due.Add(Copy(height, held, added: 0));
             }
@@ -114,7 +117,8 @@ internal sealed class SiloPhases(IGrainFactory grains, ILocalSiloDetails silo, T
     {
         if (_heights.TryGetValue(height, out var held)) return held;
         if (_heights.Count == MaxHeights) _heights.Remove(_heights.OrderBy(one => one.Value.HasTrusted).ThenBy(one => one.Key).First().Key);
-        return _heights[height] = new Held(new PhaseContributions(time));
+        (held, _spare) = (new Held(_spare ?? new PhaseContributions(time)), null);
+        return _heights[height] = held;
     }
 
     private PhaseSnapshot Copy(int height, Held held, int added)

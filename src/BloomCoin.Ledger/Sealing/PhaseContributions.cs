@@ -17,7 +17,7 @@ namespace BloomCoin.Ledger.Sealing;
 internal sealed class PhaseContributions(TimeProvider time)
 {
     /// <summary>
-    /// The largest number of contributions, about 170 bytes each. When it is reached, the network with the most contributions loses its oldest ones.
+    /// The largest number of contributions, about 170 bytes each. When it is reached, the networks with the most contributions lose their oldest ones.
     /// </summary>
     public const int MaxHeld = 4096;
 
@@ -66,9 +66,10 @@ internal sealed class PhaseContributions(TimeProvider time)
     /// <summary>Removes the contributions that are older than <see cref="TimeToLive"/>.</summary>
     public void Expire()
     {
+        var now = time.GetTimestamp();
         for (var row = Count - 1; row >= 0; row--)
         {
-            if (time.GetElapsedTime(_entries[row].Arrived) >= TimeToLive) Remove(row);
+            if (time.GetElapsedTime(_entries[row].Arrived, now) >= TimeToLive) Remove(row);
         }
     }
 
@@ -178,16 +179,21 @@ internal sealed class PhaseContributions(TimeProvider time)
     }
 
     /// <summary>
-    /// Evicts the oldest contributions of the network that has the most, so that many contributions from one network cannot displace those of others.
-    /// Trusted peers come last, and this node's miners are spared.
+    /// Evicts the oldest contributions of the networks that have the most, down to half of what the largest has. Many contributions from one
+    /// network therefore cannot displace those of others. Trusted peers come last, and this node's miners are spared.
     /// </summary>
     private void Evict()
     {
-        var largest = _networks.OrderBy(network => network.Key == NetworkGroup.None).ThenByDescending(network => network.Value).First();
+        var largest = _networks.MaxBy(network => (network.Key != NetworkGroup.None, network.Value));
+        var (isTrusted, kept) = (largest.Key == NetworkGroup.None, largest.Value / 2);
         var oldest = Enumerable.Range(0, Count)
-            .Where(row => _entries[row].Network == largest.Key && _entries[row].Miner is null)
-            .OrderBy(row => _entries[row].Arrived)
-            .Take(Math.Min(Evicted, (largest.Value + 1) / 2))
+            .Where(row => _entries[row].IsMerged == isTrusted && _entries[row].Miner is null)
+            .OrderBy(row => _entries[row].Arrived).Reverse()
+            .GroupBy(row => _entries[row].Network)
+            .SelectMany(network => network.Index().Skip(kept))
+            .OrderByDescending(row => row.Index).ThenBy(row => _entries[row.Item].Arrived)
+            .Take(Evicted)
+            .Select(row => row.Item)
             .OrderDescending().ToList();
         foreach (var row in oldest) Remove(row);
         if (Count == MaxHeld) Remove(Count - 1);   // all contributions of that network are from this node's miners

@@ -113,6 +113,22 @@ public sealed class PhaseContributionsTests
         Assert.Equal(["miner:0"], _held.Miners);
     }
 
+    [Theory, InlineData(200), InlineData(PhaseContributions.MaxHeld)]   // the search reads all contributions, so it must be rare
+    public void Equally_large_networks_lose_many_of_their_oldest_contributions_at_once(int networks)
+    {
+        for (var i = 0; i <= PhaseContributions.MaxHeld; i++)
+        {
+            Put((ulong)i, Around(0, 1), network: (ulong)(1 + (i % networks)));
+            _time.Advance(TimeSpan.FromMilliseconds(1));
+        }
+
+        var left = _held.Count;
+        Assert.Equal(PhaseContributions.MaxHeld - 255, left);
+        _time.Advance(PhaseContributions.TimeToLive - TimeSpan.FromMilliseconds(left + 1));
+        _held.Expire();
+        Assert.Equal(left, _held.Count);
+    }
+
     // Compares with a model that keeps a list and sums in double precision.
     [Fact]
     public void Any_sequence_of_contributions_and_pauses_merges_like_the_model() =>
