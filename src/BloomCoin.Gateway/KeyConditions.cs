@@ -55,7 +55,7 @@ internal sealed class KeyConditions(
         var own = context.Membership.Credential?.Key;
         string? text = null;
         var mustYield = false;
-        foreach (var same in sessions.AllEstablished.Where(session => session.Trust.Role == KeyRole.Sealer)
+        foreach (var same in sessions.KnownEstablished.Where(session => session.Trust.Role == KeyRole.Sealer)
             .GroupBy(session => session.Trust.Key))
         {
             // A connection to this node itself is never established, so one peer with its key is already the second node.

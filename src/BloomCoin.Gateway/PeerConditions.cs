@@ -38,9 +38,10 @@ internal sealed class PeerConditions(
     /// <remarks>Seeds are dialled through the address book, so any connected node stands for one of them.</remarks>
     public (bool IsDialling, bool MissesPeers) GetReach()
     {
-        var (seeds, connected) = (outbound.Seeds.Others.ToList(), Math.Max(sessions.Nodes.Count(), admission.Others));
+        var seeds = outbound.Seeds.Others.ToList();
+        var connected = Math.Max(sessions.Nodes.Take(seeds.Count).Count(), admission.Others);
         var hasFailedOnce = outbound.Seeds.Missing.Any(seed => !seed.IsRepeated && seeds.Contains(seed.Name));
-        var awaitsSeeds = seeds.Count > sessions.Nodes.Count(session => session.IsChosen)
+        var awaitsSeeds = seeds.Count > sessions.KnownNodes.Count(session => session.IsChosen)
             && context.Time.GetElapsedTime(_started) < (hasFailedOnce ? Patience : Dialer.Timeout + Margin);
         return (configured.IsDialling || awaitsSeeds, configured.Missing.Any() || connected < seeds.Count);
     }
@@ -59,14 +60,14 @@ internal sealed class PeerConditions(
 
     /// <summary>Only trusted peers count, because the answer keeps the sealer from sealing.</summary>
     private bool IsClockAhead() => ClockDifference.Judge(
-        sessions.Nodes.Where(session => session.IsTrusted).Select(session => session.Clock?.CertainLead).OfType<TimeSpan>(),
+        sessions.KnownNodes.Where(session => session.IsTrusted).Select(session => session.Clock?.CertainLead).OfType<TimeSpan>(),
         TimeSpan.FromSeconds(context.Network.Rules.MaxSecondsAhead))?.Lead < TimeSpan.Zero;
 
     private string? DescribeClock()
     {
         var isSealed = context.Network.Definition is not null;
         var allowed = isSealed ? TimeSpan.FromSeconds(context.Network.Rules.MaxSecondsAhead) : MaxClockDifference;
-        if (ClockDifference.Judge(sessions.Nodes.Select(session => session.Clock?.Lead).OfType<TimeSpan>(), allowed) is not { } difference) return null;
+        if (ClockDifference.Judge(sessions.KnownNodes.Select(session => session.Clock?.Lead).OfType<TimeSpan>(), allowed) is not { } difference) return null;
         var isAhead = difference.Lead < TimeSpan.Zero;
         var effect = !isSealed ? "" : isAhead ? ", which refuse its blocks" : ", whose blocks it refuses";
         return $"the clock of this machine is {InWords(difference.Lead.Duration())} {(isAhead ? "ahead of" : "behind")} {difference.Agreeing} of {difference.Peers} peers{effect}: set the clock (NTP)";
@@ -80,7 +81,7 @@ internal sealed class PeerConditions(
     {
         if (context.Network.Definition is not { } definition) return null;
         var unknown =
-            (from session in sessions.AllEstablished
+            (from session in sessions.KnownEstablished
              let sealer = blocks.Peers.Find(session)?.UnknownSealer
              where !session.MayHaveAdopted
              where sealer is not null && !definition.MaySeal(sealer.Key) && context.Time.GetElapsedTime(sealer.At) < SealersCount
@@ -99,7 +100,7 @@ internal sealed class PeerConditions(
     private string? DescribeLists()
     {
         if (context.Network.Definition is not { } definition) return null;
-        var other = sessions.AllEstablished.Where(session => !session.MayHaveAdopted).Select(votes.Peers.Find).OfType<PeerVotes>()
+        var other = sessions.KnownEstablished.Where(session => !session.MayHaveAdopted).Select(votes.Peers.Find).OfType<PeerVotes>()
             .Where(peer => peer.OtherList?.IsCurrent(context.Finality?.FinalHeight ?? 0, definition) == true).ToList();
         if (!other.Exists(peer => peer.Session.IsTrusted) && other.DistinctBy(peer => peer.Session.Account).Count() < 2) return null;
         var file = context.Network.File is { } path ? $"definition {path}" : "definition";

@@ -113,9 +113,8 @@ internal sealed class AddressRelay(GatewayContext context, SessionRegistry sessi
     {
         var fresh = FreshOf(blob);
         if (fresh.Length == 0) return;
-        PeerSession[] others = [.. sessions.AllEstablished.Where(session => session != from)];
-        context.Random.Shuffle(others);
-        foreach (var session in others.Take(Fanout)) session.Send(new AddrMessage(new AddressList(fresh)));
+        foreach (var session in sessions.InRandomOrder(context.Random).Where(session => session != from).Take(Fanout))
+            session.Send(new AddrMessage(new AddressList(fresh)));
     }
 
     private byte[] FreshOf(byte[] blob)

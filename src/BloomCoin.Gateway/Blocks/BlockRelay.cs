@@ -18,6 +18,7 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
 
     private readonly GatewayContext _context;
     private readonly SessionRegistry _sessions;
+    private readonly SyncDownloads _downloads = new();
     private readonly DirectFetch _fetch;
     private readonly SyncHeartbeat _heartbeat;
     private readonly TipAnnouncement _announcement;
@@ -27,9 +28,9 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
     public BlockRelay(GatewayContext context, SessionRegistry sessions, IOptions<GossipOptions> options)
     {
         (_context, _sessions, _isSealed) = (context, sessions, context.Network.Definition is not null);
-        Peers = new PeerState<PeerBlocks>(peer => new PeerBlocks(peer, sessions, Unasked));
+        Peers = new PeerState<PeerBlocks>(peer => new PeerBlocks(peer, sessions, Unasked, _downloads));
         _newest = new NewestHeaders(context.Tip);
-        _fetch = new DirectFetch(context, sessions, Peers, Unasked);
+        _fetch = new DirectFetch(context, sessions, _downloads, Unasked);
         _heartbeat = new SyncHeartbeat(context, sessions, Peers, _fetch, OnTip);
         _announcement = new TipAnnouncement(sessions, Peers, Lent, options.Value.Fanout, context.Random);
     }
@@ -79,12 +80,13 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
         blocks.Unasked.Release();
     }
 
-    public bool IsSettled(PeerSession peer) => Peers.Find(peer) is not { } blocks || (!blocks.BlockRequests.Any && blocks.HeaderRequests.Age is null);
+    public bool IsSettled(PeerSession peer) =>
+        Peers.Find(peer) is not { WasAsked: true } blocks || (!blocks.BlockRequests.Any && blocks.HeaderRequests.Age is null);
 
     public void CheckDeadlines(PeerSession peer)
     {
         var connection = peer.Connection;
-        if (Peers.Find(peer) is { } blocks)
+        if (Peers.Find(peer) is { WasAsked: true } blocks)
         {
             if (blocks.HeaderRequests.Age >= connection.FrameAllowance || blocks.BlockRequests.Idle >= connection.FrameAllowance)
                 connection.Close(DisconnectReason.MessageTimeout, $"no answer for {connection.FrameAllowance.TotalSeconds:0} s");
@@ -122,7 +124,7 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
     private void OnHeaders(PeerSession peer, HeadersMessage answer)
     {
         var blocks = Peers[peer];
-        if (blocks.HeaderRequests.Deliver(answer)) return;
+        if (blocks.WasAsked && blocks.HeaderRequests.Deliver(answer)) return;
         if (!peer.Limits.Admits(MessageType.Headers)) return;
         if (answer.Headers.Count is 0 or > HeadersMessage.MaxAnnounced)
         {
@@ -140,7 +142,9 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
         if (answer.Headers.Count == 1 && _fetch.TryFetch(blocks, height, last, announced)) return;
 
         // On a sealed network a chain of equal length can be better than ours.
-        if (height > _context.Tip.Height || (_isSealed && height == _context.Tip.Height)) _sessions.SignalChange();
+        var tip = _context.Tip.Current;
+        if (_isSealed && height == tip.Height && announced == tip.Hash) _sessions.SignalPresence(peer);
+        else if (height > tip.Height || (_isSealed && height == tip.Height)) _sessions.SignalChange();
     }
 }
 
@@ -152,7 +156,6 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
 /// <param name="random">Chooses them. A peer must not be able to predict whether it is among them.</param>
 internal sealed class TipAnnouncement(SessionRegistry sessions, PeerState<PeerBlocks> blocks, LentBlocks lent, int fanout, Random random)
 {
-    private readonly BlockSpread _spread = new(fanout, random);
     private NewestBlock? _newest;
 
     /// <summary>The last new block, if it has at most 1 MiB. Peers that get its header request it at once, and would otherwise all wait for the store.</summary>
@@ -170,7 +173,8 @@ internal sealed class TipAnnouncement(SessionRegistry sessions, PeerState<PeerBl
         if (news.Block is { Length: <= LentBlocks.Least } newest) Volatile.Write(ref _newest, NewestBlock.Of(tip, newest));
         span?.SetTag("bloom.height", news.Headers.End - 1).SetTag("bloom.peers", peers.Length);
 
-        _spread.Send(
+        // One seed from the secure generator, because each of its numbers takes a microsecond.
+        new BlockSpread(fanout, new Random(random.Next())).Send(
             peers,
             peer => news.Block is { } block && HasRoom(peer.Session.Connection, block.Length) && peer.Pushes.TryTake() && TryPush(peer.Session, tip, block),
             peer => peer.Session.Send(new HeadersMessage((uint)news.Headers.Start, new HeaderList(news.Headers.Blob.Span))));

@@ -15,7 +15,7 @@ namespace BloomCoin.Gateway.Blocks;
 /// Only one announced block at a time: a peer that announces several has just caught up, so they are not urgent, and the sync downloads them in pieces
 /// of a suitable size.
 /// </remarks>
-internal sealed class DirectFetch(GatewayContext context, SessionRegistry sessions, PeerState<PeerBlocks> peers, UnaskedBlocks unasked)
+internal sealed class DirectFetch(GatewayContext context, SessionRegistry sessions, SyncDownloads downloads, UnaskedBlocks unasked)
 {
     private readonly BlockSources<PeerBlocks> _sources = new(peer => peer.Session.IsTrusted, context.Random);
 
@@ -28,7 +28,7 @@ internal sealed class DirectFetch(GatewayContext context, SessionRegistry sessio
         var header = BlockHeader.Read(announced);
         if (!peer.Session.Peer!.Services.HasFlag(NodeServices.Blocks) || !context.Tip.IsFollowedBy(height, header.PrevHash)) return false;
         if (HeaderRules.CheckAlone(header, context.Network.Rules, context.Time.GetUtcNow()) is not null) return false;
-        if (sessions.AllEstablished.Any(session => peers.Find(session)?.BlockRequests.Wants(hash) == true)) return false;
+        if (downloads.Contains(hash)) return false;
         if (!_sources.Add(hash, peer)) return true;
         if (unasked.Has(hash)) _sources.Remove(hash);   // checked last, because the block can arrive from another peer at any moment before
         else _ = Fetch(peer, hash, height, header.PrevHash);

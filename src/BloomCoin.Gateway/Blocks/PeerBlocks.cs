@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using BloomCoin.Abstractions;
@@ -15,13 +16,14 @@ namespace BloomCoin.Gateway.Blocks;
 internal sealed class PeerBlocks
 {
     private readonly SessionRegistry _sessions;
+    private readonly SyncDownloads _downloads;
     private StrongBox<Hash256>? _announced;
+    private HeaderRequests? _headerRequests;
+    private BlockRequests? _blockRequests;
 
-    public PeerBlocks(PeerSession session, SessionRegistry sessions, UnaskedBlocks unasked)
+    public PeerBlocks(PeerSession session, SessionRegistry sessions, UnaskedBlocks unasked, SyncDownloads downloads)
     {
-        (Session, _sessions) = (session, sessions);
-        HeaderRequests = new HeaderRequests(session);
-        BlockRequests = new BlockRequests(session);
+        (Session, _sessions, _downloads) = (session, sessions, downloads);
         Unasked = new UnaskedAllowance(this, unasked);
         Pushes = new PushAllowance(session.Context.PeerRates, session.Context.Time);
     }
@@ -29,10 +31,15 @@ internal sealed class PeerBlocks
     public PeerSession Session { get; }
 
     /// <summary>GET_HEADERS that the peer has not answered.</summary>
-    public HeaderRequests HeaderRequests { get; }
+    public HeaderRequests HeaderRequests =>
+        _headerRequests ?? Interlocked.CompareExchange(ref _headerRequests, new(Session), null) ?? _headerRequests;
 
     /// <summary>GET_BLOCKS that the peer has not answered.</summary>
-    public BlockRequests BlockRequests { get; }
+    public BlockRequests BlockRequests =>
+        _blockRequests ?? Interlocked.CompareExchange(ref _blockRequests, new(Session, _downloads), null) ?? _blockRequests;
+
+    /// <summary>False until the requests are first used. Most peers are never asked, and have no deadlines for answers.</summary>
+    public bool WasAsked => Volatile.Read(ref _headerRequests) is not null || Volatile.Read(ref _blockRequests) is not null;
 
     /// <summary>Blocks that the peer has.</summary>
     public KnownHashes Known { get; } = new(BlockSpread.MaxKnown);
@@ -87,13 +94,7 @@ internal sealed class HeaderRequests(PeerSession session)
     private uint? _late;
 
     /// <summary>How long the request has been pending; null if there is none.</summary>
-    public TimeSpan? Age
-    {
-        get
-        {
-            lock (_lock) return _pending is null ? null : session.Context.Time.GetElapsedTime(_pending.Sent);
-        }
-    }
+    public TimeSpan? Age => Volatile.Read(ref _pending) is { } pending ? session.Context.Time.GetElapsedTime(pending.Sent) : null;
 
     /// <summary>Sends a request and returns its answer. Fails if the connection ends first.</summary>
     public Task<HeaderRange> Ask(int start, int count)
@@ -164,7 +165,7 @@ internal sealed class HeaderRequests(PeerSession session)
 }
 
 /// <summary>The GET_BLOCKS of one peer that wait for BLOCK and NOT_FOUND. A block is matched to its request by its hash.</summary>
-internal sealed class BlockRequests(PeerSession session)
+internal sealed class BlockRequests(PeerSession session, SyncDownloads downloads)
 {
     /// <summary>The maximum duration of a request. It then completes with the blocks that have arrived, and the rest is requested from other peers.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(90);
@@ -204,9 +205,17 @@ internal sealed class BlockRequests(PeerSession session)
         span?.SetTag("bloom.blocks", request.Count).SetTag("network.peer.address", session.Connection.Remote.Address.ToString());
         await Pace();
         var pending = new PendingBlocks(request, session.Context.Time.GetTimestamp());
-        lock (_lock) Add(pending);
-        Send(request.Hashes);
-        return await pending.Answer;
+        downloads.Add(pending, this);
+        try
+        {
+            lock (_lock) Add(pending);
+            Send(request.Hashes);
+            return await pending.Answer;
+        }
+        finally
+        {
+            downloads.Remove(pending);
+        }
     }
 
     /// <summary>
@@ -331,6 +340,19 @@ internal sealed class BlockRequests(PeerSession session)
         _progress = session.Context.Time.GetTimestamp();
         if (_pending[index].IsComplete) _pending.RemoveAt(index);
     }
+}
+
+/// <summary>The pending requests of the sync at all peers of a gateway, so that an announcement need not ask each peer. Thread-safe.</summary>
+internal sealed class SyncDownloads
+{
+    private readonly ConcurrentDictionary<PendingBlocks, BlockRequests> _pending = new();
+
+    public void Add(PendingBlocks request, BlockRequests peer) => _pending[request] = peer;
+
+    public void Remove(PendingBlocks request) => _pending.TryRemove(request, out _);
+
+    /// <inheritdoc cref="BlockRequests.Wants"/>
+    public bool Contains(Hash256 block) => _pending.Any(request => request.Value.Wants(block));
 }
 
 /// <summary>One GET_BLOCKS and the blocks that have arrived for it. Not thread-safe; <see cref="BlockRequests"/> locks.</summary>

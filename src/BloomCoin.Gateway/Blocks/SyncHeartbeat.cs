@@ -77,14 +77,18 @@ internal sealed class SyncHeartbeat(
     }
 
     /// <summary>Returns the peers for the sync. Without news the oldest come first, because it asks each new one for headers.</summary>
-    private IEnumerable<SyncPeer> Candidates() => sessions.AllEstablished
-        .Where(session => session.Peer!.Services.HasFlag(NodeServices.Blocks))
-        .OrderByDescending(session => session.IsTrusted)
-        .ThenByDescending(session => session.Outbound)
-        .ThenByDescending(session => HasNews(session) ? session.ClaimedHeight : 0)
-        .ThenBy(session => session.EstablishedAt)
-        .Take(GatewayPeers.Limit)
-        .Select(Report);
+    private IEnumerable<SyncPeer> Candidates()
+    {
+        var best = new PriorityQueue<PeerSession, (bool, bool, uint, long)>();
+        foreach (var session in sessions.AllEstablished.Where(session => session.Peer!.Services.HasFlag(NodeServices.Blocks)))
+        {
+            var rank = (session.IsTrusted, session.Outbound, HasNews(session) ? session.ClaimedHeight : 0, -session.EstablishedAt!.Value);
+            if (best.Count < GatewayPeers.Limit) best.Enqueue(session, rank);
+            else best.EnqueueDequeue(session, rank);
+        }
+
+        return best.UnorderedItems.OrderByDescending(peer => peer.Priority).Select(peer => Report(peer.Element));
+    }
 
     private bool HasNews(PeerSession session) => context.Tip.Current is var tip && (session.ClaimedHeight > tip.Height
         || (session.ClaimedHeight == tip.Height && blocks.Find(session)?.Announced is { } announced && announced != tip.Hash));

@@ -10,8 +10,10 @@ namespace BloomCoin.Gateway.Connections;
 /// <remarks>A frame is contiguous and never crosses blocks. A shared frame is the exception: its header ends one block, and its payload is the next.</remarks>
 internal sealed class FrameLane
 {
-    /// <summary>The first block is small, because usually only a handshake or a PONG waits, and thousands of peers can connect at the same time.</summary>
-    private const int FirstBlockBytes = 1024, BlockBytes = 16 * 1024;
+    /// <summary>
+    /// The first block is small, because usually only a header or a handshake waits, for more peers at once than the pool has arrays.
+    /// </summary>
+    private const int FirstBlockBytes = 128, SmallBlockBytes = 1024, BlockBytes = 16 * 1024;
 
     private Block? _first, _last, _spare;
 
@@ -98,12 +100,12 @@ internal sealed class FrameLane
         return header;
     }
 
-    /// <summary>Replaces the small first block by one of the usual size, so that its frames can still be sent together with the next ones.</summary>
+    /// <summary>Replaces the small first block by a larger one, so that its frames can still be sent together with the next ones.</summary>
     private bool TryGrow(Block block, int length)
     {
         var waiting = block.End - block.Start;
         if (_isLent || block != _first || block.Bytes.Length >= BlockBytes || waiting + length > BlockBytes) return false;
-        var whole = ArrayPool<byte>.Shared.Rent(BlockBytes);
+        var whole = ArrayPool<byte>.Shared.Rent(waiting + length <= SmallBlockBytes ? SmallBlockBytes : BlockBytes);
         block.Bytes.AsSpan(block.Start, waiting).CopyTo(whole);
         ArrayPool<byte>.Shared.Return(block.Bytes);
         (block.Bytes, block.Start, block.End) = (whole, 0, waiting);

@@ -16,6 +16,8 @@ internal sealed partial class PeerConnection
     /// </summary>
     private const int TurnBytes = 64 * 1024;
 
+    private const int ShortBytes = 1024;
+
     private readonly ReceiveBuffer _buffer = new();
 
     /// <summary>
@@ -50,7 +52,7 @@ internal sealed partial class PeerConnection
     {
         using var buffer = _buffer;
         PoolSignal? nextTurn = null;   // not Task.Yield, which goes on before the work of others
-        var inTurn = 0;
+        var (inTurn, isDrained) = (0, false);
         try
         {
             while (IsOpen)
@@ -63,9 +65,10 @@ internal sealed partial class PeerConnection
                     await turn;
                 }
 
-                if (!TryReceive(buffer, out var received))
+                var received = 0;
+                if (isDrained || !TryReceive(buffer, out received))
                 {
-                    inTurn = 0;
+                    (inTurn, isDrained) = (0, false);
                     if (buffer.IsEmpty)
                     {
                         // Waits with an empty buffer, so that an idle connection holds no array. It can also complete for bytes that were read already.
@@ -82,6 +85,9 @@ internal sealed partial class PeerConnection
                 if (!Accept(buffer, received)) return;
                 if (received > 0) inTurn += received;
                 while (!Handle(sink, buffer)) await sink.Ready;
+
+                // A short message after a wait is usually alone. The next wait finds further bytes too, so a system call is saved.
+                isDrained = inTurn == received && received < ShortBytes && buffer.IsEmpty;
             }
         }
         catch (Exception exception) when (IsEndOfSocket(exception))

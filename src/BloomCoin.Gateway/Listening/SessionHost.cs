@@ -54,8 +54,12 @@ internal sealed class SessionHost(GatewayContext context, SessionRegistry sessio
         Activity.Current = null;   // the activity of whoever dialled ends long before the connection
         var reported = Task.CompletedTask;
         using var connection = new PeerConnection(socket, context.Time, context.Bandwidth, context.Metrics.Traffic);
-        var session =
-            new PeerSession(connection, slot.Outbound, context, messages, OnEstablished) { IsFeeler = isFeeler, Proved = slot.Promote };
+        var session = new PeerSession(connection, slot.Outbound, context, messages, OnEstablished)
+        {
+            IsFeeler = isFeeler,
+            Identified = sessions.Add,
+            Proved = slot.Promote,
+        };
         if (slot.Refusal is { } refusal) session.Trust.RefuseStranger(refusal.ToCause());
         begun?.Invoke(session);
         sessions.Add(session);

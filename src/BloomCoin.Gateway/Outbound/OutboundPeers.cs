@@ -248,7 +248,7 @@ internal sealed class OutboundPeers
     {
         List<IPEndPoint> peers =
         [
-            .. _sessions.All.Where(session => session.Outbound).Select(session => session.Connection.Remote),
+            .. _sessions.Known.Where(session => session.Outbound).Select(session => session.Connection.Remote),
             .. _dials.Values.Select(dial => dial.EndPoint),
         ];
 
@@ -261,7 +261,7 @@ internal sealed class OutboundPeers
     /// <summary>Returns the networks of chosen and configured peers, except trusted ones: the sealers may all be in one network.</summary>
     private HashSet<ulong> TakenGroups() =>
     [
-        .. _sessions.All.Where(session => session is { Outbound: true, IsTrusted: false })
+        .. _sessions.Known.Where(session => session is { Outbound: true, IsTrusted: false })
             .Select(session => session.Connection.Remote)
             .Where(remote => !_dials.TryGetValue(NetworkAddress.From(remote), out var dial) || dial.Kind == OutboundKind.Chosen)
             .Concat(_dials.Values.Where(dial => dial.Kind == OutboundKind.Chosen && dial.Session?.IsTrusted != true)

@@ -18,12 +18,15 @@ internal sealed class PhaseGossip : IPeerFeature, IDisposable
     private readonly GatewayContext _context;
     private readonly SessionRegistry _sessions;
     private readonly TimeSpan _interval;
+    private readonly int _fanout;
+    private readonly bool _isEager;
     private readonly Lazy<GossipRound> _round;
     private readonly Signal _due = new();
 
     public PhaseGossip(GatewayContext context, SessionRegistry sessions, IOptions<GossipOptions> options)
     {
         (_context, _sessions, _interval) = (context, sessions, options.Value.IntervalOn(context.Network));
+        (_fanout, _isEager) = (options.Value.Fanout, options.Value.StrategyOn(context.Network) == GossipStrategies.Eager);
         Held = new HeldPhases(context);
         Inbox = new PhaseInbox(context, Held);
         _round = new(() => new GossipRound(GossipStrategies.Named(options.Value.StrategyOn(context.Network), options.Value.Fanout, context.Nonce, context.Random)));
@@ -45,12 +48,11 @@ internal sealed class PhaseGossip : IPeerFeature, IDisposable
 
     public void OnEnded(PeerSession peer, CloseCause cause) => Peers.Find(peer)?.Tally.ReportAll();
 
-    /// <summary>Reports phases to the peers' grains and logs dropped ones.</summary>
-    public void Beat()
-    {
-        foreach (var session in _sessions.AllEstablished) Peers.Find(session)?.Tally.Beat();
-        Inbox.Beat();
-    }
+    /// <summary>Reports the peer's phases to its grain when that is due.</summary>
+    public void CheckDeadlines(PeerSession peer) => Peers.Find(peer)?.Tally.Beat();
+
+    /// <summary>Logs dropped phases.</summary>
+    public void Beat() => Inbox.Beat();
 
     public async Task Run(CancellationToken stopping)
     {
@@ -144,11 +146,23 @@ internal sealed class PhaseGossip : IPeerFeature, IDisposable
     /// <summary>Sends or announces the merge of the working height to peers that may not have it.</summary>
     public async Task RunRound()
     {
-        var sessions = _sessions.Nodes.Where(session => session.Peer!.Services.HasFlag(NodeServices.Phases)).ToList();
-        if (sessions.Count == 0) return;
+        if (!_sessions.AllEstablished.Any(TakesPart)) return;
         var merge = await Held.Find(Held.WorkingHeight);
-        if (merge is null && Held.All().Length == 0) return;   // without phases, no peer needs a state
+        if (merge is null && (_isEager || Held.All().Length == 0)) return;   // without phases, no peer needs a state
+        var sessions = _isEager ? SelectForPush(merge!) : _sessions.Nodes.Where(TakesPart);
         _round.Value.Run([.. sessions.Select(session => Peers[session])], merge, Held.All);
+    }
+
+    private static bool TakesPart(PeerSession session) => session.Peer!.Services.HasFlag(NodeServices.Phases);
+
+    /// <summary>Returns the trusted nodes, and as many others at random as an eager round can use. It need not look at the rest.</summary>
+    private IEnumerable<PeerSession> SelectForPush(HeldMerge merge)
+    {
+        HashSet<PeerSession> known = [.. _sessions.KnownNodes.Where(TakesPart)];
+        var others = _sessions.InRandomOrder(_context.Random)
+            .Where(session => SessionRegistry.IsAnonymous(session) ? TakesPart(session) : known.Contains(session))
+            .Where(session => !session.Trust.MergesPhases && Peers[session].Exchange.MayLack(merge));
+        return known.Where(session => session.Trust.MergesPhases).Concat(others.Take(_fanout));
     }
 }
 

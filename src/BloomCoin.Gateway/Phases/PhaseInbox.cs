@@ -29,6 +29,8 @@ internal sealed class PhaseInbox(GatewayContext context, HeldPhases held) : IDis
     /// <summary>The number of batches that are being filled, waiting, or being merged.</summary>
     public int Batches => _batches.Count;
 
+    private IPhaseMergeGrain Worker => field ??= context.Grains.GetGrain<IPhaseMergeGrain>(0);
+
     public void Add(PeerPhases peer, in PhaseMessage phase)
     {
         switch (_batches.Add(peer, phase))
@@ -100,7 +102,7 @@ internal sealed class PhaseInbox(GatewayContext context, HeldPhases held) : IDis
         try
         {
             PhaseAnswers.Begin(batch, context.Time.GetTimestamp());
-            _answers.Give(batch, await context.Grains.GetGrain<IPhaseMergeGrain>(0).Merge(batch.ToBatch()));
+            _answers.Give(batch, await Worker.Merge(batch.ToBatch()));
             return true;
         }
         catch (Exception exception)

@@ -36,12 +36,18 @@ internal sealed class AddressBudget(string account, AddressBudgets all)
     private Task _ready = Task.CompletedTask;
     private long _asked;
     private long? _noted;
-    private bool _isAsking, _isUnreachable;
+    private bool _isAsking;
+
+    /// <summary>Whether the last call failed, or a type has no budget left. It is kept, so that a beat need not read each type.</summary>
+    private bool _isShort;
 
     /// <summary>Whether a message has arrived since the last call of the grain.</summary>
     private bool _isUsed;
 
     public string Account => account;
+
+    /// <summary>The address's grain. Orleans takes as long to create a reference as to send a call.</summary>
+    public IReputationGrain Grain => field ??= all.GrainOf(account);
 
     /// <summary>The number of connections that use the budget. Guarded by the lock of <see cref="AddressBudgets"/>.</summary>
     public int Connections { get; set; }
@@ -106,8 +112,7 @@ internal sealed class AddressBudget(string account, AddressBudgets all)
         lock (_lock)
         {
             if (_lease is null) return;
-            var isShort = _isUnreachable || Array.Exists(_lease, budget => budget is { IsEmpty: true });
-            if (all.Time.GetElapsedTime(_asked) >= (isShort ? RenewEmptyAfter : RenewAfter))
+            if (all.Time.GetElapsedTime(_asked) >= (_isShort ? RenewEmptyAfter : RenewAfter))
             {
                 if (_isUsed) Renew(_lease);
                 else End(_lease);
@@ -152,10 +157,10 @@ internal sealed class AddressBudget(string account, AddressBudgets all)
 
     private async Task Ask(LeasedBudget?[] lease)
     {
-        var leased = await all.Lease(account, Report(lease));
+        var leased = await all.Lease(this, Report(lease));
         lock (_lock)
         {
-            (_isAsking, _isUnreachable) = (false, leased is null);
+            _isAsking = false;
             foreach (var budget in leased is null ? lease : [])
             {
                 budget?.ReportLost();
@@ -163,6 +168,7 @@ internal sealed class AddressBudget(string account, AddressBudgets all)
             }
 
             foreach (var (type, count) in leased ?? []) lease[MessageRates.IndexOf((MessageType)type)]?.Renew(count);
+            _isShort = leased is null || Array.Exists(lease, budget => budget is { IsEmpty: true });
 
             // The messages that did not wait for a late lease may have used it up, although the address has more.
             if (leased?.Any(one => one.Count > 0 && lease[MessageRates.IndexOf((MessageType)one.Type)] is { IsEmpty: true }) == true) RenewAndWait(lease);
@@ -180,7 +186,7 @@ internal sealed class AddressBudget(string account, AddressBudgets all)
 
     private async Task GiveBack(LeasedBudget?[] lease)
     {
-        await all.End(account, Report(lease));
+        await all.End(this, Report(lease));
         lock (_lock)
         {
             _isAsking = false;
@@ -252,7 +258,7 @@ internal sealed class AddressBudgets(
             _budgets.Remove(budget.Account);
         }
 
-        if (budget.LastReport() is { } spent) End(budget.Account, spent).Ignore();
+        if (budget.LastReport() is { } spent) End(budget, spent).Ignore();
     }
 
     /// <summary>Returns the budget of an address; null if no open connection uses one.</summary>
@@ -270,22 +276,22 @@ internal sealed class AddressBudgets(
     }
 
     /// <summary>Reports the spent messages to the address's grain and returns the new lease; null if the grain cannot be reached.</summary>
-    public async Task<MessageBudget[]?> Lease(string account, SpentBudget[] spent)
+    public async Task<MessageBudget[]?> Lease(AddressBudget budget, SpentBudget[] spent)
     {
         try
         {
-            return await GrainOf(account).Lease(gateway, spent);
+            return await budget.Grain.Lease(gateway, spent);
         }
         catch (Exception exception)
         {
-            log.LeaseFailed(exception, account);
+            log.LeaseFailed(exception, budget.Account);
             return null;
         }
     }
 
     /// <summary>Reports the spent messages and ends the lease. Does not fail: if the grain cannot be reached, the lease expires there.</summary>
-    public async Task End(string account, SpentBudget[] spent) =>
-        await GrainOf(account).EndLease(gateway, spent).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    public async Task End(AddressBudget budget, SpentBudget[] spent) =>
+        await budget.Grain.EndLease(gateway, spent).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    private IReputationGrain GrainOf(string account) => grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(account));
+    public IReputationGrain GrainOf(string account) => grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(account));
 }

@@ -65,6 +65,7 @@ internal sealed class Keepalive(PeerConnection connection, bool outbound, TimePr
     /// <param name="isBetweenSealers">Whether both nodes are sealers of a network with votes.</param>
     public bool IsLost(bool isBetweenSealers = false)
     {
+        if (!isBetweenSealers && connection.Silence < PingAfter) return false;
         lock (_lock)
         {
             var (silence, limit) = (connection.Silence, isBetweenSealers ? SealerGiveUpAfter : GiveUpAfter);

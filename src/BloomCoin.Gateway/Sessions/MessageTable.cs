@@ -109,7 +109,7 @@ internal interface IPeerFeature
     /// <summary>Returns false while this gateway waits for an answer of the peer, so that a planned disconnect waits too.</summary>
     bool IsSettled(PeerSession peer) => true;
 
-    /// <summary>Closes the connection of a peer that missed a deadline. Called once a second for every established session.</summary>
+    /// <summary>Does what is due for a peer, such as to close its connection. Called once a second for every established session.</summary>
     void CheckDeadlines(PeerSession peer)
     {
     }

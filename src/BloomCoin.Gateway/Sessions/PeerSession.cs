@@ -61,6 +61,9 @@ internal sealed class PeerSession : IFrameSink
     /// <inheritdoc cref="PeerTrust.IsTrusted"/>
     public bool IsTrusted => Trust.IsTrusted;
 
+    /// <summary>Called by the receive loop when the peer has proved any key, before the handshake is complete.</summary>
+    public Action<PeerSession>? Identified { get; init; }
+
     /// <summary>Called by the receive loop when the peer has proved a key of the network, before the handshake is complete.</summary>
     public Action<PeerSession>? Proved { get; init; }
 
@@ -192,7 +195,7 @@ internal sealed class PeerSession : IFrameSink
         if (IsEstablished)
         {
             Report.Begin().Ignore();
-            Context.Grains.GetGrain<IPeerGrain>(Key).Note(what, count).Ignore();
+            Report.Grain.Note(what, count).Ignore();
         }
         else
         {
@@ -235,6 +238,7 @@ internal sealed class PeerSession : IFrameSink
             ClaimedHeight = version.StartHeight;
             Clock = IsChosen ? new PeerClock(Context.Time) : null;
             Clock?.Told(version.Timestamp);
+            if (Trust.Key is not null) Identified?.Invoke(this);
             if (Trust.Role != KeyRole.Stranger)
             {
                 Context.TlsPace.Remember(Connection.Remote.Address);
@@ -386,6 +390,9 @@ internal sealed class PeerReport(PeerSession session)
 
     private bool _isEnded;
 
+    /// <summary>The peer's grain. Orleans takes as long to create a reference as to send a call.</summary>
+    public IPeerGrain Grain => field ??= session.Context.Grains.GetGrain<IPeerGrain>(session.Key);
+
     /// <summary>Reports the connection unless that was done before.</summary>
     public Task Begin()
     {
@@ -422,7 +429,7 @@ internal sealed class PeerReport(PeerSession session)
     {
         try
         {
-            await report(session.Context.Grains.GetGrain<IPeerGrain>(session.Key));
+            await report(Grain);
         }
         catch (Exception exception)
         {

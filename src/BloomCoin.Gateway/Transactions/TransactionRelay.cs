@@ -18,12 +18,11 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
     public const int FarBehind = 100;
 
     private readonly GatewayContext _context;
-    private readonly SessionRegistry _sessions;
     private readonly Signal _work = new();
 
     public TransactionRelay(GatewayContext context, SessionRegistry sessions)
     {
-        (_context, _sessions) = (context, sessions);
+        _context = context;
         Requests = new TransactionRequests(FindUnknown, context.Time);
         Inbox = new TransactionInbox(context, Requests);
         Announcer = new TransactionAnnouncer(sessions, Peers, context.Time);
@@ -63,10 +62,11 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
         Announcer.Add(news);
     }
 
+    public void CheckDeadlines(PeerSession peer) => RequestInventory(peer);
+
     /// <summary>Retries overdue requests and sends what had to wait for a peer's limit.</summary>
     public void Beat()
     {
-        foreach (var session in _sessions.AllEstablished) RequestInventory(session);
         Requests.Expire();
         Announcer.Wake();
         _work.Set();
@@ -161,8 +161,8 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
     /// <summary>Requests a peer's inventory once, but not while this node is far behind.</summary>
     private void RequestInventory(PeerSession session)
     {
-        var peer = Peers[session];
-        if (!peer.IsAsked && session.Peer!.Services.HasFlag(NodeServices.Mempool) && !IsFarBehind(session)) peer.RequestInventory();
+        if (session.Peer!.Services.HasFlag(NodeServices.Mempool) && Peers[session] is { IsAsked: false } peer && !IsFarBehind(session))
+            peer.RequestInventory();
     }
 
     private bool IsFarBehind(PeerSession session) => session.ClaimedHeight > _context.Tip.Height + FarBehind;

@@ -94,11 +94,11 @@ public sealed class BlockSources<TPeer>(Predicate<TPeer> isTrusted, Random rando
         {
             if (_blocks.TryGetValue(block, out var announcers))
             {
-                if (!announcers.Asked.Contains(peer) && !announcers.Others.Contains(peer)) announcers.Others.Add(peer);
+                if (announcers.All.Add(peer)) announcers.Others.Add(peer);
                 return false;
             }
 
-            _blocks[block] = new Announcers([peer], []);
+            _blocks[block] = new Announcers([peer], [], [peer]);
             return true;
         }
     }
@@ -133,5 +133,5 @@ public sealed class BlockSources<TPeer>(Predicate<TPeer> isTrusted, Random rando
         lock (_lock) _blocks.Remove(block);
     }
 
-    private sealed record Announcers(List<TPeer> Asked, List<TPeer> Others);
+    private sealed record Announcers(List<TPeer> Asked, List<TPeer> Others, HashSet<TPeer> All);
 }

@@ -126,7 +126,7 @@ public sealed class InboxTests() : PhaseSessions(new SessionContext(phasesPerMin
         var pair = await Connect(NodeServices.Blocks);
         Gateway.Gossip.Held.Take(TestPhases.Make(1).Merged(501));
         await Gateway.Gossip.RunRound();
-        Gateway.Gossip.Beat();
+        pair.Session.CheckDeadlines();
         await pair.Peer.ExpectAnswerToPing();
         Assert.Null(Gateway.Gossip.Peers.Find(pair.Session));
         await pair.Peer.Send(Wire.GetPhase(501));

@@ -94,23 +94,23 @@ public sealed class TakingTests : PhaseSessions
         await Deliver(pair, TestPhases.Make(1).Frame(Working), TestPhases.Make(2).Frame(Working));
         await ExpectAcknowledgements(pair, 2);
         Gateway.Time.Advance(TimeSpan.FromSeconds(9));
-        Gateway.Gossip.Beat();
+        Gateway.Gossip.CheckDeadlines(pair.Session);
         await Deliver(pair, TestPhases.Make(3).Frame(Working));
         await ExpectAcknowledgements(pair, 1);
         Assert.Empty(Gateway.Peers.Notes);
 
         Gateway.Time.Advance(TimeSpan.FromSeconds(1));
-        Gateway.Gossip.Beat();
-        Gateway.Gossip.Beat();
+        Gateway.Gossip.CheckDeadlines(pair.Session);
+        Gateway.Gossip.CheckDeadlines(pair.Session);
         Assert.Equal([3], Noted(pair, PeerEvent.ValidPhase));
 
         await Deliver(pair, TestPhases.Make(4).Frame(Working));
         await ExpectAcknowledgements(pair, 1);
         Gateway.Time.Advance(TimeSpan.FromSeconds(299));
-        Gateway.Gossip.Beat();
+        Gateway.Gossip.CheckDeadlines(pair.Session);
         Assert.Equal([3], Noted(pair, PeerEvent.ValidPhase));
         Gateway.Time.Advance(TimeSpan.FromSeconds(1));
-        Gateway.Gossip.Beat();
+        Gateway.Gossip.CheckDeadlines(pair.Session);
         Assert.Equal([3, 1], Noted(pair, PeerEvent.ValidPhase));
 
         await Deliver(pair, TestPhases.Make(5).Frame(Working));

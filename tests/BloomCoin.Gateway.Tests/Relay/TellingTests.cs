@@ -117,7 +117,7 @@ public sealed class TellingTests : IAsyncLifetime
     {
         var serving = await Connect(NodeServices.Mempool);
         Assert.Empty(await serving.Peer.Expect(MessageType.Mempool));
-        _gateway.Relay.Beat();
+        serving.Session.CheckDeadlines();
         await serving.Peer.ExpectAnswerToPing();
         await _first.Peer.ExpectAnswerToPing();   // this peer has no mempool service
     }
@@ -127,13 +127,13 @@ public sealed class TellingTests : IAsyncLifetime
     {
         var ahead = await Connect(NodeServices.Mempool, startHeight: 301);
         _gateway.Tip.MoveTo(200);
-        _gateway.Relay.Beat();
+        ahead.Session.CheckDeadlines();
         await ahead.Peer.Send(Wire.Inventory(TestTransactions.Make(1).Id()));
         await ahead.Peer.ExpectAnswerToPing();
         Assert.Equal(0, _gateway.Relay.Requests.Count);
 
         _gateway.Tip.MoveTo(201);
-        _gateway.Relay.Beat();
+        ahead.Session.CheckDeadlines();
         Assert.Empty(await ahead.Peer.Expect(MessageType.Mempool));
         await ahead.Peer.Send(Wire.Inventory(TestTransactions.Make(2).Id()));
         await ahead.Peer.ExpectAnswerToPing();

@@ -30,7 +30,14 @@ internal sealed class ScriptedChain : IChainGrain, ISyncGrain, IChainSegmentGrai
 
     public Task<ChainTip> GetTip() => Task.FromResult(new ChainTip(new Hash256(ReferenceChain.Hash(Height)), Height, ChainWork.Zero));
 
-    public Task<int> Announce(GatewayPeers peers) => Task.FromResult(Height);
+    /// <summary>The first report of the gateway's peers to the sync.</summary>
+    public TaskCompletionSource<GatewayPeers> FirstPeers { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public Task<int> Announce(GatewayPeers peers)
+    {
+        FirstPeers.TrySetResult(peers);
+        return Task.FromResult(Height);
+    }
 
     public Task<HeaderRange> GetHeaders(int start, int count) => Task.FromResult(new HeaderRange(start, ReferenceChain.Headers(start, count)));
 
