@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 
 namespace BloomCoin.Abstractions;
@@ -73,7 +74,17 @@ public interface ILedgerGrain : IGrainWithIntegerKey
     /// </summary>
     [Alias("commits")]
     Task<VoteSet?> FindCommits(int height);
+
+    /// <summary>Returns what proves that the block at a height is final; null if <see cref="FindCommits"/> finds nothing.</summary>
+    [Alias("receipt-votes")]
+    Task<ReceiptVotes?> FindReceiptVotes(int height);
 }
+
+/// <summary>The votes for a receipt (spec/payments 6).</summary>
+/// <param name="Commits">The commits of the block, or of a later one.</param>
+/// <param name="Amendments">The amendments that lead to the list of these commits, oldest first.</param>
+[GenerateSerializer, Immutable, Alias("ledger.receipt-votes.v1")]
+public sealed record ReceiptVotes([property: Id(0)] VoteSet Commits, [property: Id(1)] AmendmentProof[] Amendments);
 
 /// <summary>The balance of an address, in units.</summary>
 /// <param name="Height">The height of the tip to which it refers.</param>

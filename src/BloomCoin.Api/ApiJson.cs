@@ -11,6 +11,8 @@ namespace BloomCoin.Api;
 [JsonSerializable(typeof(StatusFacts))]
 [JsonSerializable(typeof(HealthFacts))]
 [JsonSerializable(typeof(NetworkFacts))]
+[JsonSerializable(typeof(ProposalsFacts))]
+[JsonSerializable(typeof(AmendmentsFacts))]
 [JsonSerializable(typeof(TipFacts))]
 [JsonSerializable(typeof(HeaderFacts))]
 [JsonSerializable(typeof(HeaderPage))]

@@ -40,6 +40,10 @@ public sealed record StatusFacts(
     /// <summary>The newest block that votes have made final; null on a network without votes.</summary>
     [JsonPropertyName("final_block")]
     public FinalBlockFacts? FinalBlock { get; init; }
+
+    /// <summary>The ids of the proposals that wait for the approval of this node's sealer; null if there are none.</summary>
+    [JsonPropertyName("proposals")]
+    public IReadOnlyList<string>? Proposals { get; init; }
 }
 
 /// <summary>Whether a chain goes on as it should.</summary>

@@ -46,6 +46,10 @@ public sealed record Receipt(
     [JsonPropertyName("votes")]
     public IReadOnlyList<ReceiptVote> Votes { get => _votes; init => _votes = value; }
 
+    /// <summary>The proofs of earlier amendments as hexadecimal digits, oldest first; null if there are none.</summary>
+    [JsonPropertyName("amendments"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Amendments { get; init; }
+
     /// <summary>The members of the JSON that have none of the API's names; null after it has been read.</summary>
     [JsonInclude, JsonExtensionData]
     internal Dictionary<string, JsonElement>? Unknown { get; set; }

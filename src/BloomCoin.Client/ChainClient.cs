@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Client.Connection;
 using BloomCoin.Client.Facts;
@@ -54,6 +55,22 @@ public interface IChainClient
     /// </summary>
     Task<VoteSet?> FindCommits(int height, CancellationToken cancellation = default) => Task.FromResult<VoteSet?>(null);
 
+    /// <summary>Returns the commits and amendments for a receipt of the block at a height; null if the node has no such commits.</summary>
+    async Task<ReceiptVotes?> FindReceiptVotes(int height, CancellationToken cancellation = default) =>
+        await FindCommits(height, cancellation) is { } commits ? new ReceiptVotes(commits, []) : null;
+
+    /// <summary>Returns the present definition of the network, the amendments that it has adopted, and the open proposals.</summary>
+    Task<AmendmentView> GetAmendments(CancellationToken cancellation = default) =>
+        throw new NotSupportedException("this client does not know amendments");
+
+    /// <summary>
+    /// Signs an amendment with the key of the node's sealer; the first approval proposes it. An approval cannot be withdrawn, and repeating
+    /// it changes nothing. With the approvals of a quorum the network adopts the amendment, and payments wait until a quorum of its sealers
+    /// runs. <see cref="Proposing.Propose"/> makes a new one.
+    /// </summary>
+    Task<ApprovalReport> Approve(Amendment amendment, CancellationToken cancellation = default) =>
+        throw new NotSupportedException("this client does not know amendments");
+
     /// <summary>
     /// Ends the wait of a sealer that may have forgotten votes of its own, and returns whether it was waiting. If it has forgotten some,
     /// final blocks can be undone: use it only when all sealers were restored, or the others are lost.
@@ -73,6 +90,8 @@ internal sealed class ChainClient(IGrainFactory grains, NodeCalls calls) : IChai
     private IChainGrain Chain => field ??= grains.GetGrain<IChainGrain>(0);
 
     private ILedgerGrain Ledger => field ??= grains.GetGrain<ILedgerGrain>(0);
+
+    private IAmendmentGrain Amendments => field ??= grains.GetGrain<IAmendmentGrain>(0);
 
     public Task<ChainIdentity> GetIdentity(CancellationToken cancellation = default) => calls.Retry(() => Chain.GetIdentity(), cancellation);
 
@@ -125,6 +144,25 @@ internal sealed class ChainClient(IGrainFactory grains, NodeCalls calls) : IChai
             return null;   // a silo before version 0.3.0 knows neither this call nor votes
         }
     }
+
+    public async Task<ReceiptVotes?> FindReceiptVotes(int height, CancellationToken cancellation = default)
+    {
+        try
+        {
+            return await calls.Retry(() => Ledger.FindReceiptVotes(height), cancellation);
+        }
+        catch (TypeLoadException)
+        {
+            // A silo of version 0.3.0 knows neither this call nor amendments.
+            return await FindCommits(height, cancellation) is { } commits ? new ReceiptVotes(commits, []) : null;
+        }
+    }
+
+    public Task<AmendmentView> GetAmendments(CancellationToken cancellation = default) =>
+        calls.Retry(() => Amendments.GetAmendments(), cancellation);
+
+    public Task<ApprovalReport> Approve(Amendment amendment, CancellationToken cancellation = default) =>
+        calls.Retry(() => Amendments.Approve(amendment), cancellation);
 
     public Task<bool> Resume(CancellationToken cancellation = default) =>
         calls.Retry(() => grains.GetGrain<IFinalityGrain>(0).Resume(), cancellation);

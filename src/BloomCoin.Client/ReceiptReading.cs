@@ -18,7 +18,7 @@ public static class ReceiptReading
             return (null, $"transaction {txid} is in no block of the best chain");
         if (block.Height == 0) return (null, "the coins that exist from the start need no receipt: the definition has them");
         if (block.Confirmations is { IsFinal: false }) return (null, Invariant($"block {block.Height} is not final yet"));
-        if (await chain.FindCommits(block.Height, cancellation) is not { } commits)
+        if (await chain.FindReceiptVotes(block.Height, cancellation) is not var (commits, amendments))
         {
             return (null, block.Confirmations?.Quorum is null
                 ? Invariant($"block {block.Height} is final without votes, and only votes make a receipt")
@@ -36,7 +36,9 @@ public static class ReceiptReading
 
         var transactions = block.Parse().Transactions;
         var index = transactions.TakeWhile(transaction => transaction.Id != txid).Count();
-        return (Receipts.Create((await chain.GetIdentity(cancellation)).Genesis, transactions, index, headers, commits), null);
+        var receipt = Receipts.Create((await chain.GetIdentity(cancellation)).Genesis, transactions, index, headers, commits);
+        var proofs = Array.ConvertAll(amendments, proof => Convert.ToHexStringLower(proof.Bytes.Span));
+        return (proofs.Length == 0 ? receipt : receipt with { Amendments = proofs }, null);
     }
 
     /// <summary>Returns the header of a block and those after it, as far as the best chain continues it.</summary>

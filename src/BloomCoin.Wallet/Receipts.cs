@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Keys;
 
@@ -13,8 +14,11 @@ public static class Receipts
     /// <summary>The most headers of a receipt.</summary>
     public const int MaxHeaders = 10_000;
 
-    /// <summary>The most bytes of a receipt as JSON: twice what the longest one needs in UTF-16.</summary>
+    /// <summary>The most bytes of a receipt as JSON: twice what the longest one without amendments needs in UTF-16.</summary>
     public const int MaxLength = 10 << 20;
+
+    /// <summary>The most amendments of a receipt. Fewer fit into <see cref="MaxLength"/>.</summary>
+    private const int MaxAmendments = 10_000;
 
     /// <summary>Also reads the names that JsonSerializer gave the fields of a receipt of version 0.3.0.</summary>
     private static readonly ApiJson InAnyCase =
@@ -84,7 +88,7 @@ public static class Receipts
 
     private static ReceiptProof Verify(Receipt receipt, ChainParameters network)
     {
-        var (genesis, bytes, path, headers, votes) = Decode(receipt);
+        var (genesis, bytes, path, headers, votes, amendments) = Decode(receipt);
         Require(genesis == network.GenesisHash, $"it is of the network {genesis}, and {network.Name} is {network.GenesisHash}");
 
         Require(Transaction.TryParse(bytes, out var transaction, out _), "transaction does not have the bytes of a transaction");
@@ -97,7 +101,7 @@ public static class Receipts
                 BlockHeader.Read(headers[i]).PrevHash == BlockHeader.HashOf(headers[i - 1]), $"header {i + 1} does not follow header {i}");
         Require(receipt.Height >= headers.Count, $"{headers.Count} headers cannot end at height {receipt.Height}");
 
-        var schedule = network.Definition is { } definition ? SealerSchedule.Of(definition) : null;
+        var schedule = network.Definition is { } definition ? SealerSchedule.Of(Amend(definition, amendments, receipt.Height)) : null;
         var list = schedule?.At(receipt.Height);
         Require(list is not null, $"by this definition, {network.Name} has no votes at height {receipt.Height}");
         var ballot = new Ballot(VoteKind.Commit, receipt.Height, BlockHeader.HashOf(headers[^1]), list.Hash);
@@ -120,9 +124,39 @@ public static class Receipts
         };
     }
 
+    /// <summary>Completes a trusted definition by the amendments of a receipt.</summary>
+    /// <remarks>Only the last sealers can amend it. Otherwise a thief of the keys that it has replaced could bring them back.</remarks>
+    private static NetworkDefinition Amend(NetworkDefinition trusted, List<byte[]> amendments, int height)
+    {
+        if (amendments.Count == 0 || SealerSchedule.Of(trusted).Terms is not [.., var last]) return trusted;
+
+        // A later reward or fee rate would contradict an amendment, but says nothing about the votes.
+        var network = trusted with { Changes = [.. trusted.Changes.Where(entry => entry.Height <= last.From)] };
+        var before = 0;
+        foreach (var (index, bytes) in amendments.Index())
+        {
+            try
+            {
+                var proof = AmendmentProof.Read(bytes);
+                Require(proof.Height > before && proof.Height < height, "its height is not between the one before and the receipt's");
+                before = proof.Height;
+                if (proof.Height < last.From) continue;
+                if (AmendmentRules.FindFault(proof, ChainParameters.Sealed(network), SignatureCheck.Verifies) is { } fault)
+                    throw new FormatException(fault);
+                network = AmendmentRules.Apply(network, proof) ?? throw new FormatException("the definition contradicts it");
+            }
+            catch (FormatException wrong)
+            {
+                throw new FormatException($"amendment {index + 1} is forged, or the definition is outdated: {wrong.Message}", wrong);
+            }
+        }
+
+        return network;
+    }
+
     /// <exception cref="FormatException">A field is missing, or is not written as it should be.</exception>
-    private static (Hash256 Genesis, byte[] Transaction, List<Hash256> Path, List<byte[]> Headers, List<Vote> Votes) Decode(
-        Receipt receipt) =>
+    private static (Hash256 Genesis, byte[] Transaction, List<Hash256> Path, List<byte[]> Headers, List<Vote> Votes, List<byte[]> Proofs)
+        Decode(Receipt receipt) =>
     (
         ReadHash(receipt.Network, "network"),
         ReadBytes(receipt.Transaction, "transaction", length: null),
@@ -131,7 +165,8 @@ public static class Receipts
         [
             .. ReadList(receipt.Votes, "votes", 0, VoteSet.MaxVotes)
                 .Select(vote => new Vote(ReadHash(vote?.Key, "a key"), ReadBytes(vote?.Signature, "a signature", Vote.SignatureLength))),
-        ]);
+        ],
+        [.. ReadList(receipt.Amendments ?? [], "amendments", 0, MaxAmendments).Select(hex => ReadBytes(hex, "an amendment", null))]);
 
     private static IReadOnlyList<T> ReadList<T>(IReadOnlyList<T>? list, string name, int least, int most)
     {

@@ -20,6 +20,9 @@ internal sealed class LedgerGrain(IChainStore chain, ICoinStore coins, IVoteStor
 
     private const int MaxPayments = 10;
 
+    /// <summary>The most headers that a receipt adds to reach a <c>parent</c>: 370 KB of JSON.</summary>
+    private const int RepairReach = 2_000;
+
     /// <summary>How long callers wait for an answer by default. They wait for the supply six times as long.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10), LongPatience = 6 * Patience;
 
@@ -105,6 +108,26 @@ internal sealed class LedgerGrain(IChainStore chain, ICoinStore coins, IVoteStor
         }
 
         return null;
+    }
+
+    /// <remarks>
+    /// Shortly below a <c>parent</c> of the operators it returns the commits of that block, which show that the branch has not lost.
+    /// </remarks>
+    public async Task<ReceiptVotes?> FindReceiptVotes(int height)
+    {
+        var commits = await FindCommits(height);
+        if (commits is null && await votes.FindCommits(height) is not null)
+        {
+            // The store has an amendment a moment before the other silos of a cluster hear of it.
+            parameters.Adopt((await GrainFactory.GetGrain<IAmendmentGrain>(0).GetAmendments()).Adopted);
+            commits = await FindCommits(height);
+        }
+
+        if (commits is null || parameters.Definition is not { } network) return null;
+        var repair = network.Changes.LastOrDefault(entry => entry.Height - 1 - commits.Ballot.Height is > 0 and <= RepairReach
+            && entry.Parent is { } parent && network.Amendments.All(proof => proof.Block != parent));
+        if (repair is not null && await FindCommits(repair.Height - 1) is { } later && later.Ballot.Block == repair.Parent) commits = later;
+        return new ReceiptVotes(commits, [.. network.Amendments.Where(proof => proof.Height < commits.Ballot.Height)]);
     }
 
     /// <remarks>Every transaction has an output 0, and the store keeps outputs after they are spent, each with the height of its block.</remarks>

@@ -85,6 +85,8 @@ internal sealed class FakeLedgerGrain(FakeNode node) : Grain, ILedgerGrain
     public Task<FoundTransaction?> FindTransaction(Hash256 txid) => ((IChainClient)node).FindTransaction(txid, CancellationToken.None);
 
     public Task<VoteSet?> FindCommits(int height) => ((IChainClient)node).FindCommits(height, CancellationToken.None);
+
+    public Task<ReceiptVotes?> FindReceiptVotes(int height) => ((IChainClient)node).FindReceiptVotes(height, CancellationToken.None);
 }
 
 internal sealed class FakeAddressBookGrain(FakeNode node) : Grain, IAddressBookGrain

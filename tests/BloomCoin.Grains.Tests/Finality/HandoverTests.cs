@@ -116,6 +116,18 @@ public sealed class HandoverTests
     }
 
     [Fact]
+    public async Task A_receipt_below_a_parent_reaches_up_to_it()
+    {
+        await using var node = await VotingScene.Start();
+        var blocks = await node.Add(node.Genesis, "bcb");
+        foreach (var block in blocks) await node.Commit(block, "bc");
+        Assert.Equal(blocks[0].Hash, (await node.Ledger.FindReceiptVotes(1))!.Commits.Ballot.Block);
+
+        await node.Redefine(new SealerChange(4, node.Keys("abd")) { Parent = blocks[2].Hash });
+        Assert.Equal(blocks[2].Hash, (await node.Ledger.FindReceiptVotes(1))!.Commits.Ballot.Block);
+    }
+
+    [Fact]
     public async Task Parent_on_another_branch_is_fetched_undoes_final_blocks_and_says_so()
     {
         await using var node = await VotingScene.Start();
