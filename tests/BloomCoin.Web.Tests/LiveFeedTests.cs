@@ -1,3 +1,4 @@
+using BloomCoin.Chain;
 using BloomCoin.Web.Api;
 using BloomCoin.Web.Live;
 using Microsoft.AspNetCore.Http.Json;
@@ -21,8 +22,8 @@ public sealed class LiveFeedTests : IAsyncDisposable
     {
         _mempool = new PendingTransactions(_node.Client, _time);
         _feed = new LiveFeed(
-            _node.Client, _mempool, new LatestPayments(_node.Client, _mempool), new CoherenceHistory(_node.Client, _time), _health, _time,
-            Options.Create(new JsonOptions()));
+            _node.Client, ChainParameters.Devnet, _mempool, new LatestPayments(_node.Client, _mempool),
+            new CoherenceHistory(_node.Client, _time), _health, _time, Options.Create(new JsonOptions()));
     }
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

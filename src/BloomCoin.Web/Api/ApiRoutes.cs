@@ -39,5 +39,6 @@ internal static class ApiRoutes
         BanRoutes.Map(api);
         BackupRoute.Map(api);
         ResumeRoute.Map(api);
+        ProposalRoutes.Map(api);
     }
 }

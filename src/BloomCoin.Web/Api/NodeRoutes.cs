@@ -21,11 +21,15 @@ internal static class NodeRoutes
         api.MapGet("/sync", GetSync).WithName("getSync").WithSummary("Returns the progress of the block download").WithTags("Node");
     }
 
-    private static async Task<StatusFacts> GetStatus(IBloomClient node, HealthCheckService health, HttpContext context, CancellationToken cancellation)
+    private static async Task<StatusFacts> GetStatus(
+        IBloomClient node, [FromServices] ChainParameters network, HealthCheckService health, HttpContext context,
+        CancellationToken cancellation)
     {
         var checking = health.Read(cancellation, context.Has(Right.Operate));
+        var unapproved = ProposalRoutes.ListUnapproved(node, network, cancellation);
         var status = await StatusFacts.Read(node, cancellation) with
         {
+            Proposals = await unapproved is [_, ..] ids ? ids : null,
             Health = await checking,
             Version = typeof(NodeRoutes).Assembly.GetName().Version!.ToString(3),
         };

@@ -20,6 +20,7 @@ namespace BloomCoin.Web.Live;
 /// </remarks>
 internal sealed class LiveFeed(
     IBloomClient node,
+    ChainParameters network,
     PendingTransactions mempool,
     LatestPayments payments,
     CoherenceHistory coherence,
@@ -56,8 +57,8 @@ internal sealed class LiveFeed(
     /// <summary>The tip at which the blocks were read.</summary>
     private Hash256 _tip;
 
-    /// <summary>The health checks and the silos; null until the first frame after a pause.</summary>
-    private BackgroundPart? _health, _cluster;
+    /// <summary>The health checks, the silos and the proposals; null until the first frame after a pause.</summary>
+    private BackgroundPart? _health, _cluster, _proposals;
 
     [Flags]
     private enum Parts
@@ -75,7 +76,7 @@ internal sealed class LiveFeed(
         lock (_lock)
         {
             // What is from before a pause is outdated.
-            if (_viewers++ == 0) (_latest, _health, _cluster, _changed) = (Nothing, null, null, Parts.All);
+            if (_viewers++ == 0) (_latest, _health, _cluster, _proposals, _changed) = (Nothing, null, null, null, Parts.All);
             _watched.TrySetResult();
         }
 
@@ -173,6 +174,7 @@ internal sealed class LiveFeed(
     {
         Health = (_health ??= InBackground(cancellation => checks.Read(cancellation))).Poll(stopping),
         Cluster = (_cluster ??= InBackground(new ClusterPoll(node, time).Read)).Poll(stopping),
+        Proposals = (_proposals ??= InBackground(end => ProposalRoutes.ListUnapproved(node, network, end))).Poll(stopping),
     };
 
     private BackgroundPart InBackground<T>(Func<CancellationToken, Task<T>> read) => new(async end => Write(await read(end)), time);

@@ -119,4 +119,8 @@ internal sealed record LivePeers(int Total, int SilentGateways, IReadOnlyList<Li
 /// <param name="Cluster">A <see cref="LiveCluster"/> as JSON; null before the first answer.</param>
 /// <param name="Lost">The reason why the node does not answer, as JSON; null while it answers.</param>
 internal sealed record LiveFrame(
-    string? State, string? Blocks, string? Payments, string? Peers, string? Health, string? Cluster, string? Lost);
+    string? State, string? Blocks, string? Payments, string? Peers, string? Health, string? Cluster, string? Lost)
+{
+    /// <summary>The ids of the proposals that wait for this node's sealer, as JSON; null before the first answer.</summary>
+    public string? Proposals { get; init; }
+}

@@ -4,7 +4,7 @@ import { setClock } from "./values.js";
 
 const RetryAfter = 2000, SilentAfter = 5000;
 
-const handlers = { hello: [], state: [], blocks: [], payments: [], peers: [], health: [], cluster: [], lost: [] };
+const handlers = { hello: [], state: [], blocks: [], payments: [], peers: [], health: [], cluster: [], proposals: [], lost: [] };
 let events = null, lastEvent = 0;
 
 // Calls a function, which may be asynchronous, with the data of each event of a kind.
@@ -17,6 +17,10 @@ on("state", state => {
 on("health", ({ reasons }) => {
   element("attention").hidden = reasons.length === 0;
   replace(element("reasons"), reasons.map(reason => make("li", null, reason)));
+});
+on("proposals", ids => {
+  element("proposals").hidden = ids.length === 0;
+  replace(element("proposal-ids"), ids.map(id => make("li", null, id)));
 });
 on("lost", why => showStatus("lost", `the node does not answer: ${why.reason}`));
 
