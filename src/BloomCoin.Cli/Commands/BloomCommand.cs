@@ -30,7 +30,7 @@ public static class BloomCommand
                the node's chain, an unreachable peer, an unknown block, no phases, no such peer or ban
           2    an invalid command line or token, a node that does not answer, a file or output that cannot be read or written
           3    done, but the output could not be written: do not repeat a payment; standard error names it
-          4    a payment with --id is sent, but not final yet: repeat the command
+          4    a payment with --id is sent but not final yet, or a change approved but not adopted yet: repeat the command
           130  stopped with Ctrl+C
         """;
 

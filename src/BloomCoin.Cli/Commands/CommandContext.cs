@@ -115,7 +115,7 @@ public static class ExitCode
     /// <summary>The command has changed something, such as sent a payment, but its output could not be written.</summary>
     public const int Unreported = 3;
 
-    /// <summary>A payment with an id is sent, but not final yet. The same command continues to wait for it.</summary>
+    /// <summary>A payment with an id is not final yet, or an approved change not adopted. The same command continues to wait.</summary>
     public const int NotFinal = 4;
 
     /// <summary>128 + SIGINT, the convention for a program that was stopped with Ctrl+C.</summary>

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Cli.Commands.Accounts;
 using BloomCoin.Cli.Commands.Peers;
 using BloomCoin.Cli.Commands.Queries;
@@ -16,8 +17,9 @@ namespace BloomCoin.Cli.Commands.Network;
 internal static class ChangeNetwork
 {
     private const string Description = """
-        Changes the sealers, the quorum, the reward or the fee rate of a running network from a height on, and says who needs the new file
-        by when. A node of the network says how high its chain is. The command rewrites the definition without comments.
+        Changes the sealers, the quorum, the reward or the fee rate in a definition file from a height on, and says who needs the file by
+        when. Use it on a network without votes, or with --parent on one that has lost its quorum; otherwise bloom network propose is safer.
+        A node of the network says how high its chain is. The command rewrites the definition without comments.
         It also changes the members of a private network, which takes effect at once and needs no node.
         """;
 
@@ -33,11 +35,6 @@ internal static class ChangeNetwork
     public static Verb Create(CommandContext context, NodeOption node)
     {
         var file = new Argument<string>("FILE") { Description = "The network definition." };
-        var added = new Option<string[]>("--add") { Description = "The key of a new sealer: the address that bloom keygen prints. Repeat the option to name several.", HelpName = "KEY" };
-        var removed = new Option<string[]>("--remove") { Description = "The key of a sealer that was lost or stolen.", HelpName = "KEY" };
-        var reward = NetworkCommand.AmountOption("--reward", "The coins that each block creates for its sealer.");
-        var feeRate = NetworkCommand.FeeRateOption();
-        var quorum = NetworkCommand.QuorumOption("It gives votes to a network that has none.");
         var parent = new Option<string?>("--parent")
         {
             Description = "Declares this block final, and lets the change begin after it without a handover by the old sealers. Only for when "
@@ -51,12 +48,14 @@ internal static class ChangeNetwork
             CustomParser = DurationParser.Parse,
         };
         var yes = new Option<bool>("--yes") { Description = "Accept a --parent that undoes blocks which the node calls final." };
-        var command = new Verb("change", Description, Example) { file, added, removed, quorum, reward, feeRate, notice, parent, yes };
+        var command = new Verb("change", Description, Example) { file };
+        var options = new ChangeOptions(command, "It gives votes to a network that has none.");
+        foreach (var option in (Option[])[notice, parent, yes]) command.Add(option);
         var members = MemberOptions.AddToChange(command);
         command.Validators.Add(result =>
         {
             if (members.AreGiven(result)) return;
-            if (Array.TrueForAll<Option>([added, removed, quorum, reward, feeRate, parent], option => result.GetResult(option) is null))
+            if (!options.AreGiven(result) && result.GetResult(parent) is null)
                 result.AddError("say what changes, with --add, --remove, --quorum, --reward or --fee-rate");
             if (result.GetValue(parent) is not { } hash) return;
             if (!Hash256.TryParse(hash, out _)) result.AddError($"--parent {hash} is not a block hash of 64 hexadecimal digits");
@@ -76,16 +75,10 @@ internal static class ChangeNetwork
             if (network.Genesis != before.GenesisHash.ToString())
                 return context.End(ExitCode.Refused, $"the node is on another network, {network.Name}: name a node of {before.Name} with --node");
 
-            var definition = before.Definition!;
-            var (sealers, wrong) = Replace(definition.SealersAt(int.MaxValue), parsed.GetValue(removed) ?? [], parsed.GetValue(added) ?? []);
-            if (wrong is not null) return context.End(ExitCode.Unusable, wrong);
-
-            var change = new SealerChange(0, sealers)
-            {
-                Quorum = parsed.GetValue(quorum) ?? Handover.QuorumFor(definition, sealers.Count),
-                Reward = parsed.GetValue(reward),
-                FeeRate = parsed.GetValue(feeRate),
-            };
+            if (await Complete(before.Definition!, network, api, cancellation) is not { } definition)
+                return context.End(ExitCode.Refused, $"{path} contradicts an amendment: start from the file of bloom network export");
+            var (change, wrong) = options.Read(parsed, definition);
+            if (change is null) return context.End(ExitCode.Unusable, wrong!);
             if (parsed.GetValue(parent) is { } hash)
             {
                 var branch = await NodeBranch.Read(api, Hash256.Parse(hash), cancellation);
@@ -112,21 +105,15 @@ internal static class ChangeNetwork
         }, cancellation);
     }
 
-    private static (List<Hash256> Sealers, string? Fault) Replace(IReadOnlyList<Hash256> before, string[] removed, string[] added)
+    /// <summary>Adds the amendments that the node has adopted, because a file that lacks them would take them back.</summary>
+    /// <returns>Null if the file contradicts one.</returns>
+    private static async Task<NetworkDefinition?> Complete(
+        NetworkDefinition file, NetworkFacts network, NodeApi node, CancellationToken cancellation)
     {
-        var sealers = before.ToList();
-        foreach (var key in removed)
-        {
-            if (!AddressText.TryParse(key, out var sealer, out var fault) || !sealers.Remove(sealer)) return (sealers, $"--remove {key} {fault ?? "is not a sealer"}");
-        }
-
-        foreach (var key in added)
-        {
-            if (!AddressText.TryParse(key, out var sealer, out var fault)) return (sealers, $"--add {key} {fault}");
-            sealers.Add(sealer);
-        }
-
-        return (sealers, null);
+        if (network.Changes.All(change => change.Parent is null)) return file;
+        var adopted = await node.Find("network/amendments", ApiJson.Default.AmendmentsFacts, cancellation);   // 0.3.0 has none
+        var proofs = (adopted?.Proofs ?? []).Select(proof => AmendmentProof.Read(Convert.FromHexString(proof))).ToList();
+        return AmendmentRules.Complete(file, proofs) is var complete && complete.Amendments.Count == proofs.Count ? complete : null;
     }
 
     /// <summary>Writes a definition with a change at a height, and says who needs it by when.</summary>

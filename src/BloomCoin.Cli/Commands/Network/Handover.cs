@@ -49,6 +49,6 @@ internal static class Handover
         return old.IsQuorum(change.Sealers.Where(old.Contains))
             ? null
             : Invariant($"Warning: fewer than {old.Quorum} of the old sealers stay. That many must run with their old keys, beside the ")
-                + $"nodes of the new ones, until they have handed over. {Remedy}";
+                + $"nodes of the new ones, until they have handed over; bloom network propose does not need that. {Remedy}";
     }
 }

@@ -9,7 +9,7 @@ using BloomCoin.Client.Facts;
 
 namespace BloomCoin.Cli.Commands.Network;
 
-/// <summary>The options of bloom network new and change that say who may connect to a private network (spec/members 4).</summary>
+/// <summary>The options of bloom network new, propose and change that say who may connect to a private network (spec/members 4).</summary>
 internal sealed class MemberOptions
 {
     private readonly Option<bool> _private = new("--private")
@@ -35,13 +35,21 @@ internal sealed class MemberOptions
         return options;
     }
 
-    /// <summary>Adds --private, --add-member and --remove-member to the command that changes a network.</summary>
-    public static MemberOptions AddToChange(Command command)
+    /// <summary>Adds --private, --add-member and --remove-member to a command.</summary>
+    public static MemberOptions AddTo(Command command)
     {
-        var (options, others) = (new MemberOptions("--add-member"), command.Options.ToList());
+        var options = new MemberOptions("--add-member");
         command.Add(options._private);
         command.Add(options._added);
         command.Add(options._removed);
+        return options;
+    }
+
+    /// <summary>Adds them to the command that changes a file, where they exclude its other options.</summary>
+    public static MemberOptions AddToChange(Command command)
+    {
+        var others = command.Options.ToList();
+        var options = AddTo(command);
         command.Validators.Add(result =>
         {
             if (options.AreGiven(result) && others.Find(other => IsGiven(result, other)) is { } other)
@@ -62,26 +70,31 @@ internal sealed class MemberOptions
     {
         var (network, fault) = File.Exists(path) ? NetworkName.Read(path) : (null, "there is no such file");
         if (network?.Definition is not { } definition) return context.End(ExitCode.Unusable, $"cannot use {path}: {fault}");
-        if (definition.Members is null && !parsed.GetValue(_private))
-        {
-            return context.End(
-                ExitCode.Unusable, $"{definition.Name} is open to every node and has no members: add --private to close it to all others");
-        }
+        var (members, wrong) = Read(parsed, definition);
+        return members is null ? context.End(ExitCode.Unusable, wrong!)
+            : Write(context, path, definition with { Members = members }, hasRemoved: KeysOf(parsed, _removed).Length > 0);
+    }
 
-        var members = (definition.Members ?? []).ToList();
+    /// <summary>Returns all members after the change; or what is wrong with it.</summary>
+    public (List<Hash256>? Members, string? Fault) Read(ParseResult parsed, NetworkDefinition network)
+    {
+        if (network.Members is null && !parsed.GetValue(_private))
+            return (null, $"{network.Name} is open to every node and has no members: add --private to close it to all others");
+
+        var members = (network.Members ?? []).ToList();
         foreach (var key in KeysOf(parsed, _removed))
         {
-            var hint = definition.MaySeal(key) ? "; a sealer leaves with --remove" : "";
-            if (!members.Remove(key)) return context.End(ExitCode.Unusable, $"{_removed.Name} {key} is not a member{hint}");
+            var hint = network.MaySeal(key) ? "; a sealer leaves with --remove" : "";
+            if (!members.Remove(key)) return (null, $"{_removed.Name} {key} is not a member{hint}");
         }
 
         foreach (var key in KeysOf(parsed, _added))
         {
-            if (members.Contains(key)) return context.End(ExitCode.Unusable, $"{_added.Name} {key} is a member already");
+            if (members.Contains(key)) return (null, $"{_added.Name} {key} is a member already");
             members.Add(key);
         }
 
-        return Write(context, path, definition with { Members = members }, hasRemoved: KeysOf(parsed, _removed).Length > 0);
+        return (members, null);
     }
 
     /// <summary>Writes who may connect to a private network; nothing for an open one.</summary>

@@ -99,7 +99,7 @@ public static class VerifyCommand
         if (facts.RestartedAt is { } restart)
         {
             sheet.Add("warning", FormattableString.Invariant($"the definition restarts the votes at height {restart}. ")
-                + "If that was a repair, this block may be on the branch that lost: ask a node with bloom tx");
+                + "An amendment undoes nothing, but after a repair this block may be on the branch that lost: ask a node with bloom tx");
         }
 
         if (facts.ReplacedAt is { } height)

@@ -38,6 +38,7 @@ public static class StatusText
         sheet.Add("time", facts.Time);
         TipText.WriteFinal(facts.FinalBlock, sheet);
         if (facts.Health is { } health) sheet.Add("health", health.ToLine());
+        foreach (var id in facts.Proposals ?? []) sheet.Add("proposal", $"{id} waits for this sealer: see bloom network proposals");
         if (facts.Pace is { } pace) sheet.Add("pace", pace.NextBlockBy is { } latest ? $"{pace.State}: the next block is due with the next payment, or at {latest}" : pace.State);
         sheet.Add("sync", Describe(facts.Sync));
         sheet.Add("working_height", $"{facts.WorkingHeight}");

@@ -1,0 +1,64 @@
+using BloomCoin.Chain;
+using BloomCoin.Cli.Terminal;
+using BloomCoin.Keys;
+using static System.FormattableString;
+
+namespace BloomCoin.Cli.Commands.Network;
+
+/// <summary>Formats a network as text.</summary>
+public static class NetworkText
+{
+    public static void WriteTo(this NetworkFacts facts, FactSheet sheet)
+    {
+        sheet.Add("network", facts.Name);
+        sheet.Add("genesis", facts.Genesis);
+        sheet.Add("genesis_time", facts.GenesisTime);
+        sheet.Add("block_time", $"{facts.BlockTime} s on average");
+        if (facts.Sealers is null) sheet.Add("sealers", "none: anybody can forge blocks, so nodes can follow this network but not mine on it");
+        else facts.Sealers.WriteTo(sheet);
+        if (facts.Reward is { } reward) sheet.Add("reward", $"{Amount.Format(reward)} {facts.Symbol} a block");
+        if (facts.Sealers is not null) WriteFeeRate(facts.FeeRate, facts.Symbol, sheet);
+        if (facts.IdleTime is { } idle) sheet.Add("idle_time", $"{idle} s between blocks while there is nothing to confirm");
+        foreach (var allocation in facts.Allocations ?? []) sheet.Add("allocation", $"{sheet.Address(allocation.Address)} {Amount.Format(allocation.Amount)} {facts.Symbol}");
+        var before = facts.Sealers;
+        foreach (var change in facts.Changes)
+        {
+            sheet.Add("change", $"at height {change.Height}");
+            if (!change.Keys.SequenceEqual(before!.Keys) || change.Quorum != before.Quorum || change.Parent is not null)
+                change.WriteTo(sheet);
+            if (change.Reward is { } changed) sheet.Add("reward", $"{Amount.Format(changed)} {facts.Symbol} a block");
+            if (change.FeeRate is not null) WriteFeeRate(change.FeeRate, facts.Symbol, sheet);
+            before = change;
+        }
+
+        MemberOptions.WriteTo(facts, sheet);
+        foreach (var seed in facts.Seeds) sheet.Add("seed", seed);
+        if (facts.Name == ChainParameters.Devnet.Name) sheet.Add("note", "everybody has this sealer's key: bloom keygen FILE --devnet writes it");
+    }
+
+    /// <summary>Writes a fee rate, and what it costs to fill the disks of all nodes.</summary>
+    internal static void WriteFeeRate(ulong? rate, string symbol, FactSheet sheet)
+    {
+        const ulong Gigabyte = 1_000_000_000;
+        sheet.Add("fee_rate", rate switch
+        {
+            null => "none: wallets pay 1 unit a byte, but nodes accept payments without a fee",
+            0 => "0: payments have no fee",
+            _ => Invariant($"{rate} {(rate == 1 ? "unit" : "units")} a byte"),
+        });
+        sheet.Add("gigabyte", rate > 0
+            ? $"costs a stranger {Amount.Format(rate.Value * Gigabyte)} {symbol} in fees, and every node stores it"
+            : "costs a stranger nothing: whoever owns one unit can write it, and every node stores it");
+    }
+
+    /// <summary>Writes the sealers from a height on.</summary>
+    public static void WriteTo(this SealersFacts facts, FactSheet sheet)
+    {
+        sheet.Add("sealers", Invariant($"{facts.Keys.Count}, of which {facts.Needed} must run; {facts.Keys.Count - facts.Needed} may fail"));
+        sheet.Add("quorum", facts.Quorum is { } quorum
+            ? Invariant($"the votes of {quorum} make a block final for good; {facts.MayLie} may lie or have their key stolen")
+            : "none: without votes, even honest sealers can undo a final payment when the links between them fail");
+        if (facts.Parent is { } parent) sheet.Add("parent", $"{parent} is final, whatever earlier sealers have voted");
+        foreach (var key in facts.Keys) sheet.Add("  sealer", sheet.Address(key));
+    }
+}

@@ -1,0 +1,181 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
+using BloomCoin.Chain.Finality;
+using BloomCoin.Cli.Terminal;
+using static System.FormattableString;
+
+namespace BloomCoin.Cli.Commands.Network;
+
+/// <summary>Shows, proposes and approves changes at one node, and waits until the network has adopted them.</summary>
+internal sealed class ProposalSession(
+    CommandContext context, NodeApi node, NetworkDefinition network, ProposalsFacts open, CancellationToken cancellation)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100), LongestWait = TimeSpan.FromMinutes(1);
+
+    /// <summary>How long a proposal may take from the node at which it was made.</summary>
+    private static readonly TimeSpan Arrival = TimeSpan.FromSeconds(3);
+
+    /// <summary>The node's definition with its amendments.</summary>
+    public NetworkDefinition Network => network;
+
+    /// <summary>Why the node approves nothing now; null if it can.</summary>
+    public string? Obstacle =>
+        !network.HasVotes ? $"{network.Name} has no votes, so only its file changes it: see bloom network change --help"
+        : open.Obstacle is { } obstacle ? $"the node cannot approve: {obstacle}"
+        : null;
+
+    private SealerList Present => AmendmentRules.FindList(network)!;
+
+    public static async Task<ProposalSession> Open(CommandContext context, NodeApi node, CancellationToken cancellation)
+    {
+        var network = NetworkDefinition.Parse(Encoding.UTF8.GetBytes(await ReadDefinition(node, cancellation)));
+        return new(context, node, network, await node.Get("proposals", ApiJson.Default.ProposalsFacts, cancellation), cancellation);
+    }
+
+    /// <summary>Returns the node's definition as the text of a file. It is read whole, so that no part of one is ever printed.</summary>
+    public static async Task<string> ReadDefinition(NodeApi node, CancellationToken cancellation) =>
+        (await node.Get("network/definition", DefinitionJson.Default.JsonElement, cancellation)).GetRawText();
+
+    public int List(bool asJson) => context.Show(open, ApiJson.Indented.ProposalsFacts, asJson, (facts, sheet) =>
+    {
+        if (facts.Proposals.Count == 0) sheet.AddLine($"there are no open proposals");
+        foreach (var (index, proposal) in facts.Proposals.Index())
+        {
+            if (index > 0) sheet.AddLine($"");
+            sheet.Add("id", proposal.Id);
+            WriteChange(proposal.Change, sheet);
+            WriteApprovals(proposal, sheet);
+        }
+    });
+
+    public async Task<int> Propose(NetworkChange change, bool insists)
+    {
+        try
+        {
+            if (new Amendment(default, Present.Hash, end: 0, change).FindKeyFault() is { } fault) throw new FormatException(fault);
+        }
+        catch (FormatException wrong)
+        {
+            return context.End(ExitCode.Unusable, $"cannot propose the change: {wrong.Message}");
+        }
+
+        var facts = new NetworkChangeFacts
+        {
+            Replaces = Present.Hash.ToString(),
+            Sealers = change.Sealers?.Select(key => key.ToString()).ToList(),
+            Quorum = change.Quorum,
+            Members = change.Members?.Select(key => key.ToString()).ToList(),
+            Reward = change.Reward,
+            FeeRate = change.FeeRate,
+        };
+        return await Sign(facts, insists, () => node.Post(
+            "proposals", facts, ApiJson.Default.NetworkChangeFacts, ApiJson.Default.ProposalFacts, cancellation));
+    }
+
+    public async Task<int> Approve(Hash256 id, bool insists)
+    {
+        var proposal = await Find($"{id}");
+        for (var start = context.Time.GetTimestamp(); proposal is null && context.Time.GetElapsedTime(start) < Arrival;)
+        {
+            await Task.Delay(Pause, context.Time, cancellation);
+            proposal = await Find($"{id}");
+        }
+
+        proposal ??= await node.Get($"proposals/{id}", ApiJson.Default.ProposalFacts, cancellation);   // the node says why it has none
+        if (proposal.Height is { } height) return context.End(ExitCode.Done, Invariant($"adopted already, from height {height} on"));
+        if (Obstacle is { } obstacle) return context.End(ExitCode.Refused, obstacle);
+        return await Sign(proposal.Change, insists || proposal.Approvals.Contains(open.Key), () => node.Post(
+            $"proposals/{id}/approval", ReadOnlyMemory<byte>.Empty, ApiJson.Default.ProposalFacts, cancellation));
+    }
+
+    private static void WriteKeys(string name, IReadOnlyList<Hash256> before, IReadOnlyList<string> after, FactSheet sheet)
+    {
+        var keys = after.Select(key => Hash256.Parse(key)).ToList();
+        foreach (var key in keys) sheet.Add($"  {name}", sheet.Address(key) + (before.Contains(key) ? "" : " (new)"));
+        foreach (var key in before.Except(keys)) sheet.Add("  removed", sheet.Address(key));
+    }
+
+    private Task<ProposalFacts?> Find(string id) => node.Find($"proposals/{id}", ApiJson.Default.ProposalFacts, cancellation);
+
+    private SealerList ListAfter(NetworkChangeFacts change) =>
+        change.Sealers is { } keys ? new SealerList(change.Quorum!.Value, keys.Select(key => Hash256.Parse(key))) : Present;
+
+    /// <summary>Shows a change, lets the node approve it, and waits if no other approval is needed.</summary>
+    private async Task<int> Sign(NetworkChangeFacts change, bool insists, Func<Task<ProposalFacts>> approve)
+    {
+        context.Report(change: null, sheet => WriteChange(change, sheet));
+        if (await DescribeAbsence(ListAfter(change)) is { } absence)
+        {
+            if (!insists) return context.End(ExitCode.Refused, $"{absence}. Start and connect them, or add --yes");
+            await context.Error.WriteLineAsync($"bloom: {absence}");
+        }
+
+        var proposal = await approve();
+        var done = $"approved {proposal.Id}";
+        context.Report(done, sheet =>
+        {
+            sheet.Add("id", proposal.Id);
+            WriteApprovals(proposal, sheet);
+        });
+        if (proposal.Approvals.Count < proposal.Needed)
+            return context.Report(done, sheet => sheet.Add("state", $"waits for other sealers: bloom network approve {proposal.Id}"));
+
+        for (var start = context.Time.GetTimestamp(); proposal.Height is null;)
+        {
+            if (context.Time.GetElapsedTime(start) >= LongestWait)
+                return context.End(ExitCode.NotFinal, "a quorum has approved, but the change is not adopted yet: see bloom status");
+            await Task.Delay(Pause, context.Time, cancellation);
+            proposal = await node.Get($"proposals/{proposal.Id}", ApiJson.Default.ProposalFacts, cancellation);
+        }
+
+        return context.Report(done, sheet =>
+        {
+            sheet.Add("state", $"adopted, from height {proposal.Height} on");
+            if (open.Key is { } own && !ListAfter(change).Contains(Hash256.Parse(own)))
+                sheet.Add("note", "this node's key no longer seals. If a new key replaces it, give that to the node now, and restart it");
+        });
+    }
+
+    /// <summary>Says that too few of some sealers are this node or its peers; null if they are a quorum.</summary>
+    private async Task<string?> DescribeAbsence(SealerList list)
+    {
+        var peers = await node.Get("peers?sort=Age&descending=true&limit=1000", ApiJson.Default.PeersFacts, cancellation);
+        var present = peers.Peers.Select(peer => peer.Key).Append(open.Key).OfType<string>().Select(key => Hash256.Parse(key))
+            .Distinct().Count(list.Contains);
+        return present >= list.Quorum ? null
+            : Invariant($"{present} of the new sealers are connected to this node, and {list.Quorum} must run: after the change, ")
+                + "payments will wait until they do";
+    }
+
+    private void WriteChange(NetworkChangeFacts change, FactSheet sheet)
+    {
+        var (before, after) = (Present, ListAfter(change));
+        sheet.Add("sealers", Invariant($"{after.Sealers.Count}, of which {after.Quorum} must run; {after.MayFail} may fail")
+            + (after.MayFail == before.MayFail ? "" : Invariant($" instead of {before.MayFail}")));
+        sheet.Add("quorum", Invariant($"the votes of {after.Quorum} make a block final; {after.MayLie} may lie or have their key stolen")
+            + (after.MayLie == before.MayLie ? "" : Invariant($" instead of {before.MayLie}")));
+        if (change.Sealers is { } sealers) WriteKeys("sealer", before.Sealers, sealers, sheet);
+        if (change.Public == true) sheet.Add("private", "no longer: every node may connect and read");
+        if (change.Members is { } members)
+        {
+            sheet.Add("private", $"only the sealers{(members.Count == 0 ? "" : " and these members")} may connect");
+            WriteKeys("member", network.Members ?? [], members, sheet);
+        }
+
+        if (change.Reward is { } reward) sheet.Add("reward", $"{sheet.Coins(reward)} a block");
+        if (change.FeeRate is not null) NetworkText.WriteFeeRate(change.FeeRate, network.Symbol, sheet);
+    }
+
+    private void WriteApprovals(ProposalFacts proposal, FactSheet sheet)
+    {
+        sheet.Add("approvals", $"{proposal.Approvals.Count} of {proposal.Needed} that are needed");
+        foreach (var key in proposal.Approvals) sheet.Add("  approved", sheet.Address(key) + (key == open.Key ? " (this node)" : ""));
+        sheet.Add("until", proposal.Until);
+    }
+}
+
+[JsonSerializable(typeof(JsonElement))]
+internal sealed partial class DefinitionJson : JsonSerializerContext;
