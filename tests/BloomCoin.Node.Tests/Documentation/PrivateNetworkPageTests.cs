@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
@@ -8,22 +9,21 @@ using BloomCoin.Peering.Protocol;
 namespace BloomCoin.Node.Tests.Documentation;
 
 /// <summary>
-/// Two organisations and an auditor follow "A private network" of docs/own-network.md, each on a host of its own. The test replaces only
-/// the placeholders, the first server's address and the package's folders.
+/// Two organisations and an auditor follow "A private network" of docs/own-network.md, each on a host of its own, and the second one then
+/// replaces its key. The test replaces only the placeholders, the first server's address and the package's folders.
 /// </summary>
 [Collection(SiloCluster.OnSeparateHosts)]
 public sealed class PrivateNetworkPageTests : IAsyncDisposable
 {
-    private static readonly string Section =
-        File.ReadAllText(RepositoryFile.Path("docs", "own-network.md")).Split("\n## A private network\n")[1].Split("\n## ")[0];
+    private static readonly string Section = ReadSection("A private network"), KeySection = ReadSection("When a key is lost or stolen");
 
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-private-");
-    private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal) { ["SECRET"] = new string('5', 48) };
+    private readonly ConcurrentDictionary<string, string> _values = new(StringComparer.Ordinal) { ["SECRET"] = new string('5', 48) };
     private readonly List<ChildProcess> _nodes = [];
     private NetworkLab? _lab;
 
     [Fact]
-    public async Task Two_organisations_pay_and_an_auditor_reads_from_when_it_is_added_until_it_is_removed()
+    public async Task Two_organisations_pay_while_they_add_and_remove_an_auditor_and_replace_a_key()
     {
         if (NetworkLab.Missing is { } missing) Assert.Skip(missing);
         _lab = NetworkLab.Create();
@@ -48,16 +48,38 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
         Assert.Equal(0, JsonElement.Parse((await Bloom(auditor, "tip", "--json")).Lines).GetProperty("height").GetInt32());
         Assert.Equal(0, await AskAsStranger(first));
 
-        await Follow(first, "bloom network change books/network.json --add-member");
-        Distribute(first, all);
+        await Approve(second, await Follow(first, "bloom network propose --add-member"));
         await Eventually.True("the auditor sees the payment", async () =>
             (await Follow(auditor, "BLOOM_TOKEN=SECRET bloom balance")).Contains("1.50000000", StringComparison.Ordinal));
         var (code, refusal) = await Run(auditor, ["bans"], [("BLOOM_TOKEN", _values["SECRET"])]);
         Assert.Equal((2, true), (code, refusal.Contains("lacks the right to operate", StringComparison.Ordinal)));
 
-        await Follow(first, "bloom network change books/network.json --remove-member");
-        Distribute(first, first, second);   // the auditor keeps the file that names it
-        await ExpectStatus(auditor, "the other nodes of the private network refuse this one");
+        using var end = new CancellationTokenSource();
+        var paying = KeepPaying(first, end.Token);
+        await Approve(second, await Follow(first, "bloom network propose --remove-member"));
+        var adopted = TimeProvider.System.GetTimestamp();
+        foreach (var server in (Server[])[first, second])
+        {
+            await Eventually.True("the auditor is cut off", async () =>
+                await Bloom(server, "peers", "--json") is (0, var peers) && !peers.Contains(_values["AUDITOR"], StringComparison.Ordinal));
+        }
+
+        Report.Line($"the auditor was cut off within {TimeProvider.System.GetElapsedTime(adopted).TotalSeconds:0.0} s");
+        await ExpectStatus(auditor, "Degraded");
+
+        (_values["OLD"], _values["NEW"]) = (_values["SECOND"], CommandTests.WordsOf(await Follow(second, "bloom keygen", KeySection))[1]);
+        await Approve(first, await Follow(second, "bloom network propose", KeySection, "--yes"), "--yes");
+        File.Copy(Path.Combine(second.Home, "new.key"), Path.Combine(second.Etc, "node.key"), overwrite: true);
+        await _nodes[1].DisposeAsync();
+        _nodes.RemoveAt(1);
+        await Start(second, settings: 1);
+
+        await end.CancelAsync();
+        var paid = 1 + await paying;
+        Assert.Equal(0, (await Bloom(first, "pay", "books/treasury.key", _values["ADDRESS"], "1.5", "--wait")).Code);
+        await Eventually.True("the second organisation has every payment", async () =>
+            JsonElement.Parse((await Bloom(second, "balance", _values["ADDRESS"], "--json")).Lines).GetProperty("total").GetInt64()
+            == (paid + 1) * 150_000_000L);
     }
 
     public async ValueTask DisposeAsync()
@@ -66,6 +88,9 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
         _lab?.Dispose();
         _folder.Delete(recursive: true);
     }
+
+    private static string ReadSection(string title) =>
+        File.ReadAllText(RepositoryFile.Path("docs", "own-network.md")).Split($"\n## {title}\n")[1].Split("\n## ")[0];
 
     private static void Distribute(Server author, params Server[] servers)
     {
@@ -128,10 +153,28 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
         await _nodes[^1].Line("is ready on");
     }
 
-    /// <summary>Runs the command of the page that begins with a text.</summary>
-    private async Task<string> Follow(Server server, string start)
+    /// <summary>Pays once a second, or when the last payment is final, and returns how often.</summary>
+    private async Task<int> KeepPaying(Server server, CancellationToken end)
     {
-        var words = CommandTests.WordsOf(Fill(Section.Split('\n').Single(line => line.StartsWith(start, StringComparison.Ordinal))));
+        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
+        var count = 0;
+        for (; !end.IsCancellationRequested; count++, await timer.WaitForNextTickAsync(CancellationToken.None))
+            await Follow(server, "bloom pay");
+        return count;
+    }
+
+    private async Task Approve(Server server, string proposed, params string[] more)
+    {
+        var id = _values["ID"] = proposed.Split('\n').Select(CommandTests.WordsOf).Single(words => words is ["id", _])[1];
+        await ExpectStatus(server, id);
+        Assert.Contains("adopted, from height", await Follow(server, "bloom network approve", Section, more));
+    }
+
+    /// <summary>Runs the command of a section that begins with a text.</summary>
+    private async Task<string> Follow(Server server, string start, string? section = null, params string[] more)
+    {
+        var command = (section ?? Section).Split('\n').Single(line => line.StartsWith(start, StringComparison.Ordinal)).Split(" #")[0];
+        string[] words = [.. CommandTests.WordsOf(Fill(command)), .. more];
         var program = Array.IndexOf(words, "bloom");
         var (code, output) =
             await Run(server, words[(program + 1)..], [.. words[..program].Select(word => (word.Split('=')[0], word.Split('=')[1]))]);

@@ -101,7 +101,7 @@ internal sealed class RelayedNetwork : IAsyncDisposable
     /// <summary>Returns two payments of the next coin, of which only one can be in the chain.</summary>
     public (Transaction X, Transaction Y) Rivals()
     {
-        var coin = new OutPoint(_genesis.Id, (uint)_spent++);
+        var coin = new OutPoint(_genesis.Id, (uint)Interlocked.Increment(ref _spent) - 1);
         return (To(Files.Keys[0]), To(Files.Keys[^1]));
 
         Transaction To(PrivateKey payee) => Files.Keys[0].Sign(Transaction.Create([new(coin, default)], [new(Coin - Fee, payee.Address)]));
