@@ -33,6 +33,7 @@ internal sealed class ChainNews(
         var pushed = blocks.Count == 1 && !change.IsByVotes ? blocks[0].Bytes.ToArray() : null;
         gateways.PushTip(new TipNews(new HeaderRange(newest[0].Height, headers), pushed, change.Source) { IsByVotes = change.IsByVotes });
         if (change.IsByVotes || change.IsLoss) grains.GetGrain<ISyncFeed>(0).Reconsider().Ignore();
+        if (change.IsRepeated) return;
 
         var tip = newest[^1];
         events.Publish(new TipMoved(tip.Height, tip.Block.Hash, tip.Height - change.From + 1, change.Undone, tip.Block.Transactions.Count));

@@ -110,6 +110,9 @@ internal sealed class StoredTip(
         {
             await Read();
             log.BlocksStoredAgain(lost.Count, Best.Height);
+
+            // A peer that has asked for them meanwhile may be the only sealer whose turn it is.
+            if (finality.Final is not null) await publish(new TipChange(Best.Height, Best.Tip, [lost[^1]], null) { IsByVotes = true });
         }
 
         _loss = new StoreLoss(from, published.Height, isRepaired);

@@ -28,6 +28,9 @@ internal sealed record TipChange(int Fork, ChainTip Replaced, IReadOnlyList<Stor
     /// <summary>Whether the store has lost blocks that it had acknowledged.</summary>
     public bool IsLoss => Fork < 0;
 
+    /// <summary>Whether the tip is only announced again.</summary>
+    public bool IsRepeated => Fork == Replaced.Height && Blocks[^1].Hash == Replaced.Hash;
+
     /// <summary>Whether no block left the best chain, and <see cref="Blocks"/> are all that joined it.</summary>
     public bool IsExtension => Undone == 0 && Blocks[0].ParentHash == Replaced.Hash;
 

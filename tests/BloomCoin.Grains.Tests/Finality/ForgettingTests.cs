@@ -126,6 +126,7 @@ public sealed class ForgettingTests
 
         await node.Open(standby);
         await node.Writer.CheckTip();
+        Assert.Equal((block.Hash, true), (node.Tips[^1].Blocks[^1].Hash, node.Tips[^1].IsRepeated));   // for peers that have asked in vain
         await node.Restart();
         Assert.Equal((block.Hash, 1, false), (node.State.Final.Hash, node.State.OwnPrepare!.Ballot.Height, node.Writer.End.IsSealingHeld));
         Assert.NotNull(await node.Ledger.FindCommits(1));
