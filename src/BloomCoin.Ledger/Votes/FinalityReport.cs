@@ -96,6 +96,14 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     {
         if (state.FindNewParent(network) is { } parent)
         {
+            // A proof can arrive before its block, and no operator has written its entry.
+            if (network.Amendments.Any(proof => proof.Block == parent.Hash))
+            {
+                return !isStalled || state.Contradiction is { IsInCharge: true } ? null
+                    : $"An amendment makes block {parent.Height}, {parent.Hash}, final, and the node waits for it. Connect it to a node "
+                        + "that has the block";
+            }
+
             return parent.Height > tip.Height && !isStalled ? null   // the sync is on its way there
                 : $"The definition makes block {parent.Height}, {parent.Hash}, final, and the node waits for it. Connect it to a node "
                     + "that has the block, and check the height and the parent of the entry";

@@ -110,11 +110,13 @@ public sealed class AmendingTests
         await using var node = await VotingScene.Start();
         var stop = node.MakeBare(node.Genesis, 'b', Replace(node, "bc"));
         var proof = Prove(node, stop, "bc");
+        await node.Add(node.Genesis, "c");
 
         Assert.False(await node.Amending.AddProof(Prove(node, stop, "b")));
         Assert.True(await node.Amending.AddProof(proof));
         Assert.False(await node.Amending.AddProof(proof));
         Assert.Equal(new BlockId(1, stop.Hash), node.Votes.Voter.Wanted);
+        Assert.Null(await node.Read(ConditionKind.ParentNeeded));
         await node.Append(stop);
         Assert.Equal(stop.Hash, node.State.Final.Hash);
     }
