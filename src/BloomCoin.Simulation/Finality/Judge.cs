@@ -1,6 +1,7 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Keys;
 using BloomCoin.Ledger.Votes;
 using BloomCoin.Simulation.Finality.Nodes;
 using BloomCoin.Simulation.Finality.Stores;
@@ -22,7 +23,7 @@ internal sealed class Judge
     private readonly HashSet<Hash256> _blocks = [];
 
     /// <summary>The stop blocks of the adopted amendments, by the list that each replaces.</summary>
-    private readonly Dictionary<Hash256, Hash256> _adopted = [];
+    private readonly Dictionary<Hash256, BlockId> _adopted = [];
 
     /// <summary>The nodes that have ever written without knowing amendments.</summary>
     private readonly HashSet<Machine> _old = [];
@@ -36,7 +37,7 @@ internal sealed class Judge
     /// <summary>The number of blocks that any node has had as its tip.</summary>
     public int Blocks => _blocks.Count;
 
-    /// <summary>The number of amendments that any node has adopted.</summary>
+    /// <summary>The number of amendments whose stop block is final.</summary>
     public int Amendments => _adopted.Count;
 
     /// <summary>The term that begins with the operators' <c>parent</c>, which alone may undo final blocks; null while there is none.</summary>
@@ -54,11 +55,15 @@ internal sealed class Judge
         if (!isForgotten && !((kind == VoteKind.Prepare ? stored.OwnPrepare : stored.OwnCommit)?.Ballot.Height >= height))
             _world.Fail($"{node.Name} has sent a vote for block {height} that it has not stored");
 
-        // Whoever collects a quorum of commits has a receipt, even if no node calls the block final.
+        // Whoever collects a quorum of commits has a receipt or a proof, even if no node calls the block final.
         if (kind != VoteKind.Commit || Emergency is not null || _setting.Has(Faults.Forgetting)) return;
         var signers = _nodes.Where(one => one.IsLiar || _votes.GetValueOrDefault(slot with { Address = one.Key.Address }) == block);
-        if (SealerList.At(network, height) is { } sealers && sealers.Hash == list && sealers.IsQuorum(signers.Select(one => one.Key.Address)))
-            CheckFinal("a quorum", WithoutAttempts(node.Database.State.Blocks[block], list), isRestarted: false);
+        if (SealerList.At(network, height) is not { } sealers || !sealers.IsQuorum(signers.Select(one => one.Key.Address))) return;
+        if (sealers.Hash != list || node.Database.State.Blocks.GetValueOrDefault(block) is not { } committed) return;
+        var final = WithoutAttempts(committed, list);
+        CheckFinal("a quorum", final, isRestarted: false);
+        if (AmendmentRules.IsStopBlock(final.Stored.Block, final.Height, network, node.Genesis, SignatureCheck.Verifies))
+            CheckAdopted("a quorum", list, new BlockId(final.Height, final.Hash));
     }
 
     /// <summary>Returns the block below if a block ends a run of empty ones above an amendment of its list, and else the block.</summary>
@@ -71,10 +76,7 @@ internal sealed class Judge
         var state = node.Database.State;
         if (node.IsOld) _old.Add(node);
         foreach (var proof in state.Amendments.Skip(before.Amendments.Count))
-        {
-            if (!_adopted.TryAdd(proof.Amendment.Replaces, proof.Block) && _adopted[proof.Amendment.Replaces] != proof.Block)
-                _world.Fail($"{node.Name} adopts {proof.Amendment.Id} in block {proof.Height}, but its list has had another stop block");
-        }
+            CheckAdopted(node.Name, proof.Amendment.Replaces, new BlockId(proof.Height, proof.Block));
 
         if (state.Tip is not { Height: > 0 } tip) return;
         _blocks.Add(tip.Hash);
@@ -95,6 +97,12 @@ internal sealed class Judge
         LinkedBlock FinalOf(StoreState one) => _old.Contains(node)
             ? WithoutAttempts(one.Best[one.FinalHeight], FinalityJson.Read(one.Finality, node.Genesis).FinalList?.Hash)
             : one.Best[one.FinalHeight];
+    }
+
+    private void CheckAdopted(string who, Hash256 list, BlockId stop)
+    {
+        if (!_adopted.TryAdd(list, stop) && _adopted[list] != stop)
+            _world.Fail($"{who} adopts the amendment in block {stop.Height}, but block {_adopted[list].Height} has replaced that list");
     }
 
     private void CheckFinal(string who, LinkedBlock final, bool isRestarted)
