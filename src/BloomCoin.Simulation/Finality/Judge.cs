@@ -1,3 +1,4 @@
+using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
@@ -66,6 +67,36 @@ internal sealed class Judge
             CheckAdopted("a quorum", list, new BlockId(final.Height, final.Hash));
     }
 
+    /// <summary>Verifies the receipts of all payments as a payee who has only the first file, or the one with the operators' parent.</summary>
+    public void CheckOldReceipts(Machine node)
+    {
+        var (state, file) = (node.Database.State, Emergency is null ? node.Files[0] : node.File);
+        var proofs = AmendmentRules.Complete(node.File, state.Amendments).Amendments;
+        foreach (var block in FindPaid(state, above: 0))
+        {
+            var receipt = MakeReceipt(node, block);
+            var earlier = proofs.Where(proof => proof.Height < receipt?.Height).Select(proof => Convert.ToHexString(proof.Bytes.Span));
+            if (FindFault(receipt is null ? null : receipt with { Amendments = [.. earlier] }, file) is { } fault)
+                _world.Fail($"the receipt of {node.Name} for block {block.Height}, with a file without amendments: {fault}");
+        }
+    }
+
+    /// <summary>Returns the final blocks above a height that have payments.</summary>
+    private static IEnumerable<LinkedBlock> FindPaid(StoreState state, int above) =>
+        state.Best.Take((above + 1)..(state.FinalHeight + 1)).Where(block => block.Stored.Transactions.Count > 1);
+
+    /// <summary>Makes the receipt of the last payment of a block from what the node has stored; null if it has no commits for it.</summary>
+    private static Receipt? MakeReceipt(Machine node, LinkedBlock block)
+    {
+        var (state, transactions) = (node.Database.State, block.Stored.Transactions);
+        if (state.FindCommits(block.Height) is not { } commits) return null;
+        var headers = state.Best.Take(block.Height..(commits.Ballot.Height + 1)).Select(one => one.Header);
+        return Receipts.Create(node.Genesis, transactions, transactions.Count - 1, headers, commits);
+    }
+
+    private static string? FindFault(Receipt? receipt, NetworkDefinition network) =>
+        receipt is null ? "there is none" : receipt.TryVerify(ChainParameters.Sealed(network), out _, out var fault) ? null : fault;
+
     /// <summary>Returns the block below if a block ends a run of empty ones above an amendment of its list, and else the block.</summary>
     private static LinkedBlock WithoutAttempts(LinkedBlock block, Hash256? list) =>
         block.Chain.Last(one => one.Stored.Transactions is not [{ Outputs: [{ Amount: 0 }] }]) is { Height: > 0 } below
@@ -91,8 +122,7 @@ internal sealed class Judge
             CheckFinal(node.Name, FinalOf(state), isRestarted);
 
         if (_setting.Has(Faults.LateFiles | Faults.Entries)) return;   // receipts need not verify while nodes have different definitions
-        foreach (var block in state.Best.Take((before.FinalHeight + 1)..(state.FinalHeight + 1)).Where(one => one.Stored.Transactions.Count > 1))
-            CheckReceipt(node, block, mustExist: stored.Restarts.Count == 0);
+        foreach (var block in FindPaid(state, above: before.FinalHeight)) CheckReceipt(node, block, mustExist: stored.Restarts.Count == 0);
 
         LinkedBlock FinalOf(StoreState one) => _old.Contains(node)
             ? WithoutAttempts(one.Best[one.FinalHeight], FinalityJson.Read(one.Finality, node.Genesis).FinalList?.Hash)
@@ -130,20 +160,12 @@ internal sealed class Judge
         }
     }
 
-    /// <summary>Makes the receipt of the last payment of a block from what the node has stored, and verifies it as a payee does.</summary>
+    /// <summary>Verifies a receipt under the node's definition, whose file it may not have read yet. After a parent it need not exist.</summary>
     private void CheckReceipt(Machine node, LinkedBlock block, bool mustExist)
     {
-        var (state, transactions) = (node.Database.State, block.Stored.Transactions);
-        if (state.FindCommits(block.Height) is not { } commits)
-        {
-            if (mustExist) _world.Fail($"{node.Name} has no receipts for its final block {block.Height}");
-            return;
-        }
-
-        var headers = state.Best.Take(block.Height..(commits.Ballot.Height + 1)).Select(one => one.Header);
-        var network = ChainParameters.Sealed(AmendmentRules.Complete(node.File, state.Amendments));
-        var receipt = Receipts.Create(node.Genesis, transactions, transactions.Count - 1, headers, commits);
-        if (!receipt.TryVerify(network, out _, out var fault))
-            _world.Fail($"the receipt of {node.Name} for block {block.Height} does not verify: {fault}");
+        var (receipt, proofs) = (MakeReceipt(node, block), node.Database.State.Amendments);
+        if (receipt is null && !mustExist) return;
+        var faults = Enumerable.Reverse(node.Files).Select(file => FindFault(receipt, AmendmentRules.Complete(file, proofs)));
+        if (faults.All(fault => fault is not null)) _world.Fail($"the receipt of {node.Name} for block {block.Height}: {faults.First()}");
     }
 }

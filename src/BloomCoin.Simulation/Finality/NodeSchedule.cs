@@ -79,6 +79,8 @@ internal sealed class NodeSchedule : IDisposable
         var stuck = Await(FindOpen, LongestRecovery);
         var (recovery, seconds) = (_judge.Blocks - blocks, (_world.Time.Elapsed - healed).TotalSeconds);
         stuck ??= CheckHealth();
+        if (stuck is null && _setting.Has(Faults.Amendments) && !_setting.Has(Faults.Entries) && _world.Pick(Left) is { IsOld: false } asked)
+            _judge.CheckOldReceipts(asked);
         if (stuck is not null) _world.Story?.Tell("FAILED", stuck);
         return new FinalityResult(_seed, _world.Fault, _judge.Blocks, stuck is null ? recovery : null, needsParent)
         {

@@ -16,7 +16,7 @@ internal sealed class Machine
 
     public Machine(World world, Links links, int number, PrivateKey key, NetworkDefinition file)
     {
-        (_world, _links, Number, Key, File, Genesis) = (world, links, number, key, file, ChainParameters.Sealed(file).GenesisHash);
+        (_world, _links, Number, Key, Files, Genesis) = (world, links, number, key, [file], ChainParameters.Sealed(file).GenesisHash);
         world.Story?.Name(key.Address, Name);
         world.Time.Schedule(world.Between(0, 0.5), Supervise);
     }
@@ -30,7 +30,10 @@ internal sealed class Machine
     public Hash256 Genesis { get; }
 
     /// <summary>Its definition file. A silo starts with it, whatever an earlier one has refused.</summary>
-    public NetworkDefinition File { get; private set; }
+    public NetworkDefinition File => Files[^1];
+
+    /// <summary>All files that it has had, oldest first.</summary>
+    public List<NetworkDefinition> Files { get; }
 
     /// <summary>Whether its next silo does not know amendments, as those of version 0.3.0.</summary>
     public bool IsOld { get; set; }
@@ -82,7 +85,7 @@ internal sealed class Machine
     {
         if (file.ToJson() == File.ToJson()) return;
         Tell($"GETS A FILE with entries at: {string.Join(" ", file.Changes.Select(entry => entry.Height))}");
-        File = file;
+        Files.Add(file);
     }
 
     private void Supervise()
