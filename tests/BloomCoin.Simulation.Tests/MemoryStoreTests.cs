@@ -88,7 +88,8 @@ public sealed class MemoryStoreTests
 
         /// <summary>Returns one of five amendments, which end at the seconds 0 to 4, with one of two approvals.</summary>
         private Proposal AnyProposal() => new(
-            new Amendment(default, default, (uint)random.Next(5), new() { Reward = 1 }), new Vote(_blocks[random.Next(2)].Hash, new byte[64]));
+            new Amendment(default, default, (uint)random.Next(5), new() { Reward = 1 }),
+            new Vote(_blocks[random.Next(2)].Hash, new byte[64]));
 
         /// <summary>Returns a proof of one of ten stop blocks. Two proofs of one block can have different commits.</summary>
         private AmendmentProof AnyProof()

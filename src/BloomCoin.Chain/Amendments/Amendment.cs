@@ -55,7 +55,9 @@ public sealed class Amendment
     /// <summary>Returns the bytes that an approval signs.</summary>
     public byte[] GetSignedBytes() => [.. "BloomCoin approval"u8, .. Id.ToArray()];
 
-    /// <summary>Names a key that is no point of the curve; null if there is none. The first call takes a millisecond for each key.</summary>
+    /// <summary>
+    /// Names a key that is no point of the curve; null if there is none. The first call takes a millisecond for each key.
+    /// </summary>
     public string? FindKeyFault() => _keyFault.Value;
 
     /// <summary>Returns whether another amendment differs at most by its end.</summary>
@@ -66,7 +68,8 @@ public sealed class Amendment
     {
         var all = reader.Rest;
         var amendment = new Amendment(reader.Hash(), reader.Hash(), (uint)reader.Number(sizeof(uint)), NetworkChange.Read(ref reader));
-        Require(all[..^reader.Rest.Length].SequenceEqual(amendment._bytes), "it has an unknown field, or keys that are not in ascending order");
+        Require(all[..^reader.Rest.Length].SequenceEqual(amendment._bytes),
+            "it has an unknown field, or keys that are not in ascending order");
         return amendment;
     }
 }

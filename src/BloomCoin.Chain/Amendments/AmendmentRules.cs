@@ -5,7 +5,9 @@ namespace BloomCoin.Chain.Amendments;
 /// <summary>Returns whether an Ed25519 signature of a message is valid for a key. BloomCoin.Keys has one in SignatureCheck.</summary>
 public delegate bool SignatureVerifier(Hash256 key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature);
 
-/// <summary>Decides what a stop block, an attempt and a proof are, and what an amendment does to a definition (spec/amendments.md).</summary>
+/// <summary>
+/// Decides what a stop block, an attempt and a proof are, and what an amendment does to a definition (spec/amendments.md).
+/// </summary>
 /// <remarks>Signatures are verified last, and only those of sealers, up to the first wrong one.</remarks>
 public static class AmendmentRules
 {

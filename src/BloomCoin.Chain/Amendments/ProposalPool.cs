@@ -41,7 +41,8 @@ internal sealed class ProposalPool
     public void Sweep(SealerList? list, DateTimeOffset now)
     {
         using var locked = _lock.EnterScope();
-        if (Open.Count > 0) Open = [.. Open.Where(one => one.Amendment.Replaces == list?.Hash && one.Amendment.End >= now.ToUnixTimeSeconds())];
+        if (Open.Count > 0)
+            Open = [.. Open.Where(one => one.Amendment.Replaces == list?.Hash && one.Amendment.End >= now.ToUnixTimeSeconds())];
     }
 
     private static (uint End, Hash256 Id) RankOf(Amendment amendment) => (amendment.End, amendment.Id);

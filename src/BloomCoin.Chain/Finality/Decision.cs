@@ -70,7 +70,9 @@ internal sealed class Decision(
         };
     }
 
-    /// <summary>Only the operators' <c>parent</c> can undo final blocks. An amendment that would do so shows that finality is broken.</summary>
+    /// <summary>
+    /// Only the operators' <c>parent</c> can undo final blocks. An amendment that would do so shows that finality is broken.
+    /// </summary>
     private async Task<bool> MayRestart(BlockId parent, DateTimeOffset now)
     {
         var entries = _schedule.Restarts.Where(term => !_state.Restarts.Contains(TermId.Of(term)))
@@ -197,7 +199,8 @@ internal sealed class Decision(
             root = await FindStop(root) ?? root;
         }
 
-        var best = await BestChain.Find(tree, network, root, now, stops is null ? null : block => stops.Allows(network, _state.Final, block));
+        var best = await BestChain.Find(
+            tree, network, root, now, stops is null ? null : block => stops.Allows(network, _state.Final, block));
         (_tip, _dropped, _early) = (best.Tip, best.Dropped, best.Early);
     }
 

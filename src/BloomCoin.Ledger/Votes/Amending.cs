@@ -7,7 +7,9 @@ using BloomCoin.Ledger.Storage;
 
 namespace BloomCoin.Ledger.Votes;
 
-/// <summary>Answers what operators and gateways ask of amendments. Takes the writer's lock only where a step must follow. Thread-safe.</summary>
+/// <summary>
+/// Answers what operators and gateways ask of amendments. Takes the writer's lock only where a step must follow. Thread-safe.
+/// </summary>
 internal sealed class Amending(Voting voting, IVoteStore store, ChainParameters parameters, PrivateKey? key, TimeProvider time)
 {
     private static readonly ConditionalWeakTable<NetworkDefinition, string> Files = [];
@@ -38,7 +40,8 @@ internal sealed class Amending(Voting voting, IVoteStore store, ChainParameters 
         var own = new Proposal(amendment, [.. known?.Approvals.Where(other => other.Key != key!.Address) ?? [], key!.Approve(amendment)]);
         var refusal = AmendmentRules.Screen(own, AmendmentRules.FindList(network), parameters.GenesisHash, now)
             ?? await voting.Writer.Cores.Run(amendment.FindKeyFault)
-            ?? (Pool.HasRoom(key.Address, amendment) ? null : $"this sealer has approved {ProposalPool.MaxPerSealer} proposals that end later");
+            ?? (Pool.HasRoom(key.Address, amendment) ? null
+                : $"this sealer has approved {ProposalPool.MaxPerSealer} proposals that end later");
         if (refusal is not null) return new(null, refusal);
 
         await store.AddProposal(own, now);
@@ -64,7 +67,8 @@ internal sealed class Amending(Voting voting, IVoteStore store, ChainParameters 
     /// <inheritdoc cref="IAmendmentGrain.AddProof"/>
     public async Task<bool> AddProof(AmendmentProof proof)
     {
-        if (IsKnown() || await voting.Writer.Cores.Run(() => AmendmentRules.FindFault(proof, parameters, SignatureCheck.Verifies)) is not null)
+        if (IsKnown()
+            || await voting.Writer.Cores.Run(() => AmendmentRules.FindFault(proof, parameters, SignatureCheck.Verifies)) is not null)
             return false;
         var isNew = false;
         await voting.Writer.Settle(() => (isNew, voting.Votes.Amendments.Offered) = (!IsKnown(), proof));

@@ -76,7 +76,8 @@ internal sealed class ChainAmendments(IVoteStore store, ChainParameters paramete
         RefusedHeight = Math.Max(RefusedHeight, parent.Height + 1);
         return (0, $"the amendment in block {stop.Height} is not final here yet");
 
-        int Count(Func<Block, int, bool> fits) => candidates.ToArray().TakeWhile((one, i) => one.Block is { } read && fits(read, i)).Count();
+        int Count(Func<Block, int, bool> fits) =>
+            candidates.ToArray().TakeWhile((one, i) => one.Block is { } read && fits(read, i)).Count();
     }
 
     /// <summary>Returns what the block after a step must be (spec/amendments 2).</summary>

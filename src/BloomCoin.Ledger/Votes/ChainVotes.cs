@@ -194,7 +194,8 @@ internal sealed class ChainVotes(
     }
 
     /// <remarks>
-    /// The sealer may have sealed some of them. If the anchor is among them, the node goes back to the stored state, but keeps its own votes.
+    /// The sealer may have sealed some of them. If the anchor is among them, the node goes back to the stored state, but keeps its own
+    /// votes.
     /// </remarks>
     public async Task NoteLostBlocks(StoredTip tip)
     {
@@ -273,7 +274,8 @@ internal sealed class ChainVotes(
         var news = new VoteNews(step.State.ScopeAt(step.Tip), [.. step.Votes], final, null);
         return new FinalityNews(
             step.Votes.Count > 0 || step.State.Final != before.Final ? news : null,
-            !ReferenceEquals(step.State, before) || change.Wanted != wanted || sealingChanged || change.Adopted is not null ? change : null);
+            !ReferenceEquals(step.State, before) || change.Wanted != wanted || sealingChanged || change.Adopted is not null
+                ? change : null);
     }
 
     /// <summary>Adds what a later writer needs to notice that it may have forgotten, and to know whom to wait for.</summary>

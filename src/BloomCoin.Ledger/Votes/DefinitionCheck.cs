@@ -6,7 +6,9 @@ using BloomCoin.Ledger.Storage;
 
 namespace BloomCoin.Ledger.Votes;
 
-/// <summary>Compares a definition file with the votes and amendments that the node has stored. Any silo can, because it only reads.</summary>
+/// <summary>
+/// Compares a definition file with the votes and amendments that the node has stored. Any silo can, because it only reads.
+/// </summary>
 public static class DefinitionCheck
 {
     /// <summary>Returns why the node must refuse a new file (spec/finality 5, spec/amendments 4); null if it can follow it.</summary>

@@ -112,7 +112,8 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         if (state.FindFault(network) is { } fault)
         {
             // The node has started with a file that it would have refused. A parent in that file would void the amendment.
-            return Proofs.Except(network.Amendments).LastOrDefault(proof => state.Used.Any(term => term.From == proof.Height + 1)) is { } lost
+            var lost = Proofs.Except(network.Amendments).LastOrDefault(proof => state.Used.Any(term => term.From == proof.Height + 1));
+            return lost is not null
                 ? $"The node neither seals nor votes, because its file contradicts the amendment in block {lost.Height}. Put the earlier "
                     + "file back, or take that of another node (bloom network export)"
                 : $"The node neither seals nor votes under its definition, because {fault}. Put the earlier file back. Or: {WriteParent}";

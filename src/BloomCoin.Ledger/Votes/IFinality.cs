@@ -36,7 +36,9 @@ internal interface IFinality
     /// <summary>Appends blocks behind the fence; false if the store's tip is another one.</summary>
     Task<bool> Append(ChainTip expected, IReadOnlyList<StoredBlock> blocks);
 
-    /// <summary>Makes the branch of some blocks the best chain behind the fence, and returns the fork; null if the store's tip is another.</summary>
+    /// <summary>
+    /// Makes the branch of some blocks the best chain behind the fence, and returns the fork; null if the store's tip is another.
+    /// </summary>
     Task<int?> Reorganise(ChainTip expected, IReadOnlyList<StoredBlock> blocks);
 
     /// <summary>Adds what a miner must know about finality. Thread-safe.</summary>

@@ -6,7 +6,9 @@ using BloomCoin.Ledger.Storage;
 
 namespace BloomCoin.Ledger.Votes;
 
-/// <summary>Answers what gateways and operators ask of finality. Takes the writer's lock only where a step must follow. Thread-safe.</summary>
+/// <summary>
+/// Answers what gateways and operators ask of finality. Takes the writer's lock only where a step must follow. Thread-safe.
+/// </summary>
 internal sealed class Voting(
     ChainWriter writer, ChainVotes votes, IChainStore chain, IVoteStore store, ChainParameters parameters, TimeProvider time)
 {
@@ -57,7 +59,8 @@ internal sealed class Voting(
     public async Task<int?> FindMissing(int from)
     {
         if (SealerSchedule.Of(Network).FirstHeight is not { } first) return null;
-        var (start, end) = (first + ((Math.Max(0L, (long)from - first) + QuorumDistance - 1) / QuorumDistance * QuorumDistance), writer.Tip);
+        var start = first + ((Math.Max(0L, (long)from - first) + QuorumDistance - 1) / QuorumDistance * QuorumDistance);
+        var end = writer.Tip;
         return start > end.Height ? null : await store.FindGap((int)start, QuorumDistance, end.Height);
     }
 

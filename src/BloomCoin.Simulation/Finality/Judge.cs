@@ -41,7 +41,9 @@ internal sealed class Judge
     /// <summary>The number of amendments whose stop block is final.</summary>
     public int Amendments => _adopted.Count;
 
-    /// <summary>The term that begins with the operators' <c>parent</c>, which alone may undo final blocks; null while there is none.</summary>
+    /// <summary>
+    /// The term that begins with the operators' <c>parent</c>, which alone may undo final blocks; null while there is none.
+    /// </summary>
     public TermId? Emergency { get; set; }
 
     /// <summary>Checks a vote that leaves an honest node. One whose database has gone back may have forgotten another.</summary>
@@ -67,7 +69,9 @@ internal sealed class Judge
             CheckAdopted("a quorum", list, new BlockId(final.Height, final.Hash));
     }
 
-    /// <summary>Verifies the receipts of all payments as a payee who has only the first file, or the one with the operators' parent.</summary>
+    /// <summary>
+    /// Verifies the receipts of all payments as a payee who has only the first file, or the one with the operators' parent.
+    /// </summary>
     public void CheckOldReceipts(Machine node)
     {
         var (state, file) = (node.Database.State, Emergency is null ? node.Files[0] : node.File);
@@ -160,7 +164,9 @@ internal sealed class Judge
         }
     }
 
-    /// <summary>Verifies a receipt under the node's definition, whose file it may not have read yet. After a parent it need not exist.</summary>
+    /// <summary>
+    /// Verifies a receipt under the node's definition, whose file it may not have read yet. After a parent it need not exist.
+    /// </summary>
     private void CheckReceipt(Machine node, LinkedBlock block, bool mustExist)
     {
         var (receipt, proofs) = (MakeReceipt(node, block), node.Database.State.Amendments);

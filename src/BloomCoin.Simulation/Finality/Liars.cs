@@ -53,10 +53,12 @@ internal sealed class Liars(World world, Links links, SealerFiles files, List<Ma
 
     private void Seal(Machine liar, (ChainEnd End, NetworkDefinition Network) parent)
     {
-        var (template, now) = (new BlockTemplate(parent.End, new SealedRules(parent.Network, liar.Genesis), liar.Key), world.Time.GetUtcNow());
+        var (template, now) = (
+            new BlockTemplate(parent.End, new SealedRules(parent.Network, liar.Genesis), liar.Key), world.Time.GetUtcNow());
         var run = new MiningRun(template, KuramotoProfile.Standard, now, world.Random.Next(100));
         if (liar.Running is not { } gateway || template.Wait is null || !run.Advance(rounds: 5_000)) return;
-        var payment = world.Chance(0.5) ? new BlockSelection(parent.End.Tip.Hash, 0, TransactionBatch.Of([payers.CreateSecret().Bytes])) : null;
+        var payment =
+            world.Chance(0.5) ? new BlockSelection(parent.End.Tip.Hash, 0, TransactionBatch.Of([payers.CreateSecret().Bytes])) : null;
         var carried = world.Pick<Proposal?>([null, .. gateway.Silo.Amending?.GetView().Open ?? []]);
         var block = run.Seal(payment, now, parent.End with { Approved = carried, IsStopped = false });
         liar.Tell($"SEALS A RIVAL block {template.Height}, {block.Hash}");

@@ -17,7 +17,8 @@ internal sealed class NodeSchedule : IDisposable
     /// <summary>The time after the faults in which every accepted payment must be final or lost, and every wait be over.</summary>
     public static readonly TimeSpan LongestRecovery = TimeSpan.FromMinutes(2);
 
-    private static readonly TimeSpan Troubled = TimeSpan.FromSeconds(30), Watch = TimeSpan.FromSeconds(30), Look = TimeSpan.FromSeconds(0.5);
+    private static readonly TimeSpan Troubled = TimeSpan.FromSeconds(30), Watch = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Look = TimeSpan.FromSeconds(0.5);
 
     private readonly FinalitySetting _setting;
     private readonly int _seed;
@@ -79,7 +80,8 @@ internal sealed class NodeSchedule : IDisposable
         var stuck = Await(FindOpen, LongestRecovery);
         var (recovery, seconds) = (_judge.Blocks - blocks, (_world.Time.Elapsed - healed).TotalSeconds);
         stuck ??= CheckHealth();
-        if (stuck is null && _setting.Has(Faults.Amendments) && !_setting.Has(Faults.Entries) && _world.Pick(Left) is { IsOld: false } asked)
+        if (stuck is null && _setting.Has(Faults.Amendments) && !_setting.Has(Faults.Entries)
+            && _world.Pick(Left) is { IsOld: false } asked)
             _judge.CheckOldReceipts(asked);
         if (stuck is not null) _world.Story?.Tell("FAILED", stuck);
         return new FinalityResult(_seed, _world.Fault, _judge.Blocks, stuck is null ? recovery : null, needsParent)

@@ -23,7 +23,9 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
     /// <summary>The running silo with the highest final block.</summary>
     private Silo Foremost => Left.Select(node => node.Running?.Silo).OfType<Silo>().MaxBy(silo => silo.Database.State.FinalHeight)!;
 
-    /// <summary>Proposes the planned changes, some of them at the same time, and approves all proposals as long as the faults last.</summary>
+    /// <summary>
+    /// Proposes the planned changes, some of them at the same time, and approves all proposals as long as the faults last.
+    /// </summary>
     public void Begin()
     {
         var (time, haste) = (TimeSpan.Zero, world.Pick([0.3, 1, 4]));
@@ -58,7 +60,9 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
             select $"{keys.Key} has the approvals of a quorum, and is not adopted").FirstOrDefault();
     }
 
-    /// <summary>Gives all nodes one file: the export of the foremost one if the entry has come into force, and else one without it.</summary>
+    /// <summary>
+    /// Gives all nodes one file: the export of the foremost one if the entry has come into force, and else one without it.
+    /// </summary>
     public void RemoveEntry()
     {
         var (own, proofs) = (Foremost.Parameters.Definition!, Foremost.Parameters.Proofs);
@@ -85,7 +89,11 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
         // The earlier entries must allow the blocks up to the parent, under whichever files they were sealed.
         var history = !setting.Has(Faults.LateFiles | Faults.Entries) ? export.Changes.Where(entry => entry.Height <= parent.Height)
             : parent.Chain.Skip(1).Select(
-                block => new SealerChange(block.Height, [block.Stored.Block.Sealer]) { Quorum = 1, Reward = export.RewardAt(block.Height) });
+                block => new SealerChange(block.Height, [block.Stored.Block.Sealer])
+                {
+                    Quorum = 1,
+                    Reward = export.RewardAt(block.Height),
+                });
         var file = export with { Changes = [.. history, restart] };
         foreach (var node in Left) world.Time.Schedule(world.Between(0, Delivery.TotalSeconds), () => node.Redefine(file));
         return TermId.Of(SealerSchedule.Of(file).Restarts[^1]);
@@ -143,7 +151,9 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
         }
     }
 
-    /// <summary>Chooses the old nodes, if possible so that the others can approve. Each gets every new export until it is upgraded.</summary>
+    /// <summary>
+    /// Chooses the old nodes, if possible so that the others can approve. Each gets every new export until it is upgraded.
+    /// </summary>
     private void KeepOldNodes()
     {
         foreach (var node in nodes.OrderBy(_ => world.Random.Next()))

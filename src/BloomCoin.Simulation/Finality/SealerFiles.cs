@@ -57,7 +57,8 @@ internal sealed class SealerFiles : List<NetworkDefinition>
 
     /// <summary>The sealers and quorums of all definitions and planned changes.</summary>
     public IEnumerable<SealerList> Lists => this.SelectMany(file => SealerSchedule.Of(file).Terms).Select(term => term.List)
-        .Concat(Planned.Where(change => change.Sealers is not null).Select(change => new SealerList(change.Quorum!.Value, change.Sealers!)));
+        .Concat(Planned.Where(change => change.Sealers is not null)
+        .Select(change => new SealerList(change.Quorum!.Value, change.Sealers!)));
 
     /// <summary>The keys of all sealers.</summary>
     public IEnumerable<Hash256> Keys =>

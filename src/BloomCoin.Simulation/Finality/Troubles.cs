@@ -111,7 +111,8 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
     /// <summary>Lets nodes that are no sealers yet join late, and others crash soon after they have got a stop block.</summary>
     private void DisturbAmendments()
     {
-        foreach (var node in nodes.Where(node => !files[0].MaySeal(node.Key.Address) && world.Chance(0.3))) node.Crash(world.Between(10, 35));
+        foreach (var node in nodes.Where(node => !files[0].MaySeal(node.Key.Address) && world.Chance(0.3)))
+            node.Crash(world.Between(10, 35));
         links.OnTip += gateway =>
         {
             if (IsOver || gateway.Silo.Database.State.Tip?.Stored.Block.Header.Nonce != Proposal.CarrierNonce) return;

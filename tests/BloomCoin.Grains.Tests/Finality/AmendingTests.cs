@@ -61,7 +61,8 @@ public sealed class AmendingTests
         await using var node = await VotingScene.Start();
         var stop = node.MakeBare(node.Genesis, 'b', Replace(node, "bc"));
         var (byOld, byNew) = (node.Make(stop, "c")[0], node.Make(stop, "d")[0]);
-        Assert.Equal((1, RefusalKind.NotNews), await node.Append(stop, byOld) is var report ? (report.Accepted, report.Refusal!.Kind) : default);
+        Assert.Equal((1, RefusalKind.NotNews),
+            await node.Append(stop, byOld) is var report ? (report.Accepted, report.Refusal!.Kind) : default);
         Assert.Equal(RefusalKind.NotNews, (await node.Append(byNew)).Refusal!.Kind);
         Assert.Equal([(Prepare, stop.Hash)], node.OwnVotes);
 
@@ -223,7 +224,8 @@ public sealed class AmendingTests
     public async Task An_edit_of_members_that_an_amendment_overrides_is_named_and_the_first_file_is_not()
     {
         await using var node = await VotingScene.Start();
-        var (file, stop) = (node.Network.Definition!, node.MakeBare(node.Genesis, 'b', node.Propose(new() { Members = node.Keys("e") }, "bc")));
+        var (file, stop) = (
+            node.Network.Definition!, node.MakeBare(node.Genesis, 'b', node.Propose(new() { Members = node.Keys("e") }, "bc")));
         await node.Append(stop);
         await node.Commit(stop, "bc");
         Assert.Null(DefinitionCheck.FindOverridden(node.State, node.Network));

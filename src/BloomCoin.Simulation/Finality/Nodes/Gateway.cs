@@ -209,7 +209,9 @@ internal sealed class Gateway : ISiloPeers
         return Task.CompletedTask;
     }
 
-    /// <summary>Sends each new proof to all peers. After any change of the definition it asks them for theirs, and for their chains.</summary>
+    /// <summary>
+    /// Sends each new proof to all peers. After any change of the definition it asks them for theirs, and for their chains.
+    /// </summary>
     private async Task FollowDefinition()
     {
         for (var before = Proofs; Silo.Process.IsAlive; before = Proofs)
@@ -331,7 +333,8 @@ internal sealed class Gateway : ISiloPeers
         if (!_peers.Contains(peer) || await answer.Task is not { } theirs) return 10 * Second;
 
         var missing = theirs.Chain.SkipWhile(block => Silo.Database.State.Blocks.ContainsKey(block.Hash)).ToList();
-        var matters = Silo.Parameters.Rules.IsBetter(theirs.Tip, Writer.Tip) || missing.Exists(one => one.Hash == Silo.Votes.Voter.Wanted?.Hash);
+        var matters = Silo.Parameters.Rules.IsBetter(theirs.Tip, Writer.Tip)
+            || missing.Exists(one => one.Hash == Silo.Votes.Voter.Wanted?.Hash);
         _isBehind = matters && missing.Count > 1;
         if (missing.Count > 0) await Silo.Process.Delay(_world.Between(0, 0.5));   // the blocks come after the headers
         var batches = missing.Take(matters ? missing.Count : 1).Select(block => block.Stored.Bytes).Chunk(_world.Random.Next(1, 6));

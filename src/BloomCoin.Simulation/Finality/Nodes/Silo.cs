@@ -203,7 +203,8 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
     {
         if (news.Votes is { } votes) Peers.Send(votes);
         if (news.Change is not var (before, after, _, _, sealingChanged)) return;
-        if (news.Change.Adopted is { } proof) Story?.Tell(Process.Name, $"adopts {proof.Amendment.Id} in block {proof.Height}, {proof.Block}");
+        if (news.Change.Adopted is { } proof)
+            Story?.Tell(Process.Name, $"adopts {proof.Amendment.Id} in block {proof.Height}, {proof.Block}");
         if (after.Wait != before.Wait) Story?.Tell(Process.Name, after.Wait is { } wait ? $"waits: {wait.Cause}" : "waits no more");
         if (after.Final != before.Final) Story?.Tell(Process.Name, $"calls block {after.Final.Height}, {after.Final.Hash}, final");
         if (after.Final != before.Final || sealingChanged) OnTip();

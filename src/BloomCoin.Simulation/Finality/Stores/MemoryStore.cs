@@ -123,7 +123,8 @@ internal class MemoryStore(Database database) : IChainStore, ICoinStore, IVoteSt
 
     public Task AddProposal(Proposal proposal, DateTimeOffset now, CancellationToken cancellation = default) => Call(() =>
     {
-        var kept = State.Proposals.RemoveAll(one => one.Amendment.End < now.ToUnixTimeSeconds() || one.Amendment.Id == proposal.Amendment.Id);
+        var kept = State.Proposals.RemoveAll(
+            one => one.Amendment.End < now.ToUnixTimeSeconds() || one.Amendment.Id == proposal.Amendment.Id);
         return State = State with { Proposals = kept.Add(proposal) };
     });
 
