@@ -16,10 +16,8 @@ internal sealed record HeadersAnswer(PeerSession Peer, NewestHeaders Newest, uin
     public static async Task<HeaderRange?> Read(PeerSession peer, NewestHeaders newest, int start, int count)
     {
         if (newest.Find(start, count) is { } cached) return cached;
-        var segment = peer.Context.Grains.GetChainSegment(start);
-        var headers = await peer.Answers.Fetch(() => segment.GetHeaders(start, count));
-        if (headers is { Count: <= NewestHeaders.Limit }) newest.Add(headers);   // a new gateway has had no push yet
-        return headers;
+        return await peer.Answers.Fetch(
+            () => newest.Share(start, count, () => peer.Context.Grains.GetChainSegment(start).GetHeaders(start, count)));
     }
 
     public async Task Send()

@@ -16,6 +16,8 @@ internal sealed class NewestHeaders(TipView tip)
     /// <summary>The most headers that are cached.</summary>
     public const int Limit = 64;
 
+    private readonly Lock _lock = new();
+    private readonly Dictionary<(Hash256 Tip, int Start, int Count), Task<HeaderRange>> _calls = [];
     private volatile Cached? _cached;
 
     /// <summary>Adds consecutive headers if they end with the tip. Keeps the cached ones that lead to them.</summary>
@@ -34,6 +36,31 @@ internal sealed class NewestHeaders(TipView tip)
         if (_cached is not var (headers, last) || last != tip.Current.Hash || start < headers.Start || start >= headers.End) return null;
         var length = Math.Min(count, headers.End - start) * BlockHeader.Length;
         return new HeaderRange(start, headers.Blob.Slice((start - headers.Start) * BlockHeader.Length, length));
+    }
+
+    /// <summary>Calls for headers that are not cached, or joins the same call of another peer: after a late push, all of them ask.</summary>
+    public async Task<HeaderRange> Share(int start, int count, Func<Task<HeaderRange>> call)
+    {
+        var key = (tip.Current.Hash, start, count);
+        Task<HeaderRange>? shared;
+        bool isFirst;
+        lock (_lock)
+        {
+            isFirst = !_calls.TryGetValue(key, out shared);
+            if (isFirst) _calls[key] = shared = call();
+        }
+
+        if (!isFirst) return await shared!;
+        try
+        {
+            var headers = await shared!;
+            if (headers.Count <= Limit) Add(headers);   // a new gateway has had no push yet
+            return headers;
+        }
+        finally
+        {
+            lock (_lock) _calls.Remove(key);
+        }
     }
 
     private ReadOnlySpan<byte> AncestorsOf(HeaderRange newest)

@@ -8,7 +8,8 @@ namespace BloomCoin.Gateway.Listening;
 /// <summary>Accepts inbound connections and runs the sessions of those that <see cref="Admission"/> admits.</summary>
 internal sealed class PeerListener(GatewayContext context, IOptions<GatewayOptions> options, Admission admission, SessionHost host) : IDisposable
 {
-    private const int Backlog = 512;
+    /// <summary>The peers of a lost gateway arrive together. A connection that does not fit waits for seconds, until TCP tries again.</summary>
+    private const int Backlog = 4096;
 
     private Socket? _socket;
 

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using BloomCoin.Abstractions;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
@@ -227,9 +228,22 @@ internal sealed class AddressBudget(string account, AddressBudgets all)
 /// <param name="rates">The limits for each message type.</param>
 /// <param name="time">The clock.</param>
 /// <param name="log">The gateway's log.</param>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore holds no resource.")]
 internal sealed class AddressBudgets(
     IGrainFactory grains, SiloAddress gateway, MessageRates rates, TimeProvider time, ILogger log)
 {
+    /// <summary>
+    /// The most calls in flight, and the most that fail in a second. Without it, thousands of addresses would each call a slow or lost
+    /// compute silo once a second, and the gateway would spend its time on their exceptions.
+    /// </summary>
+    public const int MaxCalls = 64;
+
+    /// <summary>The time after which a call that has not had its turn counts as failed, like one to a grain that cannot be reached.</summary>
+    private static readonly TimeSpan LongestQueued = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);
+
+    private readonly SemaphoreSlim _calls = new(MaxCalls);
     private readonly Lock _lock = new();
     private readonly Dictionary<string, AddressBudget> _budgets = new(StringComparer.Ordinal);
 
@@ -278,20 +292,44 @@ internal sealed class AddressBudgets(
     /// <summary>Reports the spent messages to the address's grain and returns the new lease; null if the grain cannot be reached.</summary>
     public async Task<MessageBudget[]?> Lease(AddressBudget budget, SpentBudget[] spent)
     {
-        try
-        {
-            return await budget.Grain.Lease(gateway, spent);
-        }
-        catch (Exception exception)
-        {
-            log.LeaseFailed(exception, budget.Account);
-            return null;
-        }
+        MessageBudget[]? leased = null;
+        if (await Call(async () => leased = await budget.Grain.Lease(gateway, spent)) is { } fault) log.LeaseFailed(fault, budget.Account);
+        return leased;
     }
 
     /// <summary>Reports the spent messages and ends the lease. Does not fail: if the grain cannot be reached, the lease expires there.</summary>
-    public async Task End(AddressBudget budget, SpentBudget[] spent) =>
-        await budget.Grain.EndLease(gateway, spent).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    public Task End(AddressBudget budget, SpentBudget[] spent) => Call(() => budget.Grain.EndLease(gateway, spent));
 
     public IReputationGrain GrainOf(string account) => grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(account));
+
+    /// <summary>Makes a call when fewer than <see cref="MaxCalls"/> are in flight, or not at all. Returns its exception, if any.</summary>
+    private async Task<Exception?> Call(Func<Task> call)
+    {
+        if (!await WaitForTurn()) return null;
+        try
+        {
+            await call();
+            _calls.Release();
+            return null;
+        }
+        catch (Exception exception)
+        {
+            _ = ReleaseLater();
+            return exception;
+        }
+    }
+
+    private async Task<bool> WaitForTurn()
+    {
+        using var timeout = new CancellationTokenSource(LongestQueued, time);
+        var turn = _calls.WaitAsync(timeout.Token);
+        await turn.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return turn.IsCompletedSuccessfully;
+    }
+
+    private async Task ReleaseLater()
+    {
+        await Task.Delay(PauseAfterFailure, time);
+        _calls.Release();
+    }
 }

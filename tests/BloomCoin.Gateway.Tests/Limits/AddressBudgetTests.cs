@@ -25,6 +25,25 @@ public sealed class AddressBudgetTests : IDisposable
 
     public void Dispose() => _gateway.Dispose();
 
+    [Fact]
+    public async Task Few_calls_are_in_flight_and_a_failed_one_keeps_its_turn_for_a_second()
+    {
+        using var gateway = new SessionContext();
+        var (budgets, answer) = (gateway.Context.Budgets, new TaskCompletionSource<MessageBudget[]>());
+        gateway.Reputation.OnLease = _ => answer.Task;
+        var calls = Enumerable.Range(0, AddressBudgets.MaxCalls + 10)
+            .Select(host => budgets.Lease(budgets.Join($"192.0.2.{host}"), [])).ToArray();
+        Assert.Equal(AddressBudgets.MaxCalls, gateway.Reputation.Reports.Count);
+
+        gateway.Reputation.OnLease = _ => Task.FromResult<MessageBudget[]>([]);
+        answer.SetException(new TimeoutException());
+        Assert.All(await Task.WhenAll(calls[..AddressBudgets.MaxCalls]), Assert.Null);
+        Assert.Equal(AddressBudgets.MaxCalls, gateway.Reputation.Reports.Count);
+
+        gateway.Time.Advance(TimeSpan.FromSeconds(1));
+        Assert.All(await Task.WhenAll(calls[AddressBudgets.MaxCalls..]), Assert.NotNull);
+    }
+
     [Fact]   // regression: on a busy machine, honest peers got no PONG for their first PING
     public async Task While_the_first_lease_is_late_a_quarter_of_the_budget_is_usable_and_charged_later()
     {

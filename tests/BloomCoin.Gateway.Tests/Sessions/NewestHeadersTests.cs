@@ -34,6 +34,30 @@ public sealed class NewestHeadersTests
     }
 
     [Fact]
+    public async Task Peers_share_a_call_for_the_same_headers_while_it_is_under_way_and_the_tip_stays()
+    {
+        var (answer, calls) = (new TaskCompletionSource<HeaderRange>(), 0);
+        Task<HeaderRange>[] same = [Ask(8), Ask(8), Ask(8)];
+        Assert.Equal(1, calls);
+        var other = Ask(7);
+        _tip.MoveTo(8, new Hash256(ReferenceChain.Hash(8)));
+        var later = Ask(8);
+        Assert.Equal(3, calls);
+
+        answer.SetResult(Range(8, 1));
+        Assert.All(await Task.WhenAll([.. same, other, later]), headers => Assert.Equal(8, headers.Start));
+        Assert.NotNull(_newest.Find(8, 1));
+        await Ask(8);
+        Assert.Equal(4, calls);
+
+        Task<HeaderRange> Ask(int start) => _newest.Share(start, 1, () =>
+        {
+            calls++;
+            return answer.Task;
+        });
+    }
+
+    [Fact]
     public void A_late_answer_of_a_segment_does_not_replace_newer_headers()
     {
         Push(Range(1, 8));
