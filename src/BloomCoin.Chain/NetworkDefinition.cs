@@ -73,7 +73,9 @@ public sealed record NetworkDefinition(
     /// <summary>The least fee that mempools accept, in units a byte; null if the network sets none. A policy, not a rule.</summary>
     public ulong? FeeRate { get; init; }
 
-    /// <summary>The proofs of the amendments that have completed this definition, oldest first. A file has their entries, but not them.</summary>
+    /// <summary>
+    /// The proofs of the amendments that have completed this definition, oldest first. A file has their entries, but not them.
+    /// </summary>
     public IReadOnlyList<AmendmentProof> Amendments { get; init; } = [];
 
     /// <summary>Whether blocks get votes, now or from a later height on.</summary>

@@ -3,7 +3,9 @@ using System.Runtime.CompilerServices;
 
 namespace BloomCoin.Ledger;
 
-/// <summary>Checks what only a fault of this program can break. It runs in every build: a call that fails is better than a wrong write.</summary>
+/// <summary>
+/// Checks what only a fault of this program can break. It runs in every build: a call that fails is better than a wrong write.
+/// </summary>
 internal static class Invariant
 {
     /// <exception cref="InvalidOperationException">The condition does not hold.</exception>

@@ -97,15 +97,16 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
         if (!sealers.Contains(sealer) || before.BlocksSince(sealer) < OthersBetween(sealers.Count)) return null;
         var courtesy = TimeSpan.FromSeconds(Network.BlockTime) / 5;
         var own = AgeOf(sealer);
-        var older = sealers.Count(other => AgeOf(other) is var age && (age > own || (age == own && other < sealer)) && age < 2 * sealers.Count);
+        var older = sealers.Count(
+            other => AgeOf(other) is var age && (age > own || (age == own && other < sealer)) && age < 2 * sealers.Count);
         return older * (courtesy < LongestCourtesy ? courtesy : LongestCourtesy);
 
         long AgeOf(Hash256 key) => before.BlocksSince(key) is var since and < int.MaxValue
             ? since
             : (long)height - JoinedAt(key) + sealers.Count(other => key < other);
 
-        int JoinedAt(Hash256 key) =>
-            Network.Changes.LastOrDefault(entry => entry.Height <= height && !Network.SealersAt(entry.Height - 1).Contains(key))?.Height ?? 1;
+        int JoinedAt(Hash256 key) => Network.Changes
+            .LastOrDefault(entry => entry.Height <= height && !Network.SealersAt(entry.Height - 1).Contains(key))?.Height ?? 1;
     }
 
     /// <summary>

@@ -38,7 +38,9 @@ internal sealed class NewestHeaders(TipView tip)
         return new HeaderRange(start, headers.Blob.Slice((start - headers.Start) * BlockHeader.Length, length));
     }
 
-    /// <summary>Calls for headers that are not cached, or joins the same call of another peer: after a late push, all of them ask.</summary>
+    /// <summary>
+    /// Calls for headers that are not cached, or joins the same call of another peer: after a late push, all of them ask.
+    /// </summary>
     public async Task<HeaderRange> Share(int start, int count, Func<Task<HeaderRange>> call)
     {
         var key = (tip.Current.Hash, start, count);

@@ -342,7 +342,9 @@ internal sealed class BlockRequests(PeerSession session, SyncDownloads downloads
     }
 }
 
-/// <summary>The pending requests of the sync at all peers of a gateway, so that an announcement need not ask each peer. Thread-safe.</summary>
+/// <summary>
+/// The pending requests of the sync at all peers of a gateway, so that an announcement need not ask each peer. Thread-safe.
+/// </summary>
 internal sealed class SyncDownloads
 {
     private readonly ConcurrentDictionary<PendingBlocks, BlockRequests> _pending = new();

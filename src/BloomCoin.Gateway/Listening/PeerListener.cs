@@ -8,7 +8,9 @@ namespace BloomCoin.Gateway.Listening;
 /// <summary>Accepts inbound connections and runs the sessions of those that <see cref="Admission"/> admits.</summary>
 internal sealed class PeerListener(GatewayContext context, IOptions<GatewayOptions> options, Admission admission, SessionHost host) : IDisposable
 {
-    /// <summary>The peers of a lost gateway arrive together. A connection that does not fit waits for seconds, until TCP tries again.</summary>
+    /// <summary>
+    /// The peers of a lost gateway arrive together. A connection that does not fit waits for seconds, until TCP tries again.
+    /// </summary>
     private const int Backlog = 4096;
 
     private Socket? _socket;

@@ -238,7 +238,9 @@ internal sealed class AddressBudgets(
     /// </summary>
     public const int MaxCalls = 64;
 
-    /// <summary>The time after which a call that has not had its turn counts as failed, like one to a grain that cannot be reached.</summary>
+    /// <summary>
+    /// The time after which a call that has not had its turn counts as failed, like one to a grain that cannot be reached.
+    /// </summary>
     private static readonly TimeSpan LongestQueued = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);

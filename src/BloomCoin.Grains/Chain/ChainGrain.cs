@@ -120,8 +120,8 @@ internal sealed class ChainGrain : Grain, IChainGrain, IFinalityGrain, IAmendmen
     public async Task<bool> AddVotes(VoteSet votes, Guid? source) =>
         _voting is not null && await RecheckOnFailure(_voting.AddVotes(votes, source));
 
-    public Task<FinalityView> GetView() =>
-        Task.FromResult(_voting?.GetView() ?? new FinalityView(new VoteScope(0, _parameters.GenesisHash, null, _writer.Tip.Height), [], true));
+    public Task<FinalityView> GetView() => Task.FromResult(
+        _voting?.GetView() ?? new FinalityView(new VoteScope(0, _parameters.GenesisHash, null, _writer.Tip.Height), [], true));
 
     public async Task<bool> IsFinal(int height, Hash256 block) => _voting is not null && await _voting.IsFinal(height, block);
 

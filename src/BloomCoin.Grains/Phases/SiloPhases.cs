@@ -32,7 +32,9 @@ internal sealed class SiloPhases(IGrainFactory grains, ILocalSiloDetails silo, T
     private readonly Dictionary<int, Held> _heights = [];
     private long _sequence;
 
-    /// <summary>The emptied contributions of a height, for the next one. New large arrays for each block would cause full collections.</summary>
+    /// <summary>
+    /// The emptied contributions of a height, for the next one. New large arrays for each block would cause full collections.
+    /// </summary>
     private PhaseContributions? _spare;
 
     /// <summary>Adds verified contributions, and returns a copy of all that count at their height.</summary>

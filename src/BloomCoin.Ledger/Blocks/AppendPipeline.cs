@@ -15,7 +15,9 @@ internal sealed class AppendPipeline
     /// <summary>The end of the last batch that was written as a whole; null if another write followed.</summary>
     private Branch? _written;
 
-    /// <summary>The <see cref="StoredTip.Readings"/> at that write. After another one, outputs may have been read from another chain.</summary>
+    /// <summary>
+    /// The <see cref="StoredTip.Readings"/> at that write. After another one, outputs may have been read from another chain.
+    /// </summary>
     private long _readings;
 
     /// <summary>Registers a batch, in the order of the calls. Thread-safe.</summary>

@@ -8,7 +8,9 @@ using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Ledger.Blocks;
 
-/// <summary>The single writer of the chain: locks, judges each block on its own branch, commits, and publishes. Independent of Orleans.</summary>
+/// <summary>
+/// The single writer of the chain: locks, judges each block on its own branch, commits, and publishes. Independent of Orleans.
+/// </summary>
 /// <remarks>
 /// <para>
 /// Every stored block is valid on its branch by all rules (spec/chain 7), so a reorganisation cannot fail halfway. The tip is always the
@@ -51,7 +53,8 @@ internal sealed class ChainWriter : IDisposable
     {
         (_store, _coins, _parameters, _metrics, _keys, _time, _log) = (store, coins, parameters, metrics, keys, time, log);
         (_finality, _branches) = (finality ?? new NoVotes(store), new Branches(store, coins, parameters.Rules));
-        (_refusals, Stored) = (new Refusals(parameters, metrics, log), new StoredTip(store, _branches, _finality, keys, time, log, publish));
+        _refusals = new Refusals(parameters, metrics, log);
+        Stored = new StoredTip(store, _branches, _finality, keys, time, log, publish);
     }
 
     /// <summary>The transactions whose signatures need no second check.</summary>
@@ -237,7 +240,8 @@ internal sealed class ChainWriter : IDisposable
         {
             foreach (var child in _refusals.Orphans.TakeChildren(parent))
             {
-                if ((await TakeRun(new[] { child }, source: null, batch: null)).Refusal is { } refusal) _refusals.Report(refusal, Best.Hash);
+                var taken = await TakeRun(new[] { child }, source: null, batch: null);
+                if (taken.Refusal is { } refusal) _refusals.Report(refusal, Best.Hash);
                 else parents.Enqueue(child.Hash!.Value);
             }
         }

@@ -64,7 +64,9 @@ internal sealed class StoredTip(
         return Publish(change);
     }
 
-    /// <summary>Publishes the tip to which votes have moved the store's. It can be lower than before, or one that was the tip already.</summary>
+    /// <summary>
+    /// Publishes the tip to which votes have moved the store's. It can be lower than before, or one that was the tip already.
+    /// </summary>
     public async Task FollowAnchor(int fork)
     {
         var replaced = Best.Tip;

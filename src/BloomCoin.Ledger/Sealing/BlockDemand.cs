@@ -51,7 +51,9 @@ internal static class BlockDemand
             ? (long)Math.Min(idle, Math.ScaleB(network.BlockTime, open))
             : end.IsBlockRequested ? Math.Min(idle, DueBlocks.RequestedIdleTime) : idle;
 
-    /// <summary>Returns whether the last block with a payment is final, and the sealers of an amendment have shown that they work.</summary>
+    /// <summary>
+    /// Returns whether the last block with a payment is final, and the sealers of an amendment have shown that they work.
+    /// </summary>
     private static bool IsFinal(NetworkDefinition network, ChainEnd end)
     {
         if (network.Amendments is [.., var last] && last.Height == end.Tip.Height) return false;

@@ -99,7 +99,8 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
         for (var i = 0; i < phases.Length; i++) rounded[i] = (float)phases[i];
 
         var claimed = (ulong)UInt128.Min(Rules.MostClaimed(Height, payments?.Fees ?? 0), Constants.MaxAmount);   // one output cannot have more
-        var coinbase = Transaction.CreateCoinbase(Height, end?.IsStopped == true ? 0 : claimed, Key.Address, version: Rules.CoinbaseVersion);
+        if (end?.IsStopped == true) claimed = 0;
+        var coinbase = Transaction.CreateCoinbase(Height, claimed, Key.Address, version: Rules.CoinbaseVersion);
         if (end?.Approved is { } approved)
         {
             coinbase = Transaction.Create([.. coinbase.Inputs], [.. coinbase.Outputs, .. approved.ToOutputs()], version: coinbase.Version);

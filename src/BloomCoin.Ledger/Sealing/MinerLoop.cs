@@ -34,7 +34,9 @@ internal sealed class MinerLoop(
     /// <summary>How long a block waits for its payments.</summary>
     private static readonly TimeSpan MempoolTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>The rounds of an iteration while the sealers change, a millisecond's worth: payments wait for several blocks then.</summary>
+    /// <summary>
+    /// The rounds of an iteration while the sealers change, a millisecond's worth: payments wait for several blocks then.
+    /// </summary>
     private const int HurriedRounds = 5_000;
 
     private readonly WorkReader _news = new(host);

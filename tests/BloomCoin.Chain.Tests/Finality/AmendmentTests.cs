@@ -162,7 +162,8 @@ public sealed class AmendmentTests
     {
         var random = new Random(56);
         var all = Enumerable.Range(0, 12).Select(i => new Amendment(Genesis, List.Hash, (uint)(i / 2), new() { FeeRate = (ulong)i }))
-            .SelectMany(amendment => Enumerable.Range(0, 3).Where(_ => random.Next(3) > 0).Select(key => Approve(amendment, key))).ToArray();
+            .SelectMany(amendment => Enumerable.Range(0, 3).Where(_ => random.Next(3) > 0).Select(key => Approve(amendment, key)))
+            .ToArray();
         var kept = Enumerable.Range(0, 50).Select(_ =>
         {
             var pool = new ProposalPool();
@@ -180,7 +181,8 @@ public sealed class AmendmentTests
 
     private static Hash256[] KeysOf(params int[] numbers) => [.. numbers.Select(number => Keys[number].Address)];
 
-    private static Proposal Approve(Amendment amendment, params int[] keys) => new(amendment, keys.Select(key => Keys[key].Approve(amendment)));
+    private static Proposal Approve(Amendment amendment, params int[] keys) =>
+        new(amendment, keys.Select(key => Keys[key].Approve(amendment)));
 
     private static T? Try<T>(Func<T> read)
         where T : class
