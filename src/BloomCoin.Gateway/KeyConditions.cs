@@ -36,14 +36,16 @@ internal sealed class KeyConditions(
 
     private string? DescribeRefusal(NetworkKeys keys)
     {
+        var add = context.Network.Definition is { HasVotes: true }
+            ? "who add it with bloom network propose --add-member"
+            : "who add it with bloom network change --add-member and give the new file to all";
         if (context.Membership.Credential?.Key is not { } key)
         {
             return "the network is private, and this node has no key: make one with bloom keygen, name its file in Bloom:NodeKeyFile, "
-                + "and send the address that it prints to the others, who add it with bloom network change --add-member";
+                + $"and send the address that it prints to the others, {add}";
         }
 
-        var remedy =
-            $"send this node's key {key} to the others, who add it with bloom network change --add-member and give the new file to all";
+        var remedy = $"send this node's key {key} to the others, {add}";
         if (keys.RoleOf(key) == KeyRole.Stranger) return $"the network is private, and this node is no member: {remedy}";
         var isRefused = host.LastRefused > _connected && context.Time.GetElapsedTime(host.LastRefused) < RefusalCounts;
         return isRefused ? $"the other nodes of the private network refuse this one: {remedy}. If they have it, compare the clocks" : null;

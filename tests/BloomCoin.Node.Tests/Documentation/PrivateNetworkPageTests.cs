@@ -45,6 +45,7 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
         await Follow(first, "bloom pay");
 
         await ExpectStatus(auditor, $"this node is no member: send this node's key {_values["AUDITOR"]} to the others");
+        await ExpectStatus(auditor, "bloom network propose --add-member");
         Assert.Equal(0, JsonElement.Parse((await Bloom(auditor, "tip", "--json")).Lines).GetProperty("height").GetInt32());
         Assert.Equal(0, await AskAsStranger(first));
 
@@ -65,7 +66,7 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
         }
 
         Report.Line($"the auditor was cut off within {TimeProvider.System.GetElapsedTime(adopted).TotalSeconds:0.0} s");
-        await ExpectStatus(auditor, "Degraded");
+        await ExpectStatus(auditor, "bloom network propose --add-member");
 
         (_values["OLD"], _values["NEW"]) = (_values["SECOND"], CommandTests.WordsOf(await Follow(second, "bloom keygen", KeySection))[1]);
         await Approve(first, await Follow(second, "bloom network propose", KeySection, "--yes"), "--yes");
