@@ -41,14 +41,14 @@ public sealed class ChangingPageTests : IDisposable
         File.Copy(network.Files.Network, first);
         await network.Start(0, 1, 2);
         await network.Pay(0, 1, 2);
+        await AwaitPeer(network, $"{keys[0].Address}", 1, 2);
+        await AwaitPeer(network, $"{keys[1].Address}", 0, 2);
         await Approve(network, await Run(network[0], "network", "propose", "--fee-rate", "0"), "on an idle network", 1);
-        using var end = new CancellationTokenSource();
-        var paying = KeepPaying(network, end.Token);
+        using CancellationTokenSource pause = new(), end = new();
+        var paying = KeepPaying(network, pause.Token);
 
         (_values["OLD"], _values["NEW"]) = ($"{keys[2].Address}", CommandTests.WordsOf(await Follow(network[2], "bloom keygen new"))[1]);
         await Approve(network, await Follow(network[2], "bloom network propose --remove OLD"), "with payments going on", 1);
-        await Eventually.True("the node has adopted it", async () =>
-            (await Run(network[2], "network", "export")).Contains(_values["NEW"], StringComparison.Ordinal));
         await InstallKey(network, 2);
         (_values["LOST"], _values["GONE"], _values["NEW"]) = (_values["NEW"], $"{keys[3].Address}", $"{keys[3].Address}");
 
@@ -57,13 +57,19 @@ public sealed class ChangingPageTests : IDisposable
         await Follow(network[1], "bloom network export");
         network[3] = await HostedNode.Start(network.SettingsOf(3) with { Network = _values["network.json"] });
         await network.Pay(network.All);
+        await Eventually.True("the new node has the proofs", async () =>
+            (await FinalityJudge.Ask(network[3], "network/amendments", ApiJson.Default.AmendmentsFacts))?.Proofs.Count == 3);
         foreach (var node in (int[])[0, 3]) await Verify(network, node, first);
 
+        // The sealers are lost between two payments. Otherwise they might take a final block with them, as the page warns.
+        await pause.CancelAsync();
+        foreach (var payment in await paying) await network.AwaitFinal([0], payment);
+        await network.LastSealer();
         await Task.WhenAll(network.Stop(2), network.Stop(3));
+        paying = KeepPaying(network, end.Token);
         File.Copy(first, _values["network.json"], overwrite: true);   // the command completes it
-        _values["NEW"] = $"{keys[2].Address}";
-        await Eventually.True("both nodes have the same final block", async () =>
-            (_values["HASH"] = await ReadFinal(network[0])) == await ReadFinal(network[1]));
+        var tip = JsonSerializer.Deserialize(await Run(network[0], "tip", "--json"), ApiJson.Default.TipFacts)!;
+        (_values["NEW"], _values["HASH"]) = ($"{keys[2].Address}", tip.FinalBlock!.Hash);
         await Follow(network[0], "bloom network change network.json");
         File.Copy(_values["network.json"], network.Files.Network, overwrite: true);
         await network.Pay(0, 1);
@@ -158,7 +164,7 @@ public sealed class ChangingPageTests : IDisposable
     {
         var accepted = new List<Transaction>();
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
-        for (var left = 400; left > 0 && !end.IsCancellationRequested && await timer.WaitForNextTickAsync(CancellationToken.None); left--)
+        for (var left = 220; left > 0 && !end.IsCancellationRequested && await timer.WaitForNextTickAsync(CancellationToken.None); left--)
         {
             var (payment, _) = network.Rivals();
             if (await network.Submit(0, payment)) accepted.Add(payment);
@@ -174,9 +180,6 @@ public sealed class ChangingPageTests : IDisposable
         await network.AwaitFinal([node], payment);
         return JsonSerializer.Deserialize(await Run(network[node], "receipt", $"{payment.Id}"), ApiJson.Default.Receipt)!;
     }
-
-    private static async Task<string> ReadFinal(TestNode node) =>
-        JsonSerializer.Deserialize(await Run(node, "tip", "--json"), ApiJson.Default.TipFacts)!.FinalBlock!.Hash;
 
     private static async Task AwaitPeer(RelayedNetwork network, string key, params int[] nodes)
     {
@@ -213,6 +216,7 @@ public sealed class ChangingPageTests : IDisposable
         await network.Pay(node);
         var seconds = TimeProvider.System.GetElapsedTime(start).TotalSeconds;
         Report.Line($"from the last approval to a final payment, {when}: {seconds:0.00} s");
+        await network.Pay(0, 1, 2);   // so all have adopted it
     }
 
     private async Task Verify(RelayedNetwork network, int node, string definition)

@@ -75,20 +75,22 @@ public sealed class PartitionedSealersTests
     public async Task The_old_and_the_new_key_make_nothing_final_when_they_are_cut_off_together()
     {
         const int Old = 2, New = 3;
-        await using var network = new RelayedNetwork(nodes: 4, all => all with
-        {
-            Sealers = [.. all.Sealers.Take(3)],
-            Quorum = 2,
-            Changes = [new SealerChange(Height: 2, [all.Sealers[0], all.Sealers[1], all.Sealers[New]])],
-        });
+        await using var network = new RelayedNetwork(nodes: 4, all => all with { Sealers = [.. all.Sealers.Take(3)], Quorum = 2 });
         await network.Start(network.All);
 
         var (x, y) = network.Rivals();
         network.Divide([0, 1], [Old, New]);
-        await Task.WhenAll(network.Seal(Old, x), network.Seal(0, y));
+        await network.Seal(Old, x);
+
+        // Only now, because sealers make blocks without payments until a planned change has come.
+        var (keys, first) = (network.Files.Keys, network.Files.Definition);
+        var change = new SealerChange(Height: 2, [keys[0].Address, keys[1].Address, keys[New].Address]);
+        await File.WriteAllTextAsync(network.Files.Network, (first with { Changes = [change] }).ToJson());
         await Eventually.True("the new key has sealed on the block of the old one", async () => (await network.TipOf(Old)).Height >= 2);
+        await Eventually.True("the others have reached the change", async () => (await network.TipOf(0)).Height >= 2);
+        await network.Seal(0, y);
         await network.AwaitFinal([0, 1], y);
-        await network.Pay(0, 1);   // the handover
+        await network.Pay(0, 1);
         Assert.False(await network.IsFinal(Old, x) || await network.IsFinal(New, x));
 
         await network.HealAndVerify();
