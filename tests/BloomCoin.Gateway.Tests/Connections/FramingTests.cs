@@ -157,7 +157,7 @@ public sealed class FramingTests(ReferenceGateway gateway) : BesideAWitness(gate
     {
         MessageType.Verack or MessageType.GetAddr => Wire.Header(type, 1),
         MessageType.Mempool => Wire.Frame(type, 0),
-        MessageType.Tx => Wire.Frame(type),
+        MessageType.Tx or MessageType.Approvals or MessageType.Amendment => Wire.Frame(type),
         MessageType.Block => Wire.Header(type, (32 << 20) + 1),
         _ => Wire.Frame(type, Wire.Sample(type)[FrameHeader.Size..^1]),
     };

@@ -52,6 +52,7 @@ public sealed class FrameMutationTests
             {
                 MessageType.Block => length >= 92,      // the bytes after the header are opaque
                 MessageType.Tx => length >= 1,          // the bytes are opaque
+                MessageType.Approvals or MessageType.Amendment => length >= 1,   // the gateway reads the values
                 MessageType.Mempool => length == 0,     // the request for an inventory
                 _ => false,
             };
