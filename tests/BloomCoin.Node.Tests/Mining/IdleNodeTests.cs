@@ -25,6 +25,7 @@ public sealed class IdleNodeTests
         ["IGatewayDirectoryGrain.Report"] = 2,
         ["IBanListGrain.GetNews"] = 2,
         ["IAddressBookGrain.Select"] = 1,   // while the gateway wants more outbound peers
+        ["IAddressBookGrain.GetStatistics"] = 30,   // the same; it is counted only after a slow start
     };
 
     [Fact]
