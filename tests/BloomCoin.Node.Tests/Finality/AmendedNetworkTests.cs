@@ -2,6 +2,7 @@ using System.Runtime.Versioning;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
+using BloomCoin.Chain.Finality;
 using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Verbs;
@@ -44,23 +45,43 @@ public sealed class AmendedNetworkTests(PostgreSqlServer server)
     }
 
     [Fact]
-    public async Task A_private_pair_replaces_a_key_and_finds_together_although_the_new_key_is_not_in_its_own_definition()
+    public async Task A_private_pair_finds_together_when_one_restarts_with_its_new_key_before_it_has_adopted_and_a_member_is_cut_off()
     {
-        await using var network = new RelayedNetwork(nodes: 3, all => all with { Sealers = [.. all.Sealers.Take(2)], Members = [] });
-        await Start(0);
-        await Start(1);
-        var amendment = Propose(network[0], Sealers(network, quorum: 2, 0, 2));
-        await Approve(network[0], amendment);
-        await Approve(network[1], amendment);
-        await network.AwaitReason(1, "this node is no member");
-        await Eventually.True("the former sealer is cut off", async () => await CountPeers(network[0]) == 0);
+        await using var network = new RelayedNetwork(
+            nodes: 4, all => all with { Sealers = [.. all.Sealers.Take(2)], Quorum = 2, Members = [all.Sealers[2]] });
+        foreach (var node in (int[])[0, 1, 2]) await Start(node, key: node);
+        await Eventually.True("all are connected", async () => await CountPeers(network[0]) == 2);
+        do await network.Pay(1, 0);
+        while ((await network.TipOf(0)).Sealer != $"{network.Files.Keys[1].Address}");   // so the other one may seal the stop block
         await network.Stop(1);
 
-        await Start(2);
-        await network.Pay(0, 2);
+        // What the stopped sealer may have sent in its last moment.
+        var (former, genesis) = (network.Files.Keys[1], Parameters(network[0]).GenesisHash);
+        var amendment = Propose(network[0], Sealers(network, quorum: 2, 0, 3) with { Members = [] });
+        await Grain(network[0]).AddApprovals(new Proposal(amendment, former.Approve(amendment)), source: null);
+        await Approve(network[0], amendment);
+        var (chain, finality) = (Grains(network[0]).GetGrain<IChainGrain>(0), Grains(network[0]).GetGrain<IFinalityGrain>(0));
+        await Eventually.True("the stop block is sealed", async () => (await chain.GetEnd()).IsStopped);
+        var stop = await chain.GetTip();
+        foreach (var kind in (VoteKind[])[VoteKind.Prepare, VoteKind.Commit])
+        {
+            var ballot = new Ballot(kind, stop.Height, stop.Hash, amendment.Replaces);
+            await finality.AddVotes(new VoteSet(ballot, former.Vote(ballot, genesis)), source: null);
+        }
 
-        async Task Start(int node) => network[node] = await HostedNode.Start(
-            network.SettingsOf(node) with { More = [.. network.SettingsOf(node).More, "--Bloom:Http:Public=true"] });
+        await network.AwaitReason(2, "who add it with bloom network propose");
+        await Eventually.True("the former member is cut off", async () => await CountPeers(network[0]) == 0);
+        await Start(1, key: 3);
+        await network.Pay(0, 1);
+
+        async Task Start(int node, int key)
+        {
+            var settings = network.SettingsOf(node);
+            network[node] = await HostedNode.Start(settings with
+            {
+                More = [.. settings.More, "--Bloom:Http:Public=true", $"--Bloom:Mining:KeyFile={network.Files.KeyPath(key)}"],
+            });
+        }
 
         static async Task<int> CountPeers(TestNode node) => (await VerbOutput.Json(node, "peers")).GetProperty("total").GetInt32();
     }
@@ -88,14 +109,18 @@ public sealed class AmendedNetworkTests(PostgreSqlServer server)
     }
 
     [Fact]
-    public async Task A_node_says_which_edits_of_its_file_an_amendment_overrides_and_its_backup_has_the_proof()
+    public async Task After_an_amendment_a_node_lifts_its_bans_names_overridden_edits_of_its_file_and_backs_the_proof_up()
     {
         await using var network = new RelayedNetwork(nodes: 2, all => all with { Sealers = [all.Sealers[0]], Quorum = 1 });
         var (file, first, member) = (network.Files.Network, network.Files.Definition, network.Files.Keys[1].Address);
         var settings = network.SettingsOf(0);
         network[0] = await HostedNode.Start(settings with { More = [.. settings.More, "--Bloom:Http:Public=true"] });
+        var reputation = Grains(network[0]).GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf("203.0.113.7"));
+        var bans = Grains(network[0]).GetGrain<IBanListGrain>(IBanListGrain.Key);
+        await reputation.Note(PeerEvent.InvalidBlock, 4);
+        await Eventually.True("the address is banned", async () => await bans.List(0, 1) is [_]);
         await Approve(network[0], Propose(network[0], new NetworkChange { Members = [member] }));
-        await AwaitProofs(network[0], 1);
+        await Eventually.True("the adoption lifts the ban", async () => await bans.List(0, 1) is []);
 
         await Replace(file, (first with { Members = [] }).ToJson());
         await network.AwaitReason(0, "has no effect: its members. Replace the file by the output of bloom network export");
@@ -137,8 +162,9 @@ public sealed class AmendedNetworkTests(PostgreSqlServer server)
 
     private static ChainParameters Parameters(TestNode node) => ((HostedNode)node).Services.GetRequiredService<ChainParameters>();
 
-    private static IAmendmentGrain Grain(TestNode node) =>
-        ((HostedNode)node).Services.GetRequiredService<IGrainFactory>().GetGrain<IAmendmentGrain>(0);
+    private static IGrainFactory Grains(TestNode node) => ((HostedNode)node).Services.GetRequiredService<IGrainFactory>();
+
+    private static IAmendmentGrain Grain(TestNode node) => Grains(node).GetGrain<IAmendmentGrain>(0);
 
     private static NetworkChange Sealers(RelayedNetwork network, int quorum, params int[] nodes) =>
         new() { Sealers = [.. nodes.Select(node => network.Files.Keys[node].Address)], Quorum = quorum };
