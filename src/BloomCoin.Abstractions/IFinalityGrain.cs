@@ -63,6 +63,10 @@ public sealed record FinalityView(
     /// <summary>Changes whenever <see cref="AmendmentView.Open"/> does; 0 while there is no open proposal.</summary>
     [Id(5)]
     public int ProposalsVersion { get; init; }
+
+    /// <summary>False if the chain is on a silo of version 0.3.0, which logs an error for each call about amendments.</summary>
+    [Id(6)]
+    public bool KnowsAmendments { get; init; }
 }
 
 /// <summary>Votes that gateways send to their peers (spec/finality 3).</summary>

@@ -101,7 +101,7 @@ internal sealed class ApprovalRelay(GatewayContext context, SessionRegistry sess
         if (_seen.FindUnverified(all) is { } fresh
             && !AmendmentRules.IsSigned(new Proposal(amendment, fresh.Votes), SignatureCheck.Verifies))
             peer.Violate(MessageType.Approvals, ViolationKind.InvalidAmendment, "the signature of an approval is wrong");
-        else if (_seen.Record(all, isQuorum: false) && !IsOpen(received))
+        else if (_seen.Record(all, isQuorum: false) && !IsOpen(received) && votes.View?.KnowsAmendments != false)
             _ = Count(received, peer.Connection.Id);
     }
 

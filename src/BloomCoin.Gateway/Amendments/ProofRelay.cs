@@ -103,7 +103,7 @@ internal sealed class ProofRelay(GatewayContext context, SessionRegistry session
     private string? FindFault(PeerSession peer, AmendmentProof proof)
     {
         var network = context.Network.Definition!;
-        if (proof.Amendment.Genesis != context.Network.GenesisHash) return null;
+        if (proof.Amendment.Genesis != context.Network.GenesisHash || votes.View?.KnowsAmendments == false) return null;
         if (network.Amendments.Any(adopted => adopted.Block == proof.Block)) return null;
         if (AmendmentRules.Apply(network, proof) is null)
         {

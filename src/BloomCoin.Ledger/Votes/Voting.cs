@@ -44,6 +44,7 @@ internal sealed class Voting(
             NeedsBlock = votes is { Key: { } own, State.Wait: { } wait } && Network.MaySeal(own)
                 && wait.GetGoal(own, scope.InCharge(Network, scope.TipHeight + 1)) == WaitGoal.FinalBlock
                 && time.GetUtcNow() > wait.NewAfter + TimeSpan.FromSeconds(1),   // blocks are dated in whole seconds
+            KnowsAmendments = true,
             NeedsProof = votes.Stop is not null,
             ProposalsVersion = votes.Amendments.Pool.Version,
         };

@@ -217,6 +217,15 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_chain_on_a_silo_of_0_3_0_gets_neither_approvals_nor_proofs()
+    {
+        Chain.View = Chain.View with { KnowsAmendments = false };
+        await _gateway.Votes.Refresh();
+        await Deliver(await Connect(), Frame(Approve(Amend(), 0)), Frame(Prove(5)));
+        Assert.Equal(0, Chain.Approved.Count + Chain.Proved.Count);
+    }
+
+    [Fact]
     public async Task A_node_that_has_seen_a_stop_block_asks_for_its_proof()
     {
         var peer = await Connect();
