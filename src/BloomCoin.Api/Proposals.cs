@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 
 namespace BloomCoin.Api;
 
-/// <summary>The whole new value of each field of a network that changes (spec/amendments). Null leaves a field as it is.</summary>
+/// <summary>The whole new value of each field of a network that changes (spec/amendments.md). Null leaves a field as it is.</summary>
 /// <remarks>An unknown member is refused, so that nobody approves another change than the one that was written or shown.</remarks>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record NetworkChangeFacts

@@ -5,7 +5,7 @@ using BloomCoin.Cli.Http;
 
 namespace BloomCoin.Cli.Commands.Network;
 
-/// <summary>bloom network propose, proposals, approve and export (spec/amendments).</summary>
+/// <summary>bloom network propose, proposals, approve and export (spec/amendments.md).</summary>
 internal static class ProposalCommands
 {
     private const string AnId = "4f3c5cfd1ee64b0df4cbb7d2f0d49c0ce3b9c2d3a5e6f7081920a1b2c3d4e5f6";
