@@ -101,7 +101,7 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
             other => AgeOf(other) is var age && (age > own || (age == own && other < sealer)) && age < 2 * sealers.Count);
         return older * (courtesy < LongestCourtesy ? courtesy : LongestCourtesy);
 
-        long AgeOf(Hash256 key) => before.BlocksSince(key) is var since and < int.MaxValue
+        long AgeOf(Hash256 key) => before.BlocksSince(key) is var since && since < height - JoinedAt(key)
             ? since
             : (long)height - JoinedAt(key) + sealers.Count(other => key < other);
 

@@ -152,6 +152,20 @@ public sealed class SealedRulesTests
     }
 
     [Fact]   // spec/networks 2.9
+    public void Sealers_that_join_or_return_have_other_waits_than_those_that_stay()
+    {
+        var random = new Random(56);
+        for (var run = 0; run < 50; run++)
+        {
+            Hash256[] keys = [.. Enumerable.Range(0, 5).Select(_ => new Hash256(random.GetItems<byte>([0, 1, 128, 255], 32)))];
+            var network = Network.Definition! with { Sealers = keys[..4], Changes = [new(2, keys[1..4]), new(32, keys)] };
+            var history = new SealerHistory([keys[0], .. Enumerable.Range(0, 30).Select(i => keys[1 + (i % 3)])]);
+            var waits = keys.Select(key => new SealedRules(network, default).WaitAfterBloom(key, 32, history)).OfType<TimeSpan>().ToList();
+            Assert.Equal(3, waits.Distinct().Count());
+        }
+    }
+
+    [Fact]   // spec/networks 2.9
     public void The_sealers_of_a_new_network_take_turns_in_the_order_of_their_keys_and_never_have_the_same_wait()
     {
         var random = new Random(54);
