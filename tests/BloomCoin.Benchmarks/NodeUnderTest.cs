@@ -6,6 +6,7 @@ using BloomCoin.Benchmarks.Scale;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Keys;
+using BloomCoin.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 
@@ -102,6 +103,20 @@ internal sealed class NodeUnderTest : IDisposable
 
     /// <summary>Returns the address of a route of the API.</summary>
     public Uri Api(string route) => new($"http://127.0.0.1:{HttpPort}/api/v1/{route}");
+
+    public async Task<Samples> ReadMetrics(HttpClient http) => new(await http.GetStringAsync(new Uri($"http://127.0.0.1:{HttpPort}/metrics")));
+
+    /// <summary>Gives all its threads a quarter of the share of the processor that others get. New threads inherit that.</summary>
+    public void SlowDown()
+    {
+        using var renice = Process.Start(new ProcessStartInfo(
+            "renice", ["-n", "6", "-p", .. Directory.GetDirectories($"/proc/{ProcessId}/task").Select(Path.GetFileName).OfType<string>()])
+        {
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+        })!;
+        renice.WaitForExit();
+    }
 
     /// <summary>Starts a client app that is connected to the node.</summary>
     public async Task<IHost> Client()

@@ -75,7 +75,12 @@ var benchmarks = new Dictionary<string, Func<Task>>(StringComparer.Ordinal)
     ["balance"] = BalanceBenchmark.Run,
     ["relay"] = RelayBenchmark.Run,
     ["finality"] = FinalityBenchmark.Run,
-    ["payments"] = PaymentRateBenchmark.Run,
+    ["burst"] = BurstBenchmark.Run,
+    ["payments"] = async () =>
+    {
+        await BurstBenchmark.Run(only: "4");
+        await PaymentRateBenchmark.Run();
+    },
     ["join"] = JoinBenchmark.Run,
 };
 
