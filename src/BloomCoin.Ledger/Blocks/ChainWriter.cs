@@ -41,6 +41,7 @@ internal sealed class ChainWriter : IDisposable
     private readonly IFinality _finality;
     private readonly Branches _branches;
     private readonly Refusals _refusals;
+    private readonly Arrivals _arrivals;
     private readonly AppendPipeline _pipeline = new();
     private readonly SemaphoreSlim _lock = new(1, 1);
 
@@ -52,6 +53,7 @@ internal sealed class ChainWriter : IDisposable
         ILogger log, Func<TipChange, Task> publish, IFinality? finality = null)
     {
         (_store, _coins, _parameters, _metrics, _keys, _time, _log) = (store, coins, parameters, metrics, keys, time, log);
+        _arrivals = new Arrivals(time);
         (_finality, _branches) = (finality ?? new NoVotes(store), new Branches(store, coins, parameters.Rules));
         _refusals = new Refusals(parameters, metrics, log);
         Stored = new StoredTip(store, _branches, _finality, keys, time, log, publish);
@@ -97,7 +99,7 @@ internal sealed class ChainWriter : IDisposable
     public int FindCondemned(ReadOnlySpan<byte> hashes) => _refusals.FindCondemned(hashes);
 
     /// <inheritdoc cref="IChainGrain.Offer"/>
-    public async Task<AppendReport> Offer(BlockBatch block, Guid? source)
+    public Task<AppendReport> Offer(BlockBatch block, Guid? source) => _arrivals.Track(block, async () =>
     {
         var candidates = await CandidateBlock.JudgeAll(block, _parameters, Cores);
         if (candidates.Length != 1) throw new ArgumentException($"{candidates.Length} blocks were offered; expected 1", nameof(block));
@@ -110,23 +112,14 @@ internal sealed class ChainWriter : IDisposable
         });
         if (report.New > 0) _keys.TakeNews(candidates[0].Block!);
         return report;
-    }
+    });
 
     /// <inheritdoc cref="IChainGrain.Append"/>
     public async Task<AppendReport> Append(BlockBatch blocks)
     {
-        var batch = _pipeline.Begin(blocks);
-        try
-        {
-            var candidates = await CandidateBlock.JudgeAll(blocks, _parameters, Cores);
-            if (candidates.Length > 0) await batch.Follow(candidates[0].Parent, branch => JudgeAhead(branch, candidates));
-            return await WithLock(async () =>
-                blocks.IsSealedHere && !await IsNext(candidates[0]) ? new AppendReport(0, Tip, null) : await Take(candidates, null, batch));
-        }
-        finally
-        {
-            _pipeline.End(batch);
-        }
+        if (!blocks.IsSealedHere) return await _arrivals.Track(blocks, () => AppendInOrder(blocks));
+        await _arrivals.WaitForRivals(blocks, longest: _parameters.BlockTime);
+        return await AppendInOrder(blocks);
     }
 
     /// <summary>Compares the tip with the store's, and publishes the store's if it differs.</summary>
@@ -144,6 +137,22 @@ internal sealed class ChainWriter : IDisposable
         await TakeSteps();
         return Tip;
     });
+
+    private async Task<AppendReport> AppendInOrder(BlockBatch blocks)
+    {
+        var batch = _pipeline.Begin(blocks);
+        try
+        {
+            var candidates = await CandidateBlock.JudgeAll(blocks, _parameters, Cores);
+            if (candidates.Length > 0) await batch.Follow(candidates[0].Parent, branch => JudgeAhead(branch, candidates));
+            return await WithLock(async () =>
+                blocks.IsSealedHere && !await IsNext(candidates[0]) ? new AppendReport(0, Tip, null) : await Take(candidates, null, batch));
+        }
+        finally
+        {
+            _pipeline.End(batch);
+        }
+    }
 
     /// <summary>Runs a call while no other runs. If it fails, it may have moved the store's tip all the same.</summary>
     private async Task<T> WithLock<T>(Func<Task<T>> call)
