@@ -33,7 +33,10 @@ internal sealed class GatewayContext : IDisposable
         Identity = new NetworkIdentity(network.Name, network.GenesisHash.ToArray());
         Log = loggers.CreateLogger(LogCategory);
         PeerRates = MessageRates.Of(network);
-        Rates = PeerRates.With(RateLimitsAttribute.Parse(options.Value.RateLimits));
+        var configured = RateLimitsAttribute.Parse(options.Value.RateLimits);
+        Rates = PeerRates.With(configured);
+        var isRelayLimited = network.Definition is null || configured.Keys.Any(type => type is MessageType.Mempool or MessageType.GetTx);
+        FastRates = isRelayLimited ? null : Rates.WithFastRelay();
         Budgets = new AddressBudgets(grains, silo, Rates, time, Log);
         Bandwidth = new BandwidthPacer(options.Value.BandwidthOn(network), time);
         TlsPace = new TlsPace(trusted, time);
@@ -102,6 +105,9 @@ internal sealed class GatewayContext : IDisposable
 
     /// <summary>The messages that peers accept from this node in a minute: the network's limits, whatever is configured here.</summary>
     public MessageRates PeerRates { get; }
+
+    /// <summary>The limits for peers with <see cref="NodeServices.FastRelay"/>; null on mainnet, and if the operator has set others.</summary>
+    public MessageRates? FastRates { get; }
 
     /// <summary>The messages that one address may send over all its connections.</summary>
     public AddressBudgets Budgets { get; }

@@ -3,6 +3,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Sessions;
@@ -156,6 +157,12 @@ internal sealed class PeerSession : IFrameSink
 
     /// <summary>True while neither side waits for an answer and everything queued is sent.</summary>
     public bool IsSettled => _answers is null or { IsIdle: true } && Connection.Unsent == 0 && Array.TrueForAll(_messages.Features, feature => feature.IsSettled(this));
+
+    /// <summary>The limits for this connection. Those of a stranger are also bounded by the budget of its address.</summary>
+    public MessageRates Rates => Peer?.Services.HasFlag(NodeServices.FastRelay) == true ? Context.FastRates ?? Context.Rates : Context.Rates;
+
+    /// <summary>The limits by which transactions are announced to the peer and requested from it.</summary>
+    public MessageRates RelayRates => IsBetweenSealers && Rates == Context.FastRates ? Rates : Context.PeerRates;
 
     private bool IsBetweenSealers => Trust.Role == KeyRole.Sealer && Context.Membership.Keys.RoleOf(_shown?.Key) == KeyRole.Sealer
         && Context.Network.Definition?.HasVotes == true;
@@ -362,6 +369,7 @@ internal sealed class PeerSession : IFrameSink
         {
             Version = VersionMessage.CurrentVersion,
             Services = OwnServices | (Context.Rates.AllowFastSync ? NodeServices.FastSync : NodeServices.None)
+                | (Context.FastRates is null ? NodeServices.None : NodeServices.FastRelay)
                 | (PeerTls.IsAvailable ? NodeServices.Tls : NodeServices.None),
             Timestamp = (ulong)Context.Time.GetUtcNow().ToUnixTimeSeconds(),
             Receiver = NetworkAddress.From(Connection.Remote),

@@ -169,7 +169,7 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
 }
 
 /// <summary>The state of the transaction relay for one connected peer.</summary>
-internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(session.Context.PeerRates, session.Context.Time)
+internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(session.RelayRates, session.Context.Time)
 {
     private int _isInventoryPending;
 

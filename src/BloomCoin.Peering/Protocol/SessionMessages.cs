@@ -199,6 +199,9 @@ public enum NodeServices : ulong
 
     /// <summary>Bit 6: understands amendments. Only such peers are sent APPROVALS, AMENDMENT and GET_AMENDMENT.</summary>
     Amendments = 1 << 6,
+
+    /// <summary>Bit 7: accepts more MEMPOOL and GET_TX from trusted peers that set this bit too (spec/networks 5).</summary>
+    FastRelay = 1 << 7,
 }
 
 /// <summary>PING (0x42): tests whether the peer answers. Answered with a PONG of the same nonce; a peer that sends nothing for 90 s after it is disconnected.</summary>

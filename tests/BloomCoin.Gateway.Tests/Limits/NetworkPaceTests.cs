@@ -36,4 +36,13 @@ public sealed class NetworkPaceTests
         Assert.Equal(36, Enumerable.Range(0, 100).Count(_ => pair.Session.Limits.Admits(MessageType.Block)));
         Assert.Equal(35, Enumerable.Range(0, 100).Count(_ => pair.Blocks.Pushes.TryTake()));
     }
+
+    [Theory, InlineData(true, true, 1200), InlineData(true, false, 100), InlineData(false, true, 100)]
+    public async Task A_peer_that_offers_the_fast_relay_may_send_more_inventories_except_on_mainnet(bool isSealed, bool offers, int allowed)
+    {
+        using var gateway = new SessionContext(isSealed ? Slow : ChainParameters.Mainnet);
+        await using var pair = await SessionPair.Establish(gateway, offers ? NodeServices.FastRelay : NodeServices.None);
+        Assert.Equal(allowed, Enumerable.Range(0, allowed + 10).Count(_ => pair.Session.Limits.Admits(MessageType.Mempool)));
+        Assert.Equal(100, pair.Session.RelayRates.PerMinute(MessageType.Mempool));   // it is no sealer
+    }
 }
