@@ -57,6 +57,8 @@ internal sealed class VotingScene : IStorage<ChainIncidents>, IAsyncDisposable
 
     public Amending Amending { get; private set; } = null!;
 
+    public HeldCores Cores { get; } = new();
+
     public ChainWriter Writer => Voting.Writer;
 
     public ChainVotes Votes => Voting.Votes;
@@ -179,6 +181,7 @@ internal sealed class VotingScene : IStorage<ChainIncidents>, IAsyncDisposable
             _chain, _coins, Network, new ChainMetrics(new TestMeters(), Time), _watch.Keys, Time, NullLogger.Instance, Publish, votes)
         {
             PublishFinality = Publish,
+            Cores = Cores,
         };
         Voting = new Voting(writer, votes, _chain, _votes, Network, Time);
         Amending = new Amending(Voting, _votes, Network, own, Time);
@@ -260,6 +263,20 @@ internal sealed class VotingScene : IStorage<ChainIncidents>, IAsyncDisposable
         Tips.Add(change);
         _watch.Take(change);
         return Task.CompletedTask;
+    }
+}
+
+/// <summary>Cores whose next work can be held up.</summary>
+internal sealed class HeldCores : Cores
+{
+    private Task? _next;
+
+    public void HoldNext(Task until) => _next = until;
+
+    public override async Task<T> Run<T>(Func<T> work)
+    {
+        await (Interlocked.Exchange(ref _next, null) ?? Task.CompletedTask);
+        return await base.Run(work);
     }
 }
 
