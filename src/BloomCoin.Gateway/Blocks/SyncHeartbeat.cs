@@ -7,12 +7,15 @@ namespace BloomCoin.Gateway.Blocks;
 
 /// <summary>
 /// Reports this gateway's peers to the sync and reads the tip: every two seconds, and at once when peers change. A tip whose push was
-/// lost is therefore announced to peers within four seconds. They may have to build on it before there is another one (spec/networks 2.4).
+/// lost is therefore announced to peers within five seconds. They may have to build on it before there is another one (spec/networks 2.4).
 /// </summary>
 internal sealed class SyncHeartbeat(
     GatewayContext context, SessionRegistry sessions, PeerState<PeerBlocks> blocks, DirectFetch fetch, Action<TipNews> announce)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
+
+    /// <summary>How long the push of a tip may take. It has the block, and peers that got the header first would have to ask for that.</summary>
+    private static readonly TimeSpan PushTakes = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a sealer's request for a block counts. It is repeated every two seconds.</summary>
     private static readonly TimeSpan RequestCounts = TimeSpan.FromSeconds(3);
@@ -21,6 +24,7 @@ internal sealed class SyncHeartbeat(
 
     public async Task Run(CancellationToken stopping)
     {
+        var tipRead = context.Time.GetTimestamp();
         while (!stopping.IsCancellationRequested && !_isWithdrawn)
         {
             try
@@ -38,7 +42,8 @@ internal sealed class SyncHeartbeat(
                 var before = context.Tip.Current;
                 var tip = await context.Grains.GetGrain<IChainGrain>(0).GetTip();
                 context.Tip.Refresh(before, new KnownTip(tip.Height, tip.Hash), headers);
-                if (!before.IsAnnounced && before.Hash == tip.Hash) await AnnounceMissed(before);
+                if (before.Hash != tip.Hash) tipRead = context.Time.GetTimestamp();
+                else if (!before.IsAnnounced && context.Time.GetElapsedTime(tipRead) >= PushTakes) await AnnounceMissed(before);
                 await sessions.WaitForChange(Period, stopping);
             }
             catch (OperationCanceledException) when (stopping.IsCancellationRequested)

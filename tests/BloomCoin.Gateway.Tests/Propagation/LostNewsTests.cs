@@ -26,14 +26,17 @@ public sealed class LostNewsTests : IDisposable
         var heartbeat = _gateway.Blocks.Run(stop.Token);
 
         _gateway.Chain.Height = 11;
+        var changed = _gateway.Time.GetTimestamp();
         await GatewayCluster.Until(
             () =>
             {
+                _gateway.Time.Advance(TimeSpan.FromMilliseconds(100));
                 _gateway.Sessions.SignalChange();
                 return Task.FromResult(_gateway.Tip.Current is { IsAnnounced: true, Height: 11 });
             },
             "the tip was not announced");
 
+        Assert.True(_gateway.Time.GetElapsedTime(changed) >= TimeSpan.FromSeconds(1), "its push could still have come");
         Assert.Equal(Wire.Headers(11, ReferenceChain.Headers(11, 1))[FrameHeader.Size..], await pair.Peer.Expect(MessageType.Headers));
         _gateway.Sessions.SignalChange();
         await pair.Peer.ExpectAnswerToPing();
