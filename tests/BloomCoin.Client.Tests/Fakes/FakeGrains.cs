@@ -1,6 +1,7 @@
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using Orleans.Concurrency;
 
@@ -35,6 +36,17 @@ internal sealed class FakeFinalityGrain(FakeNode node) : Grain, IFinalityGrain
     public Task<bool> IsFinal(int height, Hash256 block) => throw new NotSupportedException();
 
     public Task<int?> FindMissing(int from) => throw new NotSupportedException();
+}
+
+internal sealed class FakeAmendmentGrain(FakeNode node) : Grain, IAmendmentGrain
+{
+    public Task<AmendmentView> GetAmendments() => node.Reply(new AmendmentView(null, [], [], null, "the network has no votes"));
+
+    public Task<ApprovalReport> Approve(Amendment amendment) => node.Reply(new ApprovalReport(null, "the network has no votes"));
+
+    public Task AddApprovals(Proposal proposal, Guid? source) => throw new NotSupportedException();
+
+    public Task<bool> AddProof(AmendmentProof proof) => throw new NotSupportedException();
 }
 
 internal sealed class FakeSegmentGrain(FakeNode node) : Grain, IChainSegmentGrain

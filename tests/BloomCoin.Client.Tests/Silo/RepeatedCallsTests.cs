@@ -20,13 +20,15 @@ public sealed class RepeatedCallsTests
         var node = connection.Node;
         _node.Events.Add(new AddressUnbanned("203.0.113.7"));
         var transaction = TestBlocks.Spend(TestBlocks.Somewhere(1), 1, TestBlocks.Bob);
+        var amendment = Proposing.Draft(_node.Best[0], _node.Best[0], new() { FeeRate = 1 }, DateTimeOffset.UnixEpoch);
         Func<Task>[] calls =
         [
             () => node.Chain.GetIdentity(), () => node.Chain.GetTip(), () => node.Chain.GetEnd(), () => node.Chain.GetHeaders(0, 1),
             () => node.Chain.Append(BlockBatch.Empty), () => node.Chain.GetBlocks([_node.Best[0]], 1),
             () => node.Chain.FindBlock(_node.Best[0]), () => node.Chain.GetBlockAt(0), () => node.Chain.ListBlocks(0, 1),
             () => node.Chain.FindBlockOf(transaction.Id), () => node.Chain.FindCommits(0), () => node.Chain.Resume(),
-            () => node.Chain.FindTransaction(transaction.Id),
+            () => node.Chain.FindTransaction(transaction.Id), () => node.Chain.FindReceiptVotes(0),
+            () => node.Chain.GetAmendments(), () => node.Chain.Approve(amendment),
             () => node.Ledger.GetBalance(TestBlocks.Bob), () => node.Ledger.GetUnspent(TestBlocks.Bob, null, 1), () => node.Ledger.GetSupply(),
             () => node.Ledger.GetAvailable(TestBlocks.Bob), () => node.Ledger.FindOutputs([]), () => node.Ledger.GetHistory(TestBlocks.Bob, null, 1), () => node.Ledger.ListPayments(0, 1, 1),
             () => node.Transactions.Submit(TransactionBatch.Of([transaction.Bytes])),
