@@ -140,9 +140,11 @@ public sealed class MinerLoopTests : IAsyncDisposable
     [Theory, InlineData(1, 1), InlineData(1_000, 1), InlineData(3_000, 3), InlineData(20_000, 8)]   // spec/networks 2.9
     public async Task It_waits_longer_for_an_older_sealer_when_many_payments_wait(int payments, int seconds)
     {
-        Owner older = new("older"), newest = new("newest");
+        var others = Enumerable.Range(0, 10_000).Select(number => new Owner($"sealer {number}"));   // the lowest key has the first turn
+        var older = others.First(other => other.Key.Address < Miner.Key.Address);
+        var newest = others.First(other => Miner.Key.Address < other.Key.Address);
         var network = ChainParameters.Sealed(Owner.NetworkOf(Miner, older, newest).Definition! with { IdleTime = 600, BlockTime = 5 });
-        await using var miner = new SimulatedMiner(network, older.Key.Address, Miner.Key.Address, newest.Key.Address);
+        await using var miner = new SimulatedMiner(network);
         miner.Run(TimeSpan.FromSeconds(60));   // it has a bloom now
         miner.Chain.Waiting = [.. Enumerable.Repeat(miner.Chain.Payment, payments)];
         miner.Run(TimeSpan.FromSeconds(seconds - 0.1));
@@ -213,9 +215,9 @@ public sealed class MinerLoopTests : IAsyncDisposable
         private readonly MinerLoop _loop;
         private readonly Task _run;
 
-        public SimulatedMiner(ChainParameters network, params Hash256[] lastSealers)
+        public SimulatedMiner(ChainParameters network)
         {
-            (Time, Chain) = (new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(network.Genesis.Header.Timestamp)), new ScriptedChain(network, lastSealers));
+            (Time, Chain) = (new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(network.Genesis.Header.Timestamp)), new ScriptedChain(network));
             _loop = Loop(Chain, network, Time, Settings with { RoundsPerSecond = 100, GossipInterval = TimeSpan.FromHours(1) });
             _run = _loop.Run(_stopping.Token);
         }
@@ -240,7 +242,7 @@ public sealed class MinerLoopTests : IAsyncDisposable
     }
 
     /// <summary>Accepts every block unless the test refuses it.</summary>
-    private sealed class ScriptedChain(ChainParameters network, params Hash256[] lastSealers) : IMinerHost
+    private sealed class ScriptedChain(ChainParameters network) : IMinerHost
     {
         private readonly Lock _lock = new();
         private readonly List<Block> _blocks = [], _offered = [];
@@ -301,7 +303,7 @@ public sealed class MinerLoopTests : IAsyncDisposable
         }
 
         private async Task<ChainEnd> GetEnd() =>
-            new(await GetTip(), Headers()[^1].Header.Timestamp, Headers()[^1].Header.Difficulty, lastSealers);
+            new(await GetTip(), Headers()[^1].Header.Timestamp, Headers()[^1].Header.Difficulty, []);
 
         public async Task<MiningWork> WaitForWork(MiningWork? known)
         {
