@@ -61,6 +61,7 @@ internal class LightPeer(int number, Func<int> choosePort)
             using var timeout = new CancellationTokenSource(lifetime, TimeProvider.System);
             using var connection = CancellationTokenSource.CreateLinkedTokenSource(end, timeout.Token);
             await Hold(choosePort(), connection).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (Port is { } port && !timeout.IsCancellationRequested && !end.IsCancellationRequested) OnLost(port);
             Port = null;
             await Task.Delay(Redial, TimeProvider.System, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -78,6 +79,14 @@ internal class LightPeer(int number, Func<int> choosePort)
         UserAgent = "/crowd:1/"u8,
         StartHeight = 0,
     };
+
+    /// <summary>Returns the frame of the PHASE that is due.</summary>
+    protected virtual byte[] NextPhase() => PhaseAt(Height + 1, number);
+
+    /// <summary>Called when a connection has ended after its handshake, unless the peer ended it.</summary>
+    protected virtual void OnLost(int port)
+    {
+    }
 
     /// <summary>Handles a message of the gateway. Returns the frame of the answer; null for none.</summary>
     protected virtual byte[]? AnswerTo(Frame frame)
@@ -111,7 +120,7 @@ internal class LightPeer(int number, Func<int> choosePort)
     private async Task SendPhases(Socket socket, CancellationToken end)
     {
         using var timer = new PeriodicTimer(PhaseEvery);
-        while (await timer.WaitForNextTickAsync(end)) await socket.SendAsync(PhaseAt(Height + 1, number), end);
+        while (await timer.WaitForNextTickAsync(end)) await socket.SendAsync(NextPhase(), end);
     }
 
     /// <summary>Ends with the connection, and at a frame that does not fit into the buffer.</summary>

@@ -26,6 +26,16 @@ internal sealed class NodeUnderTest : IDisposable
     private NodeUnderTest(Process process, int clientPort, int peerPort, int httpPort) =>
         (_process, ClientPort, PeerPort, HttpPort) = (process, clientPort, peerPort, httpPort);
 
+    /// <summary>
+    /// The command that runs this program with the node's settings of the runtime. It compiles each method once and optimised, also
+    /// those of libraries: under a light load, compiling again would go on for many minutes, and cost more than the load.
+    /// </summary>
+    public static string[] AsNode =>
+    [
+        "env", "DOTNET_TieredCompilation=0", "DOTNET_ReadyToRun=0", "dotnet", "exec",
+        "--runtimeconfig", Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.runtimeconfig.json"), Environment.GetCommandLineArgs()[0],
+    ];
+
     /// <summary>The port for clients.</summary>
     public int ClientPort { get; }
 
@@ -60,12 +70,9 @@ internal sealed class NodeUnderTest : IDisposable
     /// <summary>Starts a node and waits until it is ready.</summary>
     public static Task<NodeUnderTest> Ready(IEnumerable<string> arguments) => WhenReady(Start(Program, [.. arguments]));
 
-    /// <summary>
-    /// The same for a <see cref="CountedSilo"/>. It compiles each method once: under a light load, compiling again would go on for many
-    /// minutes, and cost more than the load.
-    /// </summary>
-    public static Task<NodeUnderTest> ReadyCounted(IEnumerable<string> arguments) => WhenReady(
-        Start(["env", "DOTNET_TieredCompilation=0", "dotnet", Environment.GetCommandLineArgs()[0], CountedSilo.Verb], [.. arguments]));
+    /// <summary>The same for a <see cref="CountedSilo"/>.</summary>
+    public static Task<NodeUnderTest> ReadyCounted(IEnumerable<string> arguments) =>
+        WhenReady(Start([.. AsNode, CountedSilo.Verb], [.. arguments]));
 
     private static async Task<NodeUnderTest> WhenReady(NodeUnderTest node)
     {

@@ -29,6 +29,18 @@ if (args is [CountedSilo.Verb, .. var settings])
     return 0;
 }
 
+if (args is [CrowdProcesses.Verb])
+{
+    CrowdProcesses.Serve();
+    return 0;
+}
+
+if (args is [BareGateway.Verb])
+{
+    BareGateway.Serve();
+    return 0;
+}
+
 // Each benchmark also measures a baseline and prints the ratio: the speed of a machine varies, the ratio hardly does.
 var isQuick = args.Contains(Quick);
 var kernels = ManualConfig.CreateMinimumViable().AddJob(Job.Default.WithToolchain(InProcessEmitToolchain.Instance)

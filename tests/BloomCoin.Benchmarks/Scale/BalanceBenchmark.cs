@@ -16,9 +16,9 @@ internal static class BalanceBenchmark
 
     public static async Task Run()
     {
-        await using var cluster = await ScaledCluster.Start();
+        await using var cluster = await ScaledCluster.Start(Peers);
         using var end = new CancellationTokenSource();
-        List<OrdinaryPeer> peers = [.. Enumerable.Range(0, Peers).Select(number => new OrdinaryPeer(number, cluster, AnyPort))];
+        List<OrdinaryPeer> peers = [.. Enumerable.Range(0, Peers).Select(number => new OrdinaryPeer(number, cluster.Chain, AnyPort))];
         var running = Task.WhenAll(peers.Select(peer => peer.Run(end.Token)));
         await Eventually.True("the peers are connected", () => peers.Count(peer => peer.Port is not null) >= 0.99 * Peers);
         await cluster.AddGateway();

@@ -1,6 +1,6 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using BloomCoin.Abstractions;
-using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Testing;
@@ -24,28 +24,37 @@ internal sealed class ScaledCluster : IAsyncDisposable
     private readonly HttpClient _http = new();
     private readonly CancellationTokenSource _end = new();
     private readonly Payers _payers;
-    private NodeUnderTest _sealer = null!, _compute = null!;
+    private readonly ConcurrentDictionary<uint, long> _sealedAt = [];
+    private NodeUnderTest _sealer = null!;
+    private NodeUnderTest? _compute;
     private NpgsqlDataSource _database = null!;
     private IHost _app = null!;
     private Task _paying = Task.CompletedTask;
     private string[] _settings = [];
-    private volatile byte[] _headers = [];
 
-    private ScaledCluster() => _payers = new Payers([_key], TimeProvider.System.GetUtcNow(), BlockTime);
+    private ScaledCluster()
+    {
+        _payers = new Payers([_key], TimeProvider.System.GetUtcNow(), BlockTime);
+        Chain = new SealedHeaders(_payers.Network.GenesisHash);
+    }
 
-    public ChainParameters Network => _payers.Network;
+    /// <summary>Raised when <see cref="Chain"/> has a new block.</summary>
+    public event EventHandler? Sealed;
+
+    public SealedHeaders Chain { get; }
 
     public IReadOnlyList<NodeUnderTest> Gateways { get; private set; } = [];
 
-    /// <summary>The height of the sealer's chain.</summary>
-    public int Height => Math.Max(0, (_headers.Length / BlockHeader.Length) - 1);
+    /// <summary>The resident memory of all gateways together and of the compute silo, in bytes.</summary>
+    public (long Gateways, long Compute) Memory => (Gateways.Sum(gateway => gateway.Memory), _compute!.Memory);
 
     private IBloomClient Sealer => _app.Services.GetRequiredService<IBloomClient>();
 
-    public static async Task<ScaledCluster> Start()
+    /// <summary>Starts the cluster with one gateway. Each gateway has a place for all <paramref name="peers"/>, and is far from full.</summary>
+    public static async Task<ScaledCluster> Start(int peers)
     {
         var cluster = new ScaledCluster();
-        await cluster.StartSilos();
+        await cluster.StartSilos(Math.Min(2 * peers, 100_000));
         return cluster;
     }
 
@@ -55,12 +64,31 @@ internal sealed class ScaledCluster : IAsyncDisposable
         await NodeUnderTest.ReadyCounted([.. _settings, "--Bloom:Roles=Gateway", .. NodeUnderTest.ConnectTo([_sealer])]),
     ];
 
-    /// <summary>Returns headers of the sealer's chain.</summary>
-    public ReadOnlySpan<byte> HeadersFrom(uint start, uint count)
+    /// <summary>Kills the newest gateway, and returns the port that its peers had.</summary>
+    public int KillGateway()
     {
-        var headers = _headers;
-        var rest = headers.AsSpan((int)Math.Min(headers.Length, (long)start * BlockHeader.Length));
-        return rest[..(int)Math.Min(rest.Length, (long)count * BlockHeader.Length)];
+        using var killed = Gateways[^1];
+        Gateways = [.. Gateways.SkipLast(1)];
+        return killed.PeerPort;
+    }
+
+    /// <summary>Kills all silos. The sealer goes on.</summary>
+    public void KillSilos()
+    {
+        while (Gateways.Count > 0) KillGateway();
+        _compute?.Dispose();
+        _compute = null;
+    }
+
+    /// <summary>Returns the timestamp at which the sealer reported the block of a height.</summary>
+    public long SealedAt(uint height) => _sealedAt[height];
+
+    /// <summary>Waits until shortly before the next block. A measurement that begins and ends then has all the work for its blocks.</summary>
+    public async Task BetweenBlocks()
+    {
+        var height = Chain.Height;
+        await Eventually.True("there is a new block", () => Chain.Height > height);
+        await Task.Delay(TimeSpan.FromSeconds(BlockTime - 1), TimeProvider.System);
     }
 
     /// <summary>Returns what the cluster uses each second, over some time.</summary>
@@ -80,15 +108,16 @@ internal sealed class ScaledCluster : IAsyncDisposable
         await _end.CancelAsync();
         await _paying.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _app.StopAsync();
-        IDisposable[] owned = [_app, .. Gateways, _compute, _sealer, _database, _payers, _key, _http, _end];
+        KillSilos();
+        IDisposable[] owned = [_app, _sealer, _database, _payers, _key, _http, _end];
         foreach (var one in owned) one.Dispose();
         await _server.DisposeAsync();
         _folder.Delete(recursive: true);
     }
 
-    private async Task StartSilos()
+    private async Task StartSilos(int places)
     {
-        _sealer = (await NodeUnderTest.Sealers(Network, [_key], _folder, "--Bloom:Gateway:MaxPeers=0"))[0];
+        _sealer = (await NodeUnderTest.Sealers(_payers.Network, [_key], _folder, "--Bloom:Gateway:MaxPeers=0"))[0];
         _app = await _sealer.Client();
         _paying = Pay();
         var database = await _server.CreateDatabase();
@@ -97,7 +126,7 @@ internal sealed class ScaledCluster : IAsyncDisposable
         _settings =
         [
             $"--Bloom:Network={Path.Combine(_folder.FullName, "network.json")}", "--Bloom:Storage:Provider=PostgreSql",
-            $"--Bloom:Storage:ConnectionString={database}", "--Bloom:Gateway:MaxPeers=0", "--Bloom:Gateway:MaxConnections=4000",
+            $"--Bloom:Storage:ConnectionString={database}", "--Bloom:Gateway:MaxPeers=0", $"--Bloom:Gateway:MaxConnections={places}",
             "--Bloom:Gateway:Trusted=127.0.0.1/32", "--Bloom:Http:RequestsPerSecond=10000",
         ];
         _compute = await NodeUnderTest.ReadyCounted([.. _settings, "--Bloom:Roles=Compute"]);
@@ -120,12 +149,16 @@ internal sealed class ScaledCluster : IAsyncDisposable
 
     private async Task Follow()
     {
-        await foreach (var _ in Sealer.Events.Read(cancellation: _end.Token).OfType<TipMoved>())
-            _headers = (await Sealer.Chain.GetHeaders(0, IChainSegmentGrain.Heights)).Blob.ToArray();
+        await foreach (var tip in Sealer.Events.Read(cancellation: _end.Token).OfType<TipMoved>())
+        {
+            if (!_sealedAt.TryAdd((uint)tip.Height, Stopwatch.GetTimestamp())) continue;
+            Chain.All = (await Sealer.Chain.GetHeaders(0, IChainSegmentGrain.Heights)).Blob.ToArray();
+            Sealed?.Invoke(this, EventArgs.Empty);
+        }
     }
 
     private async Task<Usage> ReadUsage() => new(
-        new Samples(await _http.GetStringAsync(new Uri($"http://127.0.0.1:{_compute.HttpPort}/metrics"))).Sum(CountedSilo.Metric),
+        new Samples(await _http.GetStringAsync(new Uri($"http://127.0.0.1:{_compute!.HttpPort}/metrics"))).Sum(CountedSilo.Metric),
         await Query("SELECT sum(calls)::bigint FROM pg_stat_statements"),
         Gateways.Sum(gateway => gateway.Cpu.TotalMicroseconds),
         _compute.Cpu.TotalMicroseconds,

@@ -1,0 +1,91 @@
+using System.Net;
+using System.Net.Sockets;
+using BloomCoin.Benchmarks.Sockets;
+using BloomCoin.Peering.Protocol;
+using static BloomCoin.Crowd.LightPeer;
+
+namespace BloomCoin.Benchmarks.Scale;
+
+/// <summary>
+/// The baseline of <see cref="ScaleBenchmark"/>: the simplest server that makes a gateway's exchange with an ordinary peer. It completes the
+/// handshake, announces each header, answers GET_HEADERS, and acknowledges each PHASE. It has no limits, deadlines, scores or queues.
+/// </summary>
+internal sealed class BareGateway(SealedHeaders chain)
+{
+    public const string Verb = "bare-gateway";
+
+    private static readonly byte[] Coherence = Encode(new CoherenceMessage(
+        ItemList.Encode<CoherencePair, CoherencePair>([new CoherencePair(1, 0)], new byte[CoherencePair.Size])));
+
+    private readonly Lock _lock = new();
+    private readonly HashSet<Socket> _peers = [];
+
+    /// <summary>Prints the port and serves peers. This is the entry point of its process.</summary>
+    public static void Serve()
+    {
+        var chain = ChildProcess.ReadChain();
+        var server = new BareGateway(chain);
+        using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        listener.Listen();
+        Console.WriteLine(((IPEndPoint)listener.LocalEndPoint!).Port);
+        _ = server.Accept(listener);
+        foreach (var _ in ChildProcess.ReadCommands(chain)) server.Announce();
+    }
+
+    private void Announce()
+    {
+        var tip = HeadersFrom(chain.Height, 1);
+        lock (_lock)
+        {
+            foreach (var peer in _peers) peer.Send(tip, SocketFlags.None, out _);
+        }
+    }
+
+    private async Task Accept(Socket listener)
+    {
+        while (true) _ = Hold(await listener.AcceptAsync());
+    }
+
+    private async Task Hold(Socket socket)
+    {
+        var buffer = new byte[1024];
+        socket.NoDelay = true;
+        try
+        {
+            for (var count = 0; await socket.ReceiveAsync(buffer.AsMemory(count)) is > 0 and var read;)
+                count = Answer(socket, buffer.AsSpan(0, count + read));
+        }
+        catch (SocketException)
+        {
+            // The peer has reset the connection.
+        }
+
+        lock (_lock) _peers.Remove(socket);
+        socket.Dispose();
+    }
+
+    /// <summary>Answers all complete frames, moves the rest to the start of the buffer and returns its length.</summary>
+    private int Answer(Socket socket, Span<byte> received)
+    {
+        var rest = received;
+        for (; FrameReader.TryRead(rest, out var frame, out _) == FrameStatus.Complete; rest = rest[frame.Length..])
+        {
+            socket.Send(frame.Type switch
+            {
+                MessageType.Version => PeerSockets.Greeting,
+                MessageType.Verack => HeadersFrom(chain.Height, 1),
+                MessageType.GetHeaders when GetHeadersMessage.TryRead(frame.Payload, out var asked, out _) =>
+                    HeadersFrom(asked.StartHeight, asked.Count),
+                _ => Coherence,
+            });
+            if (frame.Type != MessageType.Verack) continue;
+            lock (_lock) _peers.Add(socket);
+        }
+
+        rest.CopyTo(received);
+        return rest.Length;
+    }
+
+    private byte[] HeadersFrom(uint start, uint count) => Encode(new HeadersMessage(start, new(chain.From(start, count))));
+}
