@@ -14,14 +14,17 @@ namespace BloomCoin.Gateway.Transactions;
 /// </summary>
 internal sealed class TransactionInbox(GatewayContext context, TransactionRequests requests) : IDisposable
 {
-    /// <summary>The maximum number of transactions in a batch.</summary>
-    public const int MaxBatch = 100;
+    /// <summary>The number of transactions for which a batch waits. It takes more if more are pending, up to the maximum.</summary>
+    public const int Enough = 100, MaxBatch = 500;
 
     /// <summary>The size at which a batch is full, in bytes. Its last transaction may exceed it.</summary>
     public const int MaxBatchBytes = 1024 * 1024;
 
     /// <summary>The maximum number of pending transactions. Further ones are dropped; they are requested or announced again later.</summary>
     public const int MaxWaiting = 2000;
+
+    /// <summary>The number up to which those of trusted peers are taken. A dropped one would wait until the sealer that has it seals.</summary>
+    public const int MaxWaitingTrusted = 20_000;
 
     /// <summary>The maximum size of the pending transactions: eight batches.</summary>
     public const int MaxWaitingBytes = 8 * MaxBatchBytes;
@@ -57,7 +60,8 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
     {
         lock (_lock)
         {
-            if (_waiting.Count >= MaxWaiting || _bytes + transaction.Bytes.Length > MaxWaitingBytes)
+            var limit = session.IsTrusted ? MaxWaitingTrusted : MaxWaiting;
+            if (_waiting.Count >= limit || _bytes + transaction.Bytes.Length > MaxWaitingBytes)
             {
                 _dropped++;
                 return false;
@@ -65,7 +69,7 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
 
             _waiting.Enqueue(new Arrival(session, transaction));
             _bytes += transaction.Bytes.Length;
-            if (_waiting.Count >= MaxBatch || _bytes >= MaxBatchBytes) _full.TrySetResult();
+            if (_waiting.Count >= Enough || _bytes >= MaxBatchBytes) _full.TrySetResult();
         }
 
         _arrived.Set();
@@ -134,7 +138,7 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
                 _bytes -= arrival.Transaction.Bytes.Length;
             }
 
-            if (_full.Task.IsCompleted && _waiting.Count < MaxBatch && _bytes < MaxBatchBytes)
+            if (_full.Task.IsCompleted && _waiting.Count < Enough && _bytes < MaxBatchBytes)
                 _full = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }
 

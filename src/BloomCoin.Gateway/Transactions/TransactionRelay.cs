@@ -179,6 +179,8 @@ internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(se
 
     public override bool IsOpen => session.Connection.IsOpen;
 
+    public override int MaxWanted => session.IsTrusted ? TransactionRequests.MaxPerTrusted : TransactionRequests.MaxPerPeer;
+
     /// <summary>True once the peer's inventory was requested, which happens once in a connection.</summary>
     public bool IsAsked { get; private set; }
 

@@ -18,6 +18,9 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     /// <summary>The maximum number of transactions requested from one peer: one full inventory.</summary>
     public const int MaxPerPeer = MempoolMessage.MaxCount;
 
+    /// <summary>The same for a trusted peer, which may be the only one that has a burst of payments.</summary>
+    public const int MaxPerTrusted = 20_000;
+
     /// <summary>The maximum number of transactions requested from all peers: about 10 MB of state.</summary>
     public const int MaxInAll = 50_000;
 
@@ -53,7 +56,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
             foreach (var id in Hash256.Split(txids))
             {
                 if (_wanted.TryGetValue(id, out var wanted)) wanted.AddAnnouncer(peer);
-                else if (peer.Wanted < MaxPerPeer && _wanted.Count < MaxInAll) Want(new WantedTransaction(id, peer));
+                else if (peer.Wanted < peer.MaxWanted && _wanted.Count < MaxInAll) Want(new WantedTransaction(id, peer));
             }
         }
     }

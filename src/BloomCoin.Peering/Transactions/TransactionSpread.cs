@@ -142,6 +142,9 @@ public abstract class TransactionPeer(MessageRates rates, TimeProvider time)
     /// </summary>
     public int Wanted { get; internal set; }
 
+    /// <summary>The limit of <see cref="Wanted"/>. Further announcements are ignored.</summary>
+    public virtual int MaxWanted => TransactionRequests.MaxPerPeer;
+
     /// <summary>When the peer last delivered a requested transaction. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
     internal long LastDelivery { get; set; }
 

@@ -225,7 +225,7 @@ public sealed class FetchingTests : IAsyncLifetime
         await _second.Peer.Expect(MessageType.GetTx);
     }
 
-    [Fact]   // a batch has up to 100 transactions or 1 MiB, and the queue is limited too
+    [Fact]   // a batch has up to 500 transactions or 1 MiB, and the queue is limited too
     public async Task The_inbox_submits_batches_and_drops_transactions_over_its_limit()
     {
         var inbox = _gateway.Relay.Inbox;
@@ -235,8 +235,8 @@ public sealed class FetchingTests : IAsyncLifetime
         {
         }
 
-        Assert.Equal(20, _gateway.Mempool.Submitted.Count);
-        Assert.All(_gateway.Mempool.Submitted, batch => Assert.Equal(100, batch.Transactions.Count));
+        Assert.Equal(4, _gateway.Mempool.Submitted.Count);
+        Assert.All(_gateway.Mempool.Submitted, batch => Assert.Equal(500, batch.Transactions.Count));
 
         _gateway.Mempool.Submitted.Clear();
         taken = Enumerable.Range(0, 200).Count(number => inbox.TryAdd(number % 2 == 0 ? _first.Session : _second.Session, TestTransactions.Make(number, outputs: 2400)));
@@ -244,6 +244,22 @@ public sealed class FetchingTests : IAsyncLifetime
         await inbox.SubmitNext();
         Assert.InRange(_gateway.Mempool.Submitted.Single().Transactions.Count, 10, 11);
         Assert.Equal(Guid.Empty, _gateway.Mempool.Submitted.Single().Source);   // no source, because the batch comes from several peers
+    }
+
+    [Fact]
+    public async Task A_burst_of_a_trusted_peer_is_requested_and_kept_up_to_higher_limits()
+    {
+        using var gateway = new SessionContext(trusted: TrustedNetworks.Parse("127.0.0.1"));
+        await using var pair = await SessionPair.Establish(gateway);
+        foreach (var some in TestTransactions.Make(0..25_000).Chunk(5000))
+        {
+            await pair.Peer.Send(Wire.Inventory(TestTransactions.Ids(some)));
+            await pair.Peer.ExpectAnswerToPing();
+        }
+
+        Assert.Equal(TransactionRequests.MaxPerTrusted, gateway.Relay.Requests.Count);
+        var taken = TestTransactions.Make(0..25_000).Count(transaction => gateway.Relay.Inbox.TryAdd(pair.Session, transaction));
+        Assert.Equal(TransactionInbox.MaxWaitingTrusted, taken);
     }
 
     private async Task<SessionPair> Connect()
