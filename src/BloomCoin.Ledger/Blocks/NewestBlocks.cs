@@ -13,7 +13,7 @@ internal sealed class NewestBlocks
     public const int MaxBytes = 16 * 1024 * 1024;
 
     private readonly Lock _lock = new();
-    private readonly Queue<StoredBlock> _blocks = new();
+    private readonly Queue<KeptBlock> _blocks = new();
     private Hash256 _tip;
     private long _bytes;
 
@@ -24,7 +24,7 @@ internal sealed class NewestBlocks
         var dropsAll = blocks[0].ParentHash != _tip;
         foreach (var block in blocks)
         {
-            _blocks.Enqueue(block);
+            _blocks.Enqueue(new KeptBlock(block));
             _bytes += block.Bytes.Length;
         }
 
@@ -36,11 +36,13 @@ internal sealed class NewestBlocks
     /// <summary>Returns the blocks that follow a block; none if it is not the parent of one of them.</summary>
     public IReadOnlyList<StoredBlock> After(Hash256 parent)
     {
-        lock (_lock) return [.. _blocks.SkipWhile(block => block.ParentHash != parent)];
+        KeptBlock[] after;
+        lock (_lock) after = [.. _blocks.SkipWhile(block => block.Header.PrevHash != parent)];
+        return Array.ConvertAll(after, block => block.Parse());
     }
 
     /// <summary>Returns one of the blocks; null if it is not among them.</summary>
-    public StoredBlock? Find(Hash256 hash)
+    public KeptBlock? Find(Hash256 hash)
     {
         lock (_lock) return _blocks.FirstOrDefault(block => block.Hash == hash);
     }
@@ -50,6 +52,26 @@ internal sealed class NewestBlocks
     {
         using var locked = _lock.EnterScope();
         return _blocks.FirstOrDefault(block => block.Height == height)?.Hash
-            ?? _blocks.FirstOrDefault(block => block.Height == height + 1)?.ParentHash;
+            ?? _blocks.FirstOrDefault(block => block.Height == height + 1)?.Header.PrevHash;
     }
+}
+
+/// <summary>A block as its bytes. Its parsed transactions would take more memory than these.</summary>
+internal sealed class KeptBlock(StoredBlock block)
+{
+    private readonly ChainWork _work = block.Work;
+
+    public Hash256 Hash { get; } = block.Hash;
+
+    public int Height { get; } = block.Height;
+
+    public BlockHeader Header { get; } = block.Block.Header;
+
+    public Hash256 Sealer { get; } = block.Block.Sealer;
+
+    public ReadOnlyMemory<byte> Bytes { get; } = block.Bytes;
+
+    public StoredBlock Parse() => Block.TryParse(Bytes, out var parsed, out var violation)
+        ? new StoredBlock(parsed, Height, _work)
+        : throw new InvalidOperationException(violation.Detail);
 }

@@ -23,7 +23,7 @@ internal sealed class StoredTree(ChainTip tip, NewestBlocks newest, RecentSet<Ha
 
     public async Task<TreeBlock?> Find(Hash256 hash)
     {
-        if (newest.Find(hash) is { } stored) return Summarise(new BlockId(stored.Height, hash), stored.Block.Header, stored.Block.Sealer);
+        if (newest.Find(hash) is { } kept) return Summarise(new BlockId(kept.Height, hash), kept.Header, kept.Sealer);
         return await chain.FindHeader(hash) is { } header ? Summarise((await chain.ReadOutlines(hash, 1))[0], header.Height) : null;
     }
 

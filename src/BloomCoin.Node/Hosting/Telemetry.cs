@@ -19,7 +19,10 @@ namespace BloomCoin.Node.Hosting;
 internal static class Telemetry
 {
     /// <summary>The most time series of one instrument. OpenTelemetry reserves memory for all of them, by default 150 KB for each instrument.</summary>
-    private const int MaxSeries = 250;
+    private const int MaxSeries = 100;
+
+    /// <summary>The same for Orleans' instruments of messages, some of which have series for each other silo.</summary>
+    private const int MaxMessagingSeries = 250;
 
     /// <summary>The meters of the node, of Orleans and of the .NET runtime.</summary>
     private static readonly string[] Meters = [Instrumentation.Name, "Microsoft.Orleans", "System.Runtime"];
@@ -49,7 +52,10 @@ internal static class Telemetry
 
     /// <summary>Bounds each instrument, and leaves out those of other hosts in this process, whose meters have the same names.</summary>
     private static void AddLimits(MeterProviderBuilder metrics, IMeterFactory own) => metrics.AddView(instrument =>
-        instrument.Meter.Scope is null || instrument.Meter.Scope == own ? new MetricStreamConfiguration { CardinalityLimit = MaxSeries } : MetricStreamConfiguration.Drop);
+        instrument.Meter.Scope is not null && instrument.Meter.Scope != own ? MetricStreamConfiguration.Drop : new MetricStreamConfiguration
+        {
+            CardinalityLimit = instrument.Name.StartsWith("orleans-messaging", StringComparison.Ordinal) ? MaxMessagingSeries : MaxSeries,
+        });
 
     private static void AddOtlp(this WebApplicationBuilder builder, OpenTelemetryBuilder telemetry, TelemetryOptions options)
     {
