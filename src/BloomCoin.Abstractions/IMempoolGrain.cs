@@ -87,8 +87,10 @@ public sealed record TransactionBatch([property: Id(0)] byte[] Blob)
 
     public static TransactionBatch Of(IEnumerable<ReadOnlyMemory<byte>> transactions)
     {
+        var all = transactions.ToArray();
         var batch = new LengthPrefixedWriter();
-        foreach (var transaction in transactions) batch.Add(transaction.Span);
+        batch.Reserve(all.Sum(transaction => LengthPrefixed.PrefixLength + transaction.Length));
+        foreach (var transaction in all) batch.Add(transaction.Span);
         return new TransactionBatch(batch.Take());
     }
 }

@@ -51,6 +51,9 @@ public sealed class LengthPrefixedWriter
     /// <summary>The length of the blob so far.</summary>
     public int Length => _blob.WrittenCount;
 
+    /// <summary>Makes room for strings that take this many bytes with their lengths, so that the blob is not copied as it grows.</summary>
+    internal void Reserve(int bytes) => _blob.GetSpan(bytes);
+
     public void Add(ReadOnlySpan<byte> bytes)
     {
         var span = _blob.GetSpan(LengthPrefixed.PrefixLength + bytes.Length);

@@ -122,17 +122,24 @@ internal sealed partial class Mempool : IDisposable
     public async Task<TransactionAnswer> Find(byte[] txids, int maxBytes)
     {
         await _loaded.Task;
-        var found = new LengthPrefixedWriter();
+        var found = new List<ReadOnlyMemory<byte>>();
         var missing = new List<Hash256>();
-        var answered = 0;
-        for (; answered < txids.Length / Hash256.Length && (answered == 0 || found.Length < maxBytes); answered++)
+        var (answered, length) = (0, 0);
+        for (; answered < txids.Length / Hash256.Length && (answered == 0 || length < maxBytes); answered++)
         {
             var txid = new Hash256(txids.AsSpan(answered * Hash256.Length));
-            if (_pool.Find(txid) is { } held) found.Add(held.Transaction.Bytes.Span);
-            else missing.Add(txid);
+            if (_pool.Find(txid) is { } held)
+            {
+                found.Add(held.Transaction.Bytes);
+                length += LengthPrefixed.PrefixLength + held.Length;
+            }
+            else
+            {
+                missing.Add(txid);
+            }
         }
 
-        return new TransactionAnswer(new TransactionBatch(found.Take()), answered, Hash256.Join([.. missing]));
+        return new TransactionAnswer(TransactionBatch.Of(found), answered, Hash256.Join([.. missing]));
     }
 
     public async Task<bool[]> FindSpent(OutPoint[] outputs)

@@ -110,6 +110,7 @@ internal sealed class PoolAdmission(
     /// </remarks>
     private static void RefuseDescendants(List<CandidateTransaction> candidates, BatchCoins coins)
     {
+        if (candidates.TrueForAll(one => one.IsOpen)) return;
         var open = candidates.Where(one => one.IsOpen).CountBy(one => one.Transaction!.Id).ToDictionary();
         var refused = new Queue<Hash256>(candidates.Select(one => one.Transaction!.Id).Where(id => !open.ContainsKey(id)));
         if (refused.Count == 0) return;
