@@ -28,6 +28,9 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// <summary>The bytes of transactions for which a sealer waits once more, about 1 000 payments, and the most waits (spec/networks 2.9).</summary>
     private const int BytesPerWait = 200_000, MaxWaits = 8;
 
+    /// <summary>The same for the milliseconds that the mempool takes to answer, by which a sealer knows that it is overloaded.</summary>
+    private const int DelayPerWait = 50;
+
     private const uint Version = 1;
 
     /// <summary>The definition of the network, which names the sealers.</summary>
@@ -45,7 +48,10 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// Returns the wait for a block with this many bytes of transactions. An older sealer has about the same block, and a long one takes it longer to store and
     /// send. Sealing meanwhile would make a fork, which costs each node a second block when it is busiest.
     /// </summary>
-    public TimeSpan? WaitFor(int bytes) => Wait * Math.Min(1 + (bytes / BytesPerWait), MaxWaits);
+    /// <param name="bytes">The size of the transactions.</param>
+    /// <param name="delay">How long it took to select them. The older sealer has the same load.</param>
+    public TimeSpan? WaitFor(int bytes, TimeSpan delay) =>
+        Wait * Math.Min(Math.Max(1 + (bytes / BytesPerWait), delay.TotalMilliseconds / DelayPerWait), MaxWaits);
 
     /// <summary>Whether it is one of the first two blocks of the sealers that an amendment has put in charge.</summary>
     public bool FollowsAmendment => _network.Amendments is [.., var last] && Parent.Tip.Height <= last.Commits.Ballot.Height + 1;

@@ -54,8 +54,8 @@ internal sealed class MinerLoop(
     /// <summary>Since when the current run has a bloom and its block is due; null before that.</summary>
     private long? _readySince;
 
-    /// <summary>The size of the last selection for the current run, on which the wait for other sealers depends.</summary>
-    private int _selectedBytes;
+    /// <summary>The wait for other sealers, by the last selection for the current run; null if it is their turn.</summary>
+    private TimeSpan? _wait;
 
     /// <summary>Whether the chain has judged the block of the current run.</summary>
     private bool _isSealed;
@@ -146,7 +146,7 @@ internal sealed class MinerLoop(
     private MiningRun Begin(ChainEnd end)
     {
         var next = template(end);
-        (_begun, _readySince, _selectedBytes, _isSealed) = (time.GetTimestamp(), null, 0, false);
+        (_begun, _readySince, _wait, _isSealed) = (time.GetTimestamp(), null, next.Wait, false);
         return _run = new MiningRun(next, settings.Profile, time.GetUtcNow(), FirstAttempt);
     }
 
@@ -154,10 +154,10 @@ internal sealed class MinerLoop(
     private bool IsTimeToSeal(BlockTemplate next, bool isDue)
     {
         _readySince = isDue ? _readySince ?? time.GetTimestamp() : null;
-        return HasWaited(next) && next.MayBeSealedAt(time.GetUtcNow());
+        return HasWaited() && next.MayBeSealedAt(time.GetUtcNow());
     }
 
-    private bool HasWaited(BlockTemplate next) => _readySince is { } since && time.GetElapsedTime(since) >= next.WaitFor(_selectedBytes);
+    private bool HasWaited() => _readySince is { } since && time.GetElapsedTime(since) >= _wait;
 
     /// <summary>Runs a gossip round: contributes this miner's phases and adopts their merge with those of its peers (spec/chain 9).</summary>
     private async Task Gossip(MiningRun run)
@@ -171,12 +171,13 @@ internal sealed class MinerLoop(
     /// <summary>Seals the block with the payments that wait now. If the chain does not answer, the next iteration seals it again.</summary>
     private async Task Seal(MiningRun run, ChainEnd end)
     {
-        var parent = run.Template.Parent.Tip.Hash;
+        var (parent, asked) = (run.Template.Parent.Tip.Hash, time.GetTimestamp());
         var payments = end.IsStopped ? null : await Select(parent, run.Template.Capacity);
         if (payments is not null && payments.Tip != parent) return;   // news of the mempool's tip follow
-        _selectedBytes = payments?.Transactions.Blob.Length ?? 0;
-        var isDue = payments is null || run.Template.UntilDue(end, _selectedBytes > 0, time.GetUtcNow()) == TimeSpan.Zero;
-        if (!isDue || !HasWaited(run.Template)) return;
+        var bytes = payments?.Transactions.Blob.Length ?? 0;
+        _wait = run.Template.WaitFor(bytes, time.GetElapsedTime(asked));
+        var isDue = payments is null || run.Template.UntilDue(end, bytes > 0, time.GetUtcNow()) == TimeSpan.Zero;
+        if (!isDue || !HasWaited()) return;
 
         using var span = Instrumentation.Source.StartActivity("bloom.miner.seal", ActivityKind.Internal, payments?.Trace);
         span?.SetTag("bloom.height", run.Template.Height);

@@ -140,17 +140,27 @@ public sealed class MinerLoopTests : IAsyncDisposable
     [Theory, InlineData(1, 1), InlineData(1_000, 1), InlineData(3_000, 3), InlineData(20_000, 8)]   // spec/networks 2.9
     public async Task It_waits_longer_for_an_older_sealer_when_many_payments_wait(int payments, int seconds)
     {
-        var others = Enumerable.Range(0, 10_000).Select(number => new Owner($"sealer {number}"));   // the lowest key has the first turn
-        var older = others.First(other => other.Key.Address < Miner.Key.Address);
-        var newest = others.First(other => Miner.Key.Address < other.Key.Address);
-        var network = ChainParameters.Sealed(Owner.NetworkOf(Miner, older, newest).Definition! with { IdleTime = 600, BlockTime = 5 });
-        await using var miner = new SimulatedMiner(network);
+        await using var miner = new SimulatedMiner(WithOneOlderSealer());
         miner.Run(TimeSpan.FromSeconds(60));   // it has a bloom now
         miner.Chain.Waiting = [.. Enumerable.Repeat(miner.Chain.Payment, payments)];
         miner.Run(TimeSpan.FromSeconds(seconds - 0.1));
         Assert.Empty(miner.Chain.Blocks);
         miner.Run(TimeSpan.FromSeconds(0.2));
         Assert.Equal(payments + 1, Assert.Single(miner.Chain.Blocks).Transactions.Count);
+    }
+
+    [Theory, InlineData(200, 4), InlineData(1_500, 8)]   // spec/networks 2.9
+    public async Task It_waits_longer_for_an_older_sealer_when_its_mempool_answers_late(int milliseconds, int seconds)
+    {
+        await using var miner = new SimulatedMiner(WithOneOlderSealer());
+        miner.Run(TimeSpan.FromSeconds(60));
+        (miner.Chain.MempoolAnswers, miner.Chain.Waiting) = (new TaskCompletionSource(), [miner.Chain.Payment]);
+        miner.Run(TimeSpan.FromSeconds(1) + TimeSpan.FromMilliseconds(milliseconds));
+        await Task.Run(miner.Chain.MempoolAnswers.SetResult, TestContext.Current.CancellationToken);
+        miner.Run(TimeSpan.FromSeconds(seconds - 1.5) - TimeSpan.FromMilliseconds(milliseconds));
+        Assert.Empty(miner.Chain.Blocks);
+        miner.Run(TimeSpan.FromSeconds(1));
+        Assert.Single(miner.Chain.Blocks);
     }
 
     [Fact]   // spec/finality 2.3
@@ -193,6 +203,14 @@ public sealed class MinerLoopTests : IAsyncDisposable
         var network = ChainParameters.Sealed(Network.Definition! with { BlockTime = blockTime });
         var end = new ChainEnd(new ChainTip(network.GenesisHash, 0, new ChainWork(1)), network.Genesis.Header.Timestamp, network.Genesis.Header.Difficulty, []);
         Assert.Equal(mebibytes << 20, new BlockTemplate(end, (SealedRules)network.Rules, Miner.Key).Capacity);
+    }
+
+    private static ChainParameters WithOneOlderSealer()
+    {
+        var others = Enumerable.Range(0, 10_000).Select(number => new Owner($"sealer {number}"));   // the lowest key has the first turn
+        var older = others.First(other => other.Key.Address < Miner.Key.Address);
+        var newest = others.First(other => Miner.Key.Address < other.Key.Address);
+        return ChainParameters.Sealed(Owner.NetworkOf(Miner, older, newest).Definition! with { IdleTime = 600, BlockTime = 5 });
     }
 
     private static MinerLoop Loop(ScriptedChain chain, ChainParameters network, TimeProvider time, MinerSettings settings) => new(
