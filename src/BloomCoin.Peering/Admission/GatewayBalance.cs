@@ -7,6 +7,7 @@ namespace BloomCoin.Peering.Admission;
 /// <remarks>
 /// Only one of as many peers as there are gateways arrives at the new one, so each full gateway must shed about as many as it has, whatever
 /// their number. Shedding ends after <see cref="Longest"/>, because it cannot help a gateway that peers do not reach.
+/// It also ends when the gateways are even: one that is killed later looks emptier than the others until it is declared dead.
 /// </remarks>
 public sealed class GatewayBalance(TimeProvider time)
 {
@@ -28,6 +29,7 @@ public sealed class GatewayBalance(TimeProvider time)
     private int _gateways;
     private long _joined, _decided;
     private double _due;
+    private bool _isEven;
 
     /// <summary>Returns the number of strangers to disconnect now. Call it every few seconds.</summary>
     /// <param name="gateways">The number of gateways, this one included.</param>
@@ -37,12 +39,13 @@ public sealed class GatewayBalance(TimeProvider time)
     public int CountToShed(int gateways, int own, int others, int fewest)
     {
         var now = time.GetTimestamp();
-        if (gateways > _gateways) (_joined, _decided) = (now, now);
+        if (gateways > _gateways) (_joined, _decided, _isEven) = (now, now, false);
         var step = Math.Min(time.GetElapsedTime(_decided, now).TotalSeconds, LongestStep.TotalSeconds);
         (_gateways, _decided) = (gateways, now);
 
         var isAboveMean = (long)own * gateways > (long)own + others;
-        if (own <= Few || !isAboveMean || own <= fewest * Tolerance || time.GetElapsedTime(_joined, now) > Longest) return 0;
+        _isEven |= own > Few && own <= fewest * Tolerance;
+        if (_isEven || own <= Few || !isAboveMean || time.GetElapsedTime(_joined, now) > Longest) return 0;
         _due += own * Rate * step;
         var count = (int)_due;
         _due -= count;

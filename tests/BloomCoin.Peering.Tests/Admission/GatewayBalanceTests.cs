@@ -42,6 +42,14 @@ public sealed class GatewayBalanceTests
     }
 
     [Fact]
+    public void Gateways_that_take_the_peers_of_a_killed_one_shed_none_while_it_is_still_counted()
+    {
+        Add(3, 7000);
+        Run(minutes: 1);
+        Assert.Equal(0, _gateways[0].CountToShed(3, own: 10_000, others: 17_000, fewest: 7000));
+    }
+
+    [Fact]
     public void No_burst_follows_a_silence()
     {
         Add(1, 1000);
