@@ -45,6 +45,19 @@ public sealed class TrustByKeyTests : IAsyncLifetime
         Assert.True(node.Gateways[0].SessionOf(member)!.IsTrusted);
     }
 
+    [Fact]   // spec/networks 5
+    public async Task Two_sealers_relay_transactions_at_the_fast_rate_in_both_directions()
+    {
+        var network = Open with { Quorum = 2 };
+        var first = await _network.Start(network, Sealers[0]);
+        var second = await _network.Start(network, Sealers[1], [$"{first.EndPoint}"]);
+        foreach (var session in new[] { await AwaitPeer(first, Sealers[1]), await AwaitPeer(second, Sealers[0]) })
+        {
+            Assert.Equal(1200, session.RelayRates.PerMinute(MessageType.GetTx));
+            Assert.Equal(1000, Enumerable.Range(0, 1000).Count(_ => session.Limits.Admits(MessageType.Mempool)));
+        }
+    }
+
     [Fact]
     public async Task An_automatic_ban_keeps_out_everybody_of_an_address_but_a_sealer_and_a_manual_one_everybody()
     {
