@@ -72,14 +72,14 @@ public sealed class HonestPeerTests : IAsyncLifetime
             var piece = version[..Math.Min(bytesASecond, version.Length)];
             version = version[piece.Length..];
             if (piece.Length > 0) await hostile.Peer.Send(piece.ToArray());
+            if (isAnswered && second == 0)   // the answer to the VERSION, and nothing else
+            {
+                await hostile.Peer.Expect(MessageType.Version);
+                await hostile.Peer.Expect(MessageType.Verack);
+            }
+
             await _honest.ExpectAnswer();
             hostile.Pass(1);
-        }
-
-        if (isAnswered)   // the answer to the VERSION, and nothing else
-        {
-            await hostile.Peer.Expect(MessageType.Version);
-            await hostile.Peer.Expect(MessageType.Verack);
         }
 
         Assert.False(await hostile.Peer.IsAnswered());
