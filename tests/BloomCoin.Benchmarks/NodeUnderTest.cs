@@ -1,12 +1,11 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using BloomCoin.Benchmarks.Scale;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Testing;
+using NodePorts = BloomCoin.Testing.Processes.NodePorts;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 
@@ -170,30 +169,17 @@ internal sealed class NodeUnderTest : IDisposable
 
     private static NodeUnderTest Start(string[] program, IReadOnlyList<string> arguments)
     {
-        var (clientPort, peerPort, httpPort) = (FreePort(), FreePort(), FreePort());
-        var start = new ProcessStartInfo(program[0],
-        [
-            .. program[1..],
-            "--Bloom:Network=mainnet", "--Bloom:Mining:Enabled=false",
-            $"--Bloom:Gateway:Listen=127.0.0.1:{peerPort}", $"--Bloom:Http:Listen=127.0.0.1:{httpPort}",
-            $"--Bloom:Cluster:SiloPort={FreePort()}", $"--Bloom:Cluster:ClientPort={clientPort}",
-            .. arguments,
-        ])
+        var ports = NodePorts.Free();
+        var start = new ProcessStartInfo(
+            program[0], [.. program[1..], "--Bloom:Network=mainnet", "--Bloom:Mining:Enabled=false", .. ports.Arguments, .. arguments])
         {
             UseShellExecute = false,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
         };
-        return new NodeUnderTest(Process.Start(start)!, clientPort, peerPort, httpPort);
+        return new NodeUnderTest(Process.Start(start)!, ports.Client, ports.Gateway, ports.Http);
     }
 
     private static DateTimeOffset TimeOf(string line) =>
         DateTimeOffset.Parse(line.AsSpan(0, line.IndexOf(' ', StringComparison.Ordinal)), CultureInfo.InvariantCulture);
-
-    private static int FreePort()
-    {
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
-    }
 }

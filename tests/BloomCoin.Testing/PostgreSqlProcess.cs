@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Security.Cryptography;
+using BloomCoin.Testing.Processes;
 using Npgsql;
 
 namespace BloomCoin.Testing;
@@ -34,7 +34,7 @@ internal sealed class PostgreSqlProcess : IAsyncDisposable
     /// <param name="durable">True to write commits to the disk, as in production. Measurements need this; tests do not.</param>
     /// <param name="address">The address that the server listens on.</param>
     /// <param name="under">A command that runs the server on another host, such as ip netns exec.</param>
-    /// <param name="given">The port; null for a random one.</param>
+    /// <param name="given">The port; null for a free one.</param>
     /// <param name="primary">The connection string of the server that this one is a standby of; null for an independent server.</param>
     /// <param name="settings">Further lines for postgresql.conf.</param>
     public static async Task<PostgreSqlProcess> Start(
@@ -60,7 +60,7 @@ internal sealed class PostgreSqlProcess : IAsyncDisposable
             }
 
             await File.AppendAllLinesAsync(Path.Combine(folder, "data", "postgresql.conf"), settings);
-            var port = given ?? RandomNumberGenerator.GetInt32(20_000, 32_000);   // below the range that the system assigns to outgoing connections
+            var port = given ?? ReservedPorts.Take();
             var shell = Launch(binaries, folder, address, port, durable, under ?? []);
             (var ready, output) = await ReadUntilReady(shell.StandardError);
             if (ready)

@@ -1,5 +1,5 @@
 using System.Net;
-using System.Net.Sockets;
+using BloomCoin.Testing.Processes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Orleans.Configuration;
@@ -28,7 +28,7 @@ internal sealed class TestSilo : IAsyncDisposable
     /// <param name="without">The class of a grain that it does not host.</param>
     public static async Task<TestSilo> Start(FakeNode node, string cluster = "bloomcoin", int? clientPort = null, Type? without = null)
     {
-        var (siloPort, gatewayPort) = (FreePort(), clientPort ?? FreePort());
+        var (siloPort, gatewayPort) = (ReservedPorts.Take(), clientPort ?? ReservedPorts.Take());
         var builder = Host.CreateEmptyApplicationBuilder(new() { DisableDefaults = true });
         builder.Services.AddSingleton(node);
         builder.UseOrleans(silo =>
@@ -48,13 +48,5 @@ internal sealed class TestSilo : IAsyncDisposable
     {
         await _host.StopAsync();
         _host.Dispose();
-    }
-
-    /// <summary>Returns a port that is free at the moment.</summary>
-    public static int FreePort()
-    {
-        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        return ((IPEndPoint)socket.LocalEndPoint!).Port;
     }
 }

@@ -1,5 +1,6 @@
 using BloomCoin.Client.Connection;
 using BloomCoin.Client.Tests.Fakes;
+using BloomCoin.Testing.Processes;
 using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Client.Tests.Silo;
@@ -11,7 +12,7 @@ public sealed class ConnectionTests
     [Fact]
     public async Task Connecting_to_closed_ports_fails_in_time_with_the_addresses()
     {
-        var (one, other) = (TestSilo.FreePort(), TestSilo.FreePort());
+        var (one, other) = (ReservedPorts.Take(), ReservedPorts.Take());
         var failure = await Assert.ThrowsAsync<NodeUnreachableException>(() => Connect(
             ("Bloom:Client:ConnectTimeout", "00:00:01"),
             ("Bloom:Client:Gateways:0", $"127.0.0.1:{one}"),
@@ -78,7 +79,7 @@ public sealed class ConnectionTests
     {
         var failure = await Assert.ThrowsAsync<NodeUnreachableException>(() => Connect(
             ("Bloom:Client:ConnectTimeout", "00:00:01"),
-            ("Bloom:Client:ConnectionString", $"Host=127.0.0.1;Port={TestSilo.FreePort()};Database=bloom;Username=me;Password=secret")));
+            ("Bloom:Client:ConnectionString", $"Host=127.0.0.1;Port={ReservedPorts.Take()};Database=bloom;Username=me;Password=secret")));
         Assert.StartsWith("no node answered at the silos listed in database bloom on 127.0.0.1:", failure.Message, StringComparison.Ordinal);
         Assert.Contains("Failed to connect", failure.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", failure.Message, StringComparison.Ordinal);

@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Net.NetworkInformation;
-using System.Security.Cryptography;
 using BloomCoin.Node.Tests.Processes;
 
 namespace BloomCoin.Node.Tests.Cluster;
@@ -11,7 +9,7 @@ internal sealed class LocalCluster : IAsyncDisposable
     private const int Ports = 51;
 
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-local-");
-    private readonly int _port = FreePorts();
+    private readonly int _port = ReservedPorts.Take(Ports);
     private readonly ChildProcess _script;
 
     private LocalCluster(string[] arguments)
@@ -105,15 +103,4 @@ internal sealed class LocalCluster : IAsyncDisposable
         ["env", "--default-signal=INT", "bash", RepositoryFile.Path("deploy", "local", "cluster"), .. arguments],
         environment: [("BLOOM_PROGRAM", NodeProcess.Program), ("BLOOM_CLUSTER_FOLDER", _folder.FullName),
             ("BLOOM_CLUSTER_PORT", _port.ToString(CultureInfo.InvariantCulture))]);
-
-    /// <summary>Returns the first of a number of consecutive free ports, below the range that the system assigns automatically.</summary>
-    private static int FreePorts()
-    {
-        var taken = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port).ToHashSet();
-        while (true)
-        {
-            var first = RandomNumberGenerator.GetInt32(10_000, 20_000 - Ports);
-            if (!Enumerable.Range(first, Ports).Any(taken.Contains)) return first;
-        }
-    }
 }
