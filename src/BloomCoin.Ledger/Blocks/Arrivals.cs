@@ -11,7 +11,7 @@ namespace BloomCoin.Ledger.Blocks;
 internal sealed class Arrivals(TimeProvider time)
 {
     private readonly Lock _lock = new();
-    private readonly Dictionary<TaskCompletionSource, Hash256> _parents = [];
+    private readonly Dictionary<TaskCompletionSource, Hash256?> _parents = [];
 
     /// <summary>Runs the judgement of blocks from elsewhere.</summary>
     public async Task<AppendReport> Track(BlockBatch blocks, Func<Task<AppendReport>> judge)
@@ -29,7 +29,7 @@ internal sealed class Arrivals(TimeProvider time)
         }
     }
 
-    /// <summary>Waits for the blocks with the same parent that have arrived so far. Later ones and costly ones cannot hold the miner up.</summary>
+    /// <summary>Waits for the blocks with the same parent that have arrived so far. Later and costly ones cannot hold the miner up.</summary>
     public async Task WaitForRivals(BlockBatch own, TimeSpan longest)
     {
         Task[] rivals;
@@ -46,7 +46,6 @@ internal sealed class Arrivals(TimeProvider time)
         }
     }
 
-    private static Hash256 ParentOf(BlockBatch blocks) => blocks.Blob.Length >= BlockBatch.PrefixLength + BlockHeader.Length
-        ? BlockHeader.Read(blocks.Blob.AsSpan(BlockBatch.PrefixLength, BlockHeader.Length)).PrevHash
-        : default;
+    private static Hash256? ParentOf(BlockBatch blocks) =>
+        CandidateBlock.ParentOf(blocks.Blob.AsSpan(Math.Min(BlockBatch.PrefixLength, blocks.Blob.Length)));
 }

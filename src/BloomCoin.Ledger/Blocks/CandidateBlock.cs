@@ -32,10 +32,14 @@ internal sealed class CandidateBlock
     public bool IsSigned { get; private set; }
 
     /// <summary>The hash of the parent; null if the bytes are shorter than a header.</summary>
-    public Hash256? Parent => Bytes.Length >= BlockHeader.Length ? new Hash256(Bytes.Span[ParentOffset..]) : null;
+    public Hash256? Parent => ParentOf(Bytes.Span);
 
     /// <summary>The hash of the block; null if the bytes are shorter than a header.</summary>
     public Hash256? Hash => Block?.Hash ?? (Bytes.Length >= BlockHeader.Length ? BlockHeader.HashOf(Bytes.Span) : null);
+
+    /// <summary>Returns the hash of the parent of the block that the bytes begin with; null if they are shorter than a header.</summary>
+    public static Hash256? ParentOf(ReadOnlySpan<byte> bytes) =>
+        bytes.Length >= BlockHeader.Length ? new Hash256(bytes[ParentOffset..]) : null;
 
     /// <summary>Judges every block of a batch on all cores, outside the grain's scheduler.</summary>
     public static Task<CandidateBlock[]> JudgeAll(BlockBatch batch, ChainParameters network, Cores cores) =>
@@ -63,10 +67,11 @@ internal sealed class CandidateBlock
     public bool IsJudgedBy(ChainParameters network) => ReferenceEquals(_judgedBy, network.Definition);
 
     /// <summary>Returns a valid candidate with bytes of its own. The original's are a view of the batch in which it arrived.</summary>
-    public CandidateBlock Copy() =>
-        BloomCoin.Chain.Block.TryParse(Bytes.ToArray(), out var copy, out var violation)
-            ? new CandidateBlock(copy.Bytes, copy, null) { _judgedBy = _judgedBy }
-            : throw new InvalidOperationException(violation.Detail);
+    public CandidateBlock Copy()
+    {
+        var copy = Branches.Parse(Bytes.ToArray());
+        return new CandidateBlock(copy.Bytes, copy, null) { _judgedBy = _judgedBy };
+    }
 
     private static CandidateBlock[] JudgeAll(IReadOnlyList<ReadOnlyMemory<byte>> blocks, IRuleSet rules, Cores cores)
     {

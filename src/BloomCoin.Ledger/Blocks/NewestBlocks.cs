@@ -71,7 +71,5 @@ internal sealed class KeptBlock(StoredBlock block)
 
     public ReadOnlyMemory<byte> Bytes { get; } = block.Bytes;
 
-    public StoredBlock Parse() => Block.TryParse(Bytes, out var parsed, out var violation)
-        ? new StoredBlock(parsed, Height, _work)
-        : throw new InvalidOperationException(violation.Detail);
+    public StoredBlock Parse() => new(Branches.Parse(Bytes), Height, _work);
 }
