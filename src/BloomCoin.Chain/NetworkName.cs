@@ -1,3 +1,5 @@
+using System.Buffers;
+
 namespace BloomCoin.Chain;
 
 /// <summary>Identifies a network as <c>Bloom:Network</c> does: <c>mainnet</c>, <c>devnet</c>, or the path of a network definition.</summary>
@@ -17,11 +19,13 @@ public static class NetworkName
 
         if (Directory.Exists(network)) return (null, "it is a folder; accepted: the file of the definition, such as network.json");
         if (network != Input && !File.Exists(network)) return (null, null);
+
+        // A node reads its file every few seconds. A new array of this size each time would cause full garbage collections.
+        var json = ArrayPool<byte>.Shared.Rent(NetworkDefinition.MaxFileLength + 1);
         try
         {
             using var file = network == Input ? Console.OpenStandardInput() : new FileStream(network, FileMode.Open, FileAccess.Read);
-            var json = new byte[NetworkDefinition.MaxFileLength + 1];
-            var length = file.ReadAtLeast(json, json.Length, throwOnEndOfStream: false);
+            var length = file.ReadAtLeast(json, NetworkDefinition.MaxFileLength + 1, throwOnEndOfStream: false);
             return length > NetworkDefinition.MaxFileLength
                 ? (null, $"the file has more than {NetworkDefinition.MaxFileLength} bytes")
                 : (ChainParameters.Sealed(NetworkDefinition.Parse(json.AsSpan(0, length))), null);
@@ -29,6 +33,10 @@ public static class NetworkName
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException or FormatException)
         {
             return (null, exception.Message);
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(json);
         }
     }
 }
