@@ -14,7 +14,7 @@ internal sealed class SyncHeartbeat(
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long the push of a tip may take. It has the block, and peers that got the header first would have to ask for that.</summary>
+    /// <summary>How long the push of a tip may take. Peers that get the header before it would have to ask for the block.</summary>
     private static readonly TimeSpan PushTakes = TimeSpan.FromSeconds(1);
 
     /// <summary>How long a sealer's request for a block counts. It is repeated every two seconds.</summary>

@@ -106,7 +106,7 @@ internal sealed class GatewayContext : IDisposable
     /// <summary>The messages that peers accept from this node in a minute: the network's limits, whatever is configured here.</summary>
     public MessageRates PeerRates { get; }
 
-    /// <summary>The limits for peers with <see cref="NodeServices.FastRelay"/>; null on mainnet, and if the operator has set others.</summary>
+    /// <summary>The limits for peers with <see cref="NodeServices.FastRelay"/>; null on mainnet, or if others are configured.</summary>
     public MessageRates? FastRates { get; }
 
     /// <summary>The messages that one address may send over all its connections.</summary>
@@ -135,6 +135,9 @@ internal sealed class GatewayContext : IDisposable
 
     /// <summary>Returns whether a nonce in a peer's VERSION belongs to this node (spec/wire-protocol 3.4). All sessions share the delegate.</summary>
     public Func<ulong, bool> IsOurs { get; }
+
+    /// <summary>Returns the <see cref="FastRates"/> if the peer offers them too. A stranger's address keeps its lower budget.</summary>
+    public MessageRates? FastRatesFor(PeerVersion? peer) => peer?.Services.HasFlag(NodeServices.FastRelay) == true ? FastRates : null;
 
     public void Dispose() => Bandwidth.Dispose();
 }

@@ -42,7 +42,8 @@ internal sealed class MessageLimits(PeerSession session)
     {
         _limits ??= new MessageLimit?[MessageRates.LimitedTypes.Count];
         ref var limit = ref _limits[MessageRates.IndexOf(type)];
-        var perMinute = session.Rates.PerMinute(type);   // a new definition of the network can change it
+        var rates = session.Context.FastRatesFor(session.Peer) ?? session.Context.Rates;
+        var perMinute = rates.PerMinute(type);   // a new definition of the network can change it
         return limit?.PerMinute == perMinute ? limit : limit = new MessageLimit(perMinute, session.Context.Time);
     }
 }

@@ -158,11 +158,8 @@ internal sealed class PeerSession : IFrameSink
     /// <summary>True while neither side waits for an answer and everything queued is sent.</summary>
     public bool IsSettled => _answers is null or { IsIdle: true } && Connection.Unsent == 0 && Array.TrueForAll(_messages.Features, feature => feature.IsSettled(this));
 
-    /// <summary>The limits for this connection. Those of a stranger are also bounded by the budget of its address.</summary>
-    public MessageRates Rates => Peer?.Services.HasFlag(NodeServices.FastRelay) == true ? Context.FastRates ?? Context.Rates : Context.Rates;
-
     /// <summary>The limits by which transactions are announced to the peer and requested from it.</summary>
-    public MessageRates RelayRates => IsBetweenSealers && Rates == Context.FastRates ? Rates : Context.PeerRates;
+    public MessageRates RelayRates => (IsBetweenSealers ? Context.FastRatesFor(Peer) : null) ?? Context.PeerRates;
 
     private bool IsBetweenSealers => Trust.Role == KeyRole.Sealer && Context.Membership.Keys.RoleOf(_shown?.Key) == KeyRole.Sealer
         && Context.Network.Definition?.HasVotes == true;

@@ -23,7 +23,7 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
     /// <summary>The maximum number of pending transactions. Further ones are dropped; they are requested or announced again later.</summary>
     public const int MaxWaiting = 2000;
 
-    /// <summary>The number up to which those of trusted peers are taken. A dropped one would wait until the sealer that has it seals.</summary>
+    /// <summary>The same for trusted peers. A dropped transaction would wait until the sealer that has it seals.</summary>
     public const int MaxWaitingTrusted = 20_000;
 
     /// <summary>The maximum size of the pending transactions: eight batches.</summary>

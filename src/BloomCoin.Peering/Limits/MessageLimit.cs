@@ -133,8 +133,9 @@ public sealed class MessageRates
             definition.Changes.Aggregate(definition.Sealers.Count, (most, change) => Math.Max(most, change.Sealers.Count));
     }
 
-    /// <summary>Returns these limits with those of <see cref="NodeServices.FastRelay"/>: twice the inventories that a node ever sends.</summary>
-    public MessageRates WithFastRelay() => With(new Dictionary<MessageType, int> { [MessageType.Mempool] = 1200, [MessageType.GetTx] = 1200 });
+    /// <summary>Returns these limits with those of <see cref="NodeServices.FastRelay"/>: twice what a node ever sends.</summary>
+    public MessageRates WithFastRelay() =>
+        With(new Dictionary<MessageType, int> { [MessageType.Mempool] = 1200, [MessageType.GetTx] = 1200 });
 
     /// <summary>Returns these limits with changes.</summary>
     /// <param name="changed">The new limits; 0 means unlimited.</param>

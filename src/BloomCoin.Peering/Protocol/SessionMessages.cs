@@ -200,7 +200,7 @@ public enum NodeServices : ulong
     /// <summary>Bit 6: understands amendments. Only such peers are sent APPROVALS, AMENDMENT and GET_AMENDMENT.</summary>
     Amendments = 1 << 6,
 
-    /// <summary>Bit 7: accepts more MEMPOOL and GET_TX from trusted peers that set this bit too (spec/networks 5).</summary>
+    /// <summary>Bit 7: accepts more MEMPOOL and GET_TX from peers that set this bit too (spec/networks 5).</summary>
     FastRelay = 1 << 7,
 }
 
