@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace BloomCoin.Benchmarks.Payments;
 
 /// <summary>
-/// Measures a burst of payments that enter at all sealers in their first minute, and then half of that rate. The baseline is what the
-/// signature checks alone allow: each sealer checks each payment, and all share the cores.
+/// Measures a burst of payments that enter at all sealers in their first minute, then half of that rate, and then the wait after a
+/// sealer's death. The baseline is what the signature checks alone allow: each sealer checks each payment, and all share the cores.
 /// </summary>
 /// <remarks>BLOOM_BENCH_SEALERS selects one network: 4, 7, or "slow" for four of which one gets less of the processor.</remarks>
 internal static class BurstBenchmark
@@ -13,6 +13,9 @@ internal static class BurstBenchmark
 
     /// <summary>The time of the load at half of the rate, in seconds.</summary>
     private const int Paced = 45;
+
+    /// <summary>The payments a second after a sealer's death, and their number. The rate is fixed, so that builds can be compared.</summary>
+    private const int RateAfterDeath = 400, AfterDeath = 30 * RateAfterDeath;
 
     public static Task Run() => Run(Environment.GetEnvironmentVariable("BLOOM_BENCH_SEALERS"));
 
@@ -34,6 +37,8 @@ internal static class BurstBenchmark
         await new PaymentLoad(network, [.. network.Payers.Pay(Warmup)], Batch).Run(2 * sealers);
         var most = await Row("burst", Burst, perSecond: null);
         await Row("half of that", Math.Min(Warmup + Burst, (int)(Paced * most / 2 / Batch) * Batch), most / 2);
+        network.KillSealer();
+        await Row("one is killed", AfterDeath, RateAfterDeath);
 
         async Task<double> Row(string title, int count, double? perSecond)
         {
@@ -47,7 +52,8 @@ internal static class BurstBenchmark
             var rate = count / Stopwatch.GetElapsedTime(first.Time, last.Time).TotalSeconds;
             var cost = last.Cpu.Zip(first.Cpu, (end, start) => (end.Cpu - start.Cpu).TotalMicroseconds / count).Average();
             var final = await load.ReadFinal();
-            Console.WriteLine($"| {name} | {title} | {rate:n0} | {rate * sealers * check / 1e6 / Environment.ProcessorCount:0 %} | {check:0} "
+            var share = rate * network.Nodes.Count * check / 1e6 / Environment.ProcessorCount;
+            Console.WriteLine($"| {name} | {title} | {rate:n0} | {share:0 %} | {check:0} "
                 + $"| {cost:0} | {final.Quantile(0.5) / 1000:0.0}, {final.Quantile(0.99) / 1000:0.0} | {heights}, {blocks - heights} "
                 + $"| {memory:0} |");
             return rate;

@@ -74,6 +74,14 @@ internal sealed class Deployment : IAsyncDisposable
         }
     }
 
+    /// <summary>Kills the last of the sealers on SQLite.</summary>
+    public void KillSealer()
+    {
+        _processes[^1].Process.Dispose();
+        _processes.RemoveAt(_processes.Count - 1);
+        Nodes = Entries = [.. Nodes.SkipLast(1)];
+    }
+
     /// <summary>Returns the processor time that each process has used so far, the database included.</summary>
     public async Task<(string Name, TimeSpan Cpu)[]> ReadCpu()
     {
