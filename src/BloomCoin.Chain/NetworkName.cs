@@ -19,24 +19,26 @@ public static class NetworkName
 
         if (Directory.Exists(network)) return (null, "it is a folder; accepted: the file of the definition, such as network.json");
         if (network != Input && !File.Exists(network)) return (null, null);
-
-        // A node reads its file every few seconds. A new array of this size each time would cause full garbage collections.
-        var json = ArrayPool<byte>.Shared.Rent(NetworkDefinition.MaxFileLength + 1);
         try
         {
             using var file = network == Input ? Console.OpenStandardInput() : new FileStream(network, FileMode.Open, FileAccess.Read);
-            var length = file.ReadAtLeast(json, NetworkDefinition.MaxFileLength + 1, throwOnEndOfStream: false);
-            return length > NetworkDefinition.MaxFileLength
+            var json = ReadBounded(file);
+            return json.Length > NetworkDefinition.MaxFileLength
                 ? (null, $"the file has more than {NetworkDefinition.MaxFileLength} bytes")
-                : (ChainParameters.Sealed(NetworkDefinition.Parse(json.AsSpan(0, length))), null);
+                : (ChainParameters.Sealed(NetworkDefinition.Parse(json)), null);
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException or FormatException)
         {
             return (null, exception.Message);
         }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(json);
-        }
+    }
+
+    /// <summary>Reads to the end, or beyond the limit. The buffer starts small, because a node reads its file every few seconds.</summary>
+    private static ReadOnlySpan<byte> ReadBounded(Stream file)
+    {
+        var json = new ArrayBufferWriter<byte>();
+        while (json.WrittenCount <= NetworkDefinition.MaxFileLength && file.Read(json.GetSpan(4096)) is > 0 and var read)
+            json.Advance(read);
+        return json.WrittenSpan;
     }
 }
