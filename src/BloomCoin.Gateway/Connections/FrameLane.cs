@@ -1,4 +1,3 @@
-using System.Buffers;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Connections;
@@ -105,9 +104,9 @@ internal sealed class FrameLane
     {
         var waiting = block.End - block.Start;
         if (_isLent || block != _first || block.Bytes.Length >= BlockBytes || waiting + length > BlockBytes) return false;
-        var whole = ArrayPool<byte>.Shared.Rent(waiting + length <= SmallBlockBytes ? SmallBlockBytes : BlockBytes);
+        var whole = FrameMemory.Rent(waiting + length <= SmallBlockBytes ? SmallBlockBytes : BlockBytes);
         block.Bytes.AsSpan(block.Start, waiting).CopyTo(whole);
-        ArrayPool<byte>.Shared.Return(block.Bytes);
+        FrameMemory.Return(block.Bytes);
         (block.Bytes, block.Start, block.End) = (whole, 0, waiting);
         return true;
     }
@@ -119,7 +118,7 @@ internal sealed class FrameLane
     {
         var block = _spare ?? new Block();
         _spare = null;
-        block.Bytes = ArrayPool<byte>.Shared.Rent(Math.Max(length, _last is null ? FirstBlockBytes : BlockBytes));
+        block.Bytes = FrameMemory.Rent(Math.Max(length, _last is null ? FirstBlockBytes : BlockBytes));
         Append(block);
     }
 
@@ -133,7 +132,7 @@ internal sealed class FrameLane
     private void Release(Block block)
     {
         if (block.Shared is { } shared) shared.Return();
-        else ArrayPool<byte>.Shared.Return(block.Bytes);
+        else FrameMemory.Return(block.Bytes);
         _first = block.Next;
         if (_first is null) _last = null;
         (block.Bytes, block.Start, block.End, block.Next, block.Shared) = ([], 0, 0, null, null);

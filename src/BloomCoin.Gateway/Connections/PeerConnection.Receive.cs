@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Net.Sockets;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
@@ -308,7 +307,7 @@ internal sealed class ReceiveBuffer : IDisposable
     {
         var received = _end - _start;
         var wanted = Math.Max(Least, Math.Min(frameLength, received + Ahead));
-        if (_bytes.Length < wanted || received == _bytes.Length) MoveTo(ArrayPool<byte>.Shared.Rent(Math.Max(wanted, received + Least)));
+        if (_bytes.Length < wanted || received == _bytes.Length) MoveTo(FrameMemory.Rent(Math.Max(wanted, received + Least)));
         else if (_bytes.Length - _start < wanted) MoveTo(_bytes);
         return _bytes.AsMemory(_end);
     }
@@ -326,7 +325,7 @@ internal sealed class ReceiveBuffer : IDisposable
     /// <summary>Returns the array to the pool. The buffer can be used again.</summary>
     public void Dispose()
     {
-        if (_bytes.Length > 0) ArrayPool<byte>.Shared.Return(_bytes);
+        FrameMemory.Return(_bytes);
         _bytes = [];
         _start = _end = 0;
     }
@@ -337,7 +336,7 @@ internal sealed class ReceiveBuffer : IDisposable
         _end -= _start;
         _start = 0;
         if (ReferenceEquals(target, _bytes)) return;
-        if (_bytes.Length > 0) ArrayPool<byte>.Shared.Return(_bytes);
+        FrameMemory.Return(_bytes);
         _bytes = target;
     }
 }

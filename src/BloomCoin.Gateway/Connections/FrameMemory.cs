@@ -1,0 +1,24 @@
+using System.Buffers;
+using System.Numerics;
+
+namespace BloomCoin.Gateway.Connections;
+
+/// <summary>Lends the arrays in which frames are received and sent. Thread-safe.</summary>
+/// <remarks>
+/// The shared pool keeps an array of each size for each thread, which comes to tens of megabytes once blocks are long. So long arrays have
+/// a pool of their own, and the longest ones none.
+/// </remarks>
+internal static class FrameMemory
+{
+    private const int MaxShared = 256 * 1024, MaxPooled = 2 * 1024 * 1024;
+
+    private static readonly ArrayPool<byte> Long = ArrayPool<byte>.Create(MaxPooled, maxArraysPerBucket: 2);
+
+    /// <summary>Returns an array of at least this length. Its length is a power of two, so a buffer that grows is copied rarely.</summary>
+    public static byte[] Rent(int length) => PoolOf(length).Rent((int)BitOperations.RoundUpToPowerOf2((uint)length));
+
+    /// <summary>Takes back an array of <see cref="Rent"/>, or an empty one.</summary>
+    public static void Return(byte[] bytes) => PoolOf(bytes.Length).Return(bytes);
+
+    private static ArrayPool<byte> PoolOf(int length) => length <= MaxShared ? ArrayPool<byte>.Shared : Long;
+}
