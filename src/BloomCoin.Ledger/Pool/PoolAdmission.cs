@@ -113,8 +113,6 @@ internal sealed class PoolAdmission(
         if (candidates.TrueForAll(one => one.IsOpen)) return;
         var open = candidates.Where(one => one.IsOpen).CountBy(one => one.Transaction!.Id).ToDictionary();
         var refused = new Queue<Hash256>(candidates.Select(one => one.Transaction!.Id).Where(id => !open.ContainsKey(id)));
-        if (refused.Count == 0) return;
-
         var children = candidates.Where(one => one.IsOpen)
             .SelectMany(one => one.Transaction!.Inputs.Where(input => coins.IsOnlyInBatch(input.Spends)).Select(input => (input.Spends.TxId, Child: one)))
             .ToLookup(link => link.TxId, link => link.Child);
