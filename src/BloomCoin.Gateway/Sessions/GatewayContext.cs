@@ -136,8 +136,8 @@ internal sealed class GatewayContext : IDisposable
     /// <summary>Returns whether a nonce in a peer's VERSION belongs to this node (spec/wire-protocol 3.4). All sessions share the delegate.</summary>
     public Func<ulong, bool> IsOurs { get; }
 
-    /// <summary>Returns the <see cref="FastRates"/> if the peer offers them too. A stranger's address keeps its lower budget.</summary>
-    public MessageRates? FastRatesFor(PeerVersion? peer) => peer?.Services.HasFlag(NodeServices.FastRelay) == true ? FastRates : null;
+    /// <summary>Returns the <see cref="FastRates"/> if a peer offers them too. A stranger's address keeps its lower budget.</summary>
+    public MessageRates? FastRatesFor(NodeServices? offered) => offered?.HasFlag(NodeServices.FastRelay) == true ? FastRates : null;
 
     public void Dispose() => Bandwidth.Dispose();
 }

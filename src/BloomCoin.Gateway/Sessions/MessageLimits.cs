@@ -42,7 +42,7 @@ internal sealed class MessageLimits(PeerSession session)
     {
         _limits ??= new MessageLimit?[MessageRates.LimitedTypes.Count];
         ref var limit = ref _limits[MessageRates.IndexOf(type)];
-        var rates = session.Context.FastRatesFor(session.Peer) ?? session.Context.Rates;
+        var rates = session.Context.FastRatesFor(session.Peer?.Services) ?? session.Context.Rates;
         var perMinute = rates.PerMinute(type);   // a new definition of the network can change it
         return limit?.PerMinute == perMinute ? limit : limit = new MessageLimit(perMinute, session.Context.Time);
     }

@@ -159,7 +159,7 @@ internal sealed class PeerSession : IFrameSink
     public bool IsSettled => _answers is null or { IsIdle: true } && Connection.Unsent == 0 && Array.TrueForAll(_messages.Features, feature => feature.IsSettled(this));
 
     /// <summary>The limits by which transactions are announced to the peer and requested from it.</summary>
-    public MessageRates RelayRates => (IsBetweenSealers ? Context.FastRatesFor(Peer) : null) ?? Context.PeerRates;
+    public MessageRates RelayRates => (IsBetweenSealers ? Context.FastRatesFor(Peer?.Services) : null) ?? Context.PeerRates;
 
     private bool IsBetweenSealers => Trust.Role == KeyRole.Sealer && Context.Membership.Keys.RoleOf(_shown?.Key) == KeyRole.Sealer
         && Context.Network.Definition?.HasVotes == true;
