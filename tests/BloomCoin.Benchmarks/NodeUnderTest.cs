@@ -5,7 +5,7 @@ using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Testing;
-using NodePorts = BloomCoin.Testing.Processes.NodePorts;
+using BloomCoin.Testing.Processes;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Hosting;
 

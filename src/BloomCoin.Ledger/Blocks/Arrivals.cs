@@ -29,7 +29,7 @@ internal sealed class Arrivals(TimeProvider time)
         }
     }
 
-    /// <summary>Waits for the blocks with the same parent that have arrived so far. Later and costly ones cannot hold the miner up.</summary>
+    /// <summary>Waits for the blocks with the same parent that have arrived. Later and costly ones cannot hold the miner up.</summary>
     public async Task WaitForRivals(BlockBatch own, TimeSpan longest)
     {
         Task[] rivals;

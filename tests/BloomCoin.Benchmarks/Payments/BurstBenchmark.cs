@@ -14,7 +14,7 @@ internal static class BurstBenchmark
     /// <summary>The time of the load at half of the rate, in seconds.</summary>
     private const int Paced = 45;
 
-    /// <summary>The payments a second after a sealer's death, and their number. The rate is fixed, so that builds can be compared.</summary>
+    /// <summary>The payments a second after a sealer's death, and their number. The rate is fixed, to compare builds.</summary>
     private const int RateAfterDeath = 400, AfterDeath = 30 * RateAfterDeath;
 
     public static Task Run() => Run(Environment.GetEnvironmentVariable("BLOOM_BENCH_SEALERS"));

@@ -6,7 +6,7 @@ using System.Security.Cryptography;
 namespace BloomCoin.Testing.Processes;
 
 /// <summary>Hands out TCP ports that no other test gets, in any process, also while their node has not started yet or is stopped.</summary>
-/// <remarks>A process owns a block of ports as long as it holds the UDP port with the block's first number, which is until it ends.</remarks>
+/// <remarks>A process owns a block of ports by holding the UDP port with the block's first number until it ends.</remarks>
 public static class ReservedPorts
 {
     private const int BlockLength = 64;
