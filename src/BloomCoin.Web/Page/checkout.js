@@ -84,6 +84,9 @@ export class Checkout {
    */
   #refresh;
 
+  /** Runs #refresh, one run at a time. */
+  #update = onChange(async () => await this.#refresh?.());
+
   /** Counts the payments that were shown. One that is still followed must not draw over a later screen. */
   #turn = 0;
 
@@ -93,7 +96,6 @@ export class Checkout {
    */
   constructor(key, cancel = () => location.assign(exitUrl())) {
     [this.#key, this.#cancel] = [key, cancel];
-    onChange(async () => this.element.isConnected && await this.#refresh?.());
   }
 
   /**
@@ -152,8 +154,21 @@ export class Checkout {
     replace(this.element, children);
   }
 
+  /**
+   * Keeps the screen up to date. Begins at once, because the address can have changed while the screen was prepared.
+   * @param {() => Promise<void>} refresh
+   */
+  #follow(refresh) {
+    this.#refresh = refresh;
+    this.#update();
+  }
+
   #cancelButton() {
-    return make("button", { type: "button", id: "cancel", className: "quiet", onclick: this.#cancel }, "Cancel");
+    const onclick = () => {
+      this.#refresh = undefined;
+      this.#cancel();
+    };
+    return make("button", { type: "button", id: "cancel", className: "quiet", onclick }, "Cancel");
   }
 
   /**
@@ -219,7 +234,7 @@ export class Checkout {
         `You paid ${price(earlier.amount)} with the same order on ${timeOf(earlier)}. This is another payment.`),
       make("form", { onsubmit }, password && make("label", null, "Password of your key", password), problem, lack, button),
       topUp, this.#cancelButton());
-    this.#refresh = refresh;
+    this.#follow(refresh);
   }
 
   /**
@@ -287,7 +302,7 @@ export class Checkout {
       ticket([...whom(order.payees), ["Fee", fee > 0 && price(fee)], ["Time", timeOf(paid)], ["Payment", transactionLink(txid)]]),
       make("a", { id: "done", className: "button primary", href: exitUrl() }, "Done"), receiptButton(txid),
       isEarlier && make("button", { type: "button", id: "again", className: "quiet", onclick: again }, "Pay this a second time"));
-    this.#refresh = async () => draw(await sumRefunds(paid));
+    this.#follow(async () => draw(await sumRefunds(paid)));
   }
 }
 

@@ -5,10 +5,17 @@ import { setClock } from "./values.js";
 const RetryAfter = 2000, SilentAfter = 5000;
 
 const handlers = { hello: [], state: [], blocks: [], payments: [], peers: [], health: [], cluster: [], proposals: [], lost: [] };
+const latest = new Map();   // the data of the newest event of each kind
 let events = null, lastEvent = 0;
 
-// Calls a function, which may be asynchronous, with the data of each event of a kind.
-export const on = (kind, handle) => handlers[kind].push(handle);
+const deliver = (data, handle) => handle(data)?.catch(failure => console.warn(failure));   // a later event repeats what failed
+
+// Calls a function, which may be asynchronous, with the data of each event of a kind. It begins with the newest one, which can have come
+// while the page loaded.
+export function on(kind, handle) {
+  handlers[kind].push(handle);
+  if (latest.has(kind)) deliver(latest.get(kind), handle);
+}
 
 on("state", state => {
   setClock(state.time);
@@ -40,7 +47,8 @@ function open() {
     source.addEventListener(kind, event => {
       lastEvent = Date.now();
       const data = JSON.parse(event.data);
-      for (const handle of handlers[kind]) handle(data)?.catch(failure => console.warn(failure));   // a later event repeats what failed
+      latest.set(kind, data);
+      for (const handle of handlers[kind]) deliver(data, handle);
     });
   }
 

@@ -23,8 +23,12 @@ const terminal = (...children) => make("section", { className: "terminal" }, ...
 export async function show() {
   document.title = "Wallet · BloomCoin";
   addEventListener("hashchange", () => location.reload());   // a second link must find nothing of the first
-  const reason = await obstacle(), key = reason ? undefined : await load(), wanted = location.hash.slice(1);
-  if (key) watchAddress(key.address);
+  const reason = await obstacle(), key = reason ? undefined : await load();
+  await showWanted(location.hash.slice(1), key, reason);
+  if (key) watchAddress(key.address);   // only now, so that its first event brings what has changed while the page loaded
+}
+
+async function showWanted(wanted, key, reason) {
   const id = /^order=(\w+)$/.exec(wanted)?.[1];
   if (wanted && !id) return showLink(wanted, key, reason);
   if (!key)

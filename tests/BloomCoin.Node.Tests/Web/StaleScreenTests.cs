@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace BloomCoin.Node.Tests.Web;
 
-/// <summary>What a button does when the world has changed since its screen was drawn.</summary>
+/// <summary>What a screen shows, and what its buttons do, when the world has changed since the page asked the node.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Collection<ShopNode>]
 public sealed class StaleScreenTests(ShopNode shop) : IDisposable
@@ -42,6 +42,25 @@ public sealed class StaleScreenTests(ShopNode shop) : IDisposable
         await late.Shows(".fault:visible", "is refunded by now");
         await Assertions.Expect(late.Page.Locator("#confirm")).ToBeDisabledAsync();
         Assert.Equal(100, await shop.BalanceOf(_owner.Address));
+    }
+
+    [Fact]
+    public async Task A_refund_that_arrives_while_the_checkout_looks_for_one_is_shown()
+    {
+        await shop.Pay(new Payee(_guest.Address, 7 * Coin));
+        await using var phone = await shop.OpenPhone(_guest, "/wallet");
+        await phone.Page.RouteAsync("**/history?limit=100", async route =>
+        {
+            var history = await route.FetchAsync();
+            var txid = (await history.JsonAsync())!.Value.GetProperty("transactions")[0].GetProperty("txid").GetString()!;
+            var refund = new Payee(_guest.Address, 5 * Coin, $"Refund {txid[..12]}:0");
+            await phone.Page.RunAndWaitForRequestAsync(   // by which the wallet behind the checkout shows that the page has the news
+                async () => await shop.Api.AwaitFinal(await shop.Api.Pay(_owner, refund)), "**/history?limit=25");
+            await route.FulfillAsync(new() { Response = history });
+        }, new() { Times = 1 });
+        await shop.Pay(new Payee(_owner.Address, Coin));   // for the fee that the refund offers
+        await phone.Order(_owner.Address, "5");
+        await phone.Confirm("Refunded");
     }
 
     [Fact]
