@@ -14,7 +14,7 @@ public sealed partial class ApiPageTests(ApiNode api)
         await using var browser = await Browser.Open(1200, 900);
         var page = browser.Page;
         await page.GotoAsync(new Uri(proxy.Address, folder).ToString());
-        await page.Locator("#blocks th a").First.ClickAsync();
+        await browser.OpenBlock(row: 0);
         await Assertions.Expect(page.Locator("#status")).ToHaveAttributeAsync("data-state", "live");
         await page.Locator(".transaction .flow a").First.ClickAsync();
         await Assertions.Expect(page.Locator(".history tbody tr")).Not.ToHaveCountAsync(0);

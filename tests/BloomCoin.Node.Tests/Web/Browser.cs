@@ -61,6 +61,10 @@ internal sealed class Browser : IAsyncDisposable
 
     public static Uri At(TestNode node, string path = "/") => new($"http://127.0.0.1:{node.Ports.Http}{path}");
 
+    /// <summary>Follows the link in a row of the list of blocks. Waits until that is a mined block, for the genesis block is empty.</summary>
+    /// <remarks>Not with the mouse: a new block can move the link between the press and the release of its button.</remarks>
+    public Task OpenBlock(int row) => Page.Locator("#blocks th a:not([href='block/0'])").Nth(row).DispatchEventAsync("click");
+
     /// <summary>Returns whether a canvas has a point of a colour, such as 0x6c5ce0, between two fractions of its width.</summary>
     /// <remarks>Reads a copy, because Chromium warns about a canvas that is read repeatedly.</remarks>
     public Task<bool> Paints(string canvas, int colour, double from = 0, double to = 1) => Page.EvaluateAsync<bool>(

@@ -125,7 +125,7 @@ public sealed class LiveViewTests
 
     private static async Task ShowsTheBlockThatIsClicked(Browser browser)
     {
-        await browser.Page.Locator("#blocks th a").Nth(2).ClickAsync();
+        await browser.OpenBlock(row: 2);
         await Assertions.Expect(browser.Page.Locator(".state")).ToContainTextAsync("of 3 sealers");
         await Assertions.Expect(browser.Page.Locator(".transaction")).Not.ToHaveCountAsync(0);
     }
