@@ -49,12 +49,6 @@ internal sealed class Branches(IChainStore chain, ICoinStore coins, IRuleSet rul
     /// <summary>Empties the cache. Required after a reorganisation, because it changes where the side branches fork from the best chain.</summary>
     public void Clear() => _cached.Clear();
 
-    /// <summary>Parses a block that was accepted before. A missing one has no bytes.</summary>
-    /// <exception cref="InvalidOperationException">The block is missing or damaged.</exception>
-    public static Block Parse(ReadOnlyMemory<byte> bytes) => Block.TryParse(bytes, out var block, out _)
-        ? block
-        : throw new InvalidOperationException("a block of a stored branch is missing or damaged");
-
     /// <summary>Reads the outputs at the fork and applies the branch's blocks to them.</summary>
     private async Task<BranchCoins> ReadCoins(Hash256 hash)
     {
@@ -63,7 +57,7 @@ internal sealed class Branches(IChainStore chain, ICoinStore coins, IRuleSet rul
         for (var next = 0; next < path.Blocks.Count;)
         {
             var bodies = await chain.ReadBlocks([.. path.Blocks.Skip(next).Take(Chunk)], Constants.MaxBlockLength);
-            var blocks = bodies.Select(bytes => Parse(bytes)).ToList();
+            var blocks = bodies.Select(bytes => AcceptedBlock.Parse(bytes)).ToList();
             await branch.Load(blocks);
             foreach (var block in blocks) branch.Add(block, path.ForkHeight + ++next);
         }

@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Keys;
+using BloomCoin.Ledger.Storage;
 
 namespace BloomCoin.Ledger.Blocks;
 
@@ -69,7 +70,7 @@ internal sealed class CandidateBlock
     /// <summary>Returns a valid candidate with bytes of its own. The original's are a view of the batch in which it arrived.</summary>
     public CandidateBlock Copy()
     {
-        var copy = Branches.Parse(Bytes.ToArray());
+        var copy = AcceptedBlock.Parse(Bytes.ToArray());
         return new CandidateBlock(copy.Bytes, copy, null) { _judgedBy = _judgedBy };
     }
 

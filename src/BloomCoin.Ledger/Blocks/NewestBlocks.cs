@@ -71,5 +71,5 @@ internal sealed class KeptBlock(StoredBlock block)
 
     public ReadOnlyMemory<byte> Bytes { get; } = block.Bytes;
 
-    public StoredBlock Parse() => new(Branches.Parse(Bytes), Height, _work);
+    public StoredBlock Parse() => new(AcceptedBlock.Parse(Bytes), Height, _work);
 }

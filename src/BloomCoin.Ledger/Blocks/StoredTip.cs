@@ -139,5 +139,5 @@ internal sealed class StoredTip(
     }
 
     private async Task<StoredBlock> ReadBlock() =>
-        new(Branches.Parse((await store.ReadBlocks([Best.Hash], Constants.MaxBlockLength))[0]), Best.Height, Best.Work);
+        new(AcceptedBlock.Parse((await store.ReadBlocks([Best.Hash], Constants.MaxBlockLength))[0]), Best.Height, Best.Work);
 }

@@ -38,13 +38,7 @@ internal sealed class ConnectedBlocks(IChainStore store)
         {
             var bodies = await store.ReadBlocks([.. hashes.Skip(read)], PieceBytes);
             read += bodies.Count;
-            foreach (var body in bodies) yield return Parse(body);
+            foreach (var body in bodies) yield return AcceptedBlock.Parse(body);
         }
     }
-
-    /// <summary>Parses a block of the store.</summary>
-    /// <exception cref="InvalidDataException">The block is missing or damaged.</exception>
-    public static Block Parse(byte[]? bytes) => bytes is not null && Block.TryParse(bytes, out var block, out _)
-        ? block
-        : throw new InvalidDataException("a stored block is missing or damaged");
 }

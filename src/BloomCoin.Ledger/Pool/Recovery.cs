@@ -67,7 +67,7 @@ internal sealed class Recovery(IMempoolStore store, IWriterFence fence, PoolAdmi
             var undone = await store.ReadUndone(BlocksAtOnce);
             if (undone.Count == 0) return returned;
             var now = time.GetUtcNow();
-            var returning = undone.SelectMany(block => ConnectedBlocks.Parse(block.Bytes).Transactions)
+            var returning = undone.SelectMany(block => AcceptedBlock.Parse(block.Bytes).Transactions)
                 .Where(transaction => !transaction.IsCoinbase)
                 .Select(transaction => new KeptTransaction(0, transaction.Id, now, IsLocal: false, transaction.Bytes)).ToList();
             await store.Change(fence.Epoch, new MempoolChange(returning, [], [.. undone.Select(block => block.Hash)]));

@@ -19,7 +19,7 @@ internal sealed class Reorganisation(IMempoolStore store, IWriterFence fence, IC
         var returned = new HashSet<Hash256>();
         while (await store.ReadUndone(1) is [var undone])
         {
-            var (transactions, now) = (ConnectedBlocks.Parse(undone.Bytes).Transactions, time.GetUtcNow());
+            var (transactions, now) = (AcceptedBlock.Parse(undone.Bytes).Transactions, time.GetUtcNow());
             var candidates = transactions.Where(one => !one.IsCoinbase).Select(one => CandidateTransaction.ReadUndone(one, now)).ToList();
             var removed = new List<PooledTransaction>();
             foreach (var page in candidates.Chunk(Recovery.PageSize)) removed.AddRange(await admission.Admit(pool, page, nextHeight));

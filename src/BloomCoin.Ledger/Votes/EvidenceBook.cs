@@ -42,7 +42,7 @@ internal sealed class EvidenceBook(IVoteStore store, TimeProvider time)
         var header = BlockHeader.Read(best.Header);
         if (header.PrevHash != block.Header.PrevHash || !BestChain.AreTwins(header.Timestamp, block.Header.Timestamp)) return;
         var bodies = await chain.ReadBlocks([BlockHeader.HashOf(best.Header)], Constants.MaxBlockLength);
-        Add(block.Sealer, null, height, Branches.Parse(bodies[0]).Bytes, block.Bytes);
+        Add(block.Sealer, null, height, AcceptedBlock.Parse(bodies[0]).Bytes, block.Bytes);
     }
 
     /// <summary>Stores the proofs that are new.</summary>

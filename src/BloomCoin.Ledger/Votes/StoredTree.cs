@@ -85,7 +85,7 @@ internal sealed class StoredTree(ChainTip tip, NewestBlocks newest, RecentSet<Ha
 /// <summary>The stored blocks for the rules of amendments.</summary>
 internal sealed class StoredBodies(IChainStore chain) : IBlockSource
 {
-    public async Task<Block> Read(Hash256 hash) => Branches.Parse((await chain.ReadBlocks([hash], Constants.MaxBlockLength))[0]);
+    public async Task<Block> Read(Hash256 hash) => AcceptedBlock.Parse((await chain.ReadBlocks([hash], Constants.MaxBlockLength))[0]);
 
     public Task<byte[]> ReadHeaders(Hash256 last, int count) => chain.ReadAncestors(last, count);
 }
