@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Node.Tests.Processes;
@@ -88,6 +89,22 @@ public sealed class ExplorerTests(ExplorerNode explorer)
         await browser.Page.GotoAsync(Browser.At(explorer.Node, $"/address/{explorer.Payment.To}").ToString());
         await Assertions.Expect(browser.Page.Locator(".balance .figure")).ToHaveTextAsync("90,071,992.54740993 BLOOM");
         IsQuietAndLocal(browser);
+    }
+
+    [Fact]
+    public async Task A_payment_that_gets_into_a_block_while_its_page_loads_does_not_stay_pending()
+    {
+        await using var browser = await Browser.Open(1200, 800);
+        await browser.Page.RouteAsync(WalletSteps.LookUps, async route =>
+        {
+            var pending = JsonNode.Parse(await (await route.FetchAsync()).BodyAsync())!.AsObject();
+            pending.Remove("block", out var block);
+            pending["received"] = (string?)block!["time"];
+            await browser.Page.Locator("#status[data-state=live]").WaitForAsync();   // so the news of the block has come
+            await route.FulfillAsync(new() { Body = pending.ToJsonString() });
+        }, new() { Times = 1 });
+        await browser.Page.GotoAsync(Browser.At(explorer.Node, $"/tx/{explorer.Payment.Txid}").ToString());
+        await browser.Shows(".state", "In block");
     }
 
     [Fact]
