@@ -128,8 +128,10 @@ public sealed class TwoGatewaysTests : IAsyncLifetime
         }
     }
 
-    /// <summary>A PING overtakes frames in other lanes, so the tests wait until everything else is sent.</summary>
-    private Task Sent() => GatewayCluster.Until(() => Task.FromResult(_sessions.All(session => session.Connection.Unsent == 0)), "not everything was sent");
+    /// <summary>A PING overtakes answers and frames in other lanes, so the tests wait until everything else is sent.</summary>
+    private Task Sent() => GatewayCluster.Until(
+        () => Task.FromResult(_sessions.All(session => session.Answers.IsIdle && session.Connection.Unsent == 0)),
+        "not everything was sent");
 
     private (int Coherences, int Requests, int Phases) Frames() =>
         (_wire.Count(MessageType.Coherence), _wire.Count(MessageType.GetPhase), _wire.Count(MessageType.Phase));
