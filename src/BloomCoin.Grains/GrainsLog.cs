@@ -1,5 +1,4 @@
 using BloomCoin.Chain;
-using BloomCoin.Chain.Finality;
 using BloomCoin.Peering;
 using Microsoft.Extensions.Logging;
 
@@ -10,9 +9,6 @@ internal static partial class GrainsLog
 {
     [LoggerMessage(2005, LogLevel.Warning, "Segment {Segment} could not be notified that the chain changed from height {From} on; it will detect the change within seconds")]
     public static partial void SegmentNotTold(this ILogger log, Exception exception, int segment, int from);
-
-    [LoggerMessage(2006, LogLevel.Warning, "The store's tip could not be checked; the check is repeated")]
-    public static partial void TipUncertain(this ILogger log, Exception exception);
 
     [LoggerMessage(2008, LogLevel.Warning, "{Call} failed because of the store: {Reason}")]
     public static partial void StoreFailed(this ILogger log, string call, string reason);
@@ -86,42 +82,11 @@ internal static partial class GrainsLog
     [LoggerMessage(2082, LogLevel.Debug, "The conditions of the other silos could not be read; the last ones stay valid")]
     public static partial void ConditionsNotExchanged(this ILogger log, Exception exception);
 
-    [LoggerMessage(2083, LogLevel.Debug, "The state of the chain could not be judged; the attempt is repeated")]
-    public static partial void ChainNotWatched(this ILogger log, Exception exception);
-
-    [LoggerMessage(2084, LogLevel.Information, "Nothing waits for a block. The next one is due with the next payment, or at {Latest}")]
-    public static partial void ChainIdle(this ILogger log, string latest);
-
-    [LoggerMessage(2100, LogLevel.Debug, "Block {Height}, {Hash}, is final")]
-    public static partial void BlockFinal(this ILogger log, int height, Hash256 hash);
-
-    [LoggerMessage(2101, LogLevel.Warning, "The sealer may have forgotten what it has signed ({Cause}); it neither seals nor votes")]
-    public static partial void SealerWaits(this ILogger log, WaitCause cause);
-
-    [LoggerMessage(2102, LogLevel.Information, "The sealer's wait is over")]
-    public static partial void SealerGoesOn(this ILogger log);
-
-    [LoggerMessage(2103, LogLevel.Critical,
-        "A quorum has committed block {Height}, {Hash}, against the final one; both were signed by: {Keys}")]
-    public static partial void FinalContradicted(this ILogger log, int height, Hash256 hash, string keys);
-
-    [LoggerMessage(2104, LogLevel.Warning, "The votes start anew at height {Height}, because the definition has an entry with parent")]
-    public static partial void VotesRestarted(this ILogger log, int height);
-
-    [LoggerMessage(2105, LogLevel.Critical, "The definition's parent has UNDONE THE FINAL BLOCKS {From} to {To}: check their payments")]
-    public static partial void FinalUndone(this ILogger log, int from, int to);
-
     [LoggerMessage(2106, LogLevel.Warning, "An operator has ended the sealer's wait")]
     public static partial void SealerResumed(this ILogger log);
 
-    [LoggerMessage(2107, LogLevel.Warning, "Finality could not take its next step, and tries again in a second: {Reason}")]
-    public static partial void FinalityDelayed(this ILogger log, string reason);
-
     [LoggerMessage(2108, LogLevel.Information, "The sealer has approved the amendment {Id}")]
     public static partial void AmendmentApproved(this ILogger log, Hash256 id);
-
-    [LoggerMessage(2109, LogLevel.Information, "The network has adopted the amendment {Id}, which holds from height {Height} on")]
-    public static partial void AmendmentAdopted(this ILogger log, Hash256 id, int height);
 
     [LoggerMessage(2120, LogLevel.Debug, "The chain does not answer about amendments; this silo asks again")]
     public static partial void AmendmentsNotFollowed(this ILogger log, Exception exception);

@@ -8,6 +8,7 @@ using BloomCoin.Grains.Phases;
 using BloomCoin.Ledger;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Pool;
+using BloomCoin.Ledger.Replica;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Sync;
@@ -69,8 +70,8 @@ public static class GrainsServices
             .AddSingleton<LocalChain>()
             .AddHostedService<AmendmentFollower>()
             .AddTransient<WriterFence>()
-            .AddTransient<ChainWatch>()
-            .AddTransient<VotePublisher>()
+            .AddTransient<IncidentWatch>()
+            .AddTransient<ReplicaSetup>()
             .AddSingleton<FinalityMetrics>()
             .AddSingleton<ClusterMetrics>()
             .AddSingleton<ChainMetrics>()
@@ -95,6 +96,7 @@ public static class GrainsServices
             .AddLogCategory<MempoolGrain>("BloomCoin.Grains.Mempool")
             .AddLogCategory<SharedSignatureChecks>("BloomCoin.Grains.Mempool")
             .AddLogCategory<MinerGrain>("BloomCoin.Grains.Mining")
+            .AddLogCategory<ChainWatch>("BloomCoin.Grains.Health")
             .AddLogCategory<GatewayClient>("BloomCoin.Grains")
             .AddLogCategory<StoreFailures>("BloomCoin.Grains")
             .AddLogCategory<StoreWatch>("BloomCoin.Grains")

@@ -2,7 +2,6 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Events;
 using BloomCoin.Grains.Hosting;
-using BloomCoin.Grains.Sync;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
@@ -32,7 +31,6 @@ internal sealed class ChainNews(
         byte[] headers = [.. newest.SelectMany(block => block.Bytes[..BlockHeader.Length].ToArray())];
         var pushed = blocks.Count == 1 && !change.IsByVotes ? blocks[0].Bytes.ToArray() : null;
         gateways.PushTip(new TipNews(new HeaderRange(newest[0].Height, headers), pushed, change.Source) { IsByVotes = change.IsByVotes });
-        if (change.IsByVotes || change.IsLoss) grains.GetGrain<ISyncFeed>(0).Reconsider().Ignore();
         if (change.IsRepeated) return;
 
         var tip = newest[^1];

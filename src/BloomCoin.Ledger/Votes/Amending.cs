@@ -10,7 +10,8 @@ namespace BloomCoin.Ledger.Votes;
 /// <summary>
 /// Answers what operators and gateways ask of amendments. Takes the writer's lock only where a step must follow. Thread-safe.
 /// </summary>
-internal sealed class Amending(Voting voting, IVoteStore store, ChainParameters parameters, PrivateKey? key, TimeProvider time)
+internal sealed class Amending(
+    Voting voting, IVoteStore store, ChainParameters parameters, PrivateKey? key, TimeProvider time, Action<Proposal, Guid?> sendApprovals)
 {
     private static readonly ConditionalWeakTable<NetworkDefinition, string> Files = [];
 
@@ -57,8 +58,7 @@ internal sealed class Amending(Voting voting, IVoteStore store, ChainParameters 
         if (Pool.Add(received) is not { } all) return;
 
         // The sender lacks the approvals that it has not sent.
-        var news = new VoteNews(voting.Scope, [], null, all.Approvals.Count > received.Approvals.Count ? null : source) { Approved = all };
-        voting.Writer.PublishFinality(new FinalityNews(news, null));
+        sendApprovals(all, all.Approvals.Count > received.Approvals.Count ? null : source);
         if (!list!.IsQuorum(all.Keys)) return;
         await voting.Writer.Cores.Run(all.Amendment.FindKeyFault);   // it can take a second, so it does not run under the lock
         await voting.Writer.Settle();

@@ -35,7 +35,10 @@ internal sealed class ChainVotes(
     /// <summary>The definition under which they were ignored.</summary>
     private NetworkDefinition? _ignoredUnder;
 
-    /// <summary>The <see cref="News"/> of the last step.</summary>
+    /// <summary>The news of peers for the next step.</summary>
+    private PeerNews _reported = PeerNews.None;
+
+    /// <summary>The news of peers in the last step.</summary>
     private volatile PeerNews _news = PeerNews.None;
 
     /// <summary>What the last step has decided about the next block.</summary>
@@ -74,12 +77,6 @@ internal sealed class ChainVotes(
     /// <summary>The stored state. May be read on any thread.</summary>
     public FinalityState State => Voter.State;
 
-    /// <summary>How far the node has come with its peers. May be set on any thread.</summary>
-    public PeerContact Peers { get; set; }
-
-    /// <summary>What else the node knows of its peers. It takes effect with the next step. May be set on any thread.</summary>
-    public PeerNews News { get; set; } = PeerNews.None;
-
     public BlockId? Final => Network.HasVotes ? State.Final : null;
 
     public bool IsUnsettled => !ReferenceEquals(_settledUnder, Network);
@@ -91,6 +88,9 @@ internal sealed class ChainVotes(
     /// <summary>Returns how far the clock has jumped ahead, for which the node does not seal; null if it has not. Thread-safe.</summary>
     public TimeSpan? FindClockJump(uint tipTimestamp) =>
         _clock.FindJump(DateTimeOffset.FromUnixTimeSeconds(tipTimestamp) + parameters.BlockTime);
+
+    /// <summary>Gives the next steps the latest news of peers.</summary>
+    public void ReportPeers(PeerNews news) => _reported = news;
 
     /// <summary>Lets the next step end the sealer's wait.</summary>
     public void Resume() => _isResumed = true;
@@ -210,14 +210,14 @@ internal sealed class ChainVotes(
 
     public async Task<IPendingStep?> Decide(StoredTip tip)
     {
-        var (network, news, now, tree) = (Network, News, time.GetUtcNow(), TreeOf(tip));
+        var (network, news, now, tree) = (Network, _reported, time.GetUtcNow(), TreeOf(tip));
         if (!ReferenceEquals(Interlocked.Exchange(ref _ignoredUnder, network), network)) _ignored.Clear();
         await Amendments.LoadApprovals(network);
         var hasChains = KnownNode.AreAllAmong(State.KnownNodes, news.Examined) && tree.Tip.Height >= Amendments.RefusedHeight;
 
         // Only the beginning counts, so that the operator can end the wait before the news have followed the other node's stop.
         var isShared = news.IsKeyShared && !_news.IsKeyShared && network.HasVotes;
-        var circumstances = new Circumstances(now, Peers == PeerContact.Complete && !hasChains ? PeerContact.Partial : Peers)
+        var circumstances = new Circumstances(now, news.Contact == PeerContact.Complete && !hasChains ? PeerContact.Partial : news.Contact)
         {
             Doubt = isShared ? WaitCause.SharedKey : _doubt,
             IsResumed = _isResumed,
@@ -255,7 +255,7 @@ internal sealed class ChainVotes(
         var (before, step, tip, network) = (_published, pending.Step, pending.Stored, pending.Network);
         var (wanted, sealing) = (Voter.Wanted, (IsSealingHeld, _news.IsBlockRequested, _next));
         Amendments.NoteStored(pending.Proofs);
-        if (step.State.SuspendedWait is not null) Peers = PeerContact.Trying;   // the amended definition may admit more of their blocks
+        if (step.State.Wait is null && _reported.Contact != PeerContact.Trying) _reported = _reported with { Contact = PeerContact.Trying };
         foreach (var proof in Voter.Apply(network, step)) Evidence.Add(proof);
         (_published, _settledUnder, _doubt, _isResumed, _news, Amendments.Offered) = (step.State, network, null, false, pending.News, null);
         _next = Amendments.FindNext(network, step, tip.Best.Timestamp, time.GetUtcNow());

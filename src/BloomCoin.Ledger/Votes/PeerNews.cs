@@ -1,9 +1,14 @@
+using BloomCoin.Chain.Finality;
+
 namespace BloomCoin.Ledger.Votes;
 
 /// <summary>What a sealer learns from its connections, beside blocks and votes (spec/finality 4).</summary>
 internal sealed record PeerNews
 {
     public static readonly PeerNews None = new();
+
+    /// <summary>How far the node has come with its peers. It counts only for the present wait.</summary>
+    public PeerContact Contact { get; init; }
 
     /// <summary>The names of the connected nodes whose chains this node has.</summary>
     public IReadOnlyList<string> Examined { get; init; } = [];

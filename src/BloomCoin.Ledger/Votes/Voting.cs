@@ -77,6 +77,9 @@ internal sealed class Voting(
         return wasWaiting;
     }
 
+    /// <inheritdoc cref="ChainVotes.ReportPeers"/>
+    public Task ReportPeers(PeerNews news) => writer.Settle(() => votes.ReportPeers(news));
+
     /// <inheritdoc cref="ChainVotes.Ignore"/>
     public Task Ignore(Hash256 descendant, Hash256 refused) => writer.Settle(() => votes.Ignore(descendant, refused));
 }

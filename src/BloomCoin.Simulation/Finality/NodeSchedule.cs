@@ -142,7 +142,7 @@ internal sealed class NodeSchedule : IDisposable
     /// <summary>Returns a condition that a node reports although it is not true.</summary>
     private string? FindComplaint() => (
         from node in Left
-        from complaint in node.Running?.Silo.Complaints ?? []
+        from complaint in node.Running?.Silo.Conditions.Active ?? []
         where complaint.Kind switch
         {
             ConditionKind.SealerNotVoting => _setting.IsCalm,   // it lasts until the sealer's next turn
@@ -163,7 +163,7 @@ internal sealed class NodeSchedule : IDisposable
 
         var asks = Left.Select(node => node.Running?.Silo).OfType<Silo>().Any(silo =>
             silo.Votes.State.Misfit is not null   // a real node may report DefinitionTooLate
-            || silo.Complaints.Any(one => one.Kind is ConditionKind.ParentNeeded or ConditionKind.DefinitionRefused));
+            || silo.Conditions.Active.Any(one => one.Kind is ConditionKind.ParentNeeded or ConditionKind.DefinitionRefused));
         if (!asks && !_setting.Has(Faults.LostSealers)) return false;
         _judge.Emergency = _operators.WriteParent();
         Await(() => "the file is on its way", Operators.Delivery);

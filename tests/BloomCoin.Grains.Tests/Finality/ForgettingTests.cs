@@ -287,9 +287,5 @@ public sealed class ForgettingTests
         Assert.Contains("These keys are retired", await node.Read(ConditionKind.FinalityContradicted));
     }
 
-    private static Task Hear(VotingScene node, PeerNews news)
-    {
-        node.Votes.News = news;
-        return node.Meet(PeerContact.Complete);
-    }
+    private static Task Hear(VotingScene node, PeerNews news) => node.Voting.ReportPeers(news with { Contact = PeerContact.Complete });
 }

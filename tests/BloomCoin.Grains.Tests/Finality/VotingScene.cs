@@ -7,7 +7,9 @@ using BloomCoin.Grains.Health;
 using BloomCoin.Grains.Tests.Health;
 using BloomCoin.Grains.Workers;
 using BloomCoin.Keys;
+using BloomCoin.Ledger;
 using BloomCoin.Ledger.Blocks;
+using BloomCoin.Ledger.Replica;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Tests.Support;
@@ -23,10 +25,10 @@ using Orleans.Core;
 namespace BloomCoin.Grains.Tests.Finality;
 
 /// <summary>
-/// The writer of one node with its votes and its watch, on SQLite and a simulated clock. Keys are letters, and the node has the key a. The
+/// The replica of one node without its timers, on SQLite and a simulated clock. Keys are letters, and the node has the key a. The
 /// test plays all other sealers.
 /// </summary>
-internal sealed class VotingScene : IStorage<ChainIncidents>, IAsyncDisposable
+internal sealed class VotingScene : IReplicaHost, IStorage<ChainIncidents>, IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-votes-");
     private readonly PrivateKey[] _keys = [.. "abcdefg".Select(_ => PrivateKey.Generate())];
@@ -36,7 +38,8 @@ internal sealed class VotingScene : IStorage<ChainIncidents>, IAsyncDisposable
     private readonly ICoinStore _coins = DispatchProxy.Create<ICoinStore, ReplaceableStore>();
     private readonly IVoteStore _votes = DispatchProxy.Create<IVoteStore, FailingVotes>();
     private SiloConditions _conditions = null!;
-    private ChainWatch _watch = null!;
+    private ChainReplica? _replica;
+    private IncidentWatch _incidents = null!;
     private string _directory = "";
 
     private VotingScene(string sealers, int? quorum)
@@ -53,9 +56,9 @@ internal sealed class VotingScene : IStorage<ChainIncidents>, IAsyncDisposable
     public Block Genesis => Network.Genesis;
 
     /// <summary>That of the newest activation.</summary>
-    public Voting Voting { get; private set; } = null!;
+    public Voting Voting => _replica?.Voting!;
 
-    public Amending Amending { get; private set; } = null!;
+    public Amending Amending => _replica!.Amending!;
 
     public HeldCores Cores { get; } = new();
 
@@ -157,11 +160,7 @@ internal sealed class VotingScene : IStorage<ChainIncidents>, IAsyncDisposable
 
     public Task<bool> Commit(Block block, string keys) => Voting.AddVotes(Sign(VoteKind.Commit, block, keys), Guid.NewGuid());
 
-    public Task Meet(PeerContact peers)
-    {
-        Votes.Peers = peers;
-        return Writer.Settle();
-    }
+    public Task Meet(PeerContact peers) => Voting.ReportPeers(new PeerNews { Contact = peers });
 
     public Task Redefine(params SealerChange[] changes)
     {
@@ -175,17 +174,11 @@ internal sealed class VotingScene : IStorage<ChainIncidents>, IAsyncDisposable
         var (before, own) = (Voting, _keys[key - 'a']);
         _conditions = new SiloConditions(Time);
         var miner = new MinerSettings(own, KuramotoProfile.Standard, 0, TimeSpan.FromSeconds(1));
-        _watch = new ChainWatch(Network, _chain, _conditions, Time, NullLogger<ChainWatch>.Instance, miner);
-        var votes = new ChainVotes(_chain, _votes, Network, own, Time);
-        var writer = new ChainWriter(
-            _chain, _coins, Network, new ChainMetrics(new TestMeters(), Time), _watch.Keys, Time, NullLogger.Instance, Publish, votes)
-        {
-            PublishFinality = Publish,
-            Cores = Cores,
-        };
-        Voting = new Voting(writer, votes, _chain, _votes, Network, Time);
-        Amending = new Amending(Voting, _votes, Network, own, Time);
-        await Writer.Load();
+        var (log, metrics) = (NullLogger<ChainWatch>.Instance, new ChainMetrics(new TestMeters(), Time));
+        var setup = new ReplicaSetup(_chain, _coins, _votes, Network, Time, new VerifiedTransactions(), metrics, _conditions, log, miner);
+        _incidents = new IncidentWatch(Network, _chain, _conditions, Time, log);
+        _replica = new ChainReplica(setup with { Cores = Cores }, this, log);
+        await _replica.Start(CancellationToken.None);
         await Writer.Settle();
         return before;
     }
@@ -194,7 +187,6 @@ internal sealed class VotingScene : IStorage<ChainIncidents>, IAsyncDisposable
     public async Task Empty()
     {
         await Open(NewDirectory());
-        await GenesisBlock.Plant(_chain, Network, CancellationToken.None);
         await Restart();
     }
 
@@ -226,13 +218,14 @@ internal sealed class VotingScene : IStorage<ChainIncidents>, IAsyncDisposable
     /// <summary>Returns the text of a condition now; null if it does not hold.</summary>
     public async Task<string?> Read(ConditionKind kind)
     {
-        await _watch.Look(Writer, Votes, () => Task.FromResult(new SyncStatus(false, null, 0, 0, 1)), () => Task.FromResult(false), this);
+        await _replica!.ReportConditions();
+        await _incidents.Report(Writer, this);
         return _conditions.Active.FirstOrDefault(condition => condition.Kind == kind)?.Text;
     }
 
     public async ValueTask DisposeAsync()
     {
-        Writer.Dispose();
+        _replica?.Dispose();
         foreach (var storage in _opened) await storage.DisposeAsync();
         foreach (var key in _keys) key.Dispose();
         _folder.Delete(recursive: true);
@@ -250,20 +243,34 @@ internal sealed class VotingScene : IStorage<ChainIncidents>, IAsyncDisposable
 
     Task IStorage.ClearStateAsync() => throw new NotSupportedException();
 
-    private string NewDirectory() => _folder.CreateSubdirectory(Path.GetRandomFileName()).FullName;
-
-    private void Publish(FinalityNews news)
-    {
-        if (news.Votes is { } votes) Sent.Add(votes);
-        if (news.Change is { } change) _watch.Take(change);
-    }
-
-    private Task Publish(TipChange change)
+    Task IReplicaHost.PublishTip(TipChange change)
     {
         Tips.Add(change);
-        _watch.Take(change);
+        _incidents.Take(change);
         return Task.CompletedTask;
     }
+
+    void IReplicaHost.PublishFinality(FinalityChange change) => _incidents.Take(change);
+
+    void IReplicaHost.SendVotes(VoteNews news) => Sent.Add(news);
+
+    void IReplicaHost.SendApprovals(Proposal proposal, Guid? source) { }
+
+    void IReplicaHost.Fetch(BlockId block) { }
+
+    void IReplicaHost.ExaminePeers() { }
+
+    void IReplicaHost.Repeat(TimeSpan delay, Func<CancellationToken, Task<TimeSpan>> call) { }
+
+    void IReplicaHost.End(SupersededException reason) => throw reason;
+
+    Task<SyncStatus> IReplicaHost.ReadSync() => Task.FromResult(new SyncStatus(false, null, 0, 0, 1));
+
+    Task<bool> IReplicaHost.HasAddresses() => Task.FromResult(false);
+
+    Task<bool> IReplicaHost.HasPayments() => Task.FromResult(false);
+
+    private string NewDirectory() => _folder.CreateSubdirectory(Path.GetRandomFileName()).FullName;
 }
 
 /// <summary>Cores whose next work can be held up.</summary>

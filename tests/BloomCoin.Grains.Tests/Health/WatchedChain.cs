@@ -4,6 +4,7 @@ using BloomCoin.Chain;
 using BloomCoin.Grains.Health;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Blocks;
+using BloomCoin.Ledger.Replica;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Tests.Support;
@@ -27,6 +28,7 @@ internal sealed class WatchedChain : IStorage<ChainIncidents>, IAsyncDisposable
     private readonly int? _own;
     private readonly List<ChainStorage> _storages = [];
     private ChainWatch _watch = null!;
+    private IncidentWatch _incidents = null!;
     private readonly IChainStore _chain = DispatchProxy.Create<IChainStore, ReplaceableStore>();
     private readonly ICoinStore _coins = DispatchProxy.Create<ICoinStore, ReplaceableStore>();
     private ChainIncidents _stored = new();
@@ -108,9 +110,10 @@ internal sealed class WatchedChain : IStorage<ChainIncidents>, IAsyncDisposable
         Conditions = new SiloConditions(Time);
         var miner = _own is { } own ? new MinerSettings(_keys[own], KuramotoProfile.Standard, 0, TimeSpan.FromSeconds(1)) : null;
         _watch = new ChainWatch(_network, _chain, Conditions, Time, NullLogger<ChainWatch>.Instance, miner);
+        _incidents = new IncidentWatch(_network, _chain, Conditions, Time, NullLogger<ChainWatch>.Instance);
         Writer = new ChainWriter(_chain, _coins, _network, new ChainMetrics(new TestMeters(), Time), _watch.Keys, Time, NullLogger.Instance, change =>
         {
-            _watch.Take(change);
+            _incidents.Take(change);
             return Task.CompletedTask;
         });
         await Writer.Load();
@@ -134,7 +137,8 @@ internal sealed class WatchedChain : IStorage<ChainIncidents>, IAsyncDisposable
     /// <summary>Returns the text of a condition now; null if it does not hold.</summary>
     public async Task<string?> Read(ConditionKind kind)
     {
-        await _watch.Look(Writer, null, () => Task.FromResult(new SyncStatus(IsSyncing, IsSyncing ? "peer" : null, 0, 0, 1)), () => Task.FromResult(HasPayments), this);
+        await _watch.Look(Writer, null, () => Task.FromResult(new SyncStatus(IsSyncing, IsSyncing ? "peer" : null, 0, 0, 1)), () => Task.FromResult(HasPayments));
+        await _incidents.Report(Writer, this);
         return Conditions.Active.FirstOrDefault(condition => condition.Kind == kind)?.Text;
     }
 

@@ -3,7 +3,6 @@ using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Ledger.Blocks;
-using BloomCoin.Ledger.Votes;
 using BloomCoin.Simulation.Finality.Stores;
 
 namespace BloomCoin.Simulation.Finality.Nodes;
@@ -68,14 +67,10 @@ internal sealed class Gateway : ISiloPeers
     /// <summary>Whether it belongs to a liar, whose own lies do not bind it when they come back.</summary>
     public bool IsLiar { get; }
 
-    public PeerContact Contact =>
-        (_peers.Count < _links.Nodes - 1 && _world.Time.Elapsed < _dialsUntil) || _peers.Exists(peer => !peer.WasTried)
-            ? PeerContact.Trying
-        : _peers.Where(peer => peer.IsExamined).DistinctBy(peer => peer.Remote.Node).Count() < _links.Nodes - 1 ? PeerContact.Partial
-        : PeerContact.Complete;
-
-    public PeerNews News => new()
+    public SyncStatus Status => new(_isSyncing, null, Writer.Tip.Height, Writer.Tip.Height, _peers.Count)
     {
+        HasTriedPeers = (_peers.Count >= _links.Nodes - 1 || _world.Time.Elapsed >= _dialsUntil) && _peers.TrueForAll(one => one.WasTried),
+        HasAllChains = _peers.Where(peer => peer.IsExamined).DistinctBy(peer => peer.Remote.Node).Count() >= _links.Nodes - 1,
         Examined = [.. _peers.Where(peer => peer.IsExamined).Select(peer => $"node {peer.Remote.Node}").Distinct()],
         IsBehind = _isBehind,
         IsBlockRequested = _world.Time.Elapsed < _requestedUntil,
@@ -88,7 +83,6 @@ internal sealed class Gateway : ISiloPeers
     public void Send(TipChange change)
     {
         _links.OnTip?.Invoke(this);
-        if (change.IsByVotes || change.IsLoss) Reconsider();
         foreach (var peer in _peers.FindAll(peer => peer.Id != change.Source))
         {
             if (change.Blocks is [var block] && !change.IsByVotes) Send(peer, null, (to, from) => to.OnBlock(from, block.Bytes));
@@ -101,7 +95,18 @@ internal sealed class Gateway : ISiloPeers
         foreach (var own in news.Source is null ? news.Votes : []) _links.OnVote?.Invoke(this, own);
         foreach (var votes in news.Votes) Send(votes, news.Source);
         if (news.Final is { } final) Send(final, source: null);
-        foreach (var peer in _peers.FindAll(peer => news.Approved is not null && peer.Id != news.Source)) Send(peer, news.Approved!);
+    }
+
+    public void Send(Proposal proposal, Guid? source)
+    {
+        foreach (var peer in _peers.FindAll(peer => peer.Id != source)) Send(peer, proposal);
+    }
+
+    public void Fetch(BlockId block)
+    {
+        if (block == _searched.Block && _world.Time.Elapsed < _searched.Until) return;
+        _searched = (block, _world.Time.Elapsed + (5 * Second));
+        Reconsider();
     }
 
     public void Send(VoteSet votes, Guid? source)
@@ -160,12 +165,6 @@ internal sealed class Gateway : ISiloPeers
         }
 
         if (IsLiar && Silo.Votes.State.Wait is not null) Silo.Begin(Silo.Voting.Resume);
-        if (Silo.Votes.Voter.Wanted is { } wanted && (wanted != _searched.Block || _world.Time.Elapsed >= _searched.Until))
-        {
-            _searched = (wanted, _world.Time.Elapsed + (5 * Second));
-            Reconsider();
-        }
-
         Silo.Begin(Sync);
         return Task.CompletedTask;
     }
@@ -297,7 +296,7 @@ internal sealed class Gateway : ISiloPeers
         return Sync();
     }
 
-    private void Reconsider()
+    public void Reconsider()
     {
         foreach (var peer in _peers) (peer.HasNews, peer.IsExamined) = (true, false);
     }

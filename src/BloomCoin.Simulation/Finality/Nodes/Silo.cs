@@ -7,6 +7,7 @@ using BloomCoin.Keys;
 using BloomCoin.Ledger;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Pool;
+using BloomCoin.Ledger.Replica;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Votes;
@@ -16,8 +17,8 @@ using BloomCoin.Simulation.Finality.Stores;
 
 namespace BloomCoin.Simulation.Finality.Nodes;
 
-/// <summary>The node's own writer, votes, mempool and miner in one process, connected and timed as by the grains.</summary>
-internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
+/// <summary>The node's own replica, mempool and miner in one process.</summary>
+internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFence, IDisposable
 {
     private const double RoundsPerSecond = 200;
 
@@ -25,29 +26,22 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
     private readonly PrivateKey _key;
     private readonly StoreConnection _store;
     private readonly StoryLog _log;
-    private readonly PaceWatch _pace;
+    private readonly ChainReplica _replica;
+    private readonly MinerSettings _miner;
 
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private MiningWork? _work;
-    private string? _refusal;
     private bool _hasPayments, _hasPoolFailed;
 
     public Silo(VirtualProcess process, Machine machine, ISiloPeers peers)
     {
         var (database, parameters, key) = (machine.Database, ChainParameters.Sealed(machine.File), machine.Key);
         (Process, _machine, Database, Parameters, _key, Peers) = (process, machine, database, parameters, key, peers);
-        (_store, _log, _pace) = (new StoreConnection(database, process), new StoryLog(process, database), new PaceWatch(Time));
+        (_store, _log, Conditions) = (new StoreConnection(database, process), new StoryLog(process, database), new SiloConditions(Time));
         var (cores, verified, meters) = (new VirtualCores(process), new VerifiedTransactions(), NoMeters.Instance);
-        Votes = new ChainVotes(_store, _store, parameters, key, Time, knowsAmendments: !machine.IsOld);
-        Writer = new ChainWriter(
-            _store, _store, parameters, new ChainMetrics(meters, Time), new SealerKeys(key.Address, Time), Time, _log, Publish, Votes)
-        {
-            Verified = verified,
-            Cores = cores,
-            PublishFinality = Publish,
-        };
-        Voting = new Voting(Writer, Votes, _store, _store, parameters, Time);
-        Amending = machine.IsOld ? null : new Amending(Voting, _store, parameters, key, Time);
+        _miner = new MinerSettings(key, KuramotoProfile.Standard, RoundsPerSecond, GossipInterval: TimeSpan.FromSeconds(1));
+        var setup = new ReplicaSetup(_store, _store, _store, parameters, Time, verified, new(meters, Time), Conditions, _log, _miner);
+        _replica = new ChainReplica(setup with { Cores = cores, KnowsAmendments = !machine.IsOld }, this, _log);
         Pool = new Mempool(
             this, _store, this, _store, _store, cores, verified, parameters, new MempoolLimits(), new MempoolMetrics(meters), Time,
             process.World.Random, _log);
@@ -59,22 +53,22 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
 
     public ChainParameters Parameters { get; }
 
-    public ChainWriter Writer { get; }
+    public ChainWriter Writer => _replica.Writer;
 
-    public ChainVotes Votes { get; }
+    public ChainVotes Votes => Voting.Votes;
 
-    public Voting Voting { get; }
+    public Voting Voting => _replica.Voting!;
 
     /// <summary>Null if the silo does not know amendments.</summary>
-    public Amending? Amending { get; }
+    public Amending? Amending => _replica.Amending;
 
     public Mempool Pool { get; }
 
     /// <summary>Whether it has loaded its state and still runs.</summary>
     public bool IsUp { get => field && Process.IsAlive; private set; }
 
-    /// <summary>What its status has said at the last look.</summary>
-    public IReadOnlyList<Complaint> Complaints { get; private set; } = [];
+    /// <summary>What its status says.</summary>
+    public SiloConditions Conditions { get; }
 
     public WriterEpoch Epoch { get; private set; } = new("mempool", 0);
 
@@ -89,9 +83,8 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
     {
         try
         {
-            await GenesisBlock.Plant(_store, Parameters, CancellationToken.None);
-            await Writer.Load();
             Epoch = await _store.TakeOver(Epoch.Name);
+            await _replica.Start(CancellationToken.None);
             IsUp = true;
         }
         finally
@@ -100,17 +93,13 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
         }
 
         Story?.Tell(Process.Name, $"runs; its final block is {Votes.State.Final.Height}");
-        Every(TimeSpan.FromSeconds(1), Tick);
-        Every(TimeSpan.FromSeconds(10), Writer.CheckTip);
         Every(TimeSpan.FromSeconds(2), CheckPoolFence);
-        Every(TimeSpan.FromSeconds(2), Look);
         Every(TimeSpan.FromSeconds(1), FollowFile);
         Every(new MempoolLimits().Upkeep, Pool.Upkeep);
         Every(Parameters.BlockTime, Pool.Retry);
         while (!Parameters.Definition!.MaySeal(_key.Address)) await Task.Delay(TimeSpan.FromSeconds(1), Time);
-        var settings = new MinerSettings(_key, KuramotoProfile.Standard, RoundsPerSecond, GossipInterval: TimeSpan.FromSeconds(1));
         var rules = (SealedRules)Parameters.Rules;
-        await new MinerLoop("its miner", settings, this, end => new BlockTemplate(end, rules, _key), new MinerFigures(), Time, _log)
+        await new MinerLoop("its miner", _miner, this, end => new BlockTemplate(end, rules, _key), new MinerFigures(), Time, _log)
         {
             FirstAttempt = Process.World.Random.Next(100),
         }.Run(CancellationToken.None);
@@ -147,7 +136,7 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
 
     public void Dispose()
     {
-        Writer.Dispose();
+        _replica.Dispose();
         Pool.Dispose();
     }
 
@@ -187,7 +176,7 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
 
     void IWriterFence.NoteFailure() => _hasPoolFailed = true;
 
-    private async Task Publish(TipChange change)
+    async Task IReplicaHost.PublishTip(TipChange change)
     {
         var tip = change.Blocks[^1];
         Story?.Tell(Process.Name, $"has the tip {tip.Height}, {tip.Hash}, by {tip.Block.Sealer}"
@@ -199,16 +188,31 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
         Peers.Send(change);
     }
 
-    private void Publish(FinalityNews news)
+    void IReplicaHost.PublishFinality(FinalityChange change)
     {
-        if (news.Votes is { } votes) Peers.Send(votes);
-        if (news.Change is not var (before, after, _, _, sealingChanged)) return;
-        if (news.Change.Adopted is { } proof)
-            Story?.Tell(Process.Name, $"adopts {proof.Amendment.Id} in block {proof.Height}, {proof.Block}");
-        if (after.Wait != before.Wait) Story?.Tell(Process.Name, after.Wait is { } wait ? $"waits: {wait.Cause}" : "waits no more");
-        if (after.Final != before.Final) Story?.Tell(Process.Name, $"calls block {after.Final.Height}, {after.Final.Hash}, final");
-        if (after.Final != before.Final || sealingChanged) OnTip();
+        if (change.ConcernsMiners) OnTip();
     }
+
+    void IReplicaHost.SendVotes(VoteNews news) => Peers.Send(news);
+
+    void IReplicaHost.SendApprovals(Proposal proposal, Guid? source) => Peers.Send(proposal, source);
+
+    void IReplicaHost.Fetch(BlockId block) => Peers.Fetch(block);
+
+    void IReplicaHost.ExaminePeers() => Peers.Reconsider();
+
+    Task<SyncStatus> IReplicaHost.ReadSync() => Task.FromResult(Peers.Status);
+
+    Task<bool> IReplicaHost.HasAddresses() => Task.FromResult(false);
+
+    Task<bool> IReplicaHost.HasPayments() => Task.FromResult(Pool.HasPayments);
+
+    void IReplicaHost.Repeat(TimeSpan delay, Func<CancellationToken, Task<TimeSpan>> call) => Begin(async () =>
+    {
+        for (var pause = delay; Process.IsAlive; pause = await call(CancellationToken.None)) await Task.Delay(pause, Time);
+    });
+
+    void IReplicaHost.End(SupersededException reason) => Process.Kill();
 
     private void OnTip() => Begin(() =>
     {
@@ -222,20 +226,13 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
         (_changed, _work) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), null);
     }
 
-    private async Task Tick()
-    {
-        Votes.Peers = Votes.State.Wait is null ? PeerContact.Trying : Peers.Contact;
-        Votes.News = Peers.News;
-        await Writer.Settle();
-        await Votes.Evidence.Save();
-    }
-
     private async Task FollowFile()
     {
         var file = _machine.File;
         var isNew = !ReferenceEquals(file, Parameters.FileDefinition);
-        _refusal = isNew ? await DefinitionCheck.FindFault(_store, file, Parameters, CancellationToken.None) : null;
-        if (!isNew || _refusal is not null) return;
+        var refusal = isNew ? await DefinitionCheck.FindFault(_store, file, Parameters, CancellationToken.None) : null;
+        Conditions.Report(ConditionKind.DefinitionRefused, refusal);
+        if (!isNew || refusal is not null) return;
         Story?.Tell(Process.Name, "follows its new file");
         Parameters.Redefine(file);
     }
@@ -245,44 +242,18 @@ internal sealed class Silo : IMempoolHost, IMinerHost, IWriterFence, IDisposable
         await _store.Confirm(Epoch);
         if (_hasPoolFailed) await Pool.CompareWithStore();
     });
-
-    private async Task Look()
-    {
-        var (network, now, tip) = (Parameters.Definition!, Time.GetUtcNow(), Writer.Tip);
-        var pace = await _pace.Judge(network, Writer.End, () => Task.FromResult(Pool.HasPayments), () => Task.FromResult(false));
-        var report = new FinalityReport(network, Votes.State, new BlockId(tip.Height, tip.Hash), _key.Address)
-        {
-            Stop = Votes.Stop,
-            Proofs = Parameters.Proofs,
-        };
-        (ConditionKind Kind, string? Text)[] all =
-        [
-            (ConditionKind.DefinitionRefused, _refusal),
-            (ConditionKind.ClockDiffers, SealerClock.Describe(Votes.FindClockJump(Writer.Stored.Best.Timestamp))),
-            (ConditionKind.TooFewSealers, _pace.LacksBlocks ? "A block has been due for too long" : null),
-            (ConditionKind.FinalityStalled, _pace.LacksVotes ? report.DescribeStall(Votes.Turnout) : null),
-            (ConditionKind.SealerKeyTwice, report.DescribeEvidence(Votes.Evidence.Recent)),
-            (ConditionKind.SealerWaits, report.DescribeWait(now)),
-            (ConditionKind.SealerNotVoting, report.DescribeSilent(Votes.Turnout)),
-            (ConditionKind.FinalityContradicted, report.DescribeContradiction(now)),
-            (ConditionKind.ParentNeeded, report.DescribeParent(Votes.Turnout, isStalled: pace.State == PaceState.Stalled)),
-        ];
-        var before = Complaints;
-        Complaints = [.. all.Where(one => one.Text is not null).Select(one => new Complaint(one.Kind, one.Text!))];
-        foreach (var added in Complaints.ExceptBy(before.Select(one => one.Kind), one => one.Kind))
-            Story?.Tell(Process.Name, $"reports {added.Kind}: {added.Text}");
-    }
 }
-
-/// <summary>A condition in the status of a node.</summary>
-internal sealed record Complaint(ConditionKind Kind, string Text);
 
 /// <summary>The other nodes, as a silo sees them.</summary>
 internal interface ISiloPeers
 {
-    PeerContact Contact { get; }
+    SyncStatus Status { get; }
 
-    PeerNews News { get; }
+    void Fetch(BlockId block);
+
+    void Reconsider();
+
+    void Send(Proposal proposal, Guid? source);
 
     void Send(TipChange change);
 

@@ -4,6 +4,7 @@ using BloomCoin.Chain.Rules;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Pool;
+using BloomCoin.Ledger.Replica;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Simulation.Finality.Stores;
 using Microsoft.Extensions.Logging;
@@ -66,7 +67,7 @@ internal sealed class VirtualCores(VirtualProcess process) : Cores, ISignatureCh
 }
 
 /// <summary>Passes the log of a process to the story. An exception that no fault explains fails the schedule.</summary>
-internal sealed class StoryLog(VirtualProcess process, Database database) : ILogger
+internal sealed class StoryLog(VirtualProcess process, Database database) : ILogger<ChainWatch>
 {
     private readonly int _setbacks = database.Setbacks;
 

@@ -2,18 +2,16 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Chain.Rules;
-using BloomCoin.Grains.Hosting;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Votes;
 using BloomCoin.Peering;
 using Microsoft.Extensions.Logging;
-using Orleans.Core;
 
-namespace BloomCoin.Grains.Health;
+namespace BloomCoin.Ledger.Replica;
 
-/// <summary>Finds what an operator must know about the chain, and reports it as conditions of the silo. Each activation of the Chain grain has one.</summary>
+/// <summary>Finds what an operator must know about the chain, and reports it as conditions of the silo.</summary>
 internal sealed class ChainWatch(
     ChainParameters parameters, IChainStore store, SiloConditions conditions, TimeProvider time, ILogger<ChainWatch> log, MinerSettings? miner = null)
 {
@@ -30,17 +28,9 @@ internal sealed class ChainWatch(
 
     private readonly MissedTurns? _turns = parameters.Definition is not null && miner?.Key is { } key ? new MissedTurns(parameters, key.Address) : null;
 
-    /// <summary>Changes that have undone blocks and were not judged yet.</summary>
-    private readonly Queue<TipChange> _undone = [];
-
-    private ChainIncidents _incidents = new();
-
-    /// <summary>What the storage has; null until it was read.</summary>
-    private ChainIncidents? _stored;
-
     private Hash256? Own => miner?.Key?.Address;
 
-    /// <summary>Whether it is a fault if two nodes have the same key, or if final blocks are undone. Everybody has the key of the devnet.</summary>
+    /// <summary>Whether it is a fault if two nodes have the same key. Everybody has the key of the devnet.</summary>
     private bool HasSecretKeys => parameters.Definition is not null && parameters != ChainParameters.Devnet;
 
     /// <summary>The keys that the writer of the chain has seen.</summary>
@@ -49,36 +39,15 @@ internal sealed class ChainWatch(
     /// <summary>Whether the chain goes on as it should; null if nobody expects blocks, or before the first look.</summary>
     public ChainPace? Pace { get; private set; }
 
-    /// <summary>Takes a change of the best chain.</summary>
-    public void Take(TipChange change)
-    {
-        if (change.Undone > 0 && !change.IsLoss && HasSecretKeys) _undone.Enqueue(change);
-    }
-
-    /// <summary>Records final blocks that an entry with <c>parent</c> has undone.</summary>
-    public void Take(FinalityChange change)
-    {
-        if (change.Undone is var (from, to))
-            _incidents = _incidents.Add(new ChainIncidents { Undone = new Incident(from, to, time.GetUtcNow()) { IsByParent = true } });
-    }
-
     /// <summary>Reports the conditions that hold now. Call it every two seconds, also after a failure.</summary>
     /// <param name="chain">The writer of the chain.</param>
     /// <param name="votes">Its votes; null on a network that can never have any.</param>
     /// <param name="sync">Reads the progress of the sync.</param>
     /// <param name="hasPayments">Returns whether payments wait for a block.</param>
-    /// <param name="storage">The storage of the incidents.</param>
-    public async Task Look(
-        ChainWriter chain, ChainVotes? votes, Func<Task<SyncStatus>> sync, Func<Task<bool>> hasPayments, IStorage<ChainIncidents> storage)
+    public async Task Look(ChainWriter chain, ChainVotes? votes, Func<Task<SyncStatus>> sync, Func<Task<bool>> hasPayments)
     {
-        var now = time.GetUtcNow();
-        ReportFinality(chain, votes, now);
-        if (chain.Stored.TakeLoss() is { } loss) _incidents = _incidents.Add(new ChainIncidents { Lost = new Incident(loss.From, loss.To, now) { IsRepaired = loss.IsRepaired } });
-        await Try(JudgeUndone);
-        await Try(() => Store(storage));
-        conditions.Report(ConditionKind.ConfirmedBlockUndone, _incidents.DescribeUndone(now));
-        conditions.Report(ConditionKind.BlocksLost, _incidents.DescribeLost(now));
-        if (parameters.Definition is { } network) await Try(() => JudgePace(network, chain, sync, hasPayments));
+        ReportFinality(chain, votes, time.GetUtcNow());
+        if (parameters.Definition is { } network) await JudgePace(network, chain, sync, hasPayments);
     }
 
     /// <summary>Ends the conditions, because another activation reports them from now on.</summary>
@@ -110,45 +79,6 @@ internal sealed class ChainWatch(
         conditions.Report(ConditionKind.ParentNeeded, report.DescribeParent(votes.Turnout, isStalled: Pace?.State == PaceState.Stalled));
     }
 
-    /// <summary>Runs one part. A fault of the store or of another grain must not stop the others, and the next look repeats it.</summary>
-    private async Task Try(Func<Task> part)
-    {
-        try
-        {
-            await part();
-        }
-        catch (Exception exception)
-        {
-            log.ChainNotWatched(exception);
-        }
-    }
-
-    private async Task JudgeUndone()
-    {
-        while (_undone.TryPeek(out var change))
-        {
-            var found = await Judge(change);
-            _undone.Dequeue();
-            if (found is not null) _incidents = _incidents.Add(found);
-        }
-    }
-
-    /// <summary>
-    /// Returns which of the undone blocks were final without votes: a majority of the sealers had confirmed them. Null if none was.
-    /// </summary>
-    private async Task<ChainIncidents?> Judge(TipChange change)
-    {
-        var network = parameters.Definition!;
-        if (network.QuorumAt(change.From) is not null) return null;
-        var blocks = await store.ReadOutlines(change.Replaced.Hash, change.Undone);
-        var counts = Confirming.Count(network, change.From, [.. blocks.Select(block => block.Sealer)], finalHeight: 0);
-        var final = counts.TakeWhile((count, i) => count > network.SealersAt(change.From + i).Count / 2).Count();
-        if (final == 0) return null;
-        var sealers = network.SealersAt(change.From + final - 1).Count;
-        var payments = blocks.Take(final).Sum(block => block.Transactions - 1);
-        return new ChainIncidents { Undone = new Incident(change.From, change.From + final - 1, time.GetUtcNow()) { Payments = payments, Sealers = sealers } };
-    }
-
     /// <summary>Reports whether the chain stands still, or goes on without this node.</summary>
     private async Task JudgePace(NetworkDefinition network, ChainWriter chain, Func<Task<SyncStatus>> sync, Func<Task<bool>> hasPayments)
     {
@@ -173,19 +103,4 @@ internal sealed class ChainWatch(
     }
 
     private static DateTimeOffset TimeOf(BlockOutline block) => DateTimeOffset.FromUnixTimeSeconds(BlockHeader.Read(block.Header).Timestamp);
-
-    private async Task Store(IStorage<ChainIncidents> storage)
-    {
-        if (_stored is null)
-        {
-            await storage.ReadStateAsync();
-            _stored = storage.State;
-            _incidents = _stored.Add(_incidents);
-        }
-
-        if (_incidents == _stored) return;
-        var incidents = _incidents;   // more may happen during the write
-        await storage.Overwrite(incidents);
-        _stored = incidents;
-    }
 }
