@@ -50,17 +50,13 @@ url() {
     echo "http://127.0.0.1:$http"
 }
 
-# Makes the demo network once. Without an idle time its blocks never pause, so there is always something to see. The devnet's key has
-# coins too, for programs that pay with it.
+# Makes the demo network and its database once. The app host may have made the network.
 make_demo() {
-    local devnet_address=1dc72aadefae14b0e846eed4cd638157cea018933debc080a07d6987ba85caf4
+    { [ -d "$demo" ] && has_database demo; } || new_database demo
     [ ! -d "$demo" ] || return 0
-    new_database demo
     rm -rf "$folder/run/demo" "$folder"/node-?
-    dotnet "$bloom" network new "$folder/run/demo" --sealers 3 --coins 1000000 --block-time 3s \
-        --allocate "$devnet_address=1000000" >"$folder/logs/demo.log" 2>&1 ||
+    dotnet "$bloom" network new "$folder/run/demo" "@$root/deploy/local/demo-network.rsp" >"$folder/logs/demo.log" 2>&1 ||
         fail "the demo network could not be made: see $folder/logs/demo.log"
-    sed -zi 's/,\s*"idleTime": [0-9]*//' "$folder/run/demo/network.json"
     mv "$folder/run/demo" "$demo"
 }
 

@@ -52,9 +52,12 @@ postgres_accepts() {
     return 1
 }
 
+sql() { PGPASSFILE="$password_file" "$(binaries)/psql" -qXw -h 127.0.0.1 -p "$port" -U postgres -v ON_ERROR_STOP=1 "$@"; }
+
+has_database() { [ "$(sql -Atc "SELECT count(*) FROM pg_database WHERE datname = '$1'")" != 0 ]; }
+
 # new_database NAME: makes an empty database, in the place of one with this name.
 new_database() {
-    PGPASSFILE="$password_file" "$(binaries)/psql" -qXw -h 127.0.0.1 -p "$port" -U postgres -v ON_ERROR_STOP=1 \
-        -c "DROP DATABASE IF EXISTS $1" -c "CREATE DATABASE $1" >>"$folder/logs/postgres.log" 2>&1 ||
+    sql -c "DROP DATABASE IF EXISTS $1" -c "CREATE DATABASE $1" >>"$folder/logs/postgres.log" 2>&1 ||
         fail "the database $1 could not be made: see $folder/logs/postgres.log"
 }

@@ -47,6 +47,16 @@ public sealed class NetworkCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task The_demo_network_never_pauses_and_gives_coins_to_the_key_of_the_devnet()
+    {
+        Assert.Equal(0, await _app.Run("network", "new", Folder, $"@{Testing.RepositoryFile.Path("deploy", "local", "demo-network.rsp")}"));
+        var network = NetworkDefinition.Parse(await File.ReadAllBytesAsync(Path.Combine(Folder, "network.json")));
+        using var devnet = PrivateKey.OfDevnet();
+        Assert.Null(network.IdleTime);
+        Assert.Contains(new(100_000_000_000_000, devnet.Address), network.Allocations);
+    }
+
+    [Fact]
     public async Task Coins_can_belong_to_others_who_are_named_or_in_a_table()
     {
         var payees = _app.FileWith(System.Text.Encoding.UTF8.GetBytes($"address;amount;reference\n{TestBlocks.Alice};1,25;Alice\n{TestBlocks.Bob};2;Bob\n"));

@@ -64,9 +64,11 @@ public static class NetworkCommand
         var reward = ChangeOptions.AmountOption("--reward", "The coins that each block creates for its sealer.");
         var idleTime = new Option<TimeSpan?>("--idle-time")
         {
-            Description = "The time between two blocks while there is nothing to confirm, up to 10m. [default: 5m with --coins or --allocate; otherwise blocks never pause]",
+            Description = "The time between two blocks while there is nothing to confirm, up to 10m; none for blocks that never pause. "
+                + "[default: 5m with --coins or --allocate; otherwise none]",
             HelpName = "TIME",
-            CustomParser = result => DurationParser.Parse(result, TimeSpan.FromSeconds(NetworkDefinition.MinBlockTime), TimeSpan.FromSeconds(NetworkDefinition.MaxIdleTime)),
+            CustomParser = result => result.Tokens is [{ Value: "none" }] ? TimeSpan.Zero : DurationParser.Parse(
+                result, TimeSpan.FromSeconds(NetworkDefinition.MinBlockTime), TimeSpan.FromSeconds(NetworkDefinition.MaxIdleTime)),
         };
         var feeRate = ChangeOptions.FeeRateOption("[default: none, and wallets pay 1]");
         var symbol = new Option<string?>("--symbol") { Description = "What people read after amounts, such as SHOP. [default: BLOOM]", HelpName = "SYMBOL" };

@@ -15,7 +15,7 @@ namespace BloomCoin.Cli.Commands.Network;
 /// <param name="Treasury">The units that <c>treasury.key</c> owns from the start; 0 for no such key.</param>
 /// <param name="Allocations">Further coins that exist from the start.</param>
 /// <param name="Reward">What each block creates, in units; null for none beside allocations, and otherwise for the reward of mainnet.</param>
-/// <param name="IdleTime">The time between two blocks while there is nothing to confirm; null for the usual one beside allocations, and otherwise for no pause.</param>
+/// <param name="IdleTime">The time between two blocks while there is nothing to confirm; zero for no pause, null for the default.</param>
 /// <param name="Symbol">What people read after amounts.</param>
 internal sealed record NewCoins(ulong Treasury, IReadOnlyList<TransactionOutput> Allocations, ulong? Reward, TimeSpan? IdleTime, string Symbol)
 {
@@ -37,7 +37,7 @@ internal sealed record NewCoins(ulong Treasury, IReadOnlyList<TransactionOutput>
         {
             Reward = Reward ?? (all.Count == 0 ? null : 0),
             Allocations = all,
-            IdleTime = (uint?)IdleTime?.TotalSeconds ?? usual,
+            IdleTime = IdleTime == TimeSpan.Zero ? null : (uint?)IdleTime?.TotalSeconds ?? usual,
             Symbol = Symbol,
             FeeRate = FeeRate,
         };
