@@ -88,7 +88,11 @@ internal sealed class PemFile(string key, string path, ICollection<string> fault
         if (!_text.Contains("PRIVATE KEY-----", StringComparison.Ordinal)) return Refuse("it has no private key in PEM format");
         try
         {
-            return X509Certificate2.CreateFromPem(certificate.ExportCertificatePem(), _text);
+            var inMemory = X509Certificate2.CreateFromPem(certificate.ExportCertificatePem(), _text);
+            if (!OperatingSystem.IsWindows()) return inMemory;
+
+            // Schannel signs in another process, which cannot use a key in this one's memory. The import puts the key into a key store.
+            using (inMemory) return X509CertificateLoader.LoadPkcs12(inMemory.Export(X509ContentType.Pkcs12), password: null);
         }
         catch (Exception exception) when (exception is CryptographicException or ArgumentException)
         {

@@ -77,6 +77,10 @@ public sealed record StoredFinality(string? State, long Revision, bool IsRestore
     /// have another place, while restarts, crashes and upgrades of the node keep it (spec/finality 4).
     /// </summary>
     public string? Place { get; init; }
+
+    /// <summary>Returns whether the database is known to have left a place. An earlier version may have recorded fewer parts.</summary>
+    public bool HasLeft(string? recorded) =>
+        Place is not null && recorded is not null && !$"{Place} ".StartsWith($"{recorded} ", StringComparison.Ordinal);
 }
 
 /// <summary>A step of finality.</summary>

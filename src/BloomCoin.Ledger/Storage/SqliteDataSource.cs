@@ -19,7 +19,8 @@ public sealed class SqliteDataSource : DbDataSource
 
     private SqliteDataSource(string file, string pragmas)
     {
-        (Path, _pragmas) = (file, pragmas);
+        // On macOS, a plain fsync leaves the data in the drive's cache. Other systems ignore this pragma.
+        (Path, _pragmas) = (file, $"PRAGMA fullfsync=ON; {pragmas}");
         ConnectionString = new SqliteConnectionStringBuilder
         {
             DataSource = file,

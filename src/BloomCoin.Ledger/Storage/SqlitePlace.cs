@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
+using Microsoft.Win32.SafeHandles;
 using static System.FormattableString;
 
 namespace BloomCoin.Ledger.Storage;
@@ -21,7 +22,12 @@ internal static partial class SqlitePlace
 
     private static readonly string[] ContainerVariables = ["DOTNET_RUNNING_IN_CONTAINER", "KUBERNETES_SERVICE_HOST", "container"];
 
-    public static string Of(string file) => $"sqlite {IdentifyFile(file)} {IdentifyMachine()}";
+    public static string Of(string file)
+    {
+        // On Windows and macOS, a copy can keep the time of creation, but gets another number.
+        var number = OperatingSystem.IsWindows() ? NumberOnWindows(file) : OperatingSystem.IsMacOS() ? NumberOnMacOS(file) : null;
+        return Invariant($"sqlite {IdentifyFile(file)} {IdentifyMachine()} {number}").TrimEnd();
+    }
 
     /// <summary>
     /// Prefers the time of the file's creation, which no copy on Linux can keep. A new file often gets the inode of a deleted one, and some
@@ -35,6 +41,24 @@ internal static partial class SqlitePlace
         return (BitConverter.ToUInt32(status, FieldsOffset) & Birth) != 0 && BitConverter.ToInt64(status, BirthOffset) is > 0 and var born
             ? Invariant($"{born}.{BitConverter.ToUInt32(status, BirthOffset + sizeof(long)):D9}")
             : Invariant($"{BitConverter.ToUInt64(status, InodeOffset)}");
+    }
+
+    private static ulong? NumberOnWindows(string file)
+    {
+        const int Fields = 13;   // of BY_HANDLE_FILE_INFORMATION, which ends with the two halves of the number
+        var fields = new uint[Fields];
+        using var handle = File.OpenHandle(file, share: FileShare.ReadWrite | FileShare.Delete);
+        return GetFileInformationByHandle(handle, fields) != 0 ? ((ulong)fields[^2] << 32) | fields[^1] : null;
+    }
+
+    /// <summary>Does not open the file, because closing it would release SQLite's locks.</summary>
+    private static ulong? NumberOnMacOS(string file)
+    {
+        const uint Groups = 5, FileId = 0x0200_0000;   // ATTR_BIT_MAP_COUNT and ATTR_CMN_FILEID of <sys/attr.h>
+        var answer = new byte[sizeof(uint) + sizeof(ulong)];   // its own length, then the number
+        return GetAttributes(file, [Groups, FileId, 0, 0, 0, 0], answer, (nuint)answer.Length, 0) == 0
+            ? BitConverter.ToUInt64(answer, sizeof(uint))
+            : null;
     }
 
     /// <summary>A container has no machine: its id is that of the image, and its volume may follow it to another host.</summary>
@@ -54,4 +78,10 @@ internal static partial class SqlitePlace
 
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Query(int directory, string path, int flags, uint fields, [Out] byte[] status);
+
+    [LibraryImport("libc", EntryPoint = "getattrlist", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int GetAttributes(string path, ReadOnlySpan<uint> wanted, [Out] byte[] answer, nuint length, nuint options);
+
+    [LibraryImport("kernel32.dll")]
+    private static partial int GetFileInformationByHandle(SafeFileHandle file, [Out] uint[] fields);
 }

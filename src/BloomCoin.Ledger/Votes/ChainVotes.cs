@@ -120,7 +120,7 @@ internal sealed class ChainVotes(
         var stored = await _fence.Compare();
         await Amendments.Load();
         Voter.Reset(_fence.IsUnsaved ? State : Parse(stored));
-        if (isFirst && stored.Place is not null && State.Place is not null && State.Place != stored.Place) _doubt = WaitCause.Moved;
+        if (isFirst && stored.HasLeft(State.Place)) _doubt = WaitCause.Moved;
         if (stored.IsRestored) _doubt = WaitCause.Restored;
     }
 

@@ -95,6 +95,7 @@ public static class BackupCommand
         }
         finally
         {
+            if (OperatingSystem.IsWindows()) file.Close();   // Windows deletes no open file
             File.Delete(file.Name);
         }
     }

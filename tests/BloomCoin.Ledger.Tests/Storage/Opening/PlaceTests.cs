@@ -21,8 +21,15 @@ public sealed class PlaceTests(PostgreSqlServer server) : IDisposable
         Assert.Equal((place, false), await Step(second) is var moved ? (moved.Place, moved.IsRestored) : default);
 
         Copy(second, copy);
-        Assert.NotEqual(place, (await Step(copy)).Place);
+        File.SetCreationTimeUtc(Path.Combine(copy, "chain.db"), File.GetCreationTimeUtc(Path.Combine(second, "chain.db")));
+        Assert.True((await Step(copy)).HasLeft(place));
     }
+
+    [Theory]
+    [InlineData("sqlite 638 unknown 71", false), InlineData("sqlite 638 unknown", false), InlineData(null, false)]
+    [InlineData("sqlite 638 unknown 7", true), InlineData("sqlite 639 unknown", true)]
+    public void A_place_that_was_recorded_without_the_number_of_the_file_still_holds(string? recorded, bool hasLeft) =>
+        Assert.Equal(hasLeft, new StoredFinality(null, 0, false) { Place = "sqlite 638 unknown 71" }.HasLeft(recorded));
 
     [Fact]
     public async Task A_copy_that_is_written_over_the_files_counts_as_restored_but_an_emptied_folder_does_not()

@@ -32,6 +32,15 @@ public sealed class SqliteOpeningTests : IDisposable
         await using var next = await ChainStorage.OpenSqlite(_directory);
     }
 
+    [Fact]
+    public async Task Commits_ask_macOS_to_empty_the_cache_of_the_drive()
+    {
+        await using var storage = await ChainStorage.OpenSqlite(_directory);
+        await using var source = SqliteDataSource.ForChain(Path.Combine(_directory, "chain.db"));
+        await using var pragma = source.CreateCommand("PRAGMA fullfsync");
+        Assert.Equal(1L, await pragma.ExecuteScalarAsync());
+    }
+
     [Fact, Trait("Needs", "Processes")]
     public async Task A_second_process_on_the_same_folder_ends_with_the_same_error()
     {
