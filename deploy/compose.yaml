@@ -75,6 +75,8 @@ services:
       Bloom__Roles: Gateway
       Bloom__Cluster__SiloName: gateway-1
       Bloom__Cluster__AdvertisedAddress: 10.83.33.21
+      Bloom__Http__DashboardLinkFile: /data/dashboard
+    volumes: ["link:/data"]
     ports: ["127.0.0.1:8080:8080"]
     networks:
       silos:
@@ -91,6 +93,23 @@ services:
       silos:
         ipv4_address: 10.83.33.22
 
+  # Prints the link that opens the dashboard of gateway-1. The link has a token, so the engine keeps no log of this service.
+  link:
+    image: postgres:17   # for its shell, which the node's image lacks
+    entrypoint: [sh, -c, "exec tail -F /link/dashboard 2>/dev/null"]
+    depends_on:
+      gateway-1:
+        condition: service_started
+    user: "1654:1654"
+    volumes: ["link:/link:ro"]
+    logging:
+      driver: none
+    network_mode: none
+    read_only: true
+    cap_drop: [ALL]
+    restart: unless-stopped
+    stop_signal: SIGKILL   # as a container's first process, tail ignores other signals
+
 networks:
   silos:
     ipam:
@@ -99,3 +118,4 @@ networks:
 
 volumes:
   postgres:
+  link:

@@ -31,6 +31,12 @@ internal static partial class NodeLog
     [LoggerMessage(1008, LogLevel.Warning, "{Setting} is from version 0.1.0: {Change}")]
     public static partial void FormerSetting(this ILogger log, string setting, string change);
 
+    [LoggerMessage(1040, LogLevel.Information, "The link that opens the dashboard is in {File}")]
+    public static partial void DashboardLinkSaved(this ILogger log, string file);
+
+    [LoggerMessage(1041, LogLevel.Warning, "The file {File} for the link to the dashboard cannot be written: {Reason}")]
+    public static partial void DashboardLinkFailed(this ILogger log, string file, string reason);
+
     [LoggerMessage(1010, LogLevel.Information, "The definition {File} has changed and holds from now on: {Changes}")]
     public static partial void DefinitionChanged(this ILogger log, string file, string changes);
 

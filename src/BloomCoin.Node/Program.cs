@@ -13,6 +13,7 @@ try
     var application = node.Application;
     var (network, page) = (application.Services.GetRequiredService<ChainParameters>().Name, NodeHost.PageOf(application));
     application.Logger.Ready(typeof(NodeHost).Assembly.GetName().Version!.ToString(3), network, page);
+    application.Services.GetRequiredService<DashboardLink>().Show(application, page);
     Systemd.ReportReady($"follows {network}; watch it at {page}");
     application.Lifetime.ApplicationStopping.Register(Systemd.ReportStopping);
     var (stopping, stopped) = (node.WatchForFailure(), application.WaitForShutdownAsync());

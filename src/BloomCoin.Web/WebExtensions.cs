@@ -92,6 +92,7 @@ public static class WebExtensions
         application.MapLive();
         application.MapPage();
         if (settings.HasDashboard) application.MapDashboard();
+        if (settings is { HasDashboard: true, DashboardToken: not null }) application.MapDashboardLogin();
     }
 
     /// <summary>

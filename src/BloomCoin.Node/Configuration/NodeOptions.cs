@@ -156,6 +156,16 @@ public sealed class HttpOptions
     [Description("true or false")]
     public bool Dashboard { get; init; } = true;
 
+    /// <summary>The secret in the link that opens the dashboard, for a program that starts the node and shows the link.</summary>
+    /// <value>At least 16 characters; by default a random one for each run.</value>
+    [PasswordPropertyText(true), MinLength(16), Description("at least 16 characters")]
+    public string? DashboardToken { get; init; }
+
+    /// <summary>The file that has the link to the dashboard while the node runs.</summary>
+    /// <value>A path; none by default.</value>
+    [Description("the path of a file")]
+    public string? DashboardLinkFile { get; init; }
+
     /// <summary>
     /// The secret that gives access to everything in the API that changes the node, to the addresses of peers, and to the dashboard. Set it with an
     /// environment variable.
@@ -236,6 +246,11 @@ public sealed class TelemetryOptions
     /// <value>0 to 1; 1 by default, which records all.</value>
     [Range(0.0, 1.0), Description("0 to 1, such as 0.01 for 1 %")]
     public double SampleRatio { get; init; } = 1;
+
+    /// <summary>Whether OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES replace the names of the service and of its instance.</summary>
+    /// <value>true or false; false by default.</value>
+    [Description("true or false")]
+    public bool NamesFromEnvironment { get; init; }
 }
 
 /// <summary>The variants of the OpenTelemetry protocol.</summary>

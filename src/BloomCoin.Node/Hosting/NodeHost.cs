@@ -140,12 +140,13 @@ internal sealed class NodeHost : IAsyncDisposable
         // What calls grains is registered after the silo, so that it starts later and stops earlier.
         builder.Services.AddHealthChecks().AddCheck<ReadyCheck>("ready", timeout: ReadyCheck.Timeout).AddCheck<ConditionsCheck>("conditions");
         builder.Services.AddBloomCoinSiloClient();
-        var local = new LocalChain();
-        builder.Services.AddSingleton(local).AddBloomCoinWeb(new WebSettings(
+        var (local, link) = (new LocalChain(), new DashboardLink(http));
+        builder.Services.AddSingleton(local).AddSingleton(link).AddBloomCoinWeb(new WebSettings(
             IPAddress.IsLoopback(EndpointAttribute.Parse(http.Listen).Address), http.Token,
             [.. http.TrustedProxies.Select(proxy => NetworkListAttribute.Parse(proxy))], http.Dashboard, http.RequestsPerSecond)
         {
             CopyDatabase = storage.DataDirectory is { } folder ? () => SqliteBackup.Copy(folder) : null,
+            DashboardToken = link.Token,
             Tokens = [.. http.Tokens.Select(token => new NamedToken(token.Key, token.Value.Token!, token.Value.Rights!.Value))],
             MaxStreams = http.MaxStreams,
             MaxStreamsPerAddress = http.MaxStreamsPerAddress,

@@ -36,6 +36,7 @@ internal static class Telemetry
             .ConfigureResource(resource => resource.AddService("bloomcoin", serviceVersion: typeof(Telemetry).Assembly.GetName().Version!.ToString(3), serviceInstanceId: silo))
             .WithMetrics(metrics => metrics.AddMeter(Meters).AddPrometheusExporter());
         builder.Services.ConfigureOpenTelemetryMeterProvider((services, metrics) => AddLimits(metrics, services.GetRequiredService<IMeterFactory>()));
+        if (options.NamesFromEnvironment) telemetry.ConfigureResource(resource => resource.AddEnvironmentVariableDetector());
         if (options.Otlp is not null) builder.AddOtlp(telemetry, options);
 
         builder.Services.AddSingleton(services => new NodeMetrics(services.GetRequiredService<IMeterFactory>(), parameters, roles));

@@ -20,9 +20,12 @@ internal sealed record RightRequirement(Right Right, bool IsPublic) : IAuthoriza
 
     public Task HandleAsync(AuthorizationHandlerContext context)
     {
-        if (context.Resource is HttpContext http && ((IsPublic && !http.IsNodeClosed) || http.Has(Right))) context.Succeed(this);
+        if (context.Resource is HttpContext http && IsMetBy(http)) context.Succeed(this);
         return Task.CompletedTask;
     }
+
+    private bool IsMetBy(HttpContext http) => (IsPublic && !http.IsNodeClosed)
+        || (DashboardLogin.Admits(http) && Rights.HighestRightOf(http.Request) >= Right) || http.Has(Right);
 }
 
 /// <summary>Tells what the caller of a request may do, and lets routes say what they need.</summary>

@@ -55,6 +55,17 @@ public sealed class ComposeTests
         Assert.Equal([$"127.0.0.1:8080:{port}"], File.Services.Values.SelectMany(service => service.Ports));
     }
 
+    [Fact]
+    public void The_link_to_the_dashboard_is_printed_by_a_service_without_a_log()
+    {
+        var (gateway, link) = (Silos["gateway-1"], File.Services["link"]);
+        var (written, read) = (gateway.Volumes.Single().Split(':'), link.Volumes.Single().Split(':'));
+        var file = Path.GetRelativePath(written[1], Configuration(gateway)["Bloom:Http:DashboardLinkFile"]!);
+        Assert.Equal((written[0], "none"), (read[0], link.Logging["driver"]));
+        Assert.Contains($" {read[1]}/{file} ", link.Entrypoint[^1]);
+        Assert.Contains($"USER {link.User}", System.IO.File.ReadLines(RepositoryFile.Path("Dockerfile")));
+    }
+
     private static IConfigurationRoot Configuration(ComposeFile.Service silo) => new ConfigurationBuilder()
         .AddJsonFile(RepositoryFile.Path("appsettings", "appsettings.json"))
         .AddJsonFile(RepositoryFile.Path("appsettings", $"appsettings.{silo.Environment["DOTNET_ENVIRONMENT"]}.json"))
@@ -93,6 +104,11 @@ public sealed class ComposeTests
             [YamlMember(Alias = "stop_grace_period")] public string StopGracePeriod { get; set; } = "";
             [YamlMember(Alias = "environment")] public Dictionary<string, string> Environment { get; set; } = [];
             [YamlMember(Alias = "healthcheck")] public Dictionary<string, object> Healthcheck { get; set; } = [];
+            [YamlMember(Alias = "entrypoint")] public List<string> Entrypoint { get; set; } = [];
+            [YamlMember(Alias = "user")] public string User { get; set; } = "";
+            [YamlMember(Alias = "logging")] public Dictionary<string, string> Logging { get; set; } = [];
+            [YamlMember(Alias = "network_mode")] public string NetworkMode { get; set; } = "";
+            [YamlMember(Alias = "stop_signal")] public string StopSignal { get; set; } = "";
             [YamlMember(Alias = "ports")] public List<string> Ports { get; set; } = [];
             [YamlMember(Alias = "volumes")] public List<string> Volumes { get; set; } = [];
             [YamlMember(Alias = "networks")] public Dictionary<string, Address> Networks { get; set; } = [];
