@@ -11,6 +11,7 @@ using Npgsql;
 namespace BloomCoin.Node.Tests;
 
 /// <summary>A node whose database becomes unavailable and returns.</summary>
+[Trait("Needs", "Time")]
 public sealed class OutageTests(PostgreSqlServer server)
 {
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(6);

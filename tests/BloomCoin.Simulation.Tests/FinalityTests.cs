@@ -4,6 +4,7 @@ using BloomCoin.Simulation.Finality.Model;
 namespace BloomCoin.Simulation.Tests;
 
 /// <summary>A short run of <c>./dev simulate finality</c>. The seeds are fixed, so the results are the same on every machine.</summary>
+[Trait("Needs", "Time")]
 public sealed class FinalityTests
 {
     private const int SmallSchedules = 8, LargeSchedules = 1;

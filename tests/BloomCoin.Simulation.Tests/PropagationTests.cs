@@ -4,6 +4,7 @@ using BloomCoin.Simulation.Propagation;
 namespace BloomCoin.Simulation.Tests;
 
 /// <summary>Blocks and transactions in a simulated network (spec/wire-protocol 5.4, 5.5). The seed is fixed, so the limits hold on every machine.</summary>
+[Trait("Needs", "Time")]
 public sealed class PropagationTests
 {
     private const int Seed = 1;

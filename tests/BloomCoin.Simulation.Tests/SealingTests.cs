@@ -3,6 +3,7 @@ using BloomCoin.Simulation.Sealing;
 namespace BloomCoin.Simulation.Tests;
 
 /// <summary>Sealed networks in virtual time. The seed is fixed, so the tolerances hold on every machine.</summary>
+[Trait("Needs", "Time")]
 public sealed class SealingTests
 {
     private const int Seed = 1;

@@ -5,6 +5,7 @@ namespace BloomCoin.Web.Tests;
 
 /// <summary>What works, and what does not, through real reverse proxies.</summary>
 [Trait("Needs", "Processes")]
+[Trait("Needs", "Proxies"), NeedsLinux("nginx and Caddy")]
 public sealed class ProxyTests
 {
     private const string Token = "a token for this test", Restricted = "/api/v1/peers/203.0.113.5";

@@ -8,6 +8,7 @@ using static BloomCoin.Deploy.Tests.Azure.StandInCloud;
 namespace BloomCoin.Deploy.Tests.Azure;
 
 /// <summary>deploy/azure/up and down, against stand-ins that record their calls.</summary>
+[Trait("Needs", "Time")]
 public sealed class UpAndDownTests : IDisposable
 {
     private readonly StandInCloud _cloud = new();

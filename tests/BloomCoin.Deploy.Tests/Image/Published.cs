@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using BloomCoin.Testing.Processes;
 
 [assembly: AssemblyFixture(typeof(BloomCoin.Deploy.Tests.Image.Published))]
+[assembly: BloomCoin.NeedsLinux("the scripts and tools that deploy a node")]
 [assembly: Trait("Needs", "Processes")]   // ./dev test --fast leaves these tests out
 
 namespace BloomCoin.Deploy.Tests.Image;

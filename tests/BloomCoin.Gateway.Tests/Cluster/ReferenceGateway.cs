@@ -1,6 +1,7 @@
 using BloomCoin.Gateway.Tests.Cluster;
 
 [assembly: AssemblyFixture(typeof(ReferenceGateway))]
+[assembly: BloomCoin.NeedsLinux("peers on many loopback addresses, TLS between peers, and the buffers of its sockets")]
 
 namespace BloomCoin.Gateway.Tests.Cluster;
 

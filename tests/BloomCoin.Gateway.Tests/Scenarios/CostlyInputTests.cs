@@ -14,6 +14,7 @@ namespace BloomCoin.Gateway.Tests.Scenarios;
 /// <summary>
 /// Input that is cheap to send and expensive to validate, from untrusted peers over real sockets. An honest peer must get its answers meanwhile.
 /// </summary>
+[Trait("Needs", "Time")]
 public sealed class CostlyInputTests(CostlyInputTests.Node node) : IClassFixture<CostlyInputTests.Node>, IAsyncLifetime
 {
     private const int Height = 30;

@@ -15,6 +15,7 @@ namespace BloomCoin.Gateway.Tests.Scenarios;
 /// here.
 /// </summary>
 [Collection(nameof(Alone))]   // the tests measure the memory of the whole process
+[Trait("Needs", "Time")]
 public sealed class HeldMemoryTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Height = 10, Mebibyte = 1 << 20;

@@ -12,6 +12,7 @@ namespace BloomCoin.Gateway.Tests.Scenarios;
 
 /// <summary>Gossip between ten nodes, over real sockets and with real stores. Node i is connected to nodes i + 1 and i + 2.</summary>
 /// <remarks>RoundTests and the simulation prove on simulated clocks how long a hop takes.</remarks>
+[Trait("Needs", "Time")]
 public sealed class TenNodesTests : IAsyncLifetime
 {
     private const int Count = 10;

@@ -10,6 +10,7 @@ using BloomCoin.Peering.Protocol;
 namespace BloomCoin.Gateway.Tests.Sessions;
 
 /// <summary>A gateway with so many strangers that it does not look at each of them for everything that it does.</summary>
+[Trait("Needs", "Time")]
 public sealed class ManyPeersTests : IAsyncLifetime
 {
     private const int Strangers = GatewayPeers.Limit + 16;

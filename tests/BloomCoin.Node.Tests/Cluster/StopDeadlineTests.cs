@@ -5,6 +5,7 @@ using Npgsql;
 
 namespace BloomCoin.Node.Tests.Cluster;
 
+[Trait("Needs", "Time")]
 public sealed class StopDeadlineTests(PostgreSqlServer server)
 {
     [Fact]

@@ -13,6 +13,7 @@ namespace BloomCoin.Node.Tests.Cluster;
 /// stops.
 /// </summary>
 [Collection(SiloCluster.OneAtATime), UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
 {
     private const ulong Price = 1_000_000;

@@ -7,6 +7,7 @@ using BloomCoin.Wallet;
 namespace BloomCoin.Node.Tests.Corruption;
 
 /// <summary>Imports copies of the reference chain with one changed byte each into a node.</summary>
+[Trait("Needs", "Time")]
 public sealed class CorruptionTests
 {
     private const int RefusedPlaces = 100;

@@ -6,6 +6,7 @@ using BloomCoin.Node.Tests.Processes;
 namespace BloomCoin.Node.Tests.Crash;
 
 /// <summary>Kills a node during a sync, and bloom during an import. CrashTests kills the writers of both stores at any moment.</summary>
+[Trait("Needs", "Time")]
 public sealed class KillTests
 {
     private static readonly int Rounds = KillRounds.Or(2);

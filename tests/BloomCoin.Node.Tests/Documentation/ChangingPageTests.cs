@@ -19,6 +19,7 @@ namespace BloomCoin.Node.Tests.Documentation;
 /// <see cref="PrivateNetworkPageTests"/> has those for members and for a private pair.
 /// </summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class ChangingPageTests : IDisposable
 {
     private static readonly string[] Page = File.ReadAllLines(RepositoryFile.Path("docs", "own-network.md"));

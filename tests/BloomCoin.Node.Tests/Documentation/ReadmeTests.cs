@@ -9,6 +9,7 @@ namespace BloomCoin.Node.Tests.Documentation;
 
 /// <summary>Follows the README from <c>./dev cluster</c> on, with the live view open. <c>PackageTests</c> runs its program.</summary>
 [Collection(SiloCluster.OneAtATime), UnsupportedOSPlatform("windows")]
+[Trait("Needs", "Browser")]
 public sealed class ReadmeTests
 {
     /// <summary>The README's number of peers, and the smaller one that leaves the processor to the other tests.</summary>

@@ -15,6 +15,7 @@ public sealed class ShopTests(ShopNode network)
     private const ulong Coin = ShopNode.Coin;
 
     [Fact]
+    [Trait("Needs", "Browser")]
     public async Task A_customer_orders_pays_at_the_checkout_and_gets_a_voucher_and_the_second_payment_back()
     {
         await using var shop = new RunningShop(network);

@@ -139,6 +139,7 @@ public sealed class AmendedNetworkTests(PostgreSqlServer server)
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_node_of_0_3_0_stops_at_the_stop_block_and_goes_on_with_the_exported_file()
     {
         await using var network = new RelayedNetwork(nodes: 3, all => all with { Sealers = [all.Sealers[0]], Quorum = 1 });

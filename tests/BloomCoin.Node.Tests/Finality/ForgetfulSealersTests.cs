@@ -11,6 +11,7 @@ namespace BloomCoin.Node.Tests.Finality;
 
 /// <summary>Sealers that are restored, killed or paused do not contradict their own votes (spec/finality 4).</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class ForgetfulSealersTests(PostgreSqlServer server)
 {
     [Fact]

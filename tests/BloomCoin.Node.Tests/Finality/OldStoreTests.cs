@@ -7,6 +7,7 @@ namespace BloomCoin.Node.Tests.Finality;
 
 /// <summary>A sealer whose store has gone back in time notices that, and undoes nothing final (spec/finality 4).</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class OldStoreTests
 {
     private const int Forgetful = 0, Down = 1, Witness = 2;

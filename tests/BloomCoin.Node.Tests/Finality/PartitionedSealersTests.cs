@@ -10,6 +10,7 @@ namespace BloomCoin.Node.Tests.Finality;
 /// Honest sealers get rival payments while their links fail. Nothing that any node has called final is ever undone (spec/finality 2).
 /// </summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class PartitionedSealersTests
 {
     [Fact]   // the schedule that undoes a confirmed block on a network without votes

@@ -6,6 +6,7 @@ namespace BloomCoin.Node.Tests.Finality;
 
 /// <summary>Sealers find each other again soon, and notice another node with their key (spec/finality 3 and 4).</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class SealerConnectionTests
 {
     [Fact]

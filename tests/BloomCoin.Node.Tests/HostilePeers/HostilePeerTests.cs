@@ -6,6 +6,7 @@ namespace BloomCoin.Node.Tests.HostilePeers;
 /// <summary>
 /// Hostile peers that cost a node memory or time, over TCP: the node reaches the tip of the honest one, and answers its PINGs within 2 s (docs/scenarios 10 and 17).
 /// </summary>
+[Trait("Needs", "Time")]
 public sealed class HostilePeerTests
 {
     private static ServedChain Reference => ReferenceChain.Served;

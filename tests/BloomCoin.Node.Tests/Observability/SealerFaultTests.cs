@@ -13,6 +13,7 @@ public sealed class SealerFaultTests
     private const string Waits = "because the chain waits for another sealer: 2 of 3 must run", Twice = "Another node seals with this node's key";
 
     [Fact]
+    [Trait("Needs", "Browser")]
     public async Task One_of_three_sealers_may_fail_and_when_two_have_everything_says_so_until_one_is_back()
     {
         using var network = new OwnNetwork(sealers: 3);

@@ -13,6 +13,7 @@ namespace BloomCoin.Node.Tests.Partition;
 /// ensures that there is one tip, even if two silos believe to be the writer.
 /// </summary>
 [Collection(SiloCluster.OnSeparateHosts)]
+[Trait("Needs", "Time")]
 public sealed class PartitionTests : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

@@ -10,6 +10,7 @@ namespace BloomCoin.Node.Tests.Verbs;
 /// be in a block.
 /// </summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class PaymentsAtOnceTests
 {
     private const int Payments = 10;

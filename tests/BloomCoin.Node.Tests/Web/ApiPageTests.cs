@@ -4,6 +4,7 @@ using Microsoft.Playwright;
 namespace BloomCoin.Node.Tests.Web;
 
 [Collection<ApiNode>]
+[Trait("Needs", "Browser")]
 public sealed partial class ApiPageTests(ApiNode api)
 {
     [Fact]

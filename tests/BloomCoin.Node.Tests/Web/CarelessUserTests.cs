@@ -11,6 +11,7 @@ namespace BloomCoin.Node.Tests.Web;
 /// </summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Collection<ShopNode>]
+[Trait("Needs", "Browser")]
 public sealed class CarelessUserTests(ShopNode shop) : IDisposable
 {
     private const int Steps = 40;

@@ -9,6 +9,7 @@ namespace BloomCoin.Node.Tests.Web;
 /// <summary>Guests pay with their phones, in a real browser.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Collection<ShopNode>]
+[Trait("Needs", "Browser")]
 public sealed class CheckoutTests(ShopNode shop) : IDisposable
 {
     private const ulong Coin = ShopNode.Coin;

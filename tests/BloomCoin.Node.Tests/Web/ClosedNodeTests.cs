@@ -22,6 +22,7 @@ public sealed class ClosedNodeTests
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
 
     [Fact]
+    [Trait("Needs", "Browser")]
     public async Task When_members_appear_streams_end_and_every_route_but_health_needs_a_token_which_a_browser_can_send()
     {
         using var network = new OwnNetwork(sealers: 1);

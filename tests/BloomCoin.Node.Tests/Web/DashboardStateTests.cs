@@ -19,6 +19,7 @@ public sealed class DashboardStateTests(ApiNode api) : IDisposable
     public void Dispose() => _http.Dispose();
 
     [Fact]
+    [Trait("Needs", "Browser")]
     public async Task The_pages_show_the_roles_of_a_silo_and_the_state_of_a_grain()
     {
         await using var browser = await Browser.Open(1300, 900, token: ApiNode.Token);

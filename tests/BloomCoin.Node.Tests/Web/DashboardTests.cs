@@ -13,6 +13,7 @@ public sealed class DashboardTests(ApiNode api)
     private static readonly HttpClient Http = new();
 
     [Fact]
+    [Trait("Needs", "Browser")]
     public async Task With_a_token_every_part_of_the_dashboard_requires_it()
     {
         var node = api.Node;

@@ -8,6 +8,7 @@ namespace BloomCoin.Node.Tests.Web;
 
 /// <summary>The pages of blocks, transactions and addresses in a real browser, on a node that does not mine and has the reference chain.</summary>
 [Collection<ExplorerNode>]
+[Trait("Needs", "Browser")]
 public sealed class ExplorerTests(ExplorerNode explorer)
 {
     /// <summary>The colour of a bloom in the light scheme.</summary>

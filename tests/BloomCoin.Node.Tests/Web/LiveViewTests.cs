@@ -7,6 +7,7 @@ namespace BloomCoin.Node.Tests.Web;
 
 /// <summary>The live view of a mining node in a real browser.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Browser")]
 public sealed class LiveViewTests
 {
     /// <summary>The number of blocks that the page lists.</summary>

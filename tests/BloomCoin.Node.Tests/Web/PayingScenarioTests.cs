@@ -7,6 +7,7 @@ namespace BloomCoin.Node.Tests.Web;
 /// Plays the scenarios of spec/payments 4 against the state machine of the wallet page, with its own reading of HTTP answers.
 /// </summary>
 [Collection<ExplorerNode>]
+[Trait("Needs", "Browser")]
 public sealed class PayingScenarioTests(ExplorerNode explorer)
 {
     /// <summary>

@@ -7,6 +7,7 @@ namespace BloomCoin.Node.Tests.Web;
 /// <summary>What a screen shows, and what its buttons do, when the world has changed since the page asked the node.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Collection<ShopNode>]
+[Trait("Needs", "Browser")]
 public sealed class StaleScreenTests(ShopNode shop) : IDisposable
 {
     private const ulong Coin = ShopNode.Coin;

@@ -9,6 +9,7 @@ namespace BloomCoin.Node.Tests.Web;
 /// <summary>The orders that a browser stores, when its storage, the network or the fee changes.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Collection<ShopNode>]
+[Trait("Needs", "Browser")]
 public sealed class StoredOrderTests(ShopNode shop) : IDisposable
 {
     private const ulong Coin = ShopNode.Coin;

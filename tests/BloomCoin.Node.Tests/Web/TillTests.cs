@@ -10,6 +10,7 @@ namespace BloomCoin.Node.Tests.Web;
 /// <summary>The till in a real browser.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Collection<ShopNode>]
+[Trait("Needs", "Browser")]
 public sealed class TillTests(ShopNode shop) : IDisposable
 {
     private const ulong Coin = ShopNode.Coin;

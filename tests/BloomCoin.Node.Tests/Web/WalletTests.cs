@@ -15,6 +15,7 @@ namespace BloomCoin.Node.Tests.Web;
 /// <summary>The wallet in a real browser.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Collection<ExplorerNode>]
+[Trait("Needs", "Browser")]
 public sealed class WalletTests(ExplorerNode explorer)
 {
     private const int Purses = 60;

@@ -7,6 +7,7 @@ namespace BloomCoin.Ledger.Tests.Storage.Crash;
 
 /// <summary>Kills a process in the middle of its writes (kill -9). Every acknowledged write must survive.</summary>
 [Trait("Needs", "Processes")]
+[Trait("Needs", "Time")]
 public sealed class CrashTests(PostgreSqlServer server)
 {
     private const int Kills = 6;

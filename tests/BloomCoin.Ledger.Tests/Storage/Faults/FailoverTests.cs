@@ -6,6 +6,7 @@ namespace BloomCoin.Ledger.Tests.Storage.Faults;
 
 /// <summary>A database with a primary and a standby, both in the connection string.</summary>
 [Trait("Needs", "Processes")]
+[Trait("Needs", "Time")]
 public sealed class FailoverTests
 {
     /// <summary>Takes a minute, and two more seconds after it was cancelled. Npgsql then gives the connection up, and would avoid the host for ten seconds.</summary>
