@@ -17,7 +17,7 @@ public sealed record BalanceFacts(
     [property: JsonPropertyName("spendable")] ulong Spendable,
     [property: JsonPropertyName("immature")] ulong Immature,
     [property: JsonPropertyName("outputs")] long Outputs,
-    [property: JsonPropertyName("unspent")] IReadOnlyList<UnspentFacts>? Unspent)
+    [property: JsonPropertyName("unspent")] IReadOnlyList<UnspentFacts>? Unspent) : ApiRecord
 {
     /// <summary>The part that a payment can spend now, pending transactions included; null if it was not requested.</summary>
     [JsonPropertyName("available")]
@@ -41,7 +41,7 @@ public sealed record AvailableFacts(
     [property: JsonPropertyName("available")] ulong Available,
     [property: JsonPropertyName("immature")] ulong Immature,
     [property: JsonPropertyName("waiting")] ulong Waiting,
-    [property: JsonPropertyName("outputs")] IReadOnlyList<AvailableOutputFacts> Outputs)
+    [property: JsonPropertyName("outputs")] IReadOnlyList<AvailableOutputFacts> Outputs) : ApiRecord
 {
     /// <summary>
     /// The fee that a payment should have now, in units a byte: the network's rate, or 1. Nodes before version 0.3.0 do not send it.
@@ -57,7 +57,7 @@ public sealed record AvailableFacts(
 public sealed record AvailableOutputFacts(
     [property: JsonPropertyName("output")] string Output,
     [property: JsonPropertyName("amount")] ulong Amount,
-    [property: JsonPropertyName("pending")] bool Pending);
+    [property: JsonPropertyName("pending")] bool Pending) : ApiRecord;
 
 /// <summary>A page of the unspent outputs of an address.</summary>
 /// <param name="Height">The height of the tip.</param>
@@ -66,7 +66,7 @@ public sealed record AvailableOutputFacts(
 public sealed record UnspentPage(
     [property: JsonPropertyName("height")] int Height,
     [property: JsonPropertyName("unspent")] IReadOnlyList<UnspentFacts> Unspent,
-    [property: JsonPropertyName("next")] string? Next);
+    [property: JsonPropertyName("next")] string? Next) : ApiRecord;
 
 /// <summary>An unspent output. A payment can spend it now if it is neither immature nor pending.</summary>
 /// <param name="Output">The output as txid:index.</param>
@@ -81,7 +81,7 @@ public sealed record UnspentFacts(
     [property: JsonPropertyName("height")] int Height,
     [property: JsonPropertyName("coinbase")] bool Coinbase,
     [property: JsonPropertyName("immature")] bool Immature,
-    [property: JsonPropertyName("pending")] bool Pending = false);
+    [property: JsonPropertyName("pending")] bool Pending = false) : ApiRecord;
 
 /// <summary>A page of the transactions that paid an address or were paid by it.</summary>
 /// <param name="Address">The address.</param>
@@ -92,7 +92,7 @@ public sealed record HistoryPage(
     [property: JsonPropertyName("address")] string Address,
     [property: JsonPropertyName("indexed_height")] int IndexedHeight,
     [property: JsonPropertyName("transactions")] IReadOnlyList<HistoryFacts> Transactions,
-    [property: JsonPropertyName("next")] string? Next);
+    [property: JsonPropertyName("next")] string? Next) : ApiRecord;
 
 /// <summary>A transaction from the point of view of one address.</summary>
 /// <param name="Txid">The transaction id.</param>
@@ -107,7 +107,7 @@ public sealed record HistoryFacts(
     [property: JsonPropertyName("time")] string Time,
     [property: JsonPropertyName("received")] ulong Received,
     [property: JsonPropertyName("sent")] ulong Sent,
-    [property: JsonPropertyName("coinbase")] bool Coinbase)
+    [property: JsonPropertyName("coinbase")] bool Coinbase) : ApiRecord
 {
     /// <summary>Who pays the address, or whom the address pays; null if there is nobody else, as for a reward.</summary>
     [JsonPropertyName("other")]
@@ -149,7 +149,7 @@ public sealed record HistoryPaymentFacts(
     [property: JsonPropertyName("output")] string Output,
     [property: JsonPropertyName("to")] string To,
     [property: JsonPropertyName("amount")] ulong Amount,
-    [property: JsonPropertyName("reference")] string? Reference);
+    [property: JsonPropertyName("reference")] string? Reference) : ApiRecord;
 
 /// <summary>What a search has found.</summary>
 /// <param name="Kind">"block", "transaction" or "address".</param>
@@ -160,4 +160,4 @@ public sealed record SearchFacts(
     [property: JsonPropertyName("kind")] string Kind,
     [property: JsonPropertyName("id")] string Id,
     [property: JsonPropertyName("height")] int? Height,
-    [property: JsonPropertyName("path")] string Path);
+    [property: JsonPropertyName("path")] string Path) : ApiRecord;

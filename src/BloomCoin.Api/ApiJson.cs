@@ -69,7 +69,7 @@ public sealed record ProblemFacts(
     [property: JsonPropertyName("detail")] string? Detail,
     [property: JsonPropertyName("rule")] int? Rule,
     [property: JsonPropertyName("outcome")] string? Outcome,
-    [property: JsonPropertyName("height")] int? Height)
+    [property: JsonPropertyName("height")] int? Height) : ApiRecord
 {
     /// <summary>
     /// The block that spends an output of a rejected transaction, or of one on which it depends, in another transaction. Once this block is final, the rejected

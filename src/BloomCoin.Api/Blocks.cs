@@ -15,7 +15,7 @@ public sealed record TipFacts(
     [property: JsonPropertyName("time")] string Time,
     [property: JsonPropertyName("work")] string Work,
     [property: JsonPropertyName("network")] string Network,
-    [property: JsonPropertyName("supply")] SupplyFacts? Supply)
+    [property: JsonPropertyName("supply")] SupplyFacts? Supply) : ApiRecord
 {
     /// <summary>The newest block that votes have made final; null on a network without votes.</summary>
     [JsonPropertyName("final_block")]
@@ -27,7 +27,7 @@ public sealed record TipFacts(
 /// <param name="Hash">The block hash.</param>
 public sealed record FinalBlockFacts(
     [property: JsonPropertyName("height")] int Height,
-    [property: JsonPropertyName("hash")] string Hash);
+    [property: JsonPropertyName("hash")] string Hash) : ApiRecord;
 
 /// <summary>The number and the sum of all unspent outputs.</summary>
 /// <param name="Height">The height of the tip for which they were computed.</param>
@@ -36,7 +36,7 @@ public sealed record FinalBlockFacts(
 public sealed record SupplyFacts(
     [property: JsonPropertyName("height")] int Height,
     [property: JsonPropertyName("outputs")] long Outputs,
-    [property: JsonPropertyName("total")] ulong Total);
+    [property: JsonPropertyName("total")] ulong Total) : ApiRecord;
 
 /// <summary>The fields of a block header (spec/chain 2.1).</summary>
 /// <param name="Height">The height on its branch.</param>
@@ -63,14 +63,14 @@ public sealed record HeaderFacts(
     [property: JsonPropertyName("nonce")] uint Nonce,
     [property: JsonPropertyName("order_parameter")] float OrderParameter,
     [property: JsonPropertyName("mean_phase")] float MeanPhase,
-    [property: JsonPropertyName("oscillators")] uint Oscillators);
+    [property: JsonPropertyName("oscillators")] uint Oscillators) : ApiRecord;
 
 /// <summary>A page of headers of the best chain.</summary>
 /// <param name="Headers">The headers, oldest first. A page ends at the end of a segment of 2000 heights, and at the tip.</param>
 /// <param name="Next">The path of the next page; null if this page is empty.</param>
 public sealed record HeaderPage(
     [property: JsonPropertyName("headers")] IReadOnlyList<HeaderFacts> Headers,
-    [property: JsonPropertyName("next")] string? Next);
+    [property: JsonPropertyName("next")] string? Next) : ApiRecord;
 
 /// <summary>A block in a list.</summary>
 /// <param name="Height">The height on its branch.</param>
@@ -93,14 +93,14 @@ public sealed record BlockSummaryFacts(
     [property: JsonPropertyName("sealer")] string? Sealer,
     [property: JsonPropertyName("confirmations")] ConfirmationFacts? Confirmations,
     [property: JsonPropertyName("interval")] int? Interval = null,
-    [property: JsonPropertyName("payments")] IReadOnlyList<PaymentFacts>? Payments = null);
+    [property: JsonPropertyName("payments")] IReadOnlyList<PaymentFacts>? Payments = null) : ApiRecord;
 
 /// <summary>A page of blocks of the best chain.</summary>
 /// <param name="Blocks">The blocks, newest first.</param>
 /// <param name="Next">The path of the next page; null for the last one.</param>
 public sealed record BlockPage(
     [property: JsonPropertyName("blocks")] IReadOnlyList<BlockSummaryFacts> Blocks,
-    [property: JsonPropertyName("next")] string? Next);
+    [property: JsonPropertyName("next")] string? Next) : ApiRecord;
 
 /// <summary>A block: header, certificate and transactions.</summary>
 /// <param name="Header">The header.</param>
@@ -123,7 +123,7 @@ public sealed record BlockFacts(
     [property: JsonPropertyName("transaction_count")] int TransactionCount = 0,
     [property: JsonPropertyName("sealer")] string? Sealer = null,
     [property: JsonPropertyName("interval")] int? Interval = null,
-    [property: JsonPropertyName("next")] string? Next = null);
+    [property: JsonPropertyName("next")] string? Next = null) : ApiRecord;
 
 /// <summary>How many sealers have sealed a block or one after it (spec/networks 2.7).</summary>
 /// <param name="Sealers">The number of these sealers.</param>
@@ -132,7 +132,7 @@ public sealed record BlockFacts(
 public sealed record ConfirmationFacts(
     [property: JsonPropertyName("sealers")] int Sealers,
     [property: JsonPropertyName("total")] int Total,
-    [property: JsonPropertyName("majority")] int Majority)
+    [property: JsonPropertyName("majority")] int Majority) : ApiRecord
 {
     /// <summary>Whether the block is final.</summary>
     /// <remarks>
@@ -153,7 +153,7 @@ public sealed record CertificateFacts(
     [property: JsonPropertyName("bloom_end")] uint BloomEnd,
     [property: JsonPropertyName("threshold")] float Threshold,
     [property: JsonPropertyName("least_r")] float LeastR,
-    [property: JsonPropertyName("last_r")] float LastR);
+    [property: JsonPropertyName("last_r")] float LastR) : ApiRecord;
 
 /// <summary>The result of an import of blocks.</summary>
 /// <param name="Blocks">The number of received blocks.</param>
@@ -164,4 +164,4 @@ public sealed record ImportFacts(
     [property: JsonPropertyName("blocks")] int Blocks,
     [property: JsonPropertyName("new")] int New,
     [property: JsonPropertyName("height")] int Height,
-    [property: JsonPropertyName("hash")] string Hash);
+    [property: JsonPropertyName("hash")] string Hash) : ApiRecord;

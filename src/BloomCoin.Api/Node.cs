@@ -31,7 +31,7 @@ public sealed record StatusFacts(
     [property: JsonPropertyName("gateways")] IReadOnlyList<GatewayFacts> Gateways,
     [property: JsonPropertyName("silos")] IReadOnlyList<SiloFacts> Silos,
     [property: JsonPropertyName("health")] HealthFacts? Health = null,
-    [property: JsonPropertyName("version")] string? Version = null)
+    [property: JsonPropertyName("version")] string? Version = null) : ApiRecord
 {
     /// <summary>Whether the chain goes on as it should; null if nobody expects blocks, as on mainnet.</summary>
     [JsonPropertyName("pace")]
@@ -51,14 +51,14 @@ public sealed record StatusFacts(
 /// <param name="NextBlockBy">When the next block of an idle chain is due at the latest.</param>
 public sealed record PaceFacts(
     [property: JsonPropertyName("state")] string State,
-    [property: JsonPropertyName("next_block_by")] string? NextBlockBy = null);
+    [property: JsonPropertyName("next_block_by")] string? NextBlockBy = null) : ApiRecord;
 
 /// <summary>The health of a silo, as at /health/ready.</summary>
 /// <param name="Status">"Healthy"; "Degraded" if it works with a limitation; "Unhealthy" if it cannot serve peers and requests.</param>
 /// <param name="Reasons">One sentence for each fault; empty if it is healthy.</param>
 public sealed record HealthFacts(
     [property: JsonPropertyName("status")] string Status,
-    [property: JsonPropertyName("reasons")] IReadOnlyList<string> Reasons);
+    [property: JsonPropertyName("reasons")] IReadOnlyList<string> Reasons) : ApiRecord;
 
 /// <summary>The connections of a gateway, and its traffic since it started.</summary>
 /// <param name="Name">The name of its silo.</param>
@@ -75,7 +75,7 @@ public sealed record GatewayFacts(
     [property: JsonPropertyName("messages_received")] long MessagesReceived,
     [property: JsonPropertyName("messages_sent")] long MessagesSent,
     [property: JsonPropertyName("bytes_received")] long BytesReceived,
-    [property: JsonPropertyName("bytes_sent")] long BytesSent);
+    [property: JsonPropertyName("bytes_sent")] long BytesSent) : ApiRecord;
 
 /// <summary>A silo of the node.</summary>
 /// <param name="Name">The silo's name.</param>
@@ -90,7 +90,7 @@ public sealed record SiloFacts(
     [property: JsonPropertyName("started")] string Started,
     [property: JsonPropertyName("activations")] int? Activations,
     [property: JsonPropertyName("processor")] double? Processor,
-    [property: JsonPropertyName("memory")] long? Memory);
+    [property: JsonPropertyName("memory")] long? Memory) : ApiRecord;
 
 /// <summary>The state of the block download from the node's peers.</summary>
 /// <param name="Running">Whether blocks are being downloaded.</param>
@@ -105,7 +105,7 @@ public sealed record SyncFacts(
     [property: JsonPropertyName("header_height")] int HeaderHeight,
     [property: JsonPropertyName("peers")] int Peers,
     [property: JsonPropertyName("store_fault")] string? StoreFault,
-    [property: JsonPropertyName("source")] string? Source = null);
+    [property: JsonPropertyName("source")] string? Source = null) : ApiRecord;
 
 /// <summary>A network: what its definition says and what follows from it (spec/networks 1).</summary>
 /// <param name="Name">The name that is shown to people.</param>
@@ -122,7 +122,7 @@ public sealed record NetworkFacts(
     [property: JsonPropertyName("block_time")] uint BlockTime,
     [property: JsonPropertyName("sealers")] SealersFacts? Sealers,
     [property: JsonPropertyName("changes")] IReadOnlyList<SealersFacts> Changes,
-    [property: JsonPropertyName("seeds")] IReadOnlyList<string> Seeds)
+    [property: JsonPropertyName("seeds")] IReadOnlyList<string> Seeds) : ApiRecord
 {
     /// <summary>What people read after amounts.</summary>
     /// <remarks>Older nodes do not send it.</remarks>
@@ -155,7 +155,7 @@ public sealed record NetworkFacts(
 /// <param name="Amount">The amount in units.</param>
 public sealed record AllocationFacts(
     [property: JsonPropertyName("address")] string Address,
-    [property: JsonPropertyName("amount")] ulong Amount);
+    [property: JsonPropertyName("amount")] ulong Amount) : ApiRecord;
 
 /// <summary>The sealers from a height on.</summary>
 /// <param name="Height">The first height at which they seal.</param>
@@ -166,7 +166,7 @@ public sealed record AllocationFacts(
 public sealed record SealersFacts(
     [property: JsonPropertyName("height")] int Height,
     [property: JsonPropertyName("keys")] IReadOnlyList<string> Keys,
-    [property: JsonPropertyName("needed")] int Needed)
+    [property: JsonPropertyName("needed")] int Needed) : ApiRecord
 {
     /// <summary>The number of sealers whose votes make a block final from this height on; null if there are no votes.</summary>
     [JsonPropertyName("quorum")]
@@ -204,7 +204,7 @@ public sealed record EventFacts(
     [property: JsonPropertyName("text")] string Text,
     [property: JsonPropertyName("height")] int? Height = null,
     [property: JsonPropertyName("hash")] string? Hash = null,
-    [property: JsonPropertyName("txids")] IReadOnlyList<string>? Txids = null)
+    [property: JsonPropertyName("txids")] IReadOnlyList<string>? Txids = null) : ApiRecord
 {
     public override string ToString() => $"{Time} {Kind} {Text}";
 }
@@ -222,7 +222,7 @@ public sealed record PaymentEventFacts(
     [property: JsonPropertyName("output")] string Output,
     [property: JsonPropertyName("amount")] ulong Amount,
     [property: JsonPropertyName("reference")] string? Reference,
-    [property: JsonPropertyName("height")] int? Height)
+    [property: JsonPropertyName("height")] int? Height) : ApiRecord
 {
     /// <summary>The address that paid; null if several addresses paid together. An undone payment may lack it.</summary>
     [JsonPropertyName("payer")]

@@ -13,11 +13,11 @@ public sealed record PaymentRequestFacts(
     [property: JsonPropertyName("amount")] ulong? Amount,
     [property: JsonPropertyName("reference")] string? Reference,
     [property: JsonPropertyName("link")] string Link,
-    [property: JsonPropertyName("outputs")] IReadOnlyList<OutputFacts>? Outputs);
+    [property: JsonPropertyName("outputs")] IReadOnlyList<OutputFacts>? Outputs) : ApiRecord;
 
 /// <summary>A table of payees to read, such as copied cells of a spreadsheet.</summary>
 /// <param name="Table">The rows, with the columns address, amount and reference. A row names them, or they have this order.</param>
-public sealed record PayeeTable([property: JsonPropertyName("table")] string? Table);
+public sealed record PayeeTable([property: JsonPropertyName("table")] string? Table) : ApiRecord;
 
 /// <summary>What a table of payees says. Amounts are in units.</summary>
 /// <param name="Count">The number of payees.</param>
@@ -30,7 +30,7 @@ public sealed record PayeesFacts(
     [property: JsonPropertyName("amount")] ulong Amount,
     [property: JsonPropertyName("outputs")] IReadOnlyList<OutputFacts> Outputs,
     [property: JsonPropertyName("faults")] IReadOnlyList<string> Faults,
-    [property: JsonPropertyName("repeated")] IReadOnlyList<string> Repeated)
+    [property: JsonPropertyName("repeated")] IReadOnlyList<string> Repeated) : ApiRecord
 {
     /// <summary>The payees as they were understood, in the order of the table.</summary>
     [JsonPropertyName("payees")]
@@ -54,4 +54,4 @@ public sealed record PayeesFacts(
 public sealed record PayeeFacts(
     [property: JsonPropertyName("address")] string Address,
     [property: JsonPropertyName("amount")] ulong Amount,
-    [property: JsonPropertyName("reference")] string? Reference);
+    [property: JsonPropertyName("reference")] string? Reference) : ApiRecord;

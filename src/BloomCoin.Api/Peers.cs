@@ -9,7 +9,7 @@ namespace BloomCoin.Api;
 public sealed record PeersFacts(
     [property: JsonPropertyName("total")] int Total,
     [property: JsonPropertyName("silent_gateways")] int SilentGateways,
-    [property: JsonPropertyName("peers")] IReadOnlyList<PeerFacts> Peers);
+    [property: JsonPropertyName("peers")] IReadOnlyList<PeerFacts> Peers) : ApiRecord;
 
 /// <summary>A connected peer.</summary>
 /// <param name="Address">The remote address and port; "hidden" without the node's token.</param>
@@ -38,7 +38,7 @@ public sealed record PeerFacts(
     [property: JsonPropertyName("bytes_received")] long BytesReceived,
     [property: JsonPropertyName("bytes_sent")] long BytesSent,
     [property: JsonPropertyName("age")] double Age,
-    [property: JsonPropertyName("gateway")] string Gateway)
+    [property: JsonPropertyName("gateway")] string Gateway) : ApiRecord
 {
     /// <summary>The public key that the peer has proved, in hexadecimal digits; null if it has proved none.</summary>
     [JsonPropertyName("key")]
@@ -74,29 +74,29 @@ public sealed record KnownPeerFacts(
     [property: JsonPropertyName("blocks")] long Blocks,
     [property: JsonPropertyName("transactions")] long Transactions,
     [property: JsonPropertyName("violations")] long Violations,
-    [property: JsonPropertyName("last_disconnect")] string? LastDisconnect);
+    [property: JsonPropertyName("last_disconnect")] string? LastDisconnect) : ApiRecord;
 
 /// <summary>A peer to connect to.</summary>
 /// <param name="Address">A host name or IP address, and a port; port 8333 by default.</param>
-public sealed record PeerToConnect([property: JsonPropertyName("address")] string? Address);
+public sealed record PeerToConnect([property: JsonPropertyName("address")] string? Address) : ApiRecord;
 
 /// <summary>A new connection.</summary>
 /// <param name="Address">The address and port of the peer that answered.</param>
-public sealed record ConnectedFacts([property: JsonPropertyName("address")] string Address);
+public sealed record ConnectedFacts([property: JsonPropertyName("address")] string Address) : ApiRecord;
 
 /// <summary>The result of disconnecting a peer.</summary>
 /// <param name="Closed">The number of closed connections.</param>
 /// <param name="Address">The address and port of the connection, or the address whose connections were closed.</param>
 public sealed record DisconnectedFacts(
     [property: JsonPropertyName("closed")] int Closed,
-    [property: JsonPropertyName("address")] string Address);
+    [property: JsonPropertyName("address")] string Address) : ApiRecord;
 
 /// <summary>The banned addresses.</summary>
 /// <param name="Bans">The bans, ordered by when they end.</param>
 /// <param name="Next">The path of the next page; null for the last one.</param>
 public sealed record BansFacts(
     [property: JsonPropertyName("bans")] IReadOnlyList<BanFacts> Bans,
-    [property: JsonPropertyName("next")] string? Next = null);
+    [property: JsonPropertyName("next")] string? Next = null) : ApiRecord;
 
 /// <summary>A banned address.</summary>
 /// <param name="Address">An IPv4 address, or an IPv6 /64.</param>
@@ -109,7 +109,7 @@ public sealed record BanFacts(
     [property: JsonPropertyName("until")] string Until,
     [property: JsonPropertyName("since")] string Since,
     [property: JsonPropertyName("kind")] string Kind,
-    [property: JsonPropertyName("reason")] string Reason);
+    [property: JsonPropertyName("reason")] string Reason) : ApiRecord;
 
 /// <summary>An address to ban. An existing ban is replaced.</summary>
 /// <param name="Address">An IPv4 address, an IPv6 address or an IPv6 /64. An IPv6 address selects its whole /64. A port is ignored.</param>
@@ -118,7 +118,7 @@ public sealed record BanFacts(
 public sealed record AddressToBan(
     [property: JsonPropertyName("address")] string? Address,
     [property: JsonPropertyName("seconds")] int? Seconds = null,
-    [property: JsonPropertyName("reason")] string? Reason = null);
+    [property: JsonPropertyName("reason")] string? Reason = null) : ApiRecord;
 
 /// <summary>The size of the address book and a page of its addresses.</summary>
 /// <param name="Tried">The number of addresses at which a node has answered.</param>
@@ -131,7 +131,7 @@ public sealed record AddressesFacts(
     [property: JsonPropertyName("new")] int New,
     [property: JsonPropertyName("terrible")] int Terrible,
     [property: JsonPropertyName("addresses")] IReadOnlyList<KnownAddressFacts> Addresses,
-    [property: JsonPropertyName("next")] string? Next = null);
+    [property: JsonPropertyName("next")] string? Next = null) : ApiRecord;
 
 /// <summary>A known address of another node.</summary>
 /// <param name="Address">The address and port.</param>
@@ -150,4 +150,4 @@ public sealed record KnownAddressFacts(
     [property: JsonPropertyName("last_success")] string? LastSuccess,
     [property: JsonPropertyName("last_try")] string? LastTry,
     [property: JsonPropertyName("failures")] int Failures,
-    [property: JsonPropertyName("source")] string Source);
+    [property: JsonPropertyName("source")] string Source) : ApiRecord;

@@ -15,7 +15,7 @@ public sealed record PhasesFacts(
     [property: JsonPropertyName("mean_phase")] double MeanPhase,
     [property: JsonPropertyName("contributors")] int Contributors,
     [property: JsonPropertyName("contributions")] IReadOnlyList<ContributionFacts> Contributions,
-    [property: JsonPropertyName("phases")] IReadOnlyList<double> Phases);
+    [property: JsonPropertyName("phases")] IReadOnlyList<double> Phases) : ApiRecord;
 
 /// <summary>Phases that a miner or a peer has contributed.</summary>
 /// <param name="Origin">The name of this node's miner, or the network prefix of the peer.</param>
@@ -26,7 +26,7 @@ public sealed record ContributionFacts(
     [property: JsonPropertyName("origin")] string Origin,
     [property: JsonPropertyName("coherence")] float Coherence,
     [property: JsonPropertyName("share")] double Share,
-    [property: JsonPropertyName("age")] double Age)
+    [property: JsonPropertyName("age")] double Age) : ApiRecord
 {
     /// <summary>The name of a trusted peer, such as "sealer 1a2b3c4d"; null for other contributors.</summary>
     [JsonPropertyName("name")]
@@ -42,7 +42,7 @@ public sealed record ContributionFacts(
 /// <param name="Samples">Two samples a second, oldest first. There are fewer if the silo started less than two minutes ago.</param>
 public sealed record CoherenceFacts(
     [property: JsonPropertyName("critical")] double Critical,
-    [property: JsonPropertyName("samples")] IReadOnlyList<CoherenceSample> Samples);
+    [property: JsonPropertyName("samples")] IReadOnlyList<CoherenceSample> Samples) : ApiRecord;
 
 /// <summary>The coherence at one moment.</summary>
 /// <param name="Age">How long ago, in seconds.</param>
@@ -53,11 +53,11 @@ public sealed record CoherenceSample(
     [property: JsonPropertyName("age")] double Age,
     [property: JsonPropertyName("height")] int Height,
     [property: JsonPropertyName("coherence")] double? Coherence,
-    [property: JsonPropertyName("miner")] double? Miner);
+    [property: JsonPropertyName("miner")] double? Miner) : ApiRecord;
 
 /// <summary>The active miners of the node.</summary>
 /// <param name="Miners">The miners by number.</param>
-public sealed record MinersFacts([property: JsonPropertyName("miners")] IReadOnlyList<MinerFacts> Miners);
+public sealed record MinersFacts([property: JsonPropertyName("miners")] IReadOnlyList<MinerFacts> Miners) : ApiRecord;
 
 /// <summary>A miner of the node.</summary>
 /// <param name="Name">The miner's name.</param>
@@ -76,4 +76,4 @@ public sealed record MinerFacts(
     [property: JsonPropertyName("coherence")] double Coherence,
     [property: JsonPropertyName("mean_phase")] double MeanPhase,
     [property: JsonPropertyName("blocks")] long Blocks,
-    [property: JsonPropertyName("merges")] long Merges);
+    [property: JsonPropertyName("merges")] long Merges) : ApiRecord;

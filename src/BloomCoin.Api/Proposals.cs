@@ -47,7 +47,7 @@ public sealed record ProposalFacts(
     [property: JsonPropertyName("change")] NetworkChangeFacts Change,
     [property: JsonPropertyName("until")] string Until,
     [property: JsonPropertyName("approvals")] IReadOnlyList<string> Approvals,
-    [property: JsonPropertyName("needed")] int Needed)
+    [property: JsonPropertyName("needed")] int Needed) : ApiRecord
 {
     /// <summary>The height from which it holds; null until it is adopted.</summary>
     [JsonPropertyName("height")]
@@ -61,8 +61,8 @@ public sealed record ProposalFacts(
 public sealed record ProposalsFacts(
     [property: JsonPropertyName("proposals")] IReadOnlyList<ProposalFacts> Proposals,
     [property: JsonPropertyName("key")] string? Key,
-    [property: JsonPropertyName("obstacle")] string? Obstacle);
+    [property: JsonPropertyName("obstacle")] string? Obstacle) : ApiRecord;
 
 /// <summary>The amendments that a network has adopted.</summary>
 /// <param name="Proofs">Their proofs as hexadecimal digits, oldest first.</param>
-public sealed record AmendmentsFacts([property: JsonPropertyName("proofs")] IReadOnlyList<string> Proofs);
+public sealed record AmendmentsFacts([property: JsonPropertyName("proofs")] IReadOnlyList<string> Proofs) : ApiRecord;

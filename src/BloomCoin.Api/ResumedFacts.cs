@@ -4,4 +4,4 @@ namespace BloomCoin.Api;
 
 /// <summary>The answer to POST /resume.</summary>
 /// <param name="Resumed">Whether the sealer was waiting. If not, nothing has changed.</param>
-public sealed record ResumedFacts([property: JsonPropertyName("resumed")] bool Resumed);
+public sealed record ResumedFacts([property: JsonPropertyName("resumed")] bool Resumed) : ApiRecord;

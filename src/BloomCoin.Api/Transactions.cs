@@ -17,7 +17,7 @@ public sealed record TransactionFacts(
     [property: JsonPropertyName("inputs")] IReadOnlyList<InputFacts> Inputs,
     [property: JsonPropertyName("outputs")] IReadOnlyList<OutputFacts> Outputs,
     [property: JsonPropertyName("lock_time")] uint LockTime,
-    [property: JsonPropertyName("fee")] ulong? Fee = null);
+    [property: JsonPropertyName("fee")] ulong? Fee = null) : ApiRecord;
 
 /// <summary>An output that a transaction spends.</summary>
 /// <param name="Output">The output as txid:index.</param>
@@ -26,7 +26,7 @@ public sealed record TransactionFacts(
 public sealed record InputFacts(
     [property: JsonPropertyName("output")] string Output,
     [property: JsonPropertyName("amount")] ulong? Amount = null,
-    [property: JsonPropertyName("address")] string? Address = null);
+    [property: JsonPropertyName("address")] string? Address = null) : ApiRecord;
 
 /// <summary>An output of a transaction.</summary>
 /// <param name="Amount">The amount in units.</param>
@@ -35,7 +35,7 @@ public sealed record InputFacts(
 public sealed record OutputFacts(
     [property: JsonPropertyName("amount")] ulong Amount,
     [property: JsonPropertyName("address")] string Address,
-    [property: JsonPropertyName("change")] bool Change = false)
+    [property: JsonPropertyName("change")] bool Change = false) : ApiRecord
 {
     /// <summary>What the payment is for; null if it has no reference. The outputs of amount 0 after this one then hold the text instead of addresses.</summary>
     [JsonPropertyName("reference")]
@@ -49,7 +49,7 @@ public sealed record OutputFacts(
 public sealed record FoundTransactionFacts(
     [property: JsonPropertyName("transaction")] TransactionFacts Transaction,
     [property: JsonPropertyName("block")] BlockPlaceFacts? Block,
-    [property: JsonPropertyName("received")] string? Received = null)
+    [property: JsonPropertyName("received")] string? Received = null) : ApiRecord
 {
     /// <summary>
     /// True if a pending transaction can still be lost, because another node has accepted one that spends the same output; otherwise null.
@@ -67,11 +67,11 @@ public sealed record BlockPlaceFacts(
     [property: JsonPropertyName("height")] int Height,
     [property: JsonPropertyName("hash")] string Hash,
     [property: JsonPropertyName("confirmations")] ConfirmationFacts? Confirmations,
-    [property: JsonPropertyName("time")] string? Time = null);
+    [property: JsonPropertyName("time")] string? Time = null) : ApiRecord;
 
 /// <summary>A transaction to submit.</summary>
 /// <param name="Hex">The transaction as hexadecimal digits, for at most 100 000 bytes.</param>
-public sealed record SignedTransaction([property: JsonPropertyName("hex")] string? Hex);
+public sealed record SignedTransaction([property: JsonPropertyName("hex")] string? Hex) : ApiRecord;
 
 /// <summary>The result of a submission.</summary>
 /// <param name="Txid">The transaction id.</param>
@@ -80,15 +80,15 @@ public sealed record SignedTransaction([property: JsonPropertyName("hex")] strin
 public sealed record SubmittedFacts(
     [property: JsonPropertyName("txid")] string Txid,
     [property: JsonPropertyName("was_held")] bool WasHeld,
-    [property: JsonPropertyName("height")] int? Height);
+    [property: JsonPropertyName("height")] int? Height) : ApiRecord;
 
 /// <summary>Transactions to submit in one request.</summary>
 /// <param name="Hex">1 to 1000 transactions as hexadecimal digits. One that spends an output of another comes after it.</param>
-public sealed record SignedTransactions([property: JsonPropertyName("hex")] IReadOnlyList<string>? Hex);
+public sealed record SignedTransactions([property: JsonPropertyName("hex")] IReadOnlyList<string>? Hex) : ApiRecord;
 
 /// <summary>The results of a request with several transactions.</summary>
 /// <param name="Transactions">A result for each, in the same order.</param>
-public sealed record SubmittedListFacts([property: JsonPropertyName("transactions")] IReadOnlyList<SubmissionFacts> Transactions);
+public sealed record SubmittedListFacts([property: JsonPropertyName("transactions")] IReadOnlyList<SubmissionFacts> Transactions) : ApiRecord;
 
 /// <summary>What has become of one of several submitted transactions.</summary>
 /// <param name="Txid">The transaction id; null if the digits are no transaction.</param>
@@ -99,7 +99,7 @@ public sealed record SubmissionFacts(
     [property: JsonPropertyName("txid")] string? Txid,
     [property: JsonPropertyName("outcome")] string Outcome,
     [property: JsonPropertyName("height")] int? Height,
-    [property: JsonPropertyName("detail")] string? Detail);
+    [property: JsonPropertyName("detail")] string? Detail) : ApiRecord;
 
 /// <summary>The mempool and its transactions with the highest fee rates.</summary>
 /// <param name="Count">The number of pending transactions.</param>
@@ -110,7 +110,7 @@ public sealed record MempoolFacts(
     [property: JsonPropertyName("count")] int Count,
     [property: JsonPropertyName("bytes")] long Bytes,
     [property: JsonPropertyName("max_bytes")] long MaxBytes,
-    [property: JsonPropertyName("transactions")] IReadOnlyList<WaitingFacts> Transactions);
+    [property: JsonPropertyName("transactions")] IReadOnlyList<WaitingFacts> Transactions) : ApiRecord;
 
 /// <summary>A pending transaction.</summary>
 /// <param name="Txid">The transaction id.</param>
@@ -127,11 +127,11 @@ public sealed record WaitingFacts(
     [property: JsonPropertyName("fee_rate")] double FeeRate,
     [property: JsonPropertyName("received")] string Received,
     [property: JsonPropertyName("local")] bool Local,
-    [property: JsonPropertyName("depends_on")] IReadOnlyList<string> DependsOn);
+    [property: JsonPropertyName("depends_on")] IReadOnlyList<string> DependsOn) : ApiRecord;
 
 /// <summary>The latest payments.</summary>
 /// <param name="Payments">The payments: pending ones first, then those of the newest blocks.</param>
-public sealed record PaymentsFacts([property: JsonPropertyName("payments")] IReadOnlyList<PaymentFacts> Payments);
+public sealed record PaymentsFacts([property: JsonPropertyName("payments")] IReadOnlyList<PaymentFacts> Payments) : ApiRecord;
 
 /// <summary>A payment: an output of a transaction that pays another address than those that paid the transaction.</summary>
 /// <param name="Txid">The transaction id.</param>
@@ -144,7 +144,7 @@ public sealed record PaymentFacts(
     [property: JsonPropertyName("to")] string To,
     [property: JsonPropertyName("amount")] ulong Amount,
     [property: JsonPropertyName("height")] int? Height,
-    [property: JsonPropertyName("time")] string Time)
+    [property: JsonPropertyName("time")] string Time) : ApiRecord
 {
     /// <summary>What it is for; null if it has no reference. Several outputs of a transaction to the same address can have one each.</summary>
     [JsonPropertyName("references")]

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using BloomCoin.Web.Api;
 using BloomCoin.Web.Live;
 using Microsoft.AspNetCore.Http.Timeouts;
@@ -48,6 +49,7 @@ public static class WebExtensions
             json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower;
             json.SerializerOptions.DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull;
             json.SerializerOptions.NumberHandling = JsonNumberHandling.Strict;
+            json.SerializerOptions.TypeInfoResolver = json.SerializerOptions.TypeInfoResolver!.WithAddedModifier(SkipUnknownMembers);
         });
 
         services.Configure<ForwardedHeadersOptions>(forwarded =>
@@ -93,6 +95,12 @@ public static class WebExtensions
         application.MapPage();
         if (settings.HasDashboard) application.MapDashboard();
         if (settings is { HasDashboard: true, DashboardToken: not null }) application.MapDashboardLogin();
+    }
+
+    /// <summary>Keeps an <see cref="ApiRecord"/> from collecting a request's unknown members, which could fill the memory.</summary>
+    private static void SkipUnknownMembers(JsonTypeInfo type)
+    {
+        if (type.Type.IsSubclassOf(typeof(ApiRecord))) type.Properties.Remove(type.Properties.Single(member => member.IsExtensionData));
     }
 
     /// <summary>

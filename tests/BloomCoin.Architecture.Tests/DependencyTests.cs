@@ -96,6 +96,7 @@ public sealed class DependencyTests
         let named = file.GetSymbolInfo(name).Symbol
         let type = named is IMethodSymbol { MethodKind: MethodKind.Constructor or MethodKind.ReducedExtension } ? named.ContainingType : named as INamedTypeSymbol
         where type is not null
+        where type.Name != "ApiJson"   // generated metadata of all records, with which their base class reads nested ones
         select type;
 
     private static string FolderOf(string path) => Path.GetDirectoryName(path)!;
