@@ -23,14 +23,14 @@ public interface IAddressBookGrain : IGrainWithStringKey
 
     /// <summary>Handles addresses that a peer announced.</summary>
     /// <returns>The number of addresses that were new and have been added.</returns>
-    [Alias("add")]
+    [Alias("add"), Needs(Right.Operate)]
     Task<int> Add(AddressBatch addresses);
 
     /// <summary>
     /// Returns the answer to a GET_ADDR: at most 1000 addresses and 23 % of the book, encoded as in ADDR with 30 bytes each
     /// (spec/wire-protocol 2).
     /// </summary>
-    [Alias("sample"), AlwaysInterleave]
+    [Alias("sample"), AlwaysInterleave, Needs(Right.Operate)]
     Task<byte[]> Sample();
 
     /// <summary>
@@ -38,7 +38,7 @@ public interface IAddressBookGrain : IGrainWithStringKey
     /// failed or left, or a minute has passed. For a connection to keep, addresses in the network of a reserved one are chosen only if no other
     /// network has any.
     /// </summary>
-    [Alias("select"), AlwaysInterleave]
+    [Alias("select"), AlwaysInterleave, Needs(Right.Operate)]
     Task<IPEndPoint[]> Select(AddressQuery query);
 
     /// <summary>
@@ -46,18 +46,18 @@ public interface IAddressBookGrain : IGrainWithStringKey
     /// address that was never tried. Null if there is none.
     /// </summary>
     /// <param name="query">The exclusions. Its count is ignored.</param>
-    [Alias("test"), AlwaysInterleave]
+    [Alias("test"), AlwaysInterleave, Needs(Right.Operate)]
     Task<IPEndPoint?> SelectForTest(AddressQuery query);
 
     /// <summary>
     /// Returns the peers to which the cluster last kept outbound connections, latest first, and reserves them like <see cref="Select"/>. A
     /// gateway dials them first after its start.
     /// </summary>
-    [Alias("anchors"), AlwaysInterleave]
+    [Alias("anchors"), AlwaysInterleave, Needs(Right.Operate)]
     Task<IPEndPoint[]> SelectAnchors(int count);
 
     /// <summary>Records that an address is about to be dialled.</summary>
-    [Alias("trying")]
+    [Alias("trying"), Needs(Right.Operate)]
     Task Trying(IPEndPoint address);
 
     /// <summary>
@@ -66,19 +66,19 @@ public interface IAddressBookGrain : IGrainWithStringKey
     /// <param name="address">The address that was dialled.</param>
     /// <param name="services">Service bits of its VERSION (spec/wire-protocol 3).</param>
     /// <param name="isHeld">Whether the connection is kept; false for a short test.</param>
-    [Alias("good")]
+    [Alias("good"), Needs(Right.Operate)]
     Task Good(IPEndPoint address, ulong services, bool isHeld);
 
     /// <summary>Records that a dialled address did not answer or did not complete the handshake.</summary>
-    [Alias("failed")]
+    [Alias("failed"), Needs(Right.Operate)]
     Task Failed(IPEndPoint address);
 
     /// <summary>Releases a reserved address: its connection was closed, or it was not dialled.</summary>
-    [Alias("left")]
+    [Alias("left"), Needs(Right.Operate)]
     Task Left(IPEndPoint address);
 
     /// <summary>Removes an address that turned out to be this node's own and does not accept it again.</summary>
-    [Alias("own")]
+    [Alias("own"), Needs(Right.Operate)]
     Task MarkOwn(IPEndPoint address);
 
     /// <summary>
@@ -87,11 +87,11 @@ public interface IAddressBookGrain : IGrainWithStringKey
     /// </summary>
     /// <param name="account">An IPv4 address, or an IPv6 /64.</param>
     /// <param name="score">The current score, from 0 to 2.</param>
-    [Alias("scored")]
+    [Alias("scored"), Needs(Right.Operate)]
     Task Scored(string account, double score);
 
     /// <summary>Returns the size of the book.</summary>
-    [Alias("statistics"), AlwaysInterleave]
+    [Alias("statistics"), AlwaysInterleave, Needs(Right.Read)]
     Task<AddressStatistics> GetStatistics();
 
     /// <summary>
@@ -99,7 +99,7 @@ public interface IAddressBookGrain : IGrainWithStringKey
     /// </summary>
     /// <param name="offset">The number of addresses to skip.</param>
     /// <param name="count">The size of the page, 1 to 1000.</param>
-    [Alias("list"), AlwaysInterleave]
+    [Alias("list"), AlwaysInterleave, Needs(Right.Read)]
     Task<AddressPage> List(int offset, int count);
 }
 

@@ -9,25 +9,25 @@ namespace BloomCoin.Abstractions;
 public interface IAmendmentGrain : IGrainWithIntegerKey
 {
     /// <summary>Returns the present definition and the open proposals.</summary>
-    [Alias("get")]
+    [Alias("get"), Needs(Right.Read)]
     Task<AmendmentView> GetAmendments();
 
     /// <summary>
     /// Signs an amendment with the key of this node's sealer, or an open one that differs only by its end. The approval is stored when the
     /// call completes, and cannot be withdrawn. Only for operators. Repeating the call changes nothing.
     /// </summary>
-    [Alias("approve")]
+    [Alias("approve"), Needs(Right.Operate)]
     Task<ApprovalReport> Approve(Amendment amendment);
 
     /// <summary>Counts approvals whose signatures the caller has verified.</summary>
     /// <param name="proposal">What <see cref="AmendmentRules.Screen"/> has let through.</param>
     /// <param name="source">The connection that delivered them, to which they are not relayed.</param>
-    [Alias("add-approvals")]
+    [Alias("add-approvals"), SilosOnly]
     Task AddApprovals(Proposal proposal, Guid? source);
 
     /// <summary>Checks a proof, and adopts its amendment.</summary>
     /// <returns>Whether it was new, and is stored now.</returns>
-    [Alias("add-proof")]
+    [Alias("add-proof"), Needs(Right.Operate)]
     Task<bool> AddProof(AmendmentProof proof);
 }
 

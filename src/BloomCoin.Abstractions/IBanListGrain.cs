@@ -23,23 +23,23 @@ public interface IBanListGrain : IGrainWithStringKey
     /// Adds a ban or replaces the existing one of its address. When the call completes, the ban is durable and has been sent to every
     /// gateway.
     /// </summary>
-    [Alias("add")]
+    [Alias("add"), Needs(Right.Operate)]
     Task Add(AddressBan ban);
 
     /// <summary>Removes a ban. Returns false if there was none.</summary>
-    [Alias("lift")]
+    [Alias("lift"), Needs(Right.Operate)]
     Task<bool> Lift(string address);
 
     /// <summary>Returns the ban of an address; null if there is none.</summary>
-    [Alias("find")]
+    [Alias("find"), Needs(Right.Read)]
     Task<AddressBan?> Find(string address);
 
     /// <summary>Returns one page of the active bans, earliest expiry first.</summary>
-    [Alias("list")]
+    [Alias("list"), Needs(Right.Read)]
     Task<AddressBan[]> List(int skip, int count);
 
     /// <summary>Returns all active bans; null if <paramref name="known"/> is the current version.</summary>
-    [Alias("news")]
+    [Alias("news"), Needs(Right.Read)]
     Task<BanNews?> GetNews(BanVersion? known);
 }
 

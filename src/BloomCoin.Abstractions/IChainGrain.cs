@@ -15,22 +15,22 @@ namespace BloomCoin.Abstractions;
 public interface IChainGrain : IGrainWithIntegerKey
 {
     /// <summary>Returns the tip of the best chain.</summary>
-    [Alias("tip"), AlwaysInterleave]
+    [Alias("tip"), AlwaysInterleave, Needs(Right.Read)]
     Task<ChainTip> GetTip();
 
     /// <summary>Returns what a miner must know to extend the best chain.</summary>
-    [Alias("end"), AlwaysInterleave]
+    [Alias("end"), AlwaysInterleave, Needs(Right.Read)]
     Task<ChainEnd> GetEnd();
 
     /// <summary>Returns the network of this node, so that a client does not send blocks of another one.</summary>
-    [Alias("identity"), AlwaysInterleave]
+    [Alias("identity"), AlwaysInterleave, Needs(Right.Read)]
     Task<ChainIdentity> GetIdentity();
 
     /// <summary>
     /// Stores consecutive blocks, oldest first, up to the first invalid one. The first block may have any known parent. Accepted blocks are
     /// durable when the call completes.
     /// </summary>
-    [Alias("append")]
+    [Alias("append"), Needs(Right.Operate)]
     Task<AppendReport> Append(BlockBatch blocks);
 
     /// <summary>
@@ -39,12 +39,12 @@ public interface IChainGrain : IGrainWithIntegerKey
     /// </summary>
     /// <param name="block">A batch with one block.</param>
     /// <param name="source">The connection that delivered it, to which it is not announced.</param>
-    [Alias("offer")]
+    [Alias("offer"), Needs(Right.Operate)]
     Task<AppendReport> Offer(BlockBatch block, Guid? source);
 
     /// <summary>Returns the index of the first hash that belongs to a known invalid block; -1 if there is none.</summary>
     /// <param name="hashes">At most 2000 hashes of 32 bytes.</param>
-    [Alias("condemned"), AlwaysInterleave]
+    [Alias("condemned"), AlwaysInterleave, Needs(Right.Read)]
     Task<int> FindCondemned(byte[] hashes);
 
     /// <summary>
@@ -53,7 +53,7 @@ public interface IChainGrain : IGrainWithIntegerKey
     /// </summary>
     /// <param name="block">A block on any branch.</param>
     /// <param name="count">1 to 2000.</param>
-    [Alias("ancestors"), AlwaysInterleave]
+    [Alias("ancestors"), AlwaysInterleave, Needs(Right.Read)]
     Task<Ancestry?> GetAncestors(Hash256 block, int count);
 }
 

@@ -16,15 +16,15 @@ public interface IChainSegmentGrain : IGrainWithIntegerKey
     const int Heights = 2000;
 
     /// <summary>Returns up to <paramref name="count"/> headers from a height on, but none beyond the end of the segment.</summary>
-    [Alias("headers")]
+    [Alias("headers"), Needs(Right.Read)]
     Task<HeaderRange> GetHeaders(int start, int count);
 
     /// <summary>Returns blocks of this segment by hash, in the order given.</summary>
-    [Alias("blocks")]
+    [Alias("blocks"), Needs(Right.Read)]
     Task<BlockAnswer> GetBlocks(BlockRequest request);
 
     /// <summary>Drops cached blocks from a height on, because the best chain has changed there.</summary>
-    [Alias("invalidate")]
+    [Alias("invalidate"), Needs(Right.Operate)]
     Task Invalidate(int fromHeight);
 }
 
@@ -39,7 +39,7 @@ public interface IBlockReaderGrain : IGrainWithIntegerKey
     /// Returns the blocks for the first hashes, up to the requested number of bytes, but at least one. The caller repeats the request for
     /// the rest.
     /// </summary>
-    [Alias("read")]
+    [Alias("read"), Needs(Right.Read)]
     Task<BlockAnswer> Read(BlockRequest request);
 }
 

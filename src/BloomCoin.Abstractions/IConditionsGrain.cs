@@ -5,7 +5,7 @@ namespace BloomCoin.Abstractions;
 /// Every silo of a cluster calls it every two seconds. Nothing is persisted, because every report contains all conditions of a silo. A silo is removed when it has not
 /// reported for 10 s or is dead.
 /// </remarks>
-[Alias("conditions.v1")]
+[Alias("conditions.v1"), SilosOnly]
 public interface IConditionsGrain : IGrainWithStringKey
 {
     /// <summary>The key of the only grain.</summary>

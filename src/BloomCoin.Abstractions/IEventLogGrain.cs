@@ -30,7 +30,7 @@ public interface IEventLogGrain : IGrainWithStringKey
     static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(10);
 
     /// <summary>Adds events. Those of one call stay in their order.</summary>
-    [Alias("publish"), OneWay]
+    [Alias("publish"), OneWay, Needs(Right.Operate)]
     Task Publish(NodeEvent[] events);
 
     /// <summary>
@@ -38,7 +38,7 @@ public interface IEventLogGrain : IGrainWithStringKey
     /// </summary>
     /// <param name="after">The end of the previous page; null to get the current end of the log.</param>
     /// <param name="max">The most events to return, 1 to <see cref="Capacity"/>.</param>
-    [Alias("read")]
+    [Alias("read"), Needs(Right.Read)]
     Task<EventPage> Read(EventPosition? after, int max);
 }
 

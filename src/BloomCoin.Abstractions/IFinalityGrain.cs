@@ -17,30 +17,30 @@ public interface IFinalityGrain : IGrainWithIntegerKey
     /// <param name="votes">What <see cref="VoteScope.Screen"/> has let through.</param>
     /// <param name="source">The connection that delivered them, to which they are not relayed.</param>
     /// <returns>Whether any of them was new.</returns>
-    [Alias("add")]
+    [Alias("add"), SilosOnly]
     Task<bool> AddVotes(VoteSet votes, Guid? source);
 
     /// <summary>Returns where the node stands. Never waits for the store.</summary>
-    [Alias("view"), AlwaysInterleave]
+    [Alias("view"), AlwaysInterleave, Needs(Right.Read)]
     Task<FinalityView> GetView();
 
     /// <summary>
     /// Returns whether a block is the final one of its height. A <see cref="VoteVerdict.PastQuorum"/> for such a block is dropped
     /// unverified, unless it was requested.
     /// </summary>
-    [Alias("is-final")]
+    [Alias("is-final"), Needs(Right.Read)]
     Task<bool> IsFinal(int height, Hash256 block);
 
     /// <summary>
     /// Returns the height for the next GET_VOTES: the start of the lowest stretch of 2 000 heights from <paramref name="from"/> on whose
     /// blocks are stored, but no quorum of commits. Null if there is none.
     /// </summary>
-    [Alias("missing")]
+    [Alias("missing"), Needs(Right.Read)]
     Task<int?> FindMissing(int from);
 
     /// <summary>Ends the wait of a sealer that may have forgotten votes of its own. Only for operators, who must know the risk.</summary>
     /// <returns>Whether the sealer was waiting.</returns>
-    [Alias("resume")]
+    [Alias("resume"), Needs(Right.Operate)]
     Task<bool> Resume();
 }
 

@@ -15,16 +15,16 @@ public interface IGatewayDirectoryGrain : IGrainWithStringKey
     /// Stores the state of a gateway and returns the state of the cluster. When a gateway joins or leaves, the other gateways are notified at
     /// once.
     /// </summary>
-    [Alias("report")]
+    [Alias("report"), SilosOnly]
     Task<ClusterView> Report(GatewayReport report);
 
     /// <summary>Removes a gateway that shuts down, and notifies the others at once.</summary>
-    [Alias("leave")]
+    [Alias("leave"), SilosOnly]
     Task Leave(SiloAddress gateway);
 
     /// <summary>Returns whether a gateway trusts an address (spec/networks 4). Called before an address would be banned for its score.</summary>
     /// <param name="account">An IPv4 address, or an IPv6 /64, of which one trusted address is enough.</param>
-    [Alias("trusts")]
+    [Alias("trusts"), Needs(Right.Read)]
     Task<bool> Trusts(string account);
 }
 

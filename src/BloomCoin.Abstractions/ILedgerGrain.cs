@@ -10,73 +10,73 @@ namespace BloomCoin.Abstractions;
 public interface ILedgerGrain : IGrainWithIntegerKey
 {
     /// <summary>Returns the balance of an address at the tip.</summary>
-    [Alias("balance")]
+    [Alias("balance"), Needs(Right.Read)]
     Task<Balance> GetBalance(Hash256 address);
 
     /// <summary>Returns one page of an address's unspent outputs, ordered by txid and position.</summary>
     /// <param name="address">The address: an Ed25519 public key.</param>
     /// <param name="after">The last output of the previous page; null for the first page.</param>
     /// <param name="count">The size of the page, 1 to 1000.</param>
-    [Alias("unspent")]
+    [Alias("unspent"), Needs(Right.Read)]
     Task<Unspent[]> GetUnspent(Hash256 address, OutPoint? after, int count);
 
     /// <summary>Returns what a payment from an address can spend now, pending transactions included.</summary>
-    [Alias("available")]
+    [Alias("available"), Needs(Right.Read)]
     Task<AvailableFunds> GetAvailable(Hash256 address);
 
     /// <summary>Returns those of the outputs that are on the best chain, spent or not.</summary>
     /// <param name="outputs">At most 1000 outputs.</param>
-    [Alias("outputs")]
+    [Alias("outputs"), Needs(Right.Read)]
     Task<KnownOutput[]> FindOutputs(OutPoint[] outputs);
 
     /// <summary>Returns one page of the transactions that paid an address or were paid by it, newest first.</summary>
     /// <param name="address">The address.</param>
     /// <param name="before">The place of the last transaction of the previous page; null for the first page.</param>
     /// <param name="count">The size of the page, 1 to 1000.</param>
-    [Alias("history")]
+    [Alias("history"), Needs(Right.Read)]
     Task<AddressPayments> GetHistory(Hash256 address, TransactionPlace? before, int count);
 
     /// <summary>Returns the first payments of each block of the best chain in a range of heights, newest block first.</summary>
     /// <param name="start">The height of the first block.</param>
     /// <param name="count">The number of blocks, 1 to 1000.</param>
     /// <param name="perBlock">The most payments of one block, 1 to 10.</param>
-    [Alias("payments")]
+    [Alias("payments"), Needs(Right.Read)]
     Task<BlockPayment[]> ListPayments(int start, int count, int perBlock);
 
     /// <summary>Returns number and sum of all unspent outputs.</summary>
-    [Alias("supply")]
+    [Alias("supply"), Needs(Right.Read)]
     Task<Supply> GetSupply();
 
     /// <summary>Finds a block of any branch; null if it is unknown.</summary>
-    [Alias("block")]
+    [Alias("block"), Needs(Right.Read)]
     Task<FoundBlock?> FindBlock(Hash256 hash);
 
     /// <summary>Returns the block of the best chain at a height; null above the tip.</summary>
-    [Alias("block-at")]
+    [Alias("block-at"), Needs(Right.Read)]
     Task<FoundBlock?> GetBlockAt(int height);
 
     /// <summary>Returns summaries of the best chain's blocks from a height on, oldest first.</summary>
     /// <param name="start">The height of the first block.</param>
     /// <param name="count">The most blocks to return, 1 to 1000.</param>
-    [Alias("blocks")]
+    [Alias("blocks"), Needs(Right.Read)]
     Task<BlockSummary[]> ListBlocks(int start, int count);
 
     /// <summary>Returns the block of the best chain that contains a transaction; null if there is none.</summary>
-    [Alias("block-of")]
+    [Alias("block-of"), Needs(Right.Read)]
     Task<FoundBlock?> FindBlockOf(Hash256 txid);
 
     /// <summary>Returns a transaction of the best chain without the rest of its block; null if there is none.</summary>
-    [Alias("transaction")]
+    [Alias("transaction"), Needs(Right.Read)]
     Task<FoundTransaction?> FindTransaction(Hash256 txid);
 
     /// <summary>
     /// Returns the commits of the lowest block at or above a height for which the node has a quorum; null if there is none.
     /// </summary>
-    [Alias("commits")]
+    [Alias("commits"), Needs(Right.Read)]
     Task<VoteSet?> FindCommits(int height);
 
     /// <summary>Returns what proves that the block at a height is final; null if <see cref="FindCommits"/> finds nothing.</summary>
-    [Alias("receipt-votes")]
+    [Alias("receipt-votes"), Needs(Right.Read)]
     Task<ReceiptVotes?> FindReceiptVotes(int height);
 }
 

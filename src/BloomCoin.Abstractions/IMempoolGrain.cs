@@ -17,20 +17,20 @@ public interface IMempoolGrain : IGrainWithIntegerKey
     /// The connection that delivered them; <see cref="Guid.Empty"/> for several connections; null for a client of this node. Transactions
     /// of clients are announced repeatedly until they are in a block.
     /// </param>
-    [Alias("submit")]
+    [Alias("submit"), Needs(Right.Pay)]
     Task<SubmitReport> Submit(TransactionBatch transactions, Guid? source);
 
     /// <summary>Returns the txids (32 bytes each) that are neither in the mempool nor were rejected recently.</summary>
-    [Alias("unknown"), AlwaysInterleave]
+    [Alias("unknown"), AlwaysInterleave, Needs(Right.Read)]
     Task<byte[]> FindUnknown(byte[] txids);
 
     /// <summary>Returns the transactions of the first txids (32 bytes each), up to <paramref name="maxBytes"/>, but at least one.</summary>
-    [Alias("find"), AlwaysInterleave]
+    [Alias("find"), AlwaysInterleave, Needs(Right.Read)]
     Task<TransactionAnswer> Find(byte[] txids, int maxBytes);
 
     /// <summary>Returns for each output whether a transaction in the mempool spends it.</summary>
     /// <param name="outputs">At most 1000 outputs.</param>
-    [Alias("spent"), AlwaysInterleave]
+    [Alias("spent"), AlwaysInterleave, Needs(Right.Read)]
     Task<bool[]> FindSpent(OutPoint[] outputs);
 
     /// <summary>
@@ -38,41 +38,41 @@ public interface IMempoolGrain : IGrainWithIntegerKey
     /// a transaction on which it depends.
     /// </summary>
     /// <param name="txids">At most 1000 txids.</param>
-    [Alias("contested"), AlwaysInterleave]
+    [Alias("contested"), AlwaysInterleave, Needs(Right.Read)]
     Task<bool[]> FindContested(Hash256[] txids);
 
     /// <summary>Returns the txids of up to 500 transactions that pay an address, those with the largest amounts.</summary>
-    [Alias("paying"), AlwaysInterleave]
+    [Alias("paying"), AlwaysInterleave, Needs(Right.Read)]
     Task<Hash256[]> FindPaying(Hash256 address);
 
     /// <summary>Returns what the mempool adds to the unspent outputs that an address has on the chain, and what it takes away.</summary>
     /// <param name="address">The address.</param>
     /// <param name="outputs">At most 1000 outputs on the chain.</param>
-    [Alias("funds"), AlwaysInterleave]
+    [Alias("funds"), AlwaysInterleave, Needs(Right.Read)]
     Task<PendingFunds> GetFunds(Hash256 address, OutPoint[] outputs);
 
     /// <summary>
     /// Returns the txids (32 bytes each) with the highest fee rates. Every transaction comes after those on which it depends.
     /// </summary>
     /// <param name="count">The most txids to return, 1 to 5000.</param>
-    [Alias("inventory"), AlwaysInterleave]
+    [Alias("inventory"), AlwaysInterleave, Needs(Right.Read)]
     Task<byte[]> GetInventory(int count);
 
     /// <summary>Returns the transactions with the highest fee rates for display.</summary>
     /// <param name="count">The most transactions to return, 1 to 1000.</param>
-    [Alias("list"), AlwaysInterleave]
+    [Alias("list"), AlwaysInterleave, Needs(Right.Read)]
     Task<MempoolView> List(int count);
 
     /// <summary>Selects transactions for a miner's next block.</summary>
     /// <param name="maxBytes">The most bytes that they may take in the block, including the u32 length of each.</param>
-    [Alias("select")]
+    [Alias("select"), Needs(Right.Operate)]
     Task<BlockSelection> SelectForBlock(int maxBytes);
 
     /// <summary>
     /// Updates the mempool after a change of the tip: removes confirmed transactions and adds those of undone blocks. If the call is lost,
     /// the next call makes up for it.
     /// </summary>
-    [Alias("tip"), OneWay]
+    [Alias("tip"), OneWay, Needs(Right.Operate)]
     Task OnTip();
 }
 

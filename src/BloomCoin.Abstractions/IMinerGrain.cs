@@ -14,22 +14,22 @@ namespace BloomCoin.Abstractions;
 public interface IMinerGrain : IGrainWithStringKey
 {
     /// <summary>Starts mining or continues it. The miner stops 30 s after the last call.</summary>
-    [Alias("mine")]
+    [Alias("mine"), Needs(Right.Operate)]
     Task Mine();
 
     /// <summary>Stops mining.</summary>
-    [Alias("stop")]
+    [Alias("stop"), Needs(Right.Operate)]
     Task Stop();
 
     /// <summary>Returns the current state of the miner.</summary>
-    [Alias("state")]
+    [Alias("state"), Needs(Right.Read)]
     Task<MinerState> GetState();
 
     /// <summary>
     /// Reports that the merged coherence of its height has crossed a threshold. The miner exchanges phases at once instead of at its next
     /// gossip round, so a lost call only causes a delay.
     /// </summary>
-    [Alias("merged"), OneWay]
+    [Alias("merged"), OneWay, SilosOnly]
     Task OnMerged(MergedPhases merged);
 }
 

@@ -19,31 +19,31 @@ public interface IPeerGrain : IGrainWithStringKey
     /// Records a connection whose handshake is complete: at once for a peer that this node dialled, otherwise with its first event, request or reader.
     /// For a dialled peer, the gateway repeats the call every five minutes and when the connection ends.
     /// </summary>
-    [Alias("connected")]
+    [Alias("connected"), SilosOnly]
     Task Connected(PeerConnected connection);
 
     /// <summary>Records that a connection was closed. Has no effect if there is a newer connection.</summary>
-    [Alias("disconnected")]
+    [Alias("disconnected"), SilosOnly]
     Task Disconnected(Guid connection, string reason);
 
     /// <summary>Returns the state of the peer.</summary>
-    [Alias("state")]
+    [Alias("state"), Needs(Right.Read)]
     Task<PeerState> GetState();
 
     /// <summary>
     /// Returns what the grain knows of the peer, without asking the gateways whether it is connected. Gateways call it before they dial one of two addresses.
     /// </summary>
-    [Alias("record")]
+    [Alias("record"), Needs(Right.Read)]
     Task<PeerState> GetRecord();
 
     /// <summary>Requests headers of the peer's best chain from a height on.</summary>
     /// <exception cref="PeerUnavailableException">The connection is closed, or the peer did not answer in time.</exception>
-    [Alias("headers"), ResponseTimeout(PeerRequests.Timeout)]
+    [Alias("headers"), ResponseTimeout(PeerRequests.Timeout), Needs(Right.Operate)]
     Task<HeaderRange> RequestHeaders(PeerSocket socket, int start, int count);
 
     /// <summary>Requests blocks from the peer. The answer may contain fewer blocks than requested.</summary>
     /// <exception cref="PeerUnavailableException">The connection is closed, or the peer did not answer in time.</exception>
-    [Alias("blocks"), ResponseTimeout(PeerRequests.Timeout)]
+    [Alias("blocks"), ResponseTimeout(PeerRequests.Timeout), Needs(Right.Operate)]
     Task<BlockBatch> RequestBlocks(PeerSocket socket, BlockRequest request);
 
     /// <summary>
@@ -52,11 +52,11 @@ public interface IPeerGrain : IGrainWithStringKey
     /// </summary>
     /// <param name="what">The event.</param>
     /// <param name="count">The number of events, at least 1.</param>
-    [Alias("note"), OneWay]
+    [Alias("note"), OneWay, Needs(Right.Operate)]
     Task Note(PeerEvent what, int count);
 
     /// <summary>Closes a connection if it is still open.</summary>
-    [Alias("disconnect")]
+    [Alias("disconnect"), Needs(Right.Operate)]
     Task Disconnect(PeerSocket socket, PeerFault fault, string detail);
 }
 

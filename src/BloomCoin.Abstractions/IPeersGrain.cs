@@ -13,24 +13,24 @@ public interface IPeersGrain : IGrainWithIntegerKey
     /// <param name="order">The property to sort by.</param>
     /// <param name="descending">Whether the largest value comes first.</param>
     /// <param name="count">The most peers to return, 1 to <see cref="Limit"/>.</param>
-    [Alias("list")]
+    [Alias("list"), Needs(Right.Read)]
     Task<PeerList> List(PeerOrder order, bool descending, int count);
 
     /// <summary>Returns the load of each gateway that answers, sorted by name.</summary>
-    [Alias("loads")]
+    [Alias("loads"), Needs(Right.Read)]
     Task<GatewayLoad[]> GetLoads();
 
     /// <summary>Dials an address once, from any gateway. Bans and the limit per network do not apply.</summary>
     /// <returns>The address that answered, as address:port.</returns>
     /// <exception cref="PeerUnavailableException">The address did not answer.</exception>
-    [Alias("connect"), ResponseTimeout(PeerRequests.Timeout)]
+    [Alias("connect"), ResponseTimeout(PeerRequests.Timeout), Needs(Right.Operate)]
     Task<string> Connect(string host, int port);
 
     /// <summary>
     /// Closes the connections of an address:port, or of all ports of an address or IPv6 /64. The peers may connect again.
     /// </summary>
     /// <returns>The number of closed connections.</returns>
-    [Alias("disconnect")]
+    [Alias("disconnect"), Needs(Right.Operate)]
     Task<int> Disconnect(string address);
 }
 

@@ -18,21 +18,21 @@ public interface IReputationGrain : IGrainWithStringKey
     /// <summary>Counts an event of a peer with this address. If the call is lost, the event is not counted.</summary>
     /// <param name="what">The event.</param>
     /// <param name="count">The number of events, at least 1.</param>
-    [Alias("note"), OneWay]
+    [Alias("note"), OneWay, Needs(Right.Operate)]
     Task Note(PeerEvent what, int count);
 
     /// <summary>Returns the current score and ban of the address.</summary>
-    [Alias("reputation")]
+    [Alias("reputation"), Needs(Right.Read)]
     Task<AddressReputation> GetReputation();
 
     /// <summary>Bans the address. When the call completes, the ban is durable and has been sent to every gateway.</summary>
     /// <param name="length">The duration of the ban.</param>
     /// <param name="reason">The reason as text, up to <see cref="LongestReason"/> characters.</param>
-    [Alias("ban")]
+    [Alias("ban"), Needs(Right.Operate)]
     Task Ban(TimeSpan length, string reason);
 
     /// <summary>Removes the ban and resets the score. Returns false if there was no ban.</summary>
-    [Alias("unban")]
+    [Alias("unban"), Needs(Right.Operate)]
     Task<bool> Unban();
 
     /// <summary>
@@ -43,11 +43,11 @@ public interface IReputationGrain : IGrainWithStringKey
     /// <param name="gateway">The silo of the gateway.</param>
     /// <param name="spent">The requested message types, with the messages accepted since the last call.</param>
     /// <returns>The number of messages that the gateway may accept, for each requested type.</returns>
-    [Alias("lease")]
+    [Alias("lease"), SilosOnly]
     Task<MessageBudget[]> Lease(SiloAddress gateway, SpentBudget[] spent);
 
     /// <summary>Ends the lease of a gateway that has no more connections of the address. Unused messages return to the budget.</summary>
-    [Alias("endlease")]
+    [Alias("endlease"), SilosOnly]
     Task EndLease(SiloAddress gateway, SpentBudget[] spent);
 }
 

@@ -5,7 +5,7 @@ namespace BloomCoin.Abstractions;
 public interface ISilosGrain : IGrainWithIntegerKey
 {
     /// <summary>Returns the active silos.</summary>
-    [Alias("list")]
+    [Alias("list"), Needs(Right.Read)]
     Task<ActiveSilo[]> List();
 }
 

@@ -14,11 +14,11 @@ public interface ISyncGrain : IGrainWithIntegerKey
     /// announces a header.
     /// </summary>
     /// <returns>The height of the best validated header.</returns>
-    [Alias("announce")]
+    [Alias("announce"), SilosOnly]
     Task<int> Announce(GatewayPeers peers);
 
     /// <summary>Returns the progress of the sync.</summary>
-    [Alias("status")]
+    [Alias("status"), Needs(Right.Read)]
     Task<SyncStatus> GetStatus();
 }
 

@@ -140,22 +140,22 @@ public interface IPhaseHeightGrain : IGrainWithIntegerKey
     /// Replaces the sum of the calling silo, and returns the new merge, which has no contributors if none of the height's contributions counts.
     /// </summary>
     /// <param name="valid">The silo's sum, and the number of new contributions in it. The contributions themselves are not needed.</param>
-    [Alias("contribute")]
+    [Alias("contribute"), Needs(Right.Operate)]
     Task<MergedPhases?> Contribute(PhaseBatch valid);
 
     /// <summary>Adds the phases of a miner of this node. The miner is notified when the merged coherence crosses a threshold.</summary>
     /// <param name="miner">The key of the miner's grain.</param>
     /// <param name="coherence">The order parameter of its phases.</param>
     /// <param name="phases">The phases, encoded as in a PHASE message with 126 bytes.</param>
-    [Alias("contribute-own")]
+    [Alias("contribute-own"), Needs(Right.Operate)]
     Task<MergedPhases> ContributeOwn(string miner, float coherence, byte[] phases);
 
     /// <summary>Returns the merge; null if no contribution counts.</summary>
-    [Alias("merged")]
+    [Alias("merged"), Needs(Right.Read)]
     Task<MergedPhases?> GetMerged();
 
     /// <summary>Returns the merge and all contributions for display, which it requests from the gateways; null if there are none.</summary>
-    [Alias("describe"), AlwaysInterleave]
+    [Alias("describe"), AlwaysInterleave, Needs(Right.Read)]
     Task<PhaseRound?> Describe();
 }
 
@@ -216,11 +216,11 @@ public interface IPhaseMergeGrain : IGrainWithIntegerKey
     /// Verifies the claimed coherences, merges the valid contributions and returns the verdicts. The caller may reuse the blob when the
     /// call completes.
     /// </summary>
-    [Alias("merge")]
+    [Alias("merge"), Needs(Right.Operate)]
     Task<PhaseVerdicts> Merge(PhaseBatch batch);
 
     /// <summary>Returns the contributions of this silo's peers to a height, and their merge.</summary>
-    [Alias("describe")]
+    [Alias("describe"), Needs(Right.Read)]
     Task<PhaseRound> Describe(int height);
 }
 

@@ -23,6 +23,10 @@ public sealed class BloomClientOptions
     /// <value>An Npgsql connection string; none by default.</value>
     public string? ConnectionString { get; set; }
 
+    /// <summary>One of the node's tokens. It gives its right to all calls, also to those through <c>IGrainFactory</c>.</summary>
+    /// <value>None by default: the client then has the node's <c>Bloom:Cluster:ClientRights</c>.</value>
+    public string? Token { get; set; }
+
     /// <summary>How long a starting client retries to connect before the start fails.</summary>
     /// <value>1 s to 5 min; 10 s by default.</value>
     public TimeSpan ConnectTimeout { get; set; } = TimeSpan.FromSeconds(10);

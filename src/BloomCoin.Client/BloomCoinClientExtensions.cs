@@ -46,6 +46,7 @@ public static class BloomCoinClientExtensions
             if (configuration[$"{BloomClientOptions.Section}:{nameof(BloomClientOptions.ConnectionString)}"] is null) client.Services.AddSingleton<IGatewayListProvider, NamedGateways>();
             else ClusterMembership.Use(client);
             client.Services.AddSingleton<IClientConnectionRetryFilter, ConnectDeadline>();
+            client.AddOutgoingGrainCallFilter<ClientToken>();
             client.Services.AddSingleton<ConnectDiagnostics>();
             client.Services.AddSingleton<OpenConnections>();
             client.Services.AddSingleton<IConfigureOptions<ClientConnectionOptions>, ClientTls>();

@@ -44,14 +44,23 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
 
     public async Task Submit(Transaction transaction, CancellationToken cancellation)
     {
-        var (verdict, rival) = await Translate(node.SubmitOne(transaction.Bytes, cancellation));
-        if (verdict.IsHeld()) return;
-        throw new NodeException($"the transaction was rejected: {verdict.Explain()}")
+        try
         {
-            Status = HttpStatusCode.UnprocessableEntity,
-            Outcome = verdict.Outcome.ToString(),
-            Rival = rival,
-        };
+            var (verdict, rival) = await Translate(node.SubmitOne(transaction.Bytes, cancellation));
+            if (verdict.IsHeld()) return;
+            throw new NodeException($"the transaction was rejected: {verdict.Explain()}")
+            {
+                Status = HttpStatusCode.UnprocessableEntity,
+                Outcome = verdict.Outcome.ToString(),
+                Rival = rival,
+            };
+        }
+        catch (UnauthorizedAccessException refusal)
+        {
+            // The call may be a repeated one, whose first attempt a silo with other rights has accepted.
+            if (await Find(transaction.Id, cancellation) is null)
+                throw new NodeException(refusal.Message, refusal) { Status = HttpStatusCode.Forbidden };
+        }
     }
 
     public async Task<TransactionStatus?> Find(Hash256 txid, CancellationToken cancellation)

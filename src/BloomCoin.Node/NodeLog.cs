@@ -57,4 +57,8 @@ internal static partial class NodeLog
 
     [LoggerMessage(1020, LogLevel.Critical, "Orleans cannot go on: {Reason}")]
     public static partial void OrleansFailed(this ILogger log, Exception? exception, string? reason);
+
+    [LoggerMessage(1030, LogLevel.Warning,
+        "This sealer has a token, but every client of port {ClientPort} can make it sign without one: set Bloom:Cluster:ClientRights=read")]
+    public static partial void ClientsMayOperate(this ILogger log, int clientPort);
 }

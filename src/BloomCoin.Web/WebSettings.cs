@@ -36,19 +36,6 @@ public sealed record WebSettings(bool IsLoopback, string? Token, IReadOnlyList<I
     public Func<bool> IsClosed { get; init; } = () => false;
 }
 
-/// <summary>What a token allows (spec/members 5). Each right includes the one before, and so does its value.</summary>
-public enum Right
-{
-    /// <summary>Read the chain, without the limits for strangers.</summary>
-    Read = 0b001,
-
-    /// <summary>Also submit batches of payments, and single payments to a closed node.</summary>
-    Pay = 0b011,
-
-    /// <summary>Also change the node, and see its backups, its dashboard and the addresses of its peers.</summary>
-    Operate = 0b111,
-}
-
 /// <summary>A secret of one person or program.</summary>
 /// <param name="Name">The name in the log.</param>
 /// <param name="Secret">What the caller sends, as a bearer token or as the password of any user.</param>

@@ -13,6 +13,8 @@ internal sealed class ConnectedClient : IAsyncDisposable
 
     private ConnectedClient(IHost host) => _host = host;
 
+    public IServiceProvider Services => _host.Services;
+
     public IBloomClient Node => _host.Services.GetRequiredService<IBloomClient>();
 
     public IGrainFactory Grains => _host.Services.GetRequiredService<IGrainFactory>();

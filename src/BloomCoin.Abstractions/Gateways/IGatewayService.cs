@@ -10,7 +10,7 @@ namespace BloomCoin.Abstractions.Gateways;
 /// Do not move or rename the interface: Orleans addresses a grain service by the hash of its full name, so silos of earlier versions in the
 /// same cluster would no longer reach it.
 /// </remarks>
-[Alias("gateway.v1")]
+[Alias("gateway.v1"), SilosOnly]
 public interface IGatewayService : IGrainService
 {
     /// <summary>Sends GET_HEADERS over a connection and returns the HEADERS of the answer.</summary>

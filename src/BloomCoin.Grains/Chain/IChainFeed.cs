@@ -1,10 +1,11 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 
 namespace BloomCoin.Grains.Chain;
 
 /// <summary>What the Sync grain and other silos need of the Chain grain on a network with votes. Key: 0.</summary>
-[Alias("chain.feed.v1")]
+[Alias("chain.feed.v1"), SilosOnly]
 internal interface IChainFeed : IGrainWithIntegerKey
 {
     /// <summary>

@@ -3,7 +3,7 @@ using BloomCoin.Abstractions;
 namespace BloomCoin.Grains.Chain;
 
 /// <summary>What other grains wait for at the Mempool grain. Key: 0.</summary>
-[Alias("mempool.feed.v1")]
+[Alias("mempool.feed.v1"), SilosOnly]
 internal interface IMempoolFeed : IGrainWithIntegerKey
 {
     /// <summary>

@@ -9,7 +9,7 @@ namespace BloomCoin.Grains.Chain;
 
 /// <summary>Lends the cores of a gateway silo to the mempool.</summary>
 /// <remarks>Do not move or rename the interface: Orleans addresses a grain service by the hash of its full name.</remarks>
-[Alias("signatures.v1")]
+[Alias("signatures.v1"), SilosOnly]
 internal interface ISignatureService : IGrainService
 {
     /// <inheritdoc cref="ISignatureChecks.FindInvalid"/>

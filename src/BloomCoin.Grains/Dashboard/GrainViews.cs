@@ -7,7 +7,7 @@ namespace BloomCoin.Grains.Dashboard;
 // interface, so each grain needs one of its own. Peer and Miner have such a method in their public interfaces.
 
 /// <summary>The Chain grain in the dashboard.</summary>
-[Alias("chain.view.v1")]
+[Alias("chain.view.v1"), SilosOnly]
 internal interface IChainView : IGrainWithIntegerKey
 {
     [Alias("state"), AlwaysInterleave]
@@ -15,7 +15,7 @@ internal interface IChainView : IGrainWithIntegerKey
 }
 
 /// <summary>The Mempool grain in the dashboard.</summary>
-[Alias("mempool.summary.view.v1")]
+[Alias("mempool.summary.view.v1"), SilosOnly]
 internal interface IMempoolView : IGrainWithIntegerKey
 {
     [Alias("state"), AlwaysInterleave]
@@ -23,7 +23,7 @@ internal interface IMempoolView : IGrainWithIntegerKey
 }
 
 /// <summary>A ChainSegment grain in the dashboard.</summary>
-[Alias("chain.segment.view.v1")]
+[Alias("chain.segment.view.v1"), SilosOnly]
 internal interface IChainSegmentView : IGrainWithIntegerKey
 {
     [Alias("state")]
@@ -31,7 +31,7 @@ internal interface IChainSegmentView : IGrainWithIntegerKey
 }
 
 /// <summary>A PhaseHeight grain in the dashboard.</summary>
-[Alias("phase.height.view.v1")]
+[Alias("phase.height.view.v1"), SilosOnly]
 internal interface IPhaseHeightView : IGrainWithIntegerKey
 {
     [Alias("state"), AlwaysInterleave]
@@ -39,7 +39,7 @@ internal interface IPhaseHeightView : IGrainWithIntegerKey
 }
 
 /// <summary>A Reputation grain in the dashboard.</summary>
-[Alias("reputation.view.v1")]
+[Alias("reputation.view.v1"), SilosOnly]
 internal interface IReputationView : IGrainWithStringKey
 {
     [Alias("state")]

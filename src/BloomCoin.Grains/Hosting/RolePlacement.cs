@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Grains.Access;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Metadata;
 using Orleans.Placement;
@@ -32,6 +33,7 @@ internal sealed class ComputeFilterDirector(ISiloMetadataCache metadata) : IPlac
 
     public IEnumerable<SiloAddress> Filter(PlacementFilterStrategy filterStrategy, PlacementTarget target, IEnumerable<SiloAddress> silos)
     {
+        SingletonKeys.Check(target.GrainIdentity);
         var compute = silos.Where(silo => metadata.HasRole(silo, SiloRoles.Compute));
         return Together.Contains(target.GrainIdentity.Type)
             ? compute.OrderByDescending(metadata.HasSealerKey).ThenBy(silo => silo.Generation).ThenBy(silo => silo).Take(1)

@@ -92,7 +92,7 @@ internal sealed class ScoreWriter(
 }
 
 /// <summary>What the Reputation grains tell the address book. Key: <see cref="IAddressBookGrain.Key"/>.</summary>
-[Alias("score.feed.v1")]
+[Alias("score.feed.v1"), SilosOnly]
 internal interface IScoreFeed : IGrainWithStringKey
 {
     /// <summary>

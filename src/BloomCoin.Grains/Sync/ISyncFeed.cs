@@ -5,7 +5,7 @@ using Orleans.Concurrency;
 namespace BloomCoin.Grains.Sync;
 
 /// <summary>What the Chain grain tells the Sync grain, and asks it. Key: 0.</summary>
-[Alias("sync.feed.v1")]
+[Alias("sync.feed.v1"), SilosOnly]
 internal interface ISyncFeed : IGrainWithIntegerKey
 {
     /// <summary>

@@ -1,12 +1,12 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Net;
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
 using BloomCoin.Peering;
-using BloomCoin.Web;
 
 namespace BloomCoin.Node.Configuration;
 
@@ -94,6 +94,11 @@ public sealed class ClusterOptions
     /// <value>1 to 65535; 30000 by default.</value>
     [Range(1, 65535), Description("1 to 65535")]
     public int ClientPort { get; init; } = 30000;
+
+    /// <summary>What an Orleans client may do without a token. Every silo of a cluster needs the same value, and the same tokens.</summary>
+    /// <value>read, pay or operate; operate by default.</value>
+    [EnumDataType(typeof(Right)), Description("read, pay or operate")]
+    public Right ClientRights { get; init; } = Right.Operate;
 
     /// <summary>
     /// The address at which other machines reach this silo. If it is set, both ports listen on all addresses, otherwise only on loopback.

@@ -95,6 +95,8 @@ internal sealed class NodeHost : IAsyncDisposable
             var application = Compose(
                 configuration, node.Roles, cluster, previous, tls, gateway, http, parameters, storage, plan, key, adjust);
             LogTls(application.Logger, cluster, tls);
+            if (mining.KeyFile is not null && plan.Settings.Key is not null && ClientAccess.BypassesTokens(cluster, http))
+                application.Logger.ClientsMayOperate(cluster.ClientPort);
             foreach (var (setting, change) in FormerSettings.In(configuration)) application.Logger.FormerSetting(setting, change);
             foreach (var (setting, consequence) in IneffectiveSettings.In(configuration, parameters))
                 application.Logger.SettingWithoutEffect(setting, consequence);
@@ -132,6 +134,7 @@ internal sealed class NodeHost : IAsyncDisposable
         builder.UseOrleans(silo =>
         {
             SiloSetup.Configure(silo, roles, cluster, previousGeneration, tls, parameters, storage, mining.Settings.Key?.Address);
+            ClientAccess.Configure(silo, cluster, http);
             if (!http.Dashboard) return;
             silo.AddDashboard(dashboard => dashboard.HideTrace = !builder.Environment.IsDevelopment());
             silo.AddIncomingGrainCallFilter<DashboardCalls>();

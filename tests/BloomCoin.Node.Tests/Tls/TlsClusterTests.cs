@@ -44,6 +44,7 @@ public sealed class TlsClusterTests(TlsCluster cluster) : IClassFixture<TlsClust
         Assert.True(await IsClosedTo(authority.Issue("old", from: -5, until: -1)));
         Assert.True(await IsClosedTo(authority.Issue("early", from: 1)));
         Assert.True(await IsClosedTo(authority.Issue("server", usage: TestAuthority.ServerAuthentication)));
+        Assert.True(await IsClosedTo(authority.Issue("shop", usage: TestAuthority.ClientAuthentication)));
         Assert.True(await IsClosedTo(cluster.OtherAuthority.Issue("stranger", isThroughIntermediate: true)));
         await cluster.GoesOn();
     }

@@ -1,0 +1,71 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+using System.Security.Cryptography;
+using System.Text;
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using Microsoft.Extensions.Logging;
+
+namespace BloomCoin.Grains.Access;
+
+/// <summary>Refuses the calls of Orleans clients that lack the right of a method (docs/security.md).</summary>
+/// <remarks>
+/// Calls of silos carry no proof, so they cost one comparison, and silos of earlier versions can make them. That is safe because
+/// <see cref="ClientPort"/> lets no client name a silo as its sender.
+/// </remarks>
+/// <param name="everybody">The right of a client without a token.</param>
+/// <param name="tokens">The node's tokens.</param>
+/// <param name="log">Records which token has changed something.</param>
+public sealed partial class ClientRights(
+    Right everybody, IEnumerable<(string Name, string Secret, Right Right)> tokens, ILogger<ClientRights> log) : IIncomingGrainCallFilter
+{
+    private static readonly ConcurrentDictionary<MethodInfo, Right?> Needed = new();
+
+    private readonly Token[] _tokens = [.. tokens.Select(token => new Token(token.Name, HashOf(token.Secret), token.Right))];
+
+    public Task Invoke(IIncomingGrainCallContext context)
+    {
+        if (context.SourceId is { } sender && ClientPort.IsApplication(sender)) Authorize(context.InterfaceMethod);
+        return context.Invoke();
+    }
+
+    private void Authorize(MethodInfo method)
+    {
+        var secret = RequestContext.Get(NeedsAttribute.TokenKey) as string;
+        RequestContext.Remove(NeedsAttribute.TokenKey);   // or it would travel on with the grain's own calls
+        var needed = Needed.GetOrAdd(method, RightFor)
+            ?? throw new UnauthorizedAccessException($"{NameOf(method)} is for the silos of the node only; no right allows it to a client");
+        if (needed == Right.Read) return;
+
+        var token = secret is null ? null : Find(HashOf(secret));
+        if (token?.Right >= needed)
+        {
+            LogCalled(log, token.Name, method.DeclaringType!.Name, method.Name);
+        }
+        else if (everybody < needed)
+        {
+            var reason = token is not null ? $"the token in Bloom:Client:Token may only {NameOf(token.Right)}"
+                : secret is not null ? "the silo of this grain does not know the token in Bloom:Client:Token"
+                : $"a client without Bloom:Client:Token may only {NameOf(everybody)} (Bloom:Cluster:ClientRights)";
+            throw new UnauthorizedAccessException($"{NameOf(method)} needs the right to {NameOf(needed)}, and {reason}");
+        }
+    }
+
+    /// <summary>Returns null for a method of silos, and for one whose right was forgotten. Orleans' own methods are open.</summary>
+    private static Right? RightFor(MethodInfo method) => method.DeclaringType!.FullName!.StartsWith("Orleans.", StringComparison.Ordinal)
+        ? Right.Read
+        : method.GetCustomAttribute<NeedsAttribute>()?.Right;
+
+    private Token? Find(byte[] hash) => Array.Find(_tokens, token => CryptographicOperations.FixedTimeEquals(hash, token.Hash));
+
+    private static byte[] HashOf(string secret) => DoubleSha256.Of(Encoding.UTF8.GetBytes(secret)).ToArray();
+
+    private static string NameOf(MethodInfo method) => $"{method.DeclaringType!.Name}.{method.Name}";
+
+    private static string NameOf(Right right) => right switch { Right.Read => "read", Right.Pay => "pay", _ => "operate" };
+
+    [LoggerMessage(2190, LogLevel.Information, "A client with the token {Token} calls {Grain}.{Method}")]
+    private static partial void LogCalled(ILogger log, string token, string grain, string method);
+
+    private sealed record Token(string Name, byte[] Hash, Right Right);
+}

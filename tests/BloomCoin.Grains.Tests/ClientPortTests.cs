@@ -1,0 +1,84 @@
+using System.Buffers;
+using System.IO.Pipelines;
+using BloomCoin.Grains.Access;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Serialization;
+using Orleans.Serialization.Buffers;
+
+namespace BloomCoin.Grains.Tests;
+
+/// <summary>The frames of a client, cut at random places. ClientRightsTests shows that Orleans sends such frames.</summary>
+public sealed class ClientPortTests
+{
+    private const uint Request = 0x1_0000, Response = 0x2_0000, OneWay = 0x3_0000;
+
+    private static readonly Serializer Codec =
+        new ServiceCollection().AddSerializer().BuildServiceProvider().GetRequiredService<Serializer>();
+
+    private static readonly GrainId Application = GrainId.Create("sys.client", "0123abcd");
+    private static readonly GrainId Silo = GrainId.Create("sys.client", "hosted-127.0.0.1:11111@1");
+
+    [Fact]
+    public async Task Calls_pass_until_the_first_frame_that_no_application_sends()
+    {
+        byte[][] forged =
+        [
+            Message(Request, Silo, 5), Message(OneWay, GrainId.Create("sync", "0"), 0), Message(Request, default, 5),
+            Message(Response, Application, 5), [1, 0, 0, 0, 255, 255, 255, 255],
+        ];
+        for (var seed = 0; seed < 200; seed++)
+        {
+            var random = new Random(seed);
+            var calls = Enumerable.Range(0, random.Next(6))
+                .Select(i => Message(i % 2 == 0 ? Request : OneWay, Application, random.Next(200)));
+            byte[][] honest = [Preamble(Application), .. calls];
+
+            await Receive(honest, random);
+            await Assert.ThrowsAsync<InvalidDataException>(() => Receive([.. honest, forged[seed % forged.Length]], random));
+        }
+    }
+
+    [Fact]
+    public async Task A_client_cannot_connect_as_a_silo_or_with_another_protocol()
+    {
+        await Assert.ThrowsAsync<InvalidDataException>(() => Receive([Preamble(Silo)], new Random(1)));
+        await Assert.ThrowsAsync<InvalidDataException>(() => Receive(["GET / HTTP/1.1"u8.ToArray()], new Random(1)));
+    }
+
+    /// <summary>Consumes each frame when it is complete, as Orleans does, and expects it unchanged.</summary>
+    private static async Task Receive(byte[][] frames, Random random)
+    {
+        var pipe = new Pipe(new PipeOptions(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));
+        var port = new ClientPort(new Transport(pipe.Reader, pipe.Writer), Codec);
+        var pieces = new Queue<byte[]>(frames.SelectMany(frame => frame).Chunk(random.Next(1, 1 << random.Next(1, 10))));
+        for (var next = 0; next < frames.Length;)
+        {
+            var reading = port.ReadAsync().AsTask();
+            while (!reading.IsCompleted && pieces.TryDequeue(out var piece)) await pipe.Writer.WriteAsync(piece);
+            var buffer = (await reading).Buffer;
+            for (; next < frames.Length && buffer.Length >= frames[next].Length; buffer = buffer.Slice(frames[next++].Length))
+                Assert.Equal(frames[next], buffer.Slice(0, frames[next].Length).ToArray());
+            port.AdvanceTo(buffer.Start, buffer.End);
+        }
+    }
+
+    private static byte[] Preamble(GrainId sender)
+    {
+        var preamble = Codec.SerializeToArray(new ClientPort.Preamble { Sender = sender });
+        return [.. BitConverter.GetBytes(preamble.Length), .. preamble];
+    }
+
+    private static byte[] Message(uint flags, GrainId sender, int body)
+    {
+        var header = new ArrayBufferWriter<byte>();
+        var writer = Writer.Create(header, session: null!);
+        writer.WriteUInt32(flags);
+        writer.WriteInt64(7);
+        IdSpanCodec.WriteRaw(ref writer, sender.Type.Value);
+        IdSpanCodec.WriteRaw(ref writer, sender.Key);
+        writer.Commit();
+        return [.. BitConverter.GetBytes(header.WrittenCount), .. BitConverter.GetBytes(body), .. header.WrittenSpan, .. new byte[body]];
+    }
+
+    private sealed record Transport(PipeReader Input, PipeWriter Output) : IDuplexPipe;
+}
