@@ -1,6 +1,5 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Gateway.Amendments;
 using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Outbound;
@@ -22,8 +21,7 @@ internal sealed class GatewayService(
     GatewayContext context,
     SessionRegistry sessions,
     BlockRelay blocks,
-    VoteRelay votes,
-    ApprovalRelay approvals,
+    FinalityFeature votes,
     TransactionRelay transactions,
     PhaseGossip phases,
     BanHeartbeat bans,
@@ -46,7 +44,6 @@ internal sealed class GatewayService(
     public Task OnVotes(VoteNews news)
     {
         votes.OnNews(news);
-        if (news.Approved is { } approved) approvals.OnNews(approved, news.Source);
         return Task.CompletedTask;
     }
 

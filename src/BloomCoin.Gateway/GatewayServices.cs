@@ -1,6 +1,5 @@
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Addresses;
-using BloomCoin.Gateway.Amendments;
 using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Outbound;
@@ -37,9 +36,7 @@ public static class GatewayServices
 
             // Sessions call the features in this order.
             .AddFeature<BlockRelay>()
-            .AddFeature<VoteRelay>()
-            .AddFeature<ProofRelay>()
-            .AddFeature<ApprovalRelay>()
+            .AddFeature<FinalityFeature>()
             .AddFeature<TransactionRelay>()
             .AddFeature<PhaseGossip>()
             .AddFeature<AddressRelay>()

@@ -2,6 +2,7 @@ using BloomCoin.Chain;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Admission;
 
 namespace BloomCoin.Gateway;
 
@@ -10,12 +11,7 @@ internal sealed class KeyConditions(
     GatewayContext context, SessionRegistry sessions, Admission admission, SessionHost host, CredentialRenewal renewal,
     SiloConditions conditions)
 {
-    /// <summary>
-    /// How long two nodes with one key must both answer. After a restart, the old connection can seem open, but is silent.
-    /// </summary>
-    public static readonly TimeSpan Overlap = TimeSpan.FromSeconds(20);
-
-    /// <summary>The silence after which such a node gets a PING, and that after which it does not count.</summary>
+    /// <summary>The silence after which a node with a duplicate key gets a PING, and that after which it does not count.</summary>
     private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(5), Silent = TimeSpan.FromSeconds(15);
 
     /// <summary>How long a refusal counts: longer than the longest pause between two dials of an address.</summary>
@@ -31,7 +27,10 @@ internal sealed class KeyConditions(
         if (keys.IsEmpty) return;
         if (admission.Others > 0 || sessions.AllEstablished.Any()) _connected = context.Time.GetTimestamp();
         conditions.Report(ConditionKind.NotAdmitted, keys.IsPrivate && renewal.IsAnswered ? DescribeRefusal(keys) : null);
-        conditions.ReportFromPeers(ConditionKind.SealerKeyTwice, DescribeKeyOnTwoNodes(keys));
+        var duplicate = FindDuplicate(keys);
+        conditions.ReportFromPeers(ConditionKind.SealerKeyTwice, duplicate is null ? null : Describe(duplicate));
+        (var wasShared, context.IsKeyShared) = (context.IsKeyShared, duplicate?.MustYield == true);
+        if (context.IsKeyShared != wasShared) sessions.SignalChange();
     }
 
     private string? DescribeRefusal(NetworkKeys keys)
@@ -51,34 +50,24 @@ internal sealed class KeyConditions(
         return isRefused ? $"the other nodes of the private network refuse this one: {remedy}. If they have it, compare the clocks" : null;
     }
 
-    /// <summary>Also decides whether this node's sealer must stop, because it is the later one of the two.</summary>
-    private string? DescribeKeyOnTwoNodes(NetworkKeys keys)
-    {
-        var own = context.Membership.Credential?.Key;
-        string? text = null;
-        var mustYield = false;
-        foreach (var same in sessions.KnownEstablished.Where(session => session.Trust.Role == KeyRole.Sealer)
-            .GroupBy(session => session.Trust.Key))
-        {
-            // A connection to this node itself is never established, so one peer with its key is already the second node.
-            var needed = same.Key == own ? 1 : 2;
-            if (CountNodes(same) < needed || keys.RoleOf(same.Key) != KeyRole.Sealer) continue;
-            foreach (var session in same.Where(session => session.Connection.Silence >= PingAfter)) session.Keepalive.Ping();
-            if (CountNodes(same.Where(KeepsAnswering)) < needed) continue;
-            mustYield |= same.Key == own && same.Where(KeepsAnswering)
-                .Any(session => NodeNonce.MustYield(context.Nonce, session.Peer!.Nonce, context.Time.GetUtcNow()));
-            text = same.Key == own
-                ? $"Another node is connected with this node's key {own}. Stop one of the two: a sealer's key belongs to one node"
-                : text ?? $"Two nodes are connected with the key of the sealer {same.Key}. Ask its owner to stop one of them";
-        }
+    private static string Describe(DuplicateKey duplicate) => duplicate.IsOwn
+        ? $"Another node is connected with this node's key {duplicate.Key}. Stop one of the two: a sealer's key belongs to one node"
+        : $"Two nodes are connected with the key of the sealer {duplicate.Key}. Ask its owner to stop one of them";
 
-        (var wasShared, context.IsKeyShared) = (context.IsKeyShared, mustYield);
-        if (mustYield != wasShared) sessions.SignalChange();
-        return text;
+    /// <summary>Pings the nodes that seem to share a key, and returns the first key whose nodes keep answering; null if none do.</summary>
+    private DuplicateKey? FindDuplicate(NetworkKeys keys)
+    {
+        var sealers = sessions.KnownEstablished
+            .Where(session => session.Trust.Role == KeyRole.Sealer && keys.RoleOf(session.Trust.Key) == KeyRole.Sealer).ToList();
+        var suspects = Find(sealers).SelectMany(duplicate => sealers.Where(session => session.Trust.Key == duplicate.Key)).ToList();
+        foreach (var session in suspects.Where(session => session.Connection.Silence >= PingAfter)) session.Keepalive.Ping();
+        return Find(suspects.Where(KeepsAnswering)).FirstOrDefault();
+
+        IEnumerable<DuplicateKey> Find(IEnumerable<PeerSession> some) => DuplicateKey.Find(
+            some.Select(session => (session.Trust.Key!.Value, session.Peer!.Nonce)), context.Membership.Credential?.Key, context.Nonce,
+            context.Time.GetUtcNow());
     }
 
     private bool KeepsAnswering(PeerSession session) =>
-        context.Time.GetElapsedTime(session.EstablishedAt!.Value) >= Overlap && session.Connection.Silence < Silent;
-
-    private static int CountNodes(IEnumerable<PeerSession> connections) => connections.DistinctBy(session => session.Peer!.Nonce).Count();
+        context.Time.GetElapsedTime(session.EstablishedAt!.Value) >= DuplicateKey.Overlap && session.Connection.Silence < Silent;
 }

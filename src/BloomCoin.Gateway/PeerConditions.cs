@@ -11,8 +11,8 @@ namespace BloomCoin.Gateway;
 
 /// <summary>Reports what this gateway learns from its peers and an operator must know.</summary>
 internal sealed class PeerConditions(
-    GatewayContext context, SessionRegistry sessions, Admission admission, BlockRelay blocks, VoteRelay votes, ConfiguredPeers configured,
-    OutboundPeers outbound, SiloConditions conditions)
+    GatewayContext context, SessionRegistry sessions, Admission admission, BlockRelay blocks, FinalityFeature votes,
+    ConfiguredPeers configured, OutboundPeers outbound, SiloConditions conditions)
 {
     /// <summary>The time for which a peer may be missing. A restart takes less, and a configured peer is dialled every 15 s.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -100,7 +100,8 @@ internal sealed class PeerConditions(
     private string? DescribeLists()
     {
         if (context.Network.Definition is not { } definition) return null;
-        var other = sessions.KnownEstablished.Where(session => !session.MayHaveAdopted).Select(votes.Peers.Find).OfType<PeerVotes>()
+        var other = sessions.KnownEstablished.Where(session => !session.MayHaveAdopted)
+            .Select(session => (Session: session, votes.FindVotes(session)?.OtherList))
             .Where(peer => peer.OtherList?.IsCurrent(context.Finality?.FinalHeight ?? 0, definition) == true).ToList();
         if (!other.Exists(peer => peer.Session.IsTrusted) && other.DistinctBy(peer => peer.Session.Account).Count() < 2) return null;
         var file = context.Network.File is { } path ? $"definition {path}" : "definition";

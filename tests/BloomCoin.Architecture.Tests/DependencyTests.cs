@@ -24,7 +24,6 @@ public sealed class DependencyTests
         { "Blocks", ["Connections", "Sessions"] },
         { "Transactions", ["Connections", "Sessions"] },
         { "Votes", ["Connections", "Sessions"] },
-        { "Amendments", ["Connections", "Sessions", "Votes"] },
         { "Phases", ["Connections", "Sessions"] },
         { "Addresses", ["Connections", "Sessions"] },
     };

@@ -17,9 +17,6 @@ internal sealed class SyncHeartbeat(
     /// <summary>How long the push of a tip may take. Peers that get the header before it would have to ask for the block.</summary>
     private static readonly TimeSpan PushTakes = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a sealer's request for a block counts. It is repeated every two seconds.</summary>
-    private static readonly TimeSpan RequestCounts = TimeSpan.FromSeconds(3);
-
     private volatile bool _isWithdrawn;
 
     public async Task Run(CancellationToken stopping)
@@ -36,7 +33,7 @@ internal sealed class SyncHeartbeat(
                     MissesPeers = missesPeers,
                     IsKeyShared = context.IsKeyShared,
                     IsClockAhead = context.IsClockAhead,
-                    IsBlockRequested = context.BlockRequested is { } at && context.Time.GetElapsedTime(at) < RequestCounts,
+                    IsBlockRequested = context.IsBlockRequested(),
                 };
                 var headers = await context.Grains.GetGrain<ISyncGrain>(0).Announce(peers);
                 var before = context.Tip.Current;

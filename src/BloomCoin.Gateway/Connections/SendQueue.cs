@@ -350,8 +350,7 @@ internal abstract class SharedFrame
 }
 
 /// <summary>A shared frame whose memory the garbage collector releases.</summary>
-internal sealed class ConstantFrame(MessageType type, ReadOnlyMemory<byte> payload)
-    : SharedFrame(FrameHeader.For(type, payload.Span), payload)
+internal sealed class ConstantFrame(FrameHeader header, ReadOnlyMemory<byte> payload) : SharedFrame(header, payload)
 {
     public override void Return()
     {

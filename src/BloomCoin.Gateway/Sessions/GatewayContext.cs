@@ -14,8 +14,6 @@ internal sealed class GatewayContext : IDisposable
     /// <summary>The category of all log messages of a gateway.</summary>
     private const string LogCategory = "BloomCoin.Gateway";
 
-    private long _blockRequested;
-
     /// <param name="network">The network of this node.</param>
     /// <param name="silo">The silo that holds the sockets.</param>
     /// <param name="options">The gateway's configuration.</param>
@@ -61,12 +59,8 @@ internal sealed class GatewayContext : IDisposable
     /// <inheritdoc cref="Abstractions.GatewayPeers.IsClockAhead"/>
     public bool IsClockAhead { get; set; }
 
-    /// <summary>The timestamp at which a sealer last asked for a new block; null if none has.</summary>
-    public long? BlockRequested
-    {
-        get => Interlocked.Read(ref _blockRequested) is var at and not 0 ? at : null;
-        set => Interlocked.Exchange(ref _blockRequested, value ?? 0);
-    }
+    /// <inheritdoc cref="Abstractions.GatewayPeers.IsBlockRequested"/>
+    public Func<bool> IsBlockRequested { get; set; } = () => false;
 
     /// <summary>The timestamp at which the definition of the network last changed; null if it never did.</summary>
     public long? RedefinedAt { get; set; }

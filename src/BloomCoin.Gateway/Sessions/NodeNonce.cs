@@ -14,11 +14,4 @@ internal static class NodeNonce
         var random = BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong)));
         return start is { } time ? ((ulong)time.ToUnixTimeSeconds() << 32) | (uint)random : random;
     }
-
-    /// <summary>
-    /// Returns whether this node must give way to another one with its key. Of two nodes, at least one does. The random nonce of an older
-    /// version, which never gives way, almost always reads as a start before this node's or in the future.
-    /// </summary>
-    public static bool MustYield(ulong own, ulong other, DateTimeOffset now) =>
-        other < own || (long)(other >> 32) > now.ToUnixTimeSeconds();
 }

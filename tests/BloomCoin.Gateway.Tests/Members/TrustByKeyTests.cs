@@ -154,7 +154,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
         var (before, after) = (await _network.Establish(node, Sealers[1], nonce: 1), await _network.Establish(node, Sealers[1], nonce: 2));
 
         // After a restart, the connection from before is silent.
-        node.Time.Advance(KeyConditions.Overlap);
+        node.Time.Advance(DuplicateKey.Overlap);
         await AnswerPing(after);
         node.Time.Advance(TimeSpan.FromSeconds(6));
         await AnswerPing(after);
@@ -168,7 +168,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
         await Eventually.True("the condition ends", () => ConditionOf(node, ConditionKind.SealerKeyTwice) is null);
 
         var twin = await _network.Establish(node, Sealers[0]);
-        node.Time.Advance(KeyConditions.Overlap);
+        node.Time.Advance(DuplicateKey.Overlap);
         await AnswerPing(twin);
         Assert.StartsWith("Another node is connected with this node's key", await AwaitCondition(node, ConditionKind.SealerKeyTwice),
             StringComparison.Ordinal);

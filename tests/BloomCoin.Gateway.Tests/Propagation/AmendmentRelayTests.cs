@@ -3,13 +3,13 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Gateway.Amendments;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Keys;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Relay;
 using BloomCoin.Testing;
 using BloomCoin.Testing.Peers;
 
@@ -119,7 +119,7 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
     {
         var (early, older, proposal) = (await Connect(), await Connect(NodeServices.Votes), Approve(Amend(), 0));
         (Chain.Open, Chain.View) = ([proposal], Chain.View with { ProposalsVersion = 7 });   // its push was lost
-        await _gateway.Votes.Refresh();
+        await _gateway.Votes.Relay.Votes.Refresh();
         _gateway.Approvals.Beat();
         Assert.Equal(proposal.ToArray(), await early.Peer.Expect(MessageType.Approvals));
 
@@ -220,7 +220,7 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
     public async Task A_chain_on_a_silo_of_0_3_0_gets_neither_approvals_nor_proofs()
     {
         Chain.View = Chain.View with { KnowsAmendments = false };
-        await _gateway.Votes.Refresh();
+        await _gateway.Votes.Relay.Votes.Refresh();
         await Deliver(await Connect(), Frame(Approve(Amend(), 0)), Frame(Prove(5)));
         Assert.Equal(0, Chain.Approved.Count + Chain.Proved.Count);
     }
@@ -230,7 +230,7 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
     {
         var peer = await Connect();
         Chain.View = Chain.View with { NeedsProof = true };
-        await _gateway.Votes.Refresh();
+        await _gateway.Votes.Relay.Votes.Refresh();
         _gateway.Time.Advance(TimeSpan.FromSeconds(1));
         _gateway.Proofs.Beat();
         Assert.Equal(0, await ExpectQuestion(peer));
@@ -249,7 +249,7 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
         Assert.Equal(Keys[3].Address, Assert.Single(Chain.Added).Keys.Single());
         await peer.Peer.Send(Wire.Frame(MessageType.Votes, Votes(FirstFile, 6, 2).ToArray()));
         await peer.Peer.ExpectAnswerAmongOthers();
-        Assert.False(_gateway.Votes.Peers[peer.Session].OtherList!.IsCurrent(0, _network.Definition!));
+        Assert.False(_gateway.Votes.FindVotes(peer.Session)!.OtherList!.IsCurrent(0, _network.Definition!));
     }
 
     [Theory, InlineData(RefusalKind.NotNews, true)]

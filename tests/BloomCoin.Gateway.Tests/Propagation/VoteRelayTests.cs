@@ -4,11 +4,11 @@ using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
-using BloomCoin.Gateway.Votes;
 using BloomCoin.Keys;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Relay;
 
 namespace BloomCoin.Gateway.Tests.Propagation;
 
@@ -136,7 +136,7 @@ public sealed class VoteRelayTests : IAsyncDisposable
             await pair.Peer.ExpectAnswerToPing();
         }
 
-        Assert.Null(_gateway.Votes.Peers.Find(reader.Session));   // a reader costs no memory
+        Assert.Null(_gateway.Votes.FindVotes(reader.Session));   // a reader needs no state of votes
     }
 
     [Fact]
@@ -152,7 +152,7 @@ public sealed class VoteRelayTests : IAsyncDisposable
         _gateway.Finality.View = new FinalityView(ScopeOf(final) with { TipHeight = 5 }, [next], IsTipFinal: false);
         for (var beat = 0; beat < 2; beat++)
         {
-            await _gateway.Votes.Refresh();
+            await _gateway.Votes.Relay.Votes.Refresh();
             Assert.Equal(next.ToArray(), await peer.Peer.Expect(MessageType.Votes));
         }
 
@@ -201,7 +201,7 @@ public sealed class VoteRelayTests : IAsyncDisposable
     {
         _gateway.Tip.MoveTo(final.Ballot.Height, final.Ballot.Block);
         _gateway.Finality.View = new FinalityView(ScopeOf(final), [final], IsTipFinal: true);
-        return _gateway.Votes.Refresh();
+        return _gateway.Votes.Relay.Votes.Refresh();
     }
 
     private async Task<SessionPair> Connect(NodeServices services = NodeServices.Votes, bool outbound = false)

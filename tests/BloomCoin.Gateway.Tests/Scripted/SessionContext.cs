@@ -1,7 +1,6 @@
 using System.Diagnostics.Metrics;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Addresses;
-using BloomCoin.Gateway.Amendments;
 using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Phases;
@@ -10,6 +9,7 @@ using BloomCoin.Gateway.Transactions;
 using BloomCoin.Gateway.Votes;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Gossip;
+using BloomCoin.Peering.Relay;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -58,13 +58,11 @@ internal sealed class SessionContext : IDisposable
             Nonce = nonce,
         };
         Blocks = new BlockRelay(Context, Sessions, gossip);
-        Votes = new VoteRelay(Context, Sessions);
-        Proofs = new ProofRelay(Context, Sessions, Votes);
-        Approvals = new ApprovalRelay(Context, Sessions, Votes);
+        Votes = new FinalityFeature(Context, Sessions);
         Relay = new TransactionRelay(Context, Sessions);
         Gossip = new PhaseGossip(Context, Sessions, gossip);
         Addresses = new AddressRelay(Context, Sessions);
-        Messages = new MessageTable([Blocks, Votes, Proofs, Approvals, Relay, Gossip, Addresses]);
+        Messages = new MessageTable([Blocks, Votes, Relay, Gossip, Addresses]);
         Bans = new BanView(Sessions, Context.Trusted, Time);
         Admission = new Admission(Context, options, Bans);
         _ = new GatewayMetrics(meters, Context, Sessions, Admission, Blocks, Relay, Gossip);
@@ -95,11 +93,11 @@ internal sealed class SessionContext : IDisposable
 
     public BlockRelay Blocks { get; }
 
-    public VoteRelay Votes { get; }
+    public FinalityFeature Votes { get; }
 
-    public ProofRelay Proofs { get; }
+    public ProofRelay Proofs => Votes.Relay.Proofs;
 
-    public ApprovalRelay Approvals { get; }
+    public ApprovalRelay Approvals => Votes.Relay.Approvals;
 
     public TransactionRelay Relay { get; }
 

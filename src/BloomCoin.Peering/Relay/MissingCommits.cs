@@ -1,13 +1,10 @@
-using BloomCoin.Abstractions;
-using BloomCoin.Gateway.Sessions;
-
-namespace BloomCoin.Gateway.Votes;
+namespace BloomCoin.Peering.Relay;
 
 /// <summary>Asks peers for commits that this node lacks: those of a tip that does not become final, and old ones after a sync.</summary>
 /// <remarks>
 /// Receipts of old payments need a quorum in every 2 000 heights (spec/finality 3). Peers take turns, so a silent one holds nothing up.
 /// </remarks>
-internal sealed class MissingCommits(GatewayContext context, VoteAudience audience)
+internal sealed class MissingCommits(IRelayHost host, VoteAudience audience)
 {
     /// <summary>The most requests for old commits in one heartbeat: half of what a peer accepts.</summary>
     private const int MaxAtOnce = 10;
@@ -30,7 +27,7 @@ internal sealed class MissingCommits(GatewayContext context, VoteAudience audien
     private long? _requested;
 
     /// <summary>Sends the requests of one heartbeat.</summary>
-    public async Task Request(FinalityView view)
+    public async Task Request(RelayView view)
     {
         if (audience.Close is not { Count: > 0 } peers) return;
         var peer = peers[_turn = (_turn + 1) % peers.Count];
@@ -38,15 +35,15 @@ internal sealed class MissingCommits(GatewayContext context, VoteAudience audien
         _lastTip = view.Scope.TipHeight;
 
         var isDue = view.Scope.FinalHeight - _searchedAt >= Stretch
-            || (_requested is { } last && context.Time.GetElapsedTime(last) >= SearchAgainAfter);
+            || (_requested is { } last && host.Time.GetElapsedTime(last) >= SearchAgainAfter);
         if (_next is null && isDue) (_next, _searchedAt, _requested) = (0, view.Scope.FinalHeight, null);
         for (var sent = 0; sent < MaxAtOnce && _next is { } from; sent++)
         {
-            var missing = await context.Grains.GetGrain<IFinalityGrain>(0).FindMissing(from);
+            var missing = await host.FindMissing(from);
             _next = missing + Stretch;
             if (missing is null) break;
             peer.Request(missing.Value);
-            _requested = context.Time.GetTimestamp();
+            _requested = host.Time.GetTimestamp();
         }
     }
 }

@@ -1,18 +1,17 @@
 using BloomCoin.Chain;
-using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 
-namespace BloomCoin.Gateway.Votes;
+namespace BloomCoin.Peering.Relay;
 
 /// <summary>The state of the relay of votes for one peer. A peer that only gets the commits of final blocks needs none.</summary>
-internal sealed class PeerVotes(PeerSession session)
+public sealed class PeerVotes(RelayPeer session)
 {
     private readonly Lock _lock = new();
     private TokenBucket? _allowed;
     private int _requested;
 
-    public PeerSession Session => session;
+    public RelayPeer Session => session;
 
     /// <summary>The timestamp at which the peer last was the first to deliver a vote; 0 if it never was.</summary>
     public long LastFirst { get; set; }
@@ -42,15 +41,12 @@ internal sealed class PeerVotes(PeerSession session)
 
     /// <summary>Returns true once for each request. Called by the receive loop only.</summary>
     public bool CompleteRequest() => Volatile.Read(ref _requested) > 0 && Interlocked.Decrement(ref _requested) >= 0;
-
-    /// <summary>Returns whether a peer may be sent votes.</summary>
-    public static bool Understands(PeerSession peer) => peer.Peer!.Services.HasFlag(NodeServices.Votes);
 }
 
 /// <summary>Votes with another list hash than this node's.</summary>
 /// <param name="Height">Their height.</param>
 /// <param name="Definition">This node's definition at that time.</param>
-internal sealed record OtherList(int Height, NetworkDefinition Definition)
+public sealed record OtherList(int Height, NetworkDefinition Definition)
 {
     /// <summary>Whether it still holds this node up: the height has not become final, and the definition is the same.</summary>
     public bool IsCurrent(int finalHeight, NetworkDefinition definition) => Height > finalHeight && ReferenceEquals(Definition, definition);

@@ -1,17 +1,15 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
-using BloomCoin.Gateway.Connections;
-using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 
-namespace BloomCoin.Gateway.Amendments;
+namespace BloomCoin.Peering.Relay;
 
 /// <summary>Asks one peer for proofs, and sends it new ones. Thread-safe.</summary>
 /// <remarks>
 /// Both stay within a share of the peer's limits. So a node that joins, and adopts hundreds of amendments, is slowed down and not punished.
 /// </remarks>
-internal sealed class PeerProofs(PeerSession session)
+internal sealed class PeerProofs(RelayPeer session)
 {
     /// <summary>The time after which the same question is asked again.</summary>
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
@@ -31,7 +29,7 @@ internal sealed class PeerProofs(PeerSession session)
     /// <summary>The height of the highest stop block whose proof the peer has shown to have.</summary>
     private long _shown;
 
-    private OtherDefinition? _noticed;
+    private object? _noticed;
     private bool _isDue;
 
     /// <summary>Notes that the peer has the proof of a stop block.</summary>
@@ -74,14 +72,15 @@ internal sealed class PeerProofs(PeerSession session)
     }
 
     /// <summary>Sends a proof that this node has adopted, unless the peer is known to have it.</summary>
-    public void Push(AmendmentProof proof, SharedFrame frame)
+    public void Push(AmendmentProof proof, SharedMessage frame)
     {
         lock (_lock)
         {
-            if (_shown >= proof.Height || session.Connection.Unsent + frame.Length > SendQueue.MaxBytes || !_pushes.TryTake()) return;
+            if (_shown >= proof.Height || session.GetQueueLoad(FrameHeader.Size + frame.Payload.Length) > 1) return;
+            if (!_pushes.TryTake()) return;
         }
 
-        session.Connection.Send(frame);
+        session.Send(frame);
     }
 
     /// <summary>

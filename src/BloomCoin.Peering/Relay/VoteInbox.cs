@@ -1,23 +1,19 @@
 using System.Collections.Concurrent;
-using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Gateway.Sessions;
-using BloomCoin.Keys;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Protocol;
 
-namespace BloomCoin.Gateway.Votes;
+namespace BloomCoin.Peering.Relay;
 
 /// <summary>Screens and verifies the votes of peers, and passes those that count to the chain (spec/finality 3).</summary>
 /// <remarks>
 /// Only signatures of sealers in charge are verified, each once, and the first wrong one ends the connection. So the chain's work depends
 /// on what sealers have signed, not on how many peers send it.
 /// </remarks>
-/// <param name="context">What all sessions share.</param>
-/// <param name="peers">The state of each peer.</param>
+/// <param name="host">The gateway.</param>
 /// <param name="delivered">Called when a peer was the first to deliver a vote.</param>
-internal sealed class VoteInbox(GatewayContext context, PeerState<PeerVotes> peers, Action<PeerSession> delivered)
+internal sealed class VoteInbox(IRelayHost host, Action<RelayPeer> delivered)
 {
     /// <summary>The most calls that wait for the chain. Further votes are dropped, and their senders repeat them.</summary>
     public const int MaxInFlight = 1000;
@@ -25,27 +21,25 @@ internal sealed class VoteInbox(GatewayContext context, PeerState<PeerVotes> pee
     /// <summary>The most messages with another list hash that are kept until the definition changes.</summary>
     public const int MaxEarly = 128;
 
-    private readonly SeenVotes _seen = new(context.Time);
+    private readonly SeenVotes _seen = new(host.Time);
 
     /// <summary>Votes of new sealers often arrive just before this node has adopted their amendment.</summary>
-    private readonly ConcurrentQueue<(PeerSession Session, VoteSet Votes)> _early = [];
+    private readonly ConcurrentQueue<(RelayPeer Session, VoteSet Votes)> _early = [];
 
     private int _inFlight;
 
-    private IFinalityGrain Chain => field ??= context.Grains.GetGrain<IFinalityGrain>(0);
-
     private VoteScope Scope =>
-        (context.Finality ?? new VoteScope(0, context.Network.GenesisHash, null, 0)) with { TipHeight = context.Tip.Height };
+        (host.Finality ?? new VoteScope(0, host.Network.GenesisHash, null, 0)) with { TipHeight = host.TipHeight };
 
-    public void OnVotes(PeerSession session, VotesMessage message)
+    public void OnVotes(RelayPeer session, VotesMessage message)
     {
         if (!VoteSet.TryRead(message.Payload, out var received, out var fault))
         {
-            session.Violate(MessageType.Votes, ViolationKind.InvalidVotes, fault);
+            session.Violate(MessageType.Votes, fault);
             return;
         }
 
-        if (context.Network.Definition is not { } network) return;
+        if (host.Network.Definition is not { } network) return;
         var scope = Scope;
         switch (scope.Screen(network, received))
         {
@@ -53,7 +47,7 @@ internal sealed class VoteInbox(GatewayContext context, PeerState<PeerVotes> pee
                 _ = Count(session, votes, scope.IsQuorum(network, votes.Ballot, votes.Keys));
                 break;
             case (VoteVerdict.PastQuorum, { } votes):
-                session.Answers.Add(new PastQuorum(this, session, votes, IsRequested: peers.Find(session)?.CompleteRequest() == true));
+                OnPastQuorum(session, votes, isRequested: session.KnownVotes?.CompleteRequest() == true);
                 break;
             case (VoteVerdict.OtherList, _) when !network.Amendments.Any(proof => proof.Amendment.Replaces == received.Ballot.List):
                 OnOtherList(session, received, network);
@@ -66,41 +60,41 @@ internal sealed class VoteInbox(GatewayContext context, PeerState<PeerVotes> pee
     {
         for (var left = _early.Count; left > 0 && _early.TryDequeue(out var early); left--)
         {
-            var (network, scope) = (context.Network.Definition!, Scope);
+            var (network, scope) = (host.Network.Definition!, Scope);
             var (verdict, votes) = scope.Screen(network, early.Votes);
             if (verdict == VoteVerdict.Counts) _ = Count(early.Session, votes!, scope.IsQuorum(network, votes!.Ballot, votes.Keys));
             else if (verdict == VoteVerdict.OtherList) _early.Enqueue(early);
         }
     }
 
-    private void OnOtherList(PeerSession session, VoteSet votes, NetworkDefinition network)
+    private void OnOtherList(RelayPeer session, VoteSet votes, NetworkDefinition network)
     {
         session.NoteOtherDefinition();
-        if (session.IsChosen) peers[session].OtherList = new OtherList(votes.Ballot.Height, network);
+        if (session.IsChosen) session.Votes.OtherList = new OtherList(votes.Ballot.Height, network);
         if (!session.KnowsAmendments) return;
         _early.Enqueue((session, votes));
         if (_early.Count > MaxEarly) _early.TryDequeue(out _);
-        if (!ReferenceEquals(network, context.Network.Definition)) CountEarly();
+        if (!ReferenceEquals(network, host.Network.Definition)) CountEarly();
     }
 
     /// <summary>Verifies votes and passes them on. Does not fail.</summary>
-    private async Task Count(PeerSession session, VoteSet votes, bool isQuorum)
+    private async Task Count(RelayPeer session, VoteSet votes, bool isQuorum)
     {
-        if (_seen.FindUnverified(votes) is { } unverified && !SignatureCheck.Verifies(unverified, context.Network.GenesisHash))
+        if (_seen.FindUnverified(votes) is { } unverified && !AreSigned(unverified))
         {
-            session.Violate(MessageType.Votes, ViolationKind.InvalidVotes, $"a signature for block {votes.Ballot.Height} does not verify");
+            session.Violate(MessageType.Votes, $"a signature for block {votes.Ballot.Height} does not verify");
             return;
         }
 
         if (!_seen.Record(votes, isQuorum)) return;
         try
         {
-            if (Interlocked.Increment(ref _inFlight) <= MaxInFlight && await Chain.AddVotes(votes, session.Connection.Id))
+            if (Interlocked.Increment(ref _inFlight) <= MaxInFlight && await host.AddVotes(votes, session.Id))
                 delivered(session);
         }
         catch (Exception exception)
         {
-            context.Log.VotesUnavailable(exception);
+            host.LogVotesUnavailable(exception);
         }
         finally
         {
@@ -112,12 +106,11 @@ internal sealed class VoteInbox(GatewayContext context, PeerState<PeerVotes> pee
     /// A quorum of commits at a height that is final. Finding out whether it contradicts the chain needs the store, so it waits among the
     /// peer's requests, of which there is a bounded number.
     /// </summary>
-    private sealed record PastQuorum(VoteInbox Inbox, PeerSession Session, VoteSet Votes, bool IsRequested) : IAnswer
+    private void OnPastQuorum(RelayPeer session, VoteSet votes, bool isRequested) => session.Answer(MessageType.None, async () =>
     {
-        public async Task Send()
-        {
-            if (IsRequested || !await Inbox.Chain.IsFinal(Votes.Ballot.Height, Votes.Ballot.Block))
-                await Inbox.Count(Session, Votes, isQuorum: true);
-        }
-    }
+        if (isRequested || !await host.IsFinal(votes.Ballot.Height, votes.Ballot.Block)) await Count(session, votes, isQuorum: true);
+    });
+
+    private bool AreSigned(VoteSet votes) => votes.Ballot.GetSignedBytes(host.Network.GenesisHash) is var signed
+        && votes.Votes.All(vote => host.Verifies(vote.Key, signed, vote.Signature.Span));
 }

@@ -1,15 +1,14 @@
 using BloomCoin.Chain.Finality;
-using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering.Protocol;
 
-namespace BloomCoin.Gateway.Votes;
+namespace BloomCoin.Peering.Relay;
 
 /// <summary>Decides which peers get which votes (spec/finality 3). Thread-safe.</summary>
 /// <remarks>
 /// Single votes go to the peers that may be sealers, or on the way to one. All others get one message for a block, however many sealers
 /// vote.
 /// </remarks>
-internal sealed class VoteAudience(SessionRegistry sessions, PeerState<PeerVotes> peers, TimeProvider time)
+public sealed class VoteAudience(IRelayHost host)
 {
     /// <summary>The most inbound peers that get single votes although they are not trusted.</summary>
     public const int MaxInbound = 32;
@@ -37,10 +36,10 @@ internal sealed class VoteAudience(SessionRegistry sessions, PeerState<PeerVotes
     }
 
     /// <summary>Records that a peer was the first to deliver a vote, which earns it a place.</summary>
-    public void Promote(PeerSession session)
+    public void Promote(RelayPeer session)
     {
-        var peer = peers[session];
-        peer.LastFirst = time.GetTimestamp();
+        var peer = session.Votes;
+        peer.LastFirst = host.Time.GetTimestamp();
         if (!Close.Contains(peer)) Invalidate();
     }
 
@@ -49,22 +48,21 @@ internal sealed class VoteAudience(SessionRegistry sessions, PeerState<PeerVotes
     {
         foreach (var payload in votes.Select(some => some.ToArray()))
         {
-            foreach (var peer in Close.Where(peer => peer.Session.Connection.Id != source)) peer.Send(payload);
+            foreach (var peer in Close.Where(peer => peer.Session.Id != source)) peer.Send(payload);
         }
     }
 
     public void SendToAll(VoteSet commits)
     {
         var payload = commits.ToArray();
-        foreach (var session in sessions.AllEstablished.Where(PeerVotes.Understands)) session.Send(new VotesMessage(payload));
+        foreach (var session in host.Peers.Where(session => session.KnowsVotes)) session.Send(new VotesMessage(payload));
     }
 
     private PeerVotes[] Select()
     {
-        var isChosen = sessions.AllEstablished
-            .Where(session => session.Connection.IsOpen && PeerVotes.Understands(session)).ToLookup(session => session.IsChosen);
-        var inbound = isChosen[false].OrderByDescending(session => peers.Find(session)?.LastFirst ?? 0)
+        var isChosen = host.Peers.Where(session => session.IsOpen && session.KnowsVotes).ToLookup(session => session.IsChosen);
+        var inbound = isChosen[false].OrderByDescending(session => session.KnownVotes?.LastFirst ?? 0)
             .ThenBy(session => session.EstablishedAt);
-        return [.. isChosen[true].Concat(inbound.Take(MaxInbound)).Select(session => peers[session])];
+        return [.. isChosen[true].Concat(inbound.Take(MaxInbound)).Select(session => session.Votes)];
     }
 }

@@ -1,0 +1,86 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Gateway.Connections;
+using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Relay;
+
+namespace BloomCoin.Gateway.Votes;
+
+/// <summary>Gives the <see cref="FinalityRelay"/> the messages of peers, the news of the chain, and its heartbeat.</summary>
+internal sealed class FinalityFeature : IPeerFeature
+{
+    private readonly RelayHost _host;
+    private readonly PeerState<RelayPeer> _peers;
+
+    /// <summary>Ends the wait for the next heartbeat.</summary>
+    private volatile TaskCompletionSource _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public FinalityFeature(GatewayContext context, SessionRegistry sessions)
+    {
+        _peers = new(session => new SessionPeer(session, _host!));
+        _host = new RelayHost(context, sessions, _peers, () => _wake.TrySetResult());
+        Relay = new FinalityRelay(_host);
+        context.IsBlockRequested = () => Relay.Votes.IsBlockRequested;
+    }
+
+    public FinalityRelay Relay { get; }
+
+    /// <inheritdoc cref="RelayPeer.KnownVotes"/>
+    public PeerVotes? FindVotes(PeerSession peer) => _peers.Find(peer)?.KnownVotes;
+
+    public void Register(MessageTable messages)
+    {
+        messages.Add(_peers);
+        messages.OnRequest<VotesMessage>((peer, votes) => Relay.Votes.OnVotes(_peers[peer], votes));
+        messages.OnRequest<GetVotesMessage>((peer, asked) => Relay.Votes.OnQuestion(_peers[peer], asked));
+        messages.OnRequest<ApprovalsMessage>((peer, approvals) => Relay.Approvals.OnApprovals(_peers[peer], approvals));
+        messages.OnRequest<AmendmentMessage>((peer, proof) => Relay.Proofs.OnProof(_peers[peer], proof));
+        messages.OnRequest<GetAmendmentMessage>((peer, asked) => Relay.Proofs.OnQuestion(_peers[peer], asked));
+
+        // Strangers can connect in any number, so they get no more memory than for any other frame.
+        messages.Filter(MessageType.Amendment, (peer, length, _) => length <= ReceiveBuffer.Ahead || peer.IsChosen);
+    }
+
+    public void OnNews(VoteNews news)
+    {
+        Relay.Votes.OnNews(news.Scope, news.Votes, news.Final, news.Source);
+        if (news.Approved is { } approved) Relay.Approvals.OnNews(approved, news.Source);
+    }
+
+    public void OnEstablished(PeerSession peer)
+    {
+        if (_host.Network.Definition?.HasVotes == true) Relay.OnEstablished(_peers[peer]);
+    }
+
+    public void OnEnded(PeerSession peer, CloseCause cause)
+    {
+        if (_peers.Find(peer) is { } known) Relay.Votes.OnEnded(known);
+    }
+
+    public void CheckDeadlines(PeerSession peer)
+    {
+        if (peer.KnowsAmendments) Relay.Proofs.CheckDeadlines(_peers[peer]);
+    }
+
+    public void OnRedefined() => Relay.OnRedefined();
+
+    public void Beat() => Relay.Beat();
+
+    public async Task Run(CancellationToken stopping)
+    {
+        while (!stopping.IsCancellationRequested)
+        {
+            var wake = _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            try
+            {
+                await Relay.Votes.Refresh();
+            }
+            catch (Exception exception)
+            {
+                _host.LogVotesUnavailable(exception);
+            }
+
+            await wake.Task.WaitAsync(VoteRelay.Period, _host.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+}

@@ -1,0 +1,60 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
+using BloomCoin.Chain.Finality;
+using BloomCoin.Gateway.Sessions;
+using BloomCoin.Keys;
+using BloomCoin.Peering.Limits;
+using BloomCoin.Peering.Relay;
+
+namespace BloomCoin.Gateway.Votes;
+
+/// <summary>Connects the relay to the gateway's sessions and to the grains.</summary>
+internal sealed class RelayHost(GatewayContext context, SessionRegistry sessions, PeerState<RelayPeer> peers, Action refresh) : IRelayHost
+{
+    public ChainParameters Network => context.Network;
+
+    public MessageRates PeerRates => context.PeerRates;
+
+    public TimeProvider Time => context.Time;
+
+    public IEnumerable<RelayPeer> Peers => sessions.AllEstablished.Select(session => peers[session]);
+
+    public int TipHeight => context.Tip.Height;
+
+    public VoteScope? Finality { get => context.Finality; set => context.Finality = value; }
+
+    private IFinalityGrain Votes => field ??= context.Grains.GetGrain<IFinalityGrain>(0);
+
+    private IAmendmentGrain Amendments => field ??= context.Grains.GetGrain<IAmendmentGrain>(0);
+
+    public bool Verifies(Hash256 key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature) =>
+        SignatureCheck.Verifies(key, message, signature);
+
+    public void RefreshSoon() => refresh();
+
+    public void LogVotesUnavailable(Exception failure) => context.Log.VotesUnavailable(failure);
+
+    public void LogAmendmentsUnavailable(Exception failure) => context.Log.AmendmentsUnavailable(failure);
+
+    public async Task<RelayView> ReadView()
+    {
+        var view = await Votes.GetView();
+        return new(
+            view.Scope, view.Greeting, view.IsTipFinal, view.NeedsBlock, view.NeedsProof, view.ProposalsVersion, view.KnowsAmendments);
+    }
+
+    public async Task<Proposal[]> ReadProposals() => (await Amendments.GetAmendments()).Open;
+
+    public Task<bool> AddVotes(VoteSet votes, Guid source) => Votes.AddVotes(votes, source);
+
+    public Task AddApprovals(Proposal proposal, Guid source) => Amendments.AddApprovals(proposal, source);
+
+    public Task AddProof(AmendmentProof proof) => Amendments.AddProof(proof);
+
+    public Task<bool> IsFinal(int height, Hash256 block) => Votes.IsFinal(height, block);
+
+    public Task<VoteSet?> FindCommits(int height) => context.Grains.GetGrain<ILedgerGrain>(0).FindCommits(height);
+
+    public Task<int?> FindMissing(int from) => Votes.FindMissing(from);
+}

@@ -1,0 +1,38 @@
+namespace BloomCoin.Peering.Relay;
+
+/// <summary>Exchanges votes, approvals and proofs between a node's replica and the peers of one gateway. It knows no socket.</summary>
+public sealed class FinalityRelay
+{
+    public FinalityRelay(IRelayHost host)
+    {
+        Votes = new VoteRelay(host);
+        (Proofs, Approvals) = (new ProofRelay(host, Votes), new ApprovalRelay(host, Votes));
+    }
+
+    public VoteRelay Votes { get; }
+
+    public ProofRelay Proofs { get; }
+
+    public ApprovalRelay Approvals { get; }
+
+    public void OnEstablished(RelayPeer peer)
+    {
+        Votes.OnEstablished(peer);
+        if (peer.KnowsAmendments) peer.Proofs.Ask();
+        Approvals.OnEstablished(peer);
+    }
+
+    /// <summary>Follows a new definition of the network.</summary>
+    public void OnRedefined()
+    {
+        Votes.OnRedefined();
+        Proofs.OnRedefined();
+    }
+
+    /// <summary>Does what is due once a second.</summary>
+    public void Beat()
+    {
+        Proofs.Beat();
+        Approvals.Beat();
+    }
+}

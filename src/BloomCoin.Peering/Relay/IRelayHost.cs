@@ -1,0 +1,56 @@
+using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
+using BloomCoin.Chain.Finality;
+
+namespace BloomCoin.Peering.Relay;
+
+/// <summary>The gateway around a <see cref="FinalityRelay"/>: its connections, and its calls to the node's replica.</summary>
+public interface IRelayHost : IRelayContext
+{
+    IEnumerable<RelayPeer> Peers { get; }
+
+    int TipHeight { get; }
+
+    /// <summary>Where the node stands in finality; null before the replica has answered.</summary>
+    VoteScope? Finality { get; set; }
+
+    /// <inheritdoc cref="SignatureVerifier"/>
+    bool Verifies(Hash256 key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature);
+
+    /// <summary>Calls <see cref="VoteRelay.Refresh"/> without waiting for the end of its period.</summary>
+    void RefreshSoon();
+
+    void LogVotesUnavailable(Exception failure);
+
+    void LogAmendmentsUnavailable(Exception failure);
+
+    Task<RelayView> ReadView();
+
+    Task<Proposal[]> ReadProposals();
+
+    /// <summary>Counts votes, and returns whether any of them was new.</summary>
+    Task<bool> AddVotes(VoteSet votes, Guid source);
+
+    Task AddApprovals(Proposal proposal, Guid source);
+
+    Task AddProof(AmendmentProof proof);
+
+    Task<bool> IsFinal(int height, Hash256 block);
+
+    /// <summary>Returns the lowest stored quorum of commits at or above a height; null if there is none.</summary>
+    Task<VoteSet?> FindCommits(int height);
+
+    /// <summary>Returns the start of the next 2 000 heights without a stored quorum; null if there are none.</summary>
+    Task<int?> FindMissing(int from);
+}
+
+/// <summary>The replica's answer to a heartbeat.</summary>
+/// <param name="Scope">Decides which votes count.</param>
+/// <param name="Greeting">The votes for a new connection.</param>
+/// <param name="IsTipFinal">False while the tip waits for votes.</param>
+/// <param name="NeedsBlock">Whether the sealer waits for a new final block.</param>
+/// <param name="NeedsProof">Whether the node has a stop block that is not final.</param>
+/// <param name="ProposalsVersion">Changes with the open proposals; 0 while there are none.</param>
+/// <param name="KnowsAmendments">False for a replica of version 0.3.0.</param>
+public sealed record RelayView(
+    VoteScope Scope, VoteSet[] Greeting, bool IsTipFinal, bool NeedsBlock, bool NeedsProof, int ProposalsVersion, bool KnowsAmendments);

@@ -1,0 +1,141 @@
+using BloomCoin.Chain;
+using BloomCoin.Chain.Finality;
+using BloomCoin.Peering.Protocol;
+
+namespace BloomCoin.Peering.Relay;
+
+/// <summary>
+/// The gateway's part in finality (spec/finality 3): votes of peers go to the chain, and those that it counts go to other peers.
+/// </summary>
+/// <remarks>
+/// Everything that matters for speed is pushed. The heartbeat repairs what was lost: it repeats the newest votes while the tip is not
+/// final, and asks for commits that the node lacks.
+/// </remarks>
+public sealed class VoteRelay
+{
+    public static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
+
+    /// <summary>The height in the GET_VOTES with which a sealer that waits asks for a new block (spec/finality 4).</summary>
+    private const uint NewBlock = uint.MaxValue;
+
+    private readonly IRelayHost _host;
+    private readonly VoteInbox _inbox;
+    private readonly VoteAudience _audience;
+    private readonly MissingCommits _missing;
+    private readonly Lock _lock = new();
+
+    /// <summary>The answer to the last heartbeat; null before the first.</summary>
+    private volatile RelayView? _view;
+
+    /// <summary>The commits of the final block that were sent to all peers; null before the first.</summary>
+    private volatile VoteSet? _final;
+
+    /// <summary>The number of pushed news. An answer to a heartbeat is outdated if one arrived while it was under way.</summary>
+    private long _pushed;
+
+    /// <summary>The timestamp at which a sealer last asked for a new block; 0 if none has.</summary>
+    private long _blockRequested;
+
+    public VoteRelay(IRelayHost host)
+    {
+        _host = host;
+        _audience = new VoteAudience(host);
+        _inbox = new VoteInbox(host, _audience.Promote);
+        _missing = new MissingCommits(host, _audience);
+    }
+
+    /// <summary>Whether another sealer asks for a new block. It repeats that with each heartbeat.</summary>
+    public bool IsBlockRequested => Interlocked.Read(ref _blockRequested) is var at and not 0 && _host.Time.GetElapsedTime(at) < 1.5 * Period;
+
+    /// <inheritdoc cref="_view"/>
+    public RelayView? View => _view;
+
+    /// <inheritdoc cref="VoteAudience.Close"/>
+    public IEnumerable<RelayPeer> Close => _audience.Close.Select(peer => peer.Session);
+
+    private bool HasVotes => _host.Network.Definition?.HasVotes == true;
+
+    public void OnVotes(RelayPeer peer, VotesMessage message) => _inbox.OnVotes(peer, message);
+
+    /// <summary>Answers with the commits of the lowest block at or above a height, else with those of the final block, else not.</summary>
+    public void OnQuestion(RelayPeer peer, GetVotesMessage asked)
+    {
+        if (asked.Height == NewBlock && peer.Role == KeyRole.Sealer) Interlocked.Exchange(ref _blockRequested, _host.Time.GetTimestamp());
+        if (!HasVotes) return;
+        var (height, final) = ((int)Math.Min(asked.Height, int.MaxValue), _final);
+        peer.Answer(MessageType.Votes, async () =>
+        {
+            var commits = final is null || height < final.Ballot.Height ? await _host.FindCommits(height) ?? final : final;
+            if (commits is not null) peer.Send(new VotesMessage(commits.ToArray()));
+        });
+    }
+
+    public void OnEstablished(RelayPeer peer)
+    {
+        if (!peer.KnowsVotes) return;
+        _audience.Invalidate();
+        var (final, greeting) = (_final, _view?.Greeting ?? []);
+        if (final is not null) peer.Send(new VotesMessage(final.ToArray()));
+        foreach (var votes in greeting.Where(votes => votes.Ballot != final?.Ballot)) peer.Send(new VotesMessage(votes.ToArray()));
+
+        // The greeting is as old as the last heartbeat, and a sealer that reconnects in its new role may have missed the newest votes.
+        if (peer.Role == KeyRole.Sealer) _host.RefreshSoon();
+    }
+
+    public void OnRedefined()
+    {
+        _audience.Invalidate();   // the votes may begin only now
+        _inbox.CountEarly();
+    }
+
+    public void OnEnded(RelayPeer peer)
+    {
+        if (peer.KnownVotes is not null) _audience.Invalidate();
+    }
+
+    /// <summary>Sends the votes that the chain has cast or counted.</summary>
+    public void OnNews(VoteScope scope, VoteSet[] votes, VoteSet? final, Guid? source)
+    {
+        lock (_lock)
+        {
+            (_host.Finality, _pushed) = (scope, _pushed + 1);
+            _audience.SendToClose(votes, source);
+            Announce(final);
+        }
+    }
+
+    /// <summary>Runs one heartbeat.</summary>
+    public async Task Refresh()
+    {
+        if (!HasVotes) return;
+        var pushed = Interlocked.Read(ref _pushed);
+        var view = await _host.ReadView();
+        lock (_lock)
+        {
+            _view = view;
+            if (pushed == _pushed)
+            {
+                _host.Finality = view.Scope;
+                Announce(Array.Find(view.Greeting, votes => votes.Ballot.Kind == VoteKind.Commit
+                    && votes.Ballot.Block == view.Scope.FinalBlock));
+            }
+        }
+
+        if (!view.IsTipFinal) _audience.SendToClose(view.Greeting, source: null);
+        if (view.NeedsBlock)
+        {
+            foreach (var peer in _audience.Close.Where(peer => peer.Session.Role == KeyRole.Sealer))
+                peer.Session.Send(new GetVotesMessage(NewBlock));
+        }
+
+        await _missing.Request(view);
+    }
+
+    /// <summary>Sends the commits of the final block to all peers, unless they have got them.</summary>
+    private void Announce(VoteSet? final)
+    {
+        if (final is null || final.Ballot == _final?.Ballot) return;
+        _final = final;
+        _audience.SendToAll(final);
+    }
+}
