@@ -94,7 +94,7 @@ public static class WebExtensions
         application.MapLive();
         application.MapPage();
         if (settings.HasDashboard) application.MapDashboard();
-        if (settings is { HasDashboard: true, DashboardToken: not null }) application.MapDashboardLogin();
+        if (settings is { HasDashboard: true, DashboardLinkToken: not null }) application.MapDashboardLogin();
     }
 
     /// <summary>Keeps an <see cref="ApiRecord"/> from collecting a request's unknown members, which could fill the memory.</summary>

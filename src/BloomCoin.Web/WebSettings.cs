@@ -30,7 +30,7 @@ public sealed record WebSettings(bool IsLoopback, string? Token, IReadOnlyList<I
     public IReadOnlyList<NamedToken> Tokens { get; init; } = [];
 
     /// <summary>The secret in the link <c>/dashboard/login#TOKEN</c>, which opens only the dashboard; null for no such link.</summary>
-    public string? DashboardToken { get; init; }
+    public string? DashboardLinkToken { get; init; }
 
     /// <summary>Returns whether the node answers only callers with a right (spec/members 4). That can change while it runs.</summary>
     public Func<bool> IsClosed { get; init; } = () => false;

@@ -164,7 +164,7 @@ public sealed class HttpOptions
     /// <summary>The secret in the link that opens the dashboard, for a program that starts the node and shows the link.</summary>
     /// <value>At least 16 characters; by default a random one for each run.</value>
     [PasswordPropertyText(true), MinLength(16), Description("at least 16 characters")]
-    public string? DashboardToken { get; init; }
+    public string? DashboardLinkToken { get; init; }
 
     /// <summary>The file that has the link to the dashboard while the node runs.</summary>
     /// <value>A path; none by default.</value>

@@ -15,14 +15,15 @@ internal sealed class DashboardLink
     public DashboardLink(HttpOptions http)
     {
         if (!http.Dashboard) return;
-        var isNeeded = http is { Token: null, DashboardToken: null };
+        var isNeeded = http is { Token: null, DashboardLinkToken: null };
         _isPrinted = isNeeded && !Console.IsOutputRedirected && !IsOutputOfContainer();
 
         // Windows and macOS do not tell the node its own user, but each user has a temporary folder there.
         _file = http.DashboardLinkFile ?? (isNeeded && !_isPrinted && (OperatingSystem.IsWindows() || OperatingSystem.IsMacOS())
             ? Path.Combine(Path.GetTempPath(), $"bloomcoin-dashboard-{http.Listen.Split(':')[^1]}.txt")
             : null);
-        Token = http.DashboardToken ?? (_isPrinted || _file is not null ? RandomNumberGenerator.GetHexString(32, lowercase: true) : null);
+        Token = http.DashboardLinkToken
+            ?? (_isPrinted || _file is not null ? RandomNumberGenerator.GetHexString(32, lowercase: true) : null);
     }
 
     /// <summary>The token of this run; null if nobody can get a link.</summary>

@@ -149,7 +149,7 @@ internal sealed class NodeHost : IAsyncDisposable
             [.. http.TrustedProxies.Select(proxy => NetworkListAttribute.Parse(proxy))], http.Dashboard, http.RequestsPerSecond)
         {
             CopyDatabase = storage.DataDirectory is { } folder ? () => SqliteBackup.Copy(folder) : null,
-            DashboardToken = link.Token,
+            DashboardLinkToken = link.Token,
             Tokens = [.. http.Tokens.Select(token => new NamedToken(token.Key, token.Value.Token!, token.Value.Rights!.Value))],
             MaxStreams = http.MaxStreams,
             MaxStreamsPerAddress = http.MaxStreamsPerAddress,

@@ -32,7 +32,7 @@ internal static class DashboardLogin
     /// <summary>Returns whether a request is for the dashboard and has the cookie. Compares in constant time.</summary>
     public static bool Admits(HttpContext context) =>
         context.Request.Path.StartsWithSegments(Dashboard.Path, StringComparison.OrdinalIgnoreCase)
-        && context.RequestServices.GetRequiredService<WebSettings>().DashboardToken is { } token
+        && context.RequestServices.GetRequiredService<WebSettings>().DashboardLinkToken is { } token
         && context.Request.Cookies.Any(cookie => cookie.Key.StartsWith(CookiePrefix, StringComparison.Ordinal)
             && CryptographicOperations.FixedTimeEquals(HashOf(cookie.Value), HashOf(token)));
 
