@@ -207,14 +207,17 @@ internal sealed class Seeds(
     /// <summary>The number of addresses taken from one name. DNS answers are as untrusted as peers.</summary>
     public const int MaxAddresses = 256;
 
-    /// <summary>Seeds are used while the address book has fewer addresses than this.</summary>
+    /// <summary>Seeds are used while the address book has fewer addresses than this, or the node has no peers.</summary>
     public const int FewAddresses = 16;
+
+    /// <summary>The interval at which a node without peers resolves its seeds.</summary>
+    public static readonly TimeSpan EveryWhileAlone = TimeSpan.FromSeconds(30);
 
     /// <summary>The addresses to which each seed last resolved.</summary>
     private readonly ConcurrentDictionary<DnsEndPoint, NetworkAddress[]> _found = new();
 
     private readonly ConcurrentDictionary<DnsEndPoint, MissingPeer> _missing = new();
-    private long? _asked;
+    private long? _asked, _askedAlone;
 
     /// <summary>The seeds that could not be reached at the last attempt.</summary>
     public IEnumerable<MissingPeer> Missing => seeds().Select(seed => _missing.GetValueOrDefault(seed)).OfType<MissingPeer>();
@@ -235,6 +238,20 @@ internal sealed class Seeds(
         if (known.New + known.Tried >= FewAddresses) return false;
         foreach (var seed in all) await Ask(seed, stopping);
         return true;
+    }
+
+    /// <summary>Returns the addresses of the seeds in random order, for a node without peers. Resolves the seeds when due.</summary>
+    public async Task<NetworkAddress[]> Resolve(CancellationToken stopping)
+    {
+        if (_askedAlone is not { } asked || context.Time.GetElapsedTime(asked) >= EveryWhileAlone)
+        {
+            _askedAlone = context.Time.GetTimestamp();
+            foreach (var seed in Others) await Ask(seed, stopping);
+        }
+
+        NetworkAddress[] found = [.. Others.SelectMany(seed => _found.GetValueOrDefault(seed, []))];
+        context.Random.Shuffle(found);
+        return found;
     }
 
     /// <summary>Returns whether a seed has resolved to an address.</summary>

@@ -8,6 +8,7 @@ using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Addresses;
 using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Outbound;
 using BloomCoin.Peering.Protocol;
@@ -48,6 +49,7 @@ internal sealed class OutboundPeers
     private readonly ConnectionPool _pool;
     private readonly DialBackoffs _backoffs;
     private readonly IPEndPoint[] _configured;
+    private readonly bool _allowsPrivate;
     private readonly ConcurrentDictionary<NetworkAddress, OutboundDial> _dials = new();
     private readonly ConcurrentQueue<(OutboundDial Dial, TimeSpan Connected)> _ended = new();
 
@@ -56,6 +58,9 @@ internal sealed class OutboundPeers
 
     private Queue<IPEndPoint>? _anchors;
     private NetworkDefinition? _definition;
+
+    /// <summary>The timestamp since which the node has had no peer but strangers at this gateway; null while it has one.</summary>
+    private long? _alone;
 
     /// <summary>Ends the wait for the next beat.</summary>
     private volatile TaskCompletionSource _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -69,6 +74,7 @@ internal sealed class OutboundPeers
         _policy = new OutboundPolicy(options.Value.MaxPeers, settings.Pace ?? OutboundPace.For(chain.BlockTime), context.Time, context.Random);
         _pool = new ConnectionPool(options.Value.MaxPeers == 0 ? 0 : options.Value.PoolSize);
         _backoffs = new DialBackoffs(context.Time, context.Random);
+        _allowsPrivate = options.Value.AllowPrivateAddresses ?? chain != ChainParameters.Mainnet;
         _configured = [.. options.Value.Connect.Select(target => IPEndPoint.TryParse(target, out var endpoint) ? endpoint : null).OfType<IPEndPoint>()];
     }
 
@@ -117,6 +123,8 @@ internal sealed class OutboundPeers
         if (!ReferenceEquals(_definition, _context.Network.Definition)) _backoffs.Clear();   // a new one may admit this node or its peers
         _definition = _context.Network.Definition;
         _policy.OnTip(_context.Tip.Height);
+        var hasPeer = _admission.Others > 0 || _sessions.KnownEstablished.Any(session => session.IsChosen);
+        _alone = hasPeer ? null : _alone ?? _context.Time.GetTimestamp();
         foreach (var dial in _dials.Values)
         {
             await ReportWhenDue(dial);
@@ -186,6 +194,7 @@ internal sealed class OutboundPeers
             if (Begin(anchor, OutboundKind.Chosen, stopping)) return true;
         }
 
+        if (await DialSeed(stopping)) return true;
         do
         {
             var selected = await SelectByRecord();
@@ -195,6 +204,16 @@ internal sealed class OutboundPeers
         }
         while (await Seeds.AskWhenNeeded(_settings.SeedsEvery, stopping));
         return false;
+    }
+
+    /// <summary>Dials one seed at a time while the node has no peers. A book full of dead addresses would rarely select a seed.</summary>
+    private async Task<bool> DialSeed(CancellationToken stopping)
+    {
+        if (_alone is not { } since || _context.Time.GetElapsedTime(since) < _settings.SeedsAfter) return false;
+        var seeds = await Seeds.Resolve(stopping);
+        return !seeds.Any(_dials.ContainsKey) && seeds.Where(seed => Routability.IsUsable(seed, _allowsPrivate))
+            .Select(seed => seed.ToEndPoint()).Except(Query(isKept: false).Excluded)
+            .Any(seed => MayChoose(seed) && Begin(seed, OutboundKind.Chosen, stopping));
     }
 
     /// <summary>
@@ -395,6 +414,9 @@ internal sealed record OutboundSettings
 
     /// <summary>The interval at which seeds are resolved while the address book is nearly empty.</summary>
     public TimeSpan SeedsEvery { get; init; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>The time without a peer after which seeds are dialled, whatever the address book has.</summary>
+    public TimeSpan SeedsAfter { get; init; } = TimeSpan.FromSeconds(5);
 }
 
 /// <summary>An address that this gateway chose and dials, from the attempt to the end of the connection.</summary>

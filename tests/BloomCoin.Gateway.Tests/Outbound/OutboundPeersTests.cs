@@ -58,6 +58,21 @@ public sealed class OutboundPeersTests : IDisposable
         await running;
     }
 
+    [Fact]
+    public async Task A_node_without_peers_dials_its_seed_although_the_book_has_many_addresses()
+    {
+        using var seed = Listen();
+        _gateway.Book.Known = 24;
+        _gateway.Book.Choose = _ => [];
+
+        using var stopping = new CancellationTokenSource();
+        var running = Make($"{seed.LocalEndPoint}").Run(stopping.Token);
+        using (var dialled = await seed.AcceptAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(TimeSpan.FromMinutes(1)))
+            Assert.True(dialled.Connected);
+        await stopping.CancelAsync();
+        await running;
+    }
+
     private static Socket Listen()
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
@@ -66,7 +81,7 @@ public sealed class OutboundPeersTests : IDisposable
         return socket;
     }
 
-    private OutboundPeers Make()
+    private OutboundPeers Make(params string[] seeds)
     {
         var pace = new OutboundPace(TimeSpan.FromHours(1)) { FeelerEvery = TimeSpan.FromHours(1), AskWhileLacking = TimeSpan.Zero };
         return new OutboundPeers(
@@ -76,8 +91,8 @@ public sealed class OutboundPeersTests : IDisposable
             _gateway.Admission,
             _gateway.Bans,
             _gateway.Addresses,
-            Options.Create(new GatewayOptions()),
+            Options.Create(new GatewayOptions { Seeds = seeds }),
             ChainParameters.Devnet,
-            new OutboundSettings { Pace = pace });
+            new OutboundSettings { Pace = pace, SeedsAfter = TimeSpan.Zero });
     }
 }

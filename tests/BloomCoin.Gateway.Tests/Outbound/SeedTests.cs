@@ -65,6 +65,19 @@ public sealed class SeedTests : IDisposable
         Assert.Equal(4, _shared.Book.Heard.Count);
     }
 
+    [Fact]
+    public async Task A_node_without_peers_resolves_its_seeds_again_after_a_failure_of_DNS()
+    {
+        IPAddress[]? answer = null;
+        var seeds = Make((_, _) => Task.FromResult(answer ?? throw new SocketException((int)SocketError.TryAgain)));
+        Assert.Empty(await seeds.Resolve(CancellationToken.None));
+
+        answer = [IPAddress.Parse("203.0.113.7")];
+        Assert.Empty(await seeds.Resolve(CancellationToken.None));
+        _shared.Time.Advance(Seeds.EveryWhileAlone);
+        Assert.NotEmpty(await seeds.Resolve(CancellationToken.None));
+    }
+
     private Task<bool> Ask(Func<string, CancellationToken, Task<IPAddress[]>> resolve) => Make(resolve).AskWhenNeeded(TimeSpan.FromMinutes(5), CancellationToken.None);
 
     private Seeds Make(Func<string, CancellationToken, Task<IPAddress[]>> resolve) =>
