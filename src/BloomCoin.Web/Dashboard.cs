@@ -18,6 +18,9 @@ internal static class Dashboard
         // One route stands for all that the dashboard maps, so that its policy covers future ones too.
         application.Map($"{Path}/{{**page}}", context =>
         {
+            // The dashboard's own redirect names an absolute path, which leads out of the path of a proxy.
+            if (context.Request.Path == Path)
+                return Results.Redirect($".{Path}/{context.Request.QueryString}", permanent: true).ExecuteAsync(context);
             context.SetEndpoint(null);
             return pages.Value(context);
         }).Requires(Right.Operate).DisableRequestTimeout().ExcludeFromDescription();

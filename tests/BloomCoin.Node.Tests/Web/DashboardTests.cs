@@ -44,6 +44,18 @@ public sealed class DashboardTests(ApiNode api)
         Assert.Equal(HttpStatusCode.OK, (await Get(node, "/dashboard/")).StatusCode);
     }
 
+    [Theory, InlineData("dashboard"), InlineData("dashboard?x=1"), InlineData("api"), InlineData("api/")]
+    public async Task A_redirect_stays_below_the_path_of_a_proxy(string path)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false });
+        http.DefaultRequestHeaders.Authorization = new("Bearer", ApiNode.Token);
+
+        using var answer = await http.GetAsync(new Uri($"http://{api.Node.Ports.HttpEndpoint}/{path}"));
+
+        var target = new Uri(new Uri($"https://example.org/bloom/{path}"), answer.Headers.Location!);
+        Assert.Matches(@"^https://example\.org/bloom/(dashboard/(\?x=1)?|api/index\.html)$", target.AbsoluteUri);
+    }
+
     [Fact]
     public async Task Without_a_token_the_dashboard_is_closed_to_other_machines()
     {
