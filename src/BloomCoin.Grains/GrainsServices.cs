@@ -42,10 +42,11 @@ public static class GrainsServices
     public static ISiloBuilder AddBloomCoinGrains(this ISiloBuilder silo, SiloRoles roles = SiloRoles.All) =>
         silo.AddBloomCoinGrains(roles, sealer: null);
 
-    /// <summary>Adds the grains, and tells the other silos the address of the key with which this one seals; null if it has none.</summary>
-    public static ISiloBuilder AddBloomCoinGrains(this ISiloBuilder silo, SiloRoles roles, Hash256? sealer)
+    /// <summary>Adds the grains, and tells the other silos the address of this one's sealer and the settings that all must share.</summary>
+    public static ISiloBuilder AddBloomCoinGrains(
+        this ISiloBuilder silo, SiloRoles roles, Hash256? sealer, IEnumerable<KeyValuePair<string, string>>? shared = null)
     {
-        silo.UseRoles(roles, sealer);
+        silo.UseRoles(roles, sealer, shared ?? []);
         silo.Configure<GrainDirectoryOptions>(options => options.CacheSize = LocationCacheSize);
         silo.AddIncomingGrainCallFilter<StoreFailures>();
         if (roles.HasFlag(SiloRoles.Gateway)) silo.AddGrainService<SignatureService>();
@@ -61,6 +62,7 @@ public static class GrainsServices
             .AddSingleton<NodeConditions>()
             .AddHostedService(provider => provider.GetRequiredService<NodeConditions>())
             .AddHostedService<SiloKeysWatch>()
+            .AddHostedService<SiloSettingsWatch>()
             .AddSingleton<GatewayClient>()
             .AddSingleton<EventPublisher>()
             .AddSingleton<ChainNews>()

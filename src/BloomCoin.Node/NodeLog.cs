@@ -61,4 +61,7 @@ internal static partial class NodeLog
     [LoggerMessage(1030, LogLevel.Warning,
         "This sealer has a token, but every client of port {ClientPort} can make it sign without one: set Bloom:Cluster:ClientRights=read")]
     public static partial void ClientsMayOperate(this ILogger log, int clientPort);
+
+    [LoggerMessage(1031, LogLevel.Warning, "A limit may be too low under load: {Shortage}")]
+    public static partial void LimitTooLow(this ILogger log, string shortage);
 }

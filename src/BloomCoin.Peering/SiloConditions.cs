@@ -116,6 +116,9 @@ public enum ConditionKind
 
     /// <summary>No silo of the cluster has the role Gateway, so the node has no peers.</summary>
     NoGateway = 41,
+
+    /// <summary>The silos of the node differ in a setting that all must share.</summary>
+    SiloSettingsDiffer = 45,
 }
 
 /// <summary>What follows from a condition.</summary>
@@ -128,5 +131,5 @@ public static class ConditionKinds
     public static bool ConcernsNode(this ConditionKind kind) => kind
         is ConditionKind.TooFewSealers or ConditionKind.BlocksLost or ConditionKind.ConfirmedBlockUndone or ConditionKind.SealerKeyTwice or ConditionKind.NotSealing
         or (>= ConditionKind.DefinitionTooLate and <= ConditionKind.ParentNeeded) or ConditionKind.NotAdmitted
-        or ConditionKind.SiloKeysDiffer or ConditionKind.NoGateway;
+        or ConditionKind.SiloKeysDiffer or ConditionKind.SiloSettingsDiffer or ConditionKind.NoGateway;
 }

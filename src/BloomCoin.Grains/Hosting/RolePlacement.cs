@@ -41,15 +41,19 @@ internal sealed class ComputeFilterDirector(ISiloMetadataCache metadata) : IPlac
     }
 }
 
-/// <summary>Publishes a silo's roles and its sealer's address as Orleans silo metadata, which the others request when it joins.</summary>
+/// <summary>Publishes a silo's roles, sealer and shared settings as Orleans silo metadata, which the others request when it joins.</summary>
 internal static class RoleMetadata
 {
     private const string Key = "bloom.roles", SealerKey = "bloom.sealer", NoSealer = "none";
 
-    public static ISiloBuilder UseRoles(this ISiloBuilder silo, SiloRoles roles, Hash256? sealer)
+    public static ISiloBuilder UseRoles(
+        this ISiloBuilder silo, SiloRoles roles, Hash256? sealer, IEnumerable<KeyValuePair<string, string>> shared)
     {
-        silo.UseSiloMetadata(
-            new Dictionary<string, string>(StringComparer.Ordinal) { [Key] = $"{roles}", [SealerKey] = sealer?.ToString() ?? NoSealer });
+        silo.UseSiloMetadata(new Dictionary<string, string>(shared, StringComparer.Ordinal)
+        {
+            [Key] = $"{roles}",
+            [SealerKey] = sealer?.ToString() ?? NoSealer,
+        });
         silo.Services.AddPlacementFilter<ComputeFilter, ComputeFilterDirector>(ServiceLifetime.Singleton);
         return silo;
     }
@@ -63,6 +67,10 @@ internal static class RoleMetadata
     /// <summary>Returns the address with which a silo seals, or "none". Null until its metadata has arrived.</summary>
     public static string? SealerOf(this ISiloMetadataCache cache, SiloAddress silo) =>
         cache.GetSiloMetadata(silo).Metadata.GetValueOrDefault(SealerKey);
+
+    /// <summary>Returns the shared settings of a silo; none for a silo before version 0.5.0.</summary>
+    public static IEnumerable<KeyValuePair<string, string>> SettingsOf(this ISiloMetadataCache cache, SiloAddress silo) =>
+        cache.GetSiloMetadata(silo).Metadata.Where(entry => entry.Key.StartsWith("Bloom:", StringComparison.Ordinal));
 
     public static bool HasSealerKey(this ISiloMetadataCache cache, SiloAddress silo) => cache.SealerOf(silo) is not (null or NoSealer);
 

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
@@ -14,6 +15,7 @@ using BloomCoin.Node.Configuration;
 using BloomCoin.Web;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Orleans.Dashboard;
+using Orleans.Runtime.MembershipService;
 
 namespace BloomCoin.Node.Hosting;
 
@@ -43,6 +45,8 @@ internal sealed class NodeHost : IAsyncDisposable
             await node.DisposeAsync();
             if (IsPortTaken(exception))
                 throw new StartupException($"another process took one of the node's ports while it started: {Ports.Taken}", exception);
+            if (exception is OrleansClusterConnectivityCheckFailedException)
+                throw new StartupException(SiloMembership.CannotJoin, exception);
             throw;
         }
     }
@@ -91,6 +95,13 @@ internal sealed class NodeHost : IAsyncDisposable
         {
             var plan = MiningPlan.From(mining, configuration.Bind<GossipOptions>(GossipOptions.Section), node.Roles, parameters);
             var key = KeyFiles.ReadNodeKey(node, mining, plan.Settings.Key);
+            var limits = Surroundings.OfProcess();
+            if (storage.DataDirectory is null)
+            {
+                var others = await RunningSilos.Check(storage.Orleans, cluster, TimeProvider.System);
+                limits = limits with { Database = await DatabaseLimit.Read(storage.Orleans, silos: others + 1) };
+            }
+
             var previous = await SiloMembership.NewestGeneration(storage.Orleans, cluster, CancellationToken.None);
             var application = Compose(
                 configuration, node.Roles, cluster, previous, tls, gateway, http, parameters, storage, plan, key, adjust);
@@ -100,11 +111,13 @@ internal sealed class NodeHost : IAsyncDisposable
             foreach (var (setting, change) in FormerSettings.In(configuration)) application.Logger.FormerSetting(setting, change);
             foreach (var (setting, consequence) in IneffectiveSettings.In(configuration, parameters))
                 application.Logger.SettingWithoutEffect(setting, consequence);
+            foreach (var shortage in limits.FindShortages(node.Roles, gateway, http)) application.Logger.LimitTooLow(shortage);
             return new NodeHost(application, storage);
         }
-        catch
+        catch (Exception exception)
         {
             await storage.DisposeAsync();
+            if (exception is DbException) throw new StartupException($"the store cannot be used: {exception.Message}", exception);
             throw;
         }
     }
@@ -133,7 +146,8 @@ internal sealed class NodeHost : IAsyncDisposable
         if (gateway.AllowPrivateAddresses is { } allowPrivate) builder.Services.AddSingleton(new AddressBookSettings(allowPrivate));
         builder.UseOrleans(silo =>
         {
-            SiloSetup.Configure(silo, roles, cluster, previousGeneration, tls, parameters, storage, mining.Settings.Key?.Address);
+            var shared = SharedSettings.In(configuration, parameters, key.Key?.Address);
+            SiloSetup.Configure(silo, roles, cluster, previousGeneration, tls, parameters, storage, mining.Settings.Key?.Address, shared);
             ClientAccess.Configure(silo, cluster, http);
             if (!http.Dashboard) return;
             silo.AddDashboard(dashboard => dashboard.HideTrace = !builder.Environment.IsDevelopment());

@@ -52,7 +52,7 @@ internal static class ProcessMetrics
         meter.CreateObservableGauge("bloom.process.memory_limit", MemoryLimit, "By", "The memory limit of the container, or the memory of the machine.");
         if (!Directory.Exists(OpenFiles)) return;
         meter.CreateObservableGauge("bloom.process.open_files", () => Directory.EnumerateFileSystemEntries(OpenFiles).Count(), "{file}", "The number of open files and sockets.");
-        if (LimitIn(File.ReadLines(Limits)) is { } limit)
+        if (OpenFilesLimit() is { } limit)
             meter.CreateObservableGauge("bloom.process.open_files_limit", () => limit, "{file}", "The maximum number of open files and sockets.");
     }
 
@@ -78,6 +78,9 @@ internal static class ProcessMetrics
         return least;
     }
 
+    /// <summary>Returns the most files that the process may open; null if that is unknown.</summary>
+    public static long? OpenFilesLimit() => File.Exists(Limits) ? LimitIn(File.ReadLines(Limits)) : null;
+
     /// <summary>Returns the soft limit; null if there is none.</summary>
     public static long? LimitIn(IEnumerable<string> limits) =>
         limits.FirstOrDefault(line => line.StartsWith(LimitName, StringComparison.Ordinal)) is { } line
@@ -88,6 +91,6 @@ internal static class ProcessMetrics
     /// <summary>
     /// Returns the memory limit. The runtime reports the memory of the machine, but in a container only the part that it uses for its heap, 75 % by default.
     /// </summary>
-    private static long MemoryLimit() =>
+    public static long MemoryLimit() =>
         (File.Exists(OwnGroups) ? MemoryLimitIn(Groups, File.ReadLines(OwnGroups)) : null) ?? GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
 }

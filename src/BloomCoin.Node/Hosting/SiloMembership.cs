@@ -9,6 +9,10 @@ namespace BloomCoin.Node.Hosting;
 /// <summary>The membership of a silo in its cluster: who it is, when a silo counts as dead, and how this one ends then.</summary>
 internal static class SiloMembership
 {
+    /// <summary>The line of a silo that could not join its cluster.</summary>
+    public const string CannotJoin = "this silo and those that run on its database cannot reach each other: compare their "
+        + "Bloom:Cluster:Tls, check Bloom:Cluster:AdvertisedAddress, and open Bloom:Cluster:SiloPort in the firewall";
+
     /// <summary>The time limit for connecting to another silo, with TLS. Orleans' five seconds are too short for a silo that starts on a busy machine.</summary>
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
@@ -99,9 +103,15 @@ internal sealed class SiloEnd(IServiceProvider services, ILogger<SiloEnd> log) :
         var isDead = services.GetRequiredService<ISiloStatusOracle>().CurrentStatus == SiloStatus.Dead;
         if (!isDead) log.OrleansFailed(exception, context);
         services.GetRequiredService<ILoggerFactory>().Dispose();   // writes the lines that are still queued
-        Console.Error.WriteLine(isDead
-            ? "the other silos declared this one dead, because it did not answer them for several seconds: start it again"
-            : "Orleans cannot go on, for the reason in the log: start this silo again");
-        Environment.Exit(ExitCode);
+        var hasStarted = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.IsCancellationRequested;
+        var (code, line) = (isDead, hasStarted) switch
+        {
+            (true, false) => (2, SiloMembership.CannotJoin),
+            (true, true) => (ExitCode, "the other silos declared this one dead, because it did not answer them for several seconds, "
+                + "or because another one has started with its Bloom:Cluster:AdvertisedAddress: start it again"),
+            _ => (ExitCode, "Orleans cannot go on, for the reason in the log: start this silo again"),
+        };
+        Console.Error.WriteLine(line);
+        Environment.Exit(code);
     }
 }

@@ -16,7 +16,7 @@ internal static class SiloSetup
 {
     public static void Configure(
         ISiloBuilder silo, SiloRoles roles, ClusterOptions cluster, int previousGeneration, TlsIdentity? tls, ChainParameters parameters,
-        ChainStorage storage, Hash256? sealer)
+        ChainStorage storage, Hash256? sealer, IReadOnlyDictionary<string, string> shared)
     {
         silo.Configure<Orleans.Configuration.ClusterOptions>(options =>
         {
@@ -34,7 +34,7 @@ internal static class SiloSetup
 
         silo.AddBloomCoinStore(storage);
         silo.Services.AddSingleton(parameters);
-        silo.AddBloomCoinGrains(roles, sealer);
+        silo.AddBloomCoinGrains(roles, sealer, shared);
         if (roles.HasFlag(SiloRoles.Gateway)) silo.AddBloomCoinGateway();
     }
 

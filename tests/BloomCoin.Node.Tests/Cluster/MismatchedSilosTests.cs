@@ -1,0 +1,87 @@
+using System.Data.Common;
+using BloomCoin.Grains.Health;
+using BloomCoin.Node.Configuration;
+using BloomCoin.Node.Hosting;
+using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Peering;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace BloomCoin.Node.Tests.Cluster;
+
+/// <summary>Silos on one database whose settings do not fit together.</summary>
+public sealed class MismatchedSilosTests(PostgreSqlServer server)
+{
+    private const string Unset = "Bloom:Cluster:AdvertisedAddress must be set";
+
+    /// <summary>A silo on another machine is a row of the table, with port 1, on which nothing listens here.</summary>
+    [Theory]
+    [InlineData("bloomcoin", "127.0.0.1", null, 1, Unset)]
+    [InlineData("bloomcoin", "127.0.0.1", null, 2, Unset)]
+    [InlineData("bloomcoin", "127.0.0.1", "203.0.113.8", 1, Unset)]
+    [InlineData("bloomcoin", "203.0.113.7", null, 1, Unset)]
+    [InlineData("bloomcoin", "203.0.113.7", "203.0.113.7", 1, "Bloom:Cluster:AdvertisedAddress = \"203.0.113.7\"")]
+    [InlineData("other", "203.0.113.7", "203.0.113.8", 1, "Bloom:Cluster:Id = \"bloomcoin\"")]
+    public async Task A_newcomer_is_refused_only_while_the_other_silo_runs(string id, string other, string? own, int port, string line)
+    {
+        using var store = NodeStore.PostgreSql(await server.CreateDatabase());
+        await using var storage = await store.Open();
+        await Execute(storage.Orleans, $"""
+            INSERT INTO OrleansMembershipVersionTable (DeploymentId) VALUES ('{id}');
+            INSERT INTO OrleansMembershipTable VALUES ('{id}', '{other}', 1, 1, 'first', 'elsewhere', 3, 0, NULL, now(), now())
+            """);
+        var (newcomer, now) = (new ClusterOptions { AdvertisedAddress = own, SiloPort = port }, TimeProvider.System.GetUtcNow());
+
+        await RunningSilos.Check(storage.Orleans, newcomer, new SkippedPauses(now, () => Task.CompletedTask));
+        var refusal = await Assert.ThrowsAsync<StartupException>(() => RunningSilos.Check(storage.Orleans, newcomer, new SkippedPauses(
+            now, () => Execute(storage.Orleans, "UPDATE OrleansMembershipTable SET IAmAliveTime = IAmAliveTime + '2 s'"))));
+
+        Assert.StartsWith(line, Assert.Single(refusal.Lines), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_shared_setting_that_differs_is_logged_at_once_and_is_a_condition_after_the_time_of_a_rollout()
+    {
+        using var store = NodeStore.PostgreSql(await server.CreateDatabase());
+        using var log = new NodeLines();
+        await using var first = await HostedNode.Start(new NodeSettings(store) { More = ["--Bloom:Cluster:SiloName=a"] });
+        await using var second = await HostedNode.Start(
+            new NodeSettings(store) { Services = log.AddTo, More = ["--Bloom:Cluster:SiloName=b", "--Bloom:Cluster:ClientRights=read"] });
+        var time = new ShiftedTime();
+        var conditions = new SiloConditions(time);
+        using var watch = ActivatorUtilities.CreateInstance<SiloSettingsWatch>(second.Services, conditions, time);
+
+        await Eventually.True("the difference is logged", () =>
+        {
+            watch.Check();
+            return log.Says("[2191] The silos differ in Bloom:Cluster:ClientRights (Operate at a; Read at b);");
+        });
+        watch.Check();
+        Assert.Empty(conditions.Active);
+        time.Advance(TimeSpan.FromMinutes(15));
+        watch.Check();
+        Assert.Equal(ConditionKind.SiloSettingsDiffer, Assert.Single(conditions.Active).Kind);
+    }
+
+    private static async Task Execute(DbDataSource database, string sql)
+    {
+        await using var command = database.CreateCommand(sql);
+        await command.ExecuteNonQueryAsync();
+    }
+
+    /// <summary>A clock on which a pause ends as soon as something else has happened.</summary>
+    private sealed class SkippedPauses(DateTimeOffset now, Func<Task> meanwhile) : TimeProvider
+    {
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override DateTimeOffset GetUtcNow() => now;
+
+        public override long GetTimestamp() => now.UtcTicks;
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            now += dueTime;
+            _ = meanwhile().ContinueWith(_ => callback(state), TaskScheduler.Default);
+            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
+        }
+    }
+}
