@@ -130,4 +130,11 @@ public sealed record SyncStatus(
     /// <inheritdoc cref="GatewayPeers.IsClockAhead"/>
     [Id(13)]
     public bool IsClockAhead { get; init; }
+
+    /// <summary>
+    /// The blocks that the node knows that it lacks. Balances, and refusals of payments, are out of date by so many. Unlike
+    /// <see cref="HeaderHeight"/>, a stranger's headers cannot raise it.
+    /// </summary>
+    [Id(20)]
+    public int MissingBlocks { get; init; }
 }

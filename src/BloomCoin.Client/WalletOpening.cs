@@ -39,8 +39,12 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         return (identity.Network, identity.Genesis.ToString());
     }
 
-    public async Task<AvailableFacts> GetAvailable(Hash256 address, CancellationToken cancellation) =>
-        AvailableFacts.Of(address.ToString(), await Translate(node.Ledger.GetAvailable(address, cancellation)));
+    public async Task<AvailableFacts> GetAvailable(Hash256 address, CancellationToken cancellation)
+    {
+        var funds = AvailableFacts.Of(address.ToString(), await Translate(node.Ledger.GetAvailable(address, cancellation)));
+        if (funds.Available == 0) await ThrowIfBehind(cancellation);
+        return funds;
+    }
 
     public async Task Submit(Transaction transaction, CancellationToken cancellation)
     {
@@ -48,6 +52,7 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         {
             var (verdict, rival) = await Translate(node.SubmitOne(transaction.Bytes, cancellation));
             if (verdict.IsHeld()) return;
+            await ThrowIfBehind(cancellation);
             throw new NodeException($"the transaction was rejected: {verdict.Explain()}")
             {
                 Status = HttpStatusCode.UnprocessableEntity,
@@ -132,6 +137,13 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         {
             throw new NodeException(failure.Message, failure);
         }
+    }
+
+    /// <summary>Makes the wallet ask again, because the missing blocks may bring its money.</summary>
+    private async Task ThrowIfBehind(CancellationToken cancellation)
+    {
+        if ((await Translate(node.Sync.GetStatus(cancellation))).MissingBlocks is > 0 and var missing)
+            throw new NodeException($"the node is at least {missing} blocks behind") { Status = HttpStatusCode.ServiceUnavailable };
     }
 
     private async Task<Transaction?> ReadPending(Hash256 txid, CancellationToken cancellation) =>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
@@ -59,6 +60,9 @@ public sealed class NodeApi : IDisposable
 
     /// <summary>Receives the symbol of the network's coins with each answer of a network that has one of its own.</summary>
     public Action<string>? OnSymbol { get; init; }
+
+    /// <summary>The blocks that the node lacked at its last successful answer; 0 unless it is catching up.</summary>
+    public int BlocksBehind { get; private set; }
 
     /// <summary>The address of the node.</summary>
     public Uri Address => _node;
@@ -192,7 +196,13 @@ public sealed class NodeApi : IDisposable
             using var request = new HttpRequestMessage(method, RelativeToPrefix(path)) { Content = body?.Invoke() };
             var answer = await Send(request, timeout, cancellation);
             if (answer.Headers.TryGetValues(SymbolHeader, out var symbols) && symbols.First() is var symbol && symbol.All(char.IsAsciiLetterOrDigit)) OnSymbol?.Invoke(symbol);
-            if (answer.IsSuccessStatusCode) return answer;
+            if (answer.IsSuccessStatusCode)
+            {
+                BlocksBehind = answer.Headers.TryGetValues("Bloom-Behind", out var values)
+                    && int.TryParse(values.First(), CultureInfo.InvariantCulture, out var blocks) ? blocks : 0;
+                return answer;
+            }
+
             using (answer)
             {
                 if (answer.StatusCode != HttpStatusCode.TooManyRequests || answer.Headers.RetryAfter?.Delta is not { } pause || attempt == MaxAttempts)

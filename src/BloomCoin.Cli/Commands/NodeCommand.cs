@@ -25,7 +25,10 @@ public static class NodeCommand
         try
         {
             using var api = await Connect(context, nodes, cancellation);
-            return await work(api);
+            var code = await work(api);
+            if (api.BlocksBehind > 0)
+                context.Error.WriteLine($"warning: the node is at least {api.BlocksBehind} blocks behind, so its answers are out of date");
+            return code;
         }
         catch (NodeException failure)
         {

@@ -84,6 +84,7 @@ internal sealed class SyncCoordinator
         HasAllChains = _round is null && _candidates.AreTried && _candidates.AreExamined,
         Examined = _candidates.FindExamined(),
         IsBehind = _round is { IsCatchingUp: true } current && current.Source.Branch.Height > _height,
+        MissingBlocks = _round?.CountMissing(_height) ?? 0,
         IsClockAhead = _candidates.Reports.Any() && _candidates.Reports.All(report => report.IsClockAhead),
         IsKeyShared = _candidates.Reports.Any(report => report.IsKeyShared),
         IsBlockRequested = _candidates.Reports.Any(report => report.IsBlockRequested),
@@ -220,6 +221,15 @@ internal sealed class SyncRound(HeaderSource source, BranchDownload download, He
     /// </summary>
     public bool IsCatchingUp =>
         source.Candidate.Peer.IsChosen && download.LastAppend is { } last && time.GetElapsedTime(last) < ProgressCounts;
+
+    /// <summary>
+    /// Returns the blocks of the branch above a height, if the branch is credible: its peer is trusted, or was dialled and has more than
+    /// headers. A node without blocks has nothing better to believe than a peer that it has dialled.
+    /// </summary>
+    public int CountMissing(int height) =>
+        source.Candidate.Peer is var peer && (peer.IsTrusted || (peer.IsChosen && (download.LastAppend is not null || height == 0)))
+            ? Math.Max(0, source.Branch.Height - height)
+            : 0;
 
     /// <summary>Sends the next requests for headers and blocks, as far as the limits allow.</summary>
     public void Assign(IReadOnlyCollection<SyncCandidate> candidates)

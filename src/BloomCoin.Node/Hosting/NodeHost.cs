@@ -13,6 +13,7 @@ using BloomCoin.Grains.Peers;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Configuration;
 using BloomCoin.Web;
+using BloomCoin.Web.Api;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Orleans.Dashboard;
 using Orleans.Runtime.MembershipService;
@@ -156,6 +157,7 @@ internal sealed class NodeHost : IAsyncDisposable
 
         // What calls grains is registered after the silo, so that it starts later and stops earlier.
         builder.Services.AddHealthChecks().AddCheck<ReadyCheck>("ready", timeout: ReadyCheck.Timeout).AddCheck<ConditionsCheck>("conditions");
+        builder.Services.AddSingleton<SyncLag>().AddHealthChecks().AddCheck<SyncLag>("sync");
         builder.Services.AddBloomCoinSiloClient();
         var (local, link) = (new LocalChain(), new DashboardLink(http));
         builder.Services.AddSingleton(local).AddSingleton(link).AddBloomCoinWeb(new WebSettings(

@@ -22,6 +22,7 @@ internal static class ApiRoutes
             if (network.Symbol != NetworkDefinition.DefaultSymbol) call.HttpContext.Response.Headers[SymbolHeader] = network.Symbol;
             return next(call);
         });
+        api.AddEndpointFilter(SyncLag.Filter);
         NodeRoutes.Map(api);
         SearchRoute.Map(api);
         EventsRoute.Map(api);

@@ -19,7 +19,7 @@ namespace BloomCoin.Web.Api;
 internal sealed partial class NodeProblems(ILogger<NodeProblems> log) : IExceptionHandler
 {
     /// <summary>The Retry-After header in seconds. A failed silo is replaced within seconds.</summary>
-    private const string RetryAfter = "2";
+    public const string RetryAfter = "2";
 
     private const string TooLong = "the body is too long";
 
