@@ -19,7 +19,7 @@ public interface IAmendmentGrain : IGrainWithIntegerKey
     [Alias("approve"), Needs(Right.Operate)]
     Task<ApprovalReport> Approve(Amendment amendment);
 
-    /// <summary>Counts approvals whose signatures the caller has verified.</summary>
+    /// <summary>Counts approvals if all their signatures are valid.</summary>
     /// <param name="proposal">What <see cref="AmendmentRules.Screen"/> has let through.</param>
     /// <param name="source">The connection that delivered them, to which they are not relayed.</param>
     [Alias("add-approvals"), SilosOnly]

@@ -13,7 +13,7 @@ namespace BloomCoin.Abstractions;
 [Alias("finality.v1")]
 public interface IFinalityGrain : IGrainWithIntegerKey
 {
-    /// <summary>Counts votes whose signatures the caller has verified. What follows from them is stored when the call completes.</summary>
+    /// <summary>Counts votes if all their signatures are valid. What follows from them is stored when the call completes.</summary>
     /// <param name="votes">What <see cref="VoteScope.Screen"/> has let through.</param>
     /// <param name="source">The connection that delivered them, to which they are not relayed.</param>
     /// <returns>Whether any of them was new.</returns>

@@ -5,6 +5,7 @@ using BloomCoin.Chain.Finality;
 using BloomCoin.Grains.Dashboard;
 using BloomCoin.Grains.Health;
 using BloomCoin.Grains.Hosting;
+using BloomCoin.Keys;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Replica;
 using BloomCoin.Ledger.Storage;
@@ -14,6 +15,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
 using Orleans.Core;
+using Orleans.Dashboard;
 using Orleans.Storage;
 
 namespace BloomCoin.Grains.Chain;
@@ -81,7 +83,7 @@ internal sealed class ChainGrain : Grain, IChainGrain, IFinalityGrain, IAmendmen
     public Task<Ancestry?> GetAncestors(Hash256 block, int count) => _replica.GetAncestors(block, count);
 
     public async Task<bool> AddVotes(VoteSet votes, Guid? source) =>
-        Voting is not null && await Voting.AddVotes(votes, source);
+        Voting is not null && SignatureCheck.Verifies(votes, _parameters.GenesisHash) && await Voting.AddVotes(votes, source);
 
     public Task<FinalityView> GetView() => Task.FromResult(
         Voting?.GetView() ?? new FinalityView(new VoteScope(0, _parameters.GenesisHash, null, Writer.Tip.Height), [], true));
@@ -109,7 +111,10 @@ internal sealed class ChainGrain : Grain, IChainGrain, IFinalityGrain, IAmendmen
         return report;
     }
 
-    public Task AddApprovals(Proposal proposal, Guid? source) => Amending?.AddApprovals(proposal, source) ?? Task.CompletedTask;
+    public Task AddApprovals(Proposal proposal, Guid? source) =>
+        Amending is not null && AmendmentRules.IsSigned(proposal, SignatureCheck.Verifies)
+            ? Amending.AddApprovals(proposal, source)
+            : Task.CompletedTask;
 
     public async Task<bool> AddProof(AmendmentProof proof) => Amending is not null && await Amending.AddProof(proof);
 

@@ -1,7 +1,10 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Grains.Tests.Mempool;
+using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Keys;
 using BloomCoin.Ledger.Tests.Support;
 
 namespace BloomCoin.Grains.Tests.Finality;
@@ -32,5 +35,27 @@ public sealed class FinalityGrainTests
         Assert.Equal(commits.ToArray(), Assert.Single(view.Greeting).ToArray());
         Assert.Equal(
             [VoteKind.Prepare, VoteKind.Commit], cluster.Peers.Votes.SelectMany(news => news.Votes).Select(votes => votes.Ballot.Kind));
+    }
+
+    [Fact]
+    public async Task Votes_and_approvals_count_only_with_valid_signatures_even_from_a_silo()
+    {
+        using var key = PrivateKey.Generate();
+        var definition = Owner.NetworkOf(new Owner("miner")).Definition! with { Sealers = [key.Address], Quorum = 1 };
+        var network = ChainParameters.Sealed(definition);
+        await using var cluster = await ChainCluster.Start(network: network);
+        var (finality, amendments) = (cluster.Grains.GetGrain<IFinalityGrain>(0), cluster.Grains.GetGrain<IAmendmentGrain>(0));
+        var ballot = new Ballot(VoteKind.Commit, 1, key.Address, AmendmentRules.FindList(definition)!.Hash);
+        var end = (uint)cluster.Time.GetUtcNow().AddHours(1).ToUnixTimeSeconds();
+        var amendment = new Amendment(network.GenesisHash, ballot.List, end, new NetworkChange { FeeRate = 2 });
+        var (vote, approval) = (key.Vote(ballot, network.GenesisHash), key.Approve(amendment));
+
+        Assert.False(await finality.AddVotes(new VoteSet(ballot, approval), source: null));
+        await amendments.AddApprovals(new Proposal(amendment, vote), source: null);
+        Assert.Empty((await amendments.GetAmendments()).Open);
+
+        await amendments.AddApprovals(new Proposal(amendment, approval), source: null);
+        Assert.Single((await amendments.GetAmendments()).Open);
+        Assert.True(await finality.AddVotes(new VoteSet(ballot, vote), source: null));
     }
 }
