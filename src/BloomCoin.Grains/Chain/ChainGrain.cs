@@ -118,6 +118,7 @@ internal sealed class ChainGrain : Grain, IChainGrain, IFinalityGrain, IAmendmen
 
     public async Task<bool> AddProof(AmendmentProof proof) => Amending is not null && await Amending.AddProof(proof);
 
+    [NoProfiling]   // the dashboard would show the wait as the duration of a call
     public async Task<AmendmentProof[]> WaitForProofs(Hash256[] known)
     {
         var redefined = _parameters.Redefined;
