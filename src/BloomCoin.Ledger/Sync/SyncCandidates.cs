@@ -46,6 +46,10 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
     public bool AreExamined => !_gateways.Values.Any(report => report.Peers.MissesPeers)
         && _candidates.Values.All(candidate => !candidate.Peer.IsChosen || candidate.IsExamined);
 
+    /// <summary>The greatest height that a chosen peer claims which has not shown all its headers yet; 0 if there is none.</summary>
+    public int HighestOpenClaim => int.CreateSaturating(
+        _candidates.Values.Where(one => one.Peer.IsChosen && !one.IsExamined).Max(one => (uint?)one.Peer.ClaimedHeight) ?? 0);
+
     /// <summary>The last report of each gateway that still reports.</summary>
     public IEnumerable<GatewayPeers> Reports =>
         _gateways.Values.Where(report => time.GetElapsedTime(report.ReceivedAt) <= ReportLifetime).Select(report => report.Peers);

@@ -84,7 +84,7 @@ internal sealed class SyncCoordinator
         HasAllChains = _round is null && _candidates.AreTried && _candidates.AreExamined,
         Examined = _candidates.FindExamined(),
         IsBehind = _round is { IsCatchingUp: true } current && current.Source.Branch.Height > _height,
-        MissingBlocks = _round?.CountMissing(_height) ?? 0,
+        MissingBlocks = _round?.CountMissing(_height) ?? (_height == 0 ? _candidates.HighestOpenClaim : 0),
         IsClockAhead = _candidates.Reports.Any() && _candidates.Reports.All(report => report.IsClockAhead),
         IsKeyShared = _candidates.Reports.Any(report => report.IsKeyShared),
         IsBlockRequested = _candidates.Reports.Any(report => report.IsBlockRequested),

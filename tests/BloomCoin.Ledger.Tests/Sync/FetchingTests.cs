@@ -54,4 +54,23 @@ public sealed class FetchingTests
         Assert.InRange(scene.Chain.Tip.Height, 11, 309);
         Assert.Equal((isChosen, false), (wasBehind, scene.Coordinator.Status(scene.IsRunning).IsBehind));
     }
+
+    [Theory]
+    [InlineData(true, 10, 2, true), InlineData(true, 10, 1, false), InlineData(true, 10, 0, false), InlineData(false, 10, 2, false)]
+    [InlineData(true, 0, 1, true), InlineData(true, 0, 0, true), InlineData(false, 0, 1, false), InlineData(false, 0, 0, false)]
+    public void Blocks_are_missing_only_if_a_dialled_peer_has_delivered_some_or_the_node_has_none(
+        bool isChosen, int height, int answers, bool areMissing)
+    {
+        var (scene, never) = (new SyncScene(Ours.ForkAt(height)), new TaskCompletionSource());
+        var peer = new ScriptedPeer("peer:ahead", Ours.ForkAt(10).Extend(300, nonce: 1))
+        {
+            BeforeBlocks = _ => --answers > 0 ? Task.CompletedTask : never.Task,
+        };
+        var headers = answers > 0 ? Task.CompletedTask : never.Task;
+        scene.Connect(peer, claims: 310, isChosen: isChosen).BeforeHeaders = () => headers;
+
+        scene.Pass(TimeSpan.FromSeconds(3));
+
+        Assert.Equal(areMissing ? 310 - scene.Chain.Tip.Height : 0, scene.Coordinator.Status(scene.IsRunning).MissingBlocks);
+    }
 }

@@ -19,6 +19,7 @@ public sealed class IdleNodeTests
         ["IPhaseHeightGrain.ContributeOwn"] = 1,
         ["IGatewayService.OnPhases"] = 1,
         ["ISyncGrain.Announce"] = 2,
+        ["ISyncGrain.GetStatus"] = 10,   // for the health check
         ["ISyncFeed.GetNews"] = 2,
         ["IChainGrain.GetTip"] = 1,   // for the gateway and for the sync
         ["IFinalityGrain.GetView"] = 2,
