@@ -17,6 +17,7 @@ public abstract record ApiRecord : IJsonOnDeserialized
     /// <summary>For the serializer only: the members of the JSON that have none of the API's names. Null after reading.</summary>
     [JsonInclude, JsonExtensionData, IgnoreDataMember, EditorBrowsable(EditorBrowsableState.Never)]
     [SuppressMessage("Design", "CA1051", Justification = "Generated serializers need a public member, and mappers would copy a property.")]
+    [SuppressMessage("Design", "MA0016", Justification = "ApiJson publishes the metadata of this very type.")]
     public Dictionary<string, JsonElement>? UnmatchedJson;
 
     private protected ApiRecord()

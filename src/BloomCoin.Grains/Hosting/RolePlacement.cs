@@ -41,7 +41,7 @@ internal sealed class ComputeFilterDirector(ISiloMetadataCache metadata) : IPlac
     }
 }
 
-/// <summary>Publishes a silo's roles, sealer and shared settings as Orleans silo metadata, which the others request when it joins.</summary>
+/// <summary>Publishes a silo's roles, sealer and shared settings as silo metadata, which the others request when it joins.</summary>
 internal static class RoleMetadata
 {
     private const string Key = "bloom.roles", SealerKey = "bloom.sealer", NoSealer = "none";

@@ -3,7 +3,6 @@ using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Grains.Tests.Mempool;
-using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Tests.Support;
 
@@ -41,11 +40,12 @@ public sealed class FinalityGrainTests
     public async Task Votes_and_approvals_count_only_with_valid_signatures_even_from_a_silo()
     {
         using var key = PrivateKey.Generate();
-        var definition = Owner.NetworkOf(new Owner("miner")).Definition! with { Sealers = [key.Address], Quorum = 1 };
+        var definition = Owner.NetworkOf(new Owner("miner")).Definition!;
+        definition = definition with { Changes = [new SealerChange(21, [key.Address]) { Quorum = 1 }] };
         var network = ChainParameters.Sealed(definition);
-        await using var cluster = await ChainCluster.Start(network: network);
+        await using var cluster = await MempoolCluster.Start(network: network);
         var (finality, amendments) = (cluster.Grains.GetGrain<IFinalityGrain>(0), cluster.Grains.GetGrain<IAmendmentGrain>(0));
-        var ballot = new Ballot(VoteKind.Commit, 1, key.Address, AmendmentRules.FindList(definition)!.Hash);
+        var ballot = new Ballot(VoteKind.Commit, 21, key.Address, AmendmentRules.FindList(definition)!.Hash);
         var end = (uint)cluster.Time.GetUtcNow().AddHours(1).ToUnixTimeSeconds();
         var amendment = new Amendment(network.GenesisHash, ballot.List, end, new NetworkChange { FeeRate = 2 });
         var (vote, approval) = (key.Vote(ballot, network.GenesisHash), key.Approve(amendment));

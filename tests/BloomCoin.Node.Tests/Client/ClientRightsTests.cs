@@ -8,6 +8,7 @@ using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Wallet;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Client;
@@ -121,6 +122,13 @@ public sealed class ClientRightsTests(ClientRightsTests.Sealer sealer) : IClassF
         Assert.False(await client.Node.Reputation.Unban("203.0.113.7"));
         Assert.True(log.Says("[1030]"));
         Assert.False(sealer.Log.Says("[1030]"));
+    }
+
+    [Fact]
+    public void A_new_installation_of_the_package_lets_clients_only_read()
+    {
+        var settings = new ConfigurationBuilder().AddJsonFile(RepositoryFile.Path("deploy", "package", "settings.json")).Build();
+        Assert.Equal("read", settings["Bloom:Cluster:ClientRights"]);
     }
 
     public sealed class Sealer(PostgreSqlServer server) : IAsyncLifetime

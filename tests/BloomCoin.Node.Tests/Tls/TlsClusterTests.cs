@@ -55,6 +55,8 @@ public sealed class TlsClusterTests(TlsCluster cluster) : IClassFixture<TlsClust
         var settings = cluster.Silo("Compute", cluster.OtherAuthority.Issue("stranger"));
         await using var stranger = await NodeProcess.LaunchUntil(settings, "Failed to get ping responses");
         Assert.NotEqual(HttpStatusCode.OK, await stranger.Health("ready"));
+        Assert.Equal(2, await stranger.Process.Exit());
+        Assert.Contains("Bloom:Cluster:Tls", stranger.Process.Errors.First(), StringComparison.Ordinal);
         await cluster.GoesOn();
     }
 
