@@ -35,7 +35,7 @@ public sealed class PayCommandTests : IDisposable
     {
         _node.Own(_key.Address, 5 * Bloom);
         Web.NamedToken[] tokens =
-            [new("auditor", "the secret of the auditor", Web.Right.Read), new("shop", "the secret of the shop", Web.Right.Pay)];
+            [new("auditor", "the secret of the auditor", Right.Read), new("shop", "the secret of the shop", Right.Pay)];
         using var server = await Testing.NodeServer.Start(
             _node, "the secret of the node", settings: web => web with { Tokens = tokens, IsClosed = () => true });
         (_app.Variables[Cli.Http.NodeAddress.Variable], _app.Variables[NodeApi.TokenVariable]) = (server.Address, tokens[0].Secret);

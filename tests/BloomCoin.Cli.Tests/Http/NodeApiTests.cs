@@ -53,7 +53,7 @@ public sealed class NodeApiTests : IDisposable
     [Fact]
     public async Task A_closed_node_needs_a_token_for_every_command_and_a_missing_right_is_named()
     {
-        Web.NamedToken auditor = new("auditor", "the secret of the auditor", Web.Right.Read);
+        Web.NamedToken auditor = new("auditor", "the secret of the auditor", Abstractions.Right.Read);
         using var server = await NodeServer.Start(_node, Token, settings: web => web with { Tokens = [auditor], IsClosed = () => true });
         _app.Variables[NodeAddress.Variable] = server.Address;
         Assert.Equal(2, await _app.Run("tip"));
