@@ -61,7 +61,7 @@ internal sealed class GatewayHost(
 
     public override void Dispose()
     {
-        _arriving.Dispose();
+        _arriving.Cancel();   // a host that is disposed of without a stop
         base.Dispose();
     }
 
@@ -73,19 +73,19 @@ internal sealed class GatewayHost(
             await TryOpen();
         }
 
-        using var arriving = CancellationTokenSource.CreateLinkedTokenSource(_arriving.Token, stoppingToken);
-        await Task.WhenAll(
+        var arriving = _arriving.Token;
+        await Loops.Join(
         [
             FollowDefinition(stoppingToken),
-            listener.Run(arriving.Token),
-            configured.Run(arriving.Token),
-            outbound.Run(arriving.Token),
+            listener.Run(arriving),
+            configured.Run(arriving),
+            outbound.Run(arriving),
             .. messages.Features.Select(feature => feature.Run(stoppingToken)),
             bans.Run(stoppingToken),
             directory.Run(stoppingToken),
             credential.Run(stoppingToken),
             RunTimer(stoppingToken),
-        ]);
+        ], arriving);
     }
 
     /// <summary>
@@ -151,7 +151,7 @@ internal sealed class GatewayHost(
                 keyConditions.Beat();
             }
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
             context.Log.DeadlinesEnded();
         }

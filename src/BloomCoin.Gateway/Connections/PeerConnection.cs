@@ -223,6 +223,10 @@ internal sealed partial class PeerConnection : IDisposable
         {
             Close(DisconnectReason.RemoteClosed, exception.Message);
         }
+        catch (Exception exception)
+        {
+            Close(new CloseCause(DisconnectReason.InternalError, exception.Message, exception));
+        }
         finally
         {
             if (_turn is not null) _bandwidth.Leave(_turn);

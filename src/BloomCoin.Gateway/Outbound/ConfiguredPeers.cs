@@ -65,7 +65,7 @@ internal sealed class ConfiguredPeers(GatewayContext context, SessionHost host, 
     /// <summary>Whether one of the peers was never connected, and has not failed often enough to count as absent.</summary>
     public bool IsDialling => !Array.TrueForAll(_connectors, connector => connector.WasTried);
 
-    public Task Run(CancellationToken stopping) => Task.WhenAll(_connectors.Select(connector => connector.Run(stopping)));
+    public Task Run(CancellationToken stopping) => Loops.Join([.. _connectors.Select(connector => connector.Run(stopping))], stopping);
 }
 
 /// <summary>Maintains the connection to one configured peer: dials it, runs the session, waits, and dials again.</summary>

@@ -56,14 +56,8 @@ internal sealed class PhaseGossip : IPeerFeature, IDisposable
 
     public async Task Run(CancellationToken stopping)
     {
-        try
-        {
-            await Task.WhenAll(Inbox.Run(stopping), RunTimer(stopping), RunRounds(stopping));
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            _context.Log.GossipEnded();
-        }
+        await Loops.Join([Inbox.Run(stopping), RunTimer(stopping), RunRounds(stopping)], stopping);
+        _context.Log.GossipEnded();
     }
 
     /// <summary>Merges the phases that wait in batches, so that their peers are still acknowledged.</summary>

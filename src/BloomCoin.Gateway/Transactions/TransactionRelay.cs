@@ -76,14 +76,8 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
     public async Task Run(CancellationToken stopping)
     {
         _context.Grains.GetGrain<IMempoolGrain>(0).OnTip().Ignore();
-        try
-        {
-            await Task.WhenAll(Inbox.Run(stopping), Announcer.Run(stopping), RunRequests(stopping));
-        }
-        catch (OperationCanceledException) when (stopping.IsCancellationRequested)
-        {
-            _context.Log.RelayEnded();
-        }
+        await Loops.Join([Inbox.Run(stopping), Announcer.Run(stopping), RunRequests(stopping)], stopping);
+        _context.Log.RelayEnded();
     }
 
     public void Dispose()

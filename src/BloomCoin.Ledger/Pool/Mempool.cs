@@ -212,7 +212,7 @@ internal sealed partial class Mempool : IDisposable
     private async Task JudgeWaiting()
     {
         _isJudging = true;
-        while (!_waiting.IsEmpty) await InTurn(JudgeNext);
+        while (!_waiting.IsEmpty) await InBackground(JudgeNext);
         _isJudging = false;
     }
 
