@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using BloomCoin.Gateway.Blocks;
+using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Phases;
 using BloomCoin.Gateway.Sessions;
@@ -33,6 +34,8 @@ internal sealed class GatewayMetrics
         meter.CreateObservableGauge("bloom.gateway.answers", () => sessions.All.Sum(session => session.WaitingAnswers), "{answer}",
             "Requests of peers that are not answered yet.");
         meter.CreateObservableGauge("bloom.gateway.paced", Paced, "By", "Bytes that wait for bandwidth, by rank.");
+        meter.CreateObservableGauge("bloom.gateway.bandwidth_limit", () => context.Capacity.Bandwidth.Limit, "By",
+            "Bytes that the gateway may send in a second; 0 without a limit.");
     }
 
     private static IEnumerable<Measurement<long>> Each(Func<GatewayQueue, long?> valueOf) =>
@@ -48,6 +51,8 @@ internal sealed class GatewayMetrics
         GatewayQueue.PhaseBatches => PhaseGathering.MaxBatches,
         GatewayQueue.UnaskedBlockBytes => UnaskedBlocks.MaxBytes,
         GatewayQueue.LentBlockBytes => LentBlocks.MaxBytes,
+        GatewayQueue.UnsentBytes => SharedCapacity.MaxUnsent,
+        GatewayQueue.ReceivedBytes => SharedCapacity.MaxReceived,
         _ => TransactionAnnouncer.MaxBehind,
     };
 
@@ -58,6 +63,8 @@ internal sealed class GatewayMetrics
         GatewayQueue.PhaseBatches => _phases.Inbox.Batches,
         GatewayQueue.UnaskedBlockBytes => _blocks.Unasked.Bytes,
         GatewayQueue.LentBlockBytes => _blocks.Lent.Bytes,
+        GatewayQueue.UnsentBytes => _context.Capacity.Unsent.Bytes,
+        GatewayQueue.ReceivedBytes => _context.Capacity.Received.Bytes,
         _ => _transactions.Announcer.Waiting,
     };
 
@@ -65,6 +72,8 @@ internal sealed class GatewayMetrics
     {
         GatewayQueue.Transactions => _transactions.Inbox.Dropped,
         GatewayQueue.PhaseBatches => _phases.Inbox.Dropped,
+        GatewayQueue.UnsentBytes => _context.Capacity.Unsent.Evicted,
+        GatewayQueue.ReceivedBytes => _context.Capacity.Received.Evicted,
         _ => null,
     };
 
@@ -79,7 +88,8 @@ internal sealed class GatewayMetrics
     }
 
     private IEnumerable<Measurement<long>> Paced() => Enum.GetValues<BandwidthRank>()
-        .Select(rank => new Measurement<long>(_context.Bandwidth.Waiting(rank), new KeyValuePair<string, object?>("rank", rank.ToString())));
+        .Select(rank => new Measurement<long>(
+            _context.Capacity.Bandwidth.Waiting(rank), new KeyValuePair<string, object?>("rank", rank.ToString())));
 }
 
 /// <summary>The queues that all peers of a gateway share.</summary>
@@ -102,4 +112,10 @@ internal enum GatewayQueue
 
     /// <summary>Announcements of transactions that at least one peer has not received.</summary>
     Announcements,
+
+    /// <summary>The memory of all send queues, and of the answers that wait for them. Drops are closed connections.</summary>
+    UnsentBytes,
+
+    /// <summary>The memory of partly received frames, and of requests that wait. Drops are closed connections.</summary>
+    ReceivedBytes,
 }

@@ -148,7 +148,9 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
     }
 }
 
-/// <summary>Announces a new tip: sends the block to a few peers, chosen at random, and its header to the others (spec/wire-protocol 5.4).</summary>
+/// <summary>
+/// Announces a new tip: sends the block to a few peers and its header to the others, by rank and otherwise at random (spec/wire-protocol 5.4).
+/// </summary>
 /// <param name="sessions">The gateway's sessions.</param>
 /// <param name="blocks">The state of each peer.</param>
 /// <param name="lent">The shared copies of long blocks.</param>
@@ -165,19 +167,26 @@ internal sealed class TipAnnouncement(SessionRegistry sessions, PeerState<PeerBl
     {
         using var span = Instrumentation.Source.StartActivity("bloom.tip.announce", ActivityKind.Producer);
         var tip = BlockHeader.HashOf(news.Headers[news.Headers.Count - 1]);
-        var peers = sessions.AllEstablished
-            .Where(session => session.Connection.Id != news.Source)
-            .Select(session => blocks[session])
-            .Where(peer => peer.Known.Add(tip) || news.IsByVotes)
-            .ToArray();
         if (news.Block is { Length: <= LentBlocks.Least } newest) Volatile.Write(ref _newest, NewestBlock.Of(tip, newest));
-        span?.SetTag("bloom.height", news.Headers.End - 1).SetTag("bloom.peers", peers.Length);
 
         // One seed from the secure generator, because each of its numbers takes a microsecond.
-        new BlockSpread(fanout, new Random(random.Next())).Send(
-            peers,
-            peer => news.Block is { } block && HasRoom(peer.Session.Connection, block.Length) && peer.Pushes.TryTake() && TryPush(peer.Session, tip, block),
-            peer => peer.Session.Send(new HeadersMessage((uint)news.Headers.Start, new HeaderList(news.Headers.Blob.Span))));
+        var (order, pushes, told) = (new Random(random.Next()), fanout, 0);
+        foreach (var rank in Enum.GetValues<PeerRank>())
+        {
+            var peers = (rank == PeerRank.Stranger ? sessions.AllEstablished : sessions.KnownEstablished)
+                .Where(session => session.Connection.Rank == rank && session.Connection.Id != news.Source)
+                .Select(session => blocks[session])
+                .Where(peer => peer.Known.Add(tip) || news.IsByVotes)
+                .ToArray();
+            told += peers.Length;
+            pushes -= new BlockSpread(pushes, order).Send(
+                peers,
+                peer => news.Block is { } block && HasRoom(peer.Session.Connection, block.Length) && peer.Pushes.TryTake()
+                    && TryPush(peer.Session, tip, block),
+                peer => peer.Session.Send(new HeadersMessage((uint)news.Headers.Start, new HeaderList(news.Headers.Blob.Span))));
+        }
+
+        span?.SetTag("bloom.height", news.Headers.End - 1).SetTag("bloom.peers", told);
     }
 
     /// <summary>Sends a block. Returns false if it is a long one and there is no memory for another shared copy.</summary>
@@ -189,7 +198,7 @@ internal sealed class TipAnnouncement(SessionRegistry sessions, PeerState<PeerBl
             return true;
         }
 
-        if (lent.Borrow(hash, block) is not { } shared) return false;
+        if (lent.Borrow(hash, block, peer.Connection.Rank) is not { } shared) return false;
         peer.Connection.Send(shared);
         return true;
     }

@@ -8,7 +8,7 @@ namespace BloomCoin.Gateway.Blocks;
 
 /// <summary>The answer to GET_BLOCKS: one BLOCK for each known hash, in order, then NOT_FOUND for the rest (spec/wire-protocol 5.3).</summary>
 /// <remarks>
-/// Blocks are read in pieces of 1 MiB as the peer takes them, so that 500 blocks never wait in memory at once. A longer block is sent from a
+/// Blocks are read in pieces of up to 1 MiB as the peer takes them, so that 500 blocks never wait in memory at once. A longer block is sent from a
 /// copy that all peers share.
 /// </remarks>
 /// <param name="Peer">The peer.</param>
@@ -18,6 +18,8 @@ namespace BloomCoin.Gateway.Blocks;
 internal sealed record BlocksAnswer(PeerSession Peer, LentBlocks Lent, NewestBlock? Newest, byte[] Hashes) : IAnswer
 {
     public SendLane Lane => SendLane.Chain;
+
+    public int RequestBytes => Hashes.Length;
 
     public async Task Send()
     {
@@ -32,6 +34,7 @@ internal sealed record BlocksAnswer(PeerSession Peer, LentBlocks Lent, NewestBlo
                 break;
             }
 
+            using var held = connection.UnsentMemory.Lease(piece.Found.Blob.Length);
             if (piece.Long is { } block) connection.Send(block);
             else if (piece.Awaited > 0) await Lent.WaitForRoom(piece.Awaited, connection.Closing);
             foreach (var found in piece.Found.Split())
@@ -59,7 +62,8 @@ internal sealed record BlocksAnswer(PeerSession Peer, LentBlocks Lent, NewestBlo
         try
         {
             if (Lent.Borrow(first) is { } held) return new Piece(BlockBatch.Empty, 1, [], held);
-            var answer = await Peer.Context.Grains.GetGrain<IBlockReaderGrain>(0).Read(new BlockRequest(Hashes[offset..], LentBlocks.Least));
+            var request = new BlockRequest(Hashes[offset..], Peer.Context.Capacity.PieceBytes);
+            var answer = await Peer.Context.Grains.GetGrain<IBlockReaderGrain>(0).Read(request);
             var blocks = answer.Found.Split();
             if (blocks.Count == 0 || blocks[^1].Length <= LentBlocks.Least) return new Piece(answer.Found, answer.Answered, answer.Missing);
 
@@ -67,7 +71,7 @@ internal sealed record BlocksAnswer(PeerSession Peer, LentBlocks Lent, NewestBlo
             // left out here and read again as the first of the next piece.
             var before = answer.Found.Blob.Length - BlockBatch.PrefixLength - blocks[^1].Length;
             if (answer.Answered > 1) return new Piece(new BlockBatch(answer.Found.Blob[..before]), answer.Answered - 1, answer.Missing);
-            return Lent.Borrow(first, blocks[0]) is { } block
+            return Lent.Borrow(first, blocks[0], Peer.Connection.Rank) is { } block
                 ? new Piece(BlockBatch.Empty, 1, [], block)
                 : new Piece(BlockBatch.Empty, 0, [], Awaited: blocks[0].Length);
         }

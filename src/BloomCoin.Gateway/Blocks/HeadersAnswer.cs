@@ -17,7 +17,8 @@ internal sealed record HeadersAnswer(PeerSession Peer, NewestHeaders Newest, uin
     {
         if (newest.Find(start, count) is { } cached) return cached;
         return await peer.Answers.Fetch(
-            () => newest.Share(start, count, () => peer.Context.Grains.GetChainSegment(start).GetHeaders(start, count)));
+            () => newest.Share(start, count, () => peer.Context.Grains.GetChainSegment(start).GetHeaders(start, count)),
+            isShort: Math.Min(count, peer.Context.Tip.Height - start) < NewestHeaders.Limit);
     }
 
     public async Task Send()

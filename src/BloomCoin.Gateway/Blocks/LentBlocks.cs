@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Blocks;
@@ -12,6 +13,9 @@ internal sealed class LentBlocks : IDisposable
 
     /// <summary>The maximum size of all copies, in bytes: two blocks of the maximum length.</summary>
     public const long MaxBytes = 2L * Constants.MaxBlockLength;
+
+    /// <summary>The further bytes for sealers and outbound peers, so that their block does not wait for those of strangers.</summary>
+    public const long Reserved = Constants.MaxBlockLength;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<Hash256, LentBlock> _blocks = [];
@@ -44,15 +48,15 @@ internal sealed class LentBlocks : IDisposable
     }
 
     /// <summary>Borrows a block that was just read; returns null if it would exceed <see cref="MaxBytes"/>.</summary>
-    public LentBlock? Borrow(Hash256 hash, ReadOnlyMemory<byte> block)
+    public LentBlock? Borrow(Hash256 hash, ReadOnlyMemory<byte> block, PeerRank rank = PeerRank.Stranger)
     {
         if (Borrow(hash) is { } early) return early;
-        if (!Fits(block.Length)) return null;
+        if (!Fits(block.Length, rank)) return null;
         var made = new LentBlock(this, hash, FrameHeader.For(MessageType.Block, block.Span), block);
         lock (_lock)
         {
             if (Borrow(hash) is { } other) return other;
-            if (!Fits(block.Length)) return null;
+            if (!Fits(block.Length, rank)) return null;
             _bytes += block.Length;
             _blocks.Add(hash, made);
             return made;
@@ -68,7 +72,7 @@ internal sealed class LentBlocks : IDisposable
             await _turn.WaitAsync(cancellation);
             try
             {
-                while (!Fits(length)) await _returned.Wait(cancellation);
+                while (!Fits(length, PeerRank.Stranger)) await _returned.Wait(cancellation);
             }
             finally
             {
@@ -101,5 +105,5 @@ internal sealed class LentBlocks : IDisposable
         Reads.Dispose();
     }
 
-    private bool Fits(int length) => Bytes + length <= MaxBytes;
+    private bool Fits(int length, PeerRank rank) => Bytes + length <= MaxBytes + (rank == PeerRank.Backbone ? Reserved : 0);
 }

@@ -7,7 +7,8 @@ namespace BloomCoin.Gateway.Connections;
 /// thread-safe; <see cref="SendQueue"/> locks.
 /// </summary>
 /// <remarks>A frame is contiguous and never crosses blocks. A shared frame is the exception: its header ends one block, and its payload is the next.</remarks>
-internal sealed class FrameLane
+/// <param name="memory">Counts the pooled blocks; null to count nothing.</param>
+internal sealed class FrameLane(MemoryAccount? memory)
 {
     /// <summary>
     /// The first block is small, because usually only a header or a handshake waits, for more peers at once than the pool has arrays.
@@ -23,6 +24,9 @@ internal sealed class FrameLane
     private bool _isLent;
 
     public bool IsEmpty => _first is null;
+
+    /// <summary>The pooled memory that the lane holds, in bytes.</summary>
+    public int Rented { get; private set; }
 
     /// <summary>True while a frame is partly sent. No other lane may send before its end.</summary>
     public bool IsInsideFrame => _frameLeft > 0;
@@ -104,9 +108,9 @@ internal sealed class FrameLane
     {
         var waiting = block.End - block.Start;
         if (_isLent || block != _first || block.Bytes.Length >= BlockBytes || waiting + length > BlockBytes) return false;
-        var whole = FrameMemory.Rent(waiting + length <= SmallBlockBytes ? SmallBlockBytes : BlockBytes);
+        var whole = Rent(waiting + length <= SmallBlockBytes ? SmallBlockBytes : BlockBytes);
         block.Bytes.AsSpan(block.Start, waiting).CopyTo(whole);
-        FrameMemory.Return(block.Bytes);
+        Return(block.Bytes);
         (block.Bytes, block.Start, block.End) = (whole, 0, waiting);
         return true;
     }
@@ -118,7 +122,7 @@ internal sealed class FrameLane
     {
         var block = _spare ?? new Block();
         _spare = null;
-        block.Bytes = FrameMemory.Rent(Math.Max(length, _last is null ? FirstBlockBytes : BlockBytes));
+        block.Bytes = Rent(Math.Max(length, _last is null ? FirstBlockBytes : BlockBytes));
         Append(block);
     }
 
@@ -132,11 +136,26 @@ internal sealed class FrameLane
     private void Release(Block block)
     {
         if (block.Shared is { } shared) shared.Return();
-        else FrameMemory.Return(block.Bytes);
+        else Return(block.Bytes);
         _first = block.Next;
         if (_first is null) _last = null;
         (block.Bytes, block.Start, block.End, block.Next, block.Shared) = ([], 0, 0, null, null);
         _spare = block;
+    }
+
+    private byte[] Rent(int length)
+    {
+        var bytes = FrameMemory.Rent(length);
+        Rented += bytes.Length;
+        memory?.Add(bytes.Length);
+        return bytes;
+    }
+
+    private void Return(byte[] bytes)
+    {
+        Rented -= bytes.Length;
+        memory?.Add(-bytes.Length);
+        FrameMemory.Return(bytes);
     }
 
     private sealed class Block

@@ -76,6 +76,7 @@ internal sealed partial class PeerConnection
                         continue;
                     }
 
+                    using var held = LeasePartialFrame(buffer);
                     received = _needed > ReceiveBuffer.Ahead
                         ? await ReceiveUnlessAskedAgain(buffer)
                         : await _socket.ReceiveAsync(buffer.Room(_needed), Closing);
@@ -83,7 +84,7 @@ internal sealed partial class PeerConnection
 
                 if (!Accept(buffer, received)) return;
                 if (received > 0) inTurn += received;
-                while (!Handle(sink, buffer)) await sink.Ready;
+                while (!Handle(sink, buffer)) await WaitForSink(sink, buffer);
 
                 // A short message after a wait is usually alone. The next wait finds further bytes too, so a system call is saved.
                 isDrained = inTurn == received && received < ShortBytes && buffer.IsEmpty;
@@ -93,6 +94,22 @@ internal sealed partial class PeerConnection
         {
             Close(DisconnectReason.RemoteClosed, exception.Message);
         }
+    }
+
+    /// <summary>Counts the buffer while the loop waits for the rest of a frame. The bytes of long blocks have a bound of their own.</summary>
+    private MemoryLease LeasePartialFrame(ReceiveBuffer buffer)
+    {
+        buffer.ShrinkTo(buffer.Received.Length + ReceiveBuffer.Ahead);
+        buffer.Room(_needed);
+        return ReceivedMemory.Lease(Math.Min(buffer.Capacity, 2 * ReceiveBuffer.Ahead));
+    }
+
+    /// <summary>Waits with a buffer that just fits, because thousands of peers that reconnect can wait at once.</summary>
+    private async Task WaitForSink(IFrameSink sink, ReceiveBuffer buffer)
+    {
+        buffer.ShrinkTo(buffer.Received.Length);
+        using var held = ReceivedMemory.Lease(Math.Min(buffer.Capacity, 2 * ReceiveBuffer.Ahead));
+        await sink.Ready;
     }
 
     /// <summary>Adds the result of a receive to the buffer and counts it. Returns false if the peer has closed the connection.</summary>
@@ -310,6 +327,12 @@ internal sealed class ReceiveBuffer : IDisposable
         if (_bytes.Length < wanted || received == _bytes.Length) MoveTo(FrameMemory.Rent(Math.Max(wanted, received + Least)));
         else if (_bytes.Length - _start < wanted) MoveTo(_bytes);
         return _bytes.AsMemory(_end);
+    }
+
+    /// <summary>Moves to a smaller array if the present one has over twice <paramref name="length"/> bytes.</summary>
+    public void ShrinkTo(int length)
+    {
+        if (_bytes.Length > 2 * length) MoveTo(FrameMemory.Rent(length));
     }
 
     /// <summary>Adds bytes that were received into <see cref="Room"/>.</summary>

@@ -72,12 +72,17 @@ internal sealed partial class PeerConnection
                     _ = await tls.Stream.ReadAsync(Memory<byte>.Empty, Closing);
                 }
 
-                var received = !buffer.IsEmpty && _needed > ReceiveBuffer.Ahead
-                    ? await ReceiveUnlessAskedAgain(buffer)
-                    : await tls.Stream.ReadAsync(buffer.Room(_needed), Closing);
+                int received;
+                using (LeasePartialFrame(buffer))
+                {
+                    received = !buffer.IsEmpty && _needed > ReceiveBuffer.Ahead
+                        ? await ReceiveUnlessAskedAgain(buffer)
+                        : await tls.Stream.ReadAsync(buffer.Room(_needed), Closing);
+                }
+
                 if (!Accept(buffer, received)) return;
                 if (received > 0) inTurn += tls.Wire.OnDelivered();
-                while (!Handle(sink, buffer)) await sink.Ready;
+                while (!Handle(sink, buffer)) await WaitForSink(sink, buffer);
             }
         }
         catch (Exception exception) when (IsEndOfSocket(exception))

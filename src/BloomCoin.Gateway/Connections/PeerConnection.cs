@@ -13,7 +13,7 @@ namespace BloomCoin.Gateway.Connections;
 /// read from plain spans; outbound and inbound connections share one class; and an idle connection holds no buffer. docs/architecture.md has the
 /// measurements. While a frame is handled nothing more is received, which slows the sender down.
 /// </remarks>
-internal sealed partial class PeerConnection : IDisposable
+internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
 {
     /// <summary>The time limit of a message for each MiB (message_timeout, spec/wire-protocol 6.2).</summary>
     public static readonly TimeSpan TimePerMiB = TimeSpan.FromSeconds(30);
@@ -27,10 +27,16 @@ internal sealed partial class PeerConnection : IDisposable
     /// <summary>The number of bytes over which a peer's reading speed is measured.</summary>
     private const int PaceBytes = 1024 * 1024;
 
+    /// <summary>The length up to which a piece of the chain lane is an announcement, which goes before the blocks of other peers.</summary>
+    private const int AnnouncementBytes = 1024;
+
+    /// <summary>The memory from which on unsent frames are a backlog.</summary>
+    private const int BacklogBytes = 32 * 1024;
+
     private readonly Socket _socket;
     private readonly TimeProvider _time;
     private readonly SendQueue _queue;
-    private readonly BandwidthPacer _bandwidth;
+    private readonly SharedCapacity _capacity;
     private readonly TrafficCounts _traffic;
 
     /// <summary>
@@ -55,27 +61,50 @@ internal sealed partial class PeerConnection : IDisposable
 
     /// <param name="socket">The connected socket. The connection disposes of it.</param>
     /// <param name="time">The clock.</param>
-    /// <param name="bandwidth">Limits the bytes that all connections of the gateway send together; null for no limit.</param>
+    /// <param name="capacity">What all connections of the gateway share; null for a connection that stands alone.</param>
     /// <param name="traffic">Counts messages and bytes; null to count nothing.</param>
-    public PeerConnection(Socket socket, TimeProvider time, BandwidthPacer? bandwidth = null, TrafficCounts? traffic = null)
+    public PeerConnection(Socket socket, TimeProvider time, SharedCapacity? capacity = null, TrafficCounts? traffic = null)
     {
         _socket = socket;
         _time = time;
-        _bandwidth = bandwidth ?? BandwidthPacer.Unlimited;
+        _capacity = capacity ?? new SharedCapacity(bandwidth: 0, time);
         _traffic = traffic ?? TrafficCounts.Unseen;
-        _queue = new SendQueue(time, _traffic);
         socket.NoDelay = true;
         socket.Blocking = false;   // for the synchronous calls of both loops
-        KernelQueue.Shorten(socket);
+        KernelQueue.Shorten(socket, Rank);
         Remote = (IPEndPoint)socket.RemoteEndPoint!;
         Opened = _lastReceived = time.GetTimestamp();
         Closing = _closing.Token;
+        (UnsentMemory, ReceivedMemory) = (_capacity.Unsent.Open(this), _capacity.Received.Open(this));
+        _queue = new SendQueue(time, _traffic, UnsentMemory);
     }
 
     /// <summary>Identifies this connection to grains. A peer that reconnects gets another one.</summary>
     public Guid Id { get; } = Guid.NewGuid();
 
     public IPEndPoint Remote { get; }
+
+    /// <summary>The peer's rank. Set it during the handshake, before a frame can wait for bandwidth.</summary>
+    public PeerRank Rank
+    {
+        get;
+        set
+        {
+            if (field != value) KernelQueue.Shorten(_socket, field = value);
+        }
+    } = PeerRank.Stranger;
+
+    /// <summary>This connection's part of <see cref="SharedCapacity.Unsent"/>.</summary>
+    public MemoryAccount UnsentMemory { get; }
+
+    /// <summary>This connection's part of <see cref="SharedCapacity.Received"/>.</summary>
+    public MemoryAccount ReceivedMemory { get; }
+
+    /// <summary>True while an announcement of transactions would only wait in the queue, and become stale there.</summary>
+    public bool IsCongested => _queue.BulkMemory > BacklogBytes || _capacity.IsShortFor(Rank);
+
+    /// <summary>True if the peer does not read its backlog, while others wait for that memory.</summary>
+    public bool HoldsOthersUp => _capacity.IsShortFor(Rank) && UnsentMemory.Bytes >= BacklogBytes / 2 && Waited >= SharedCapacity.ReadTimeout;
 
     /// <summary>The timestamp at which the connection was opened.</summary>
     public long Opened { get; }
@@ -117,6 +146,8 @@ internal sealed partial class PeerConnection : IDisposable
 
     /// <summary>The number of successful calls to send.</summary>
     internal long Flushes => Interlocked.Read(ref _flushes);
+
+    private BandwidthPacer Pacer => _capacity.Bandwidth.PacerOf(Rank);
 
     /// <summary>Runs both loops until the connection ends, and returns why it ended.</summary>
     public async Task<CloseCause> Run(IFrameSink sink)
@@ -166,6 +197,10 @@ internal sealed partial class PeerConnection : IDisposable
 
     public void Dispose() => Close(DisconnectReason.ShuttingDown, "the connection was disposed of");
 
+    void IMemoryHolder.Evict(MemoryAccount account) => Close(
+        account == UnsentMemory ? DisconnectReason.SlowReader : DisconnectReason.Evicted,
+        $"it holds {account.Bytes} bytes, and the gateway's memory for connections is used up");
+
     /// <summary>
     /// Returns whether an exception only means that the socket was reset by the peer or closed here, or that the peer broke TLS.
     /// </summary>
@@ -176,6 +211,8 @@ internal sealed partial class PeerConnection : IDisposable
     {
         if (Interlocked.CompareExchange(ref _cause, Volatile.Read(ref _finish) ?? cause, null) is not null) return;
         _queue.Close();
+        UnsentMemory.Close();
+        ReceivedMemory.Close();
         _closing.Cancel();
         _socket.Dispose();
     }
@@ -204,7 +241,7 @@ internal sealed partial class PeerConnection : IDisposable
                     continue;
                 }
 
-                if (_bandwidth.IsLimited && !TryGetBandwidth(ref piece))
+                if (Pacer.IsLimited && !TryGetBandwidth(ref piece))
                 {
                     await _queue.Wait(before: (int)piece.Rank);
                     continue;
@@ -215,6 +252,7 @@ internal sealed partial class PeerConnection : IDisposable
                 else if (!TrySend(piece.Bytes.Span, out sent)) sent = await WaitForReader(_socket.SendAsync(piece.Bytes, Closing));
                 Interlocked.Add(ref _bytesSent, sent);
                 _traffic.BytesWent(sent);
+                _capacity.Bandwidth.ChargeLaterRanks(Rank, sent);
                 Interlocked.Increment(ref _flushes);
                 _queue.Sent(piece.Lane, sent);
             }
@@ -229,7 +267,7 @@ internal sealed partial class PeerConnection : IDisposable
         }
         finally
         {
-            if (_turn is not null) _bandwidth.Leave(_turn);
+            if (_turn is not null) Pacer.Leave(_turn);
             _queue.Clear();
         }
     }
@@ -265,14 +303,15 @@ internal sealed partial class PeerConnection : IDisposable
     {
         if (piece.Lane == SendLane.Control)
         {
-            _bandwidth.Owe(piece.Bytes.Length);
+            Pacer.Owe(piece.Bytes.Length);
             return true;
         }
 
-        var allowed = _bandwidth.Ask(_turn ??= new BandwidthTurn(_queue.Wake), (BandwidthRank)piece.Rank, piece.Bytes.Length);
+        var rank = piece is { Lane: SendLane.Chain, Bytes.Length: <= AnnouncementBytes } ? BandwidthRank.Urgent : (BandwidthRank)piece.Rank;
+        var allowed = Pacer.Ask(_turn ??= new BandwidthTurn(_queue.Wake), rank, piece.Bytes.Length);
         if (allowed == 0) return false;
         piece = _queue.Peek(allowed);
-        if (piece.Bytes.Length < allowed) _bandwidth.Return(allowed - piece.Bytes.Length);
+        if (piece.Bytes.Length < allowed) Pacer.Return(allowed - piece.Bytes.Length);
         return true;
     }
 }
@@ -289,11 +328,15 @@ internal static class KernelQueue
     /// <summary>The maximum number of bytes that the kernel accepts beyond those in flight: enough for the time in which the send loop is woken.</summary>
     public const int MaxUnsent = 128 * 1024;
 
+    /// <summary>The same for strangers, who are thousands. A container's limit of memory includes the kernel's buffers.</summary>
+    public const int MaxUnsentOfStranger = 16 * 1024;
+
     private const int Tcp = 6, LinuxNotSentLowWater = 25;   // IPPROTO_TCP and TCP_NOTSENT_LOWAT of linux/tcp.h
 
     /// <summary>Applies the limit on Linux. On other systems a PONG waits for the bytes that the kernel holds.</summary>
-    public static void Shorten(Socket socket)
+    public static void Shorten(Socket socket, PeerRank rank)
     {
-        if (OperatingSystem.IsLinux()) socket.SetRawSocketOption(Tcp, LinuxNotSentLowWater, BitConverter.GetBytes(MaxUnsent));
+        var most = rank == PeerRank.Stranger ? MaxUnsentOfStranger : MaxUnsent;
+        if (OperatingSystem.IsLinux()) socket.SetRawSocketOption(Tcp, LinuxNotSentLowWater, BitConverter.GetBytes(most));
     }
 }

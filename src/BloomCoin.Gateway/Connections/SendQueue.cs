@@ -18,7 +18,7 @@ namespace BloomCoin.Gateway.Connections;
 /// The exception is <see cref="Hold"/>. While received frames are handled, the answers are collected until there are 100, or 100 ms have passed, or all
 /// frames are handled. 400 PINGs that arrive together then cost a few system calls instead of up to 400, and the delay is microseconds.
 /// </remarks>
-internal sealed class SendQueue(TimeProvider time, TrafficCounts? traffic = null)
+internal sealed class SendQueue(TimeProvider time, TrafficCounts? traffic = null, MemoryAccount? memory = null)
 {
     /// <summary>The maximum number of unsent bytes (spec/wire-protocol 6).</summary>
     public const int MaxBytes = 4 * 1024 * 1024;
@@ -51,6 +51,9 @@ internal sealed class SendQueue(TimeProvider time, TrafficCounts? traffic = null
     /// <summary>The number of bytes that the socket has not accepted yet.</summary>
     public long Queued => Interlocked.Read(ref _queued);
 
+    /// <summary>The memory of the frames that wait in the bulk lane, in bytes.</summary>
+    public int BulkMemory => _lanes[(int)SendLane.Bulk]?.Rented ?? 0;
+
     /// <summary>True if <see cref="Finish"/> was called and everything is sent.</summary>
     public bool IsFinished
     {
@@ -73,7 +76,7 @@ internal sealed class SendQueue(TimeProvider time, TrafficCounts? traffic = null
         {
             if (_closed || _isFinishing) return true;
             if (!Fits(length)) return false;
-            var frames = _lanes[(int)lane] ??= new FrameLane();
+            var frames = _lanes[(int)lane] ??= new FrameLane(memory);
             FrameWriter.Write(frames.Room(length), message);
             frames.Added(length);
             Added(lane, length);
@@ -95,7 +98,7 @@ internal sealed class SendQueue(TimeProvider time, TrafficCounts? traffic = null
                 return isOver;
             }
 
-            (_lanes[(int)lane] ??= new FrameLane()).Add(frame);
+            (_lanes[(int)lane] ??= new FrameLane(memory)).Add(frame);
             Added(lane, frame.Length);
             return true;
         }

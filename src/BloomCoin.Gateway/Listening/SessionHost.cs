@@ -53,7 +53,7 @@ internal sealed class SessionHost(GatewayContext context, SessionRegistry sessio
     {
         Activity.Current = null;   // the activity of whoever dialled ends long before the connection
         var reported = Task.CompletedTask;
-        using var connection = new PeerConnection(socket, context.Time, context.Bandwidth, context.Metrics.Traffic);
+        using var connection = new PeerConnection(socket, context.Time, context.Capacity, context.Metrics.Traffic);
         var session = new PeerSession(connection, slot.Outbound, context, messages, OnEstablished)
         {
             IsFeeler = isFeeler,

@@ -44,6 +44,7 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
             if (_waiting < MaxOwed)
             {
                 _waiting++;
+                connection.ReceivedMemory.Add(answer.RequestBytes);
                 Interlocked.Increment(ref _unfinished);
                 LineFor(answer.Lane).Enqueue(answer);
                 return;
@@ -59,8 +60,13 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
         lock (_lock) return Task.WhenAll(_chain?.Answering ?? Task.CompletedTask, _bulk?.Answering ?? Task.CompletedTask);
     }
 
-    /// <summary>Calls a grain for a part of an answer and retries while the call fails. Returns null if it still fails after <see cref="Patience"/>.</summary>
-    public async Task<T?> Fetch<T>(Func<Task<T>> call)
+    /// <summary>
+    /// Calls a grain for a part of an answer and retries while the call fails. Returns null if it still fails after <see cref="Patience"/>,
+    /// or if the gateway is saturated.
+    /// </summary>
+    /// <param name="call">The call.</param>
+    /// <param name="isShort">True for an answer of a few KB, which need not wait for its turn.</param>
+    public async Task<T?> Fetch<T>(Func<Task<T>> call, bool isShort = false)
         where T : class
     {
         var start = context.Time.GetTimestamp();
@@ -68,7 +74,7 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
         {
             try
             {
-                return await call();
+                return isShort ? await call() : await context.Capacity.ReadInTurn(connection.Rank, call, connection.Closing);
             }
             catch (Exception exception) when (connection.IsOpen)
             {
@@ -101,6 +107,7 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
             {
                 connection.Closing.ThrowIfCancellationRequested();
                 await Send(answer);
+                connection.ReceivedMemory.Add(-answer.RequestBytes);
                 Interlocked.Decrement(ref _unfinished);
             }
         }
@@ -152,6 +159,9 @@ internal interface IAnswer
 {
     /// <summary>The lane of its messages. Answers of one lane are sent in the order of their requests.</summary>
     SendLane Lane => SendLane.Bulk;
+
+    /// <summary>The memory that the request holds until it is answered, if that can be more than a few hundred bytes.</summary>
+    int RequestBytes => 0;
 
     /// <summary>Gets the data through <see cref="AnswerQueue.Fetch"/> and queues it for sending, as fast as the peer reads.</summary>
     Task Send();

@@ -1,5 +1,6 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Gateway.Connections;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
@@ -36,7 +37,7 @@ internal sealed class GatewayContext : IDisposable
         var isRelayLimited = network.Definition is null || configured.Keys.Any(type => type is MessageType.Mempool or MessageType.GetTx);
         FastRates = isRelayLimited ? null : Rates.WithFastRelay();
         Budgets = new AddressBudgets(grains, silo, Rates, time, Log);
-        Bandwidth = new BandwidthPacer(options.Value.BandwidthOn(network), time);
+        Capacity = new SharedCapacity(options.Value.BandwidthOn(network), time);
         TlsPace = new TlsPace(trusted, time);
         LogFailedAnswer = new OncePerMinute(time);
         LogOutdatedCredential = new OncePerMinute(time);
@@ -106,8 +107,8 @@ internal sealed class GatewayContext : IDisposable
     /// <summary>The messages that one address may send over all its connections.</summary>
     public AddressBudgets Budgets { get; }
 
-    /// <summary>Limits the bytes that all connections send together.</summary>
-    public BandwidthPacer Bandwidth { get; }
+    /// <summary>Limits the bandwidth and the memory of all connections together.</summary>
+    public SharedCapacity Capacity { get; }
 
     /// <summary>Limits the TLS handshakes of inbound connections.</summary>
     public TlsPace TlsPace { get; }
@@ -133,7 +134,7 @@ internal sealed class GatewayContext : IDisposable
     /// <summary>Returns the <see cref="FastRates"/> if a peer offers them too. A stranger's address keeps its lower budget.</summary>
     public MessageRates? FastRatesFor(NodeServices? offered) => offered?.HasFlag(NodeServices.FastRelay) == true ? FastRates : null;
 
-    public void Dispose() => Bandwidth.Dispose();
+    public void Dispose() => Capacity.Dispose();
 }
 
 /// <summary>The end of the best chain, as far as this gateway knows. VERSION carries its height, and announcements are compared with it.</summary>

@@ -240,6 +240,8 @@ internal sealed class PeerSession : IFrameSink
         {
             Peer = new PeerVersion(version.Version, version.Services, version.PrintableUserAgent(), version.Nonce);
             ClaimedHeight = version.StartHeight;
+            Connection.Rank = Outbound || Trust.Role == KeyRole.Sealer ? PeerRank.Backbone
+                : IsTrusted ? PeerRank.Trusted : PeerRank.Stranger;
             Clock = IsChosen ? new PeerClock(Context.Time) : null;
             Clock?.Told(version.Timestamp);
             if (Trust.Key is not null) Identified?.Invoke(this);
@@ -277,6 +279,7 @@ internal sealed class PeerSession : IFrameSink
         foreach (var feature in _messages.Features) feature.CheckDeadlines(this);
         if (Connection.SendAge >= ReadTimeout)
             Connection.Close(DisconnectReason.SlowReader, $"nothing read for {ReadTimeout.TotalSeconds:0} s");
+        if (Connection.HoldsOthersUp) Connection.Close(DisconnectReason.SlowReader, "it reads too slowly while others wait for memory");
         if (Connection.IsOpen && Keepalive.IsLost(IsBetweenSealers))
             Connection.Close(DisconnectReason.KeepaliveTimeout, $"silent for {Connection.Silence.TotalSeconds:0} s");
     }
@@ -454,37 +457,3 @@ internal sealed record OtherDefinition(NetworkDefinition? Own, long Since)
 
 /// <summary>The content of a peer's VERSION.</summary>
 internal sealed record PeerVersion(uint Version, NodeServices Services, string UserAgent, ulong Nonce);
-
-/// <summary>
-/// The times of the last valid block and transaction from a peer, and the number of its transactions. The times protect its connection from
-/// eviction.
-/// </summary>
-internal sealed class PeerMerits(TimeProvider time)
-{
-    private long _lastBlock, _lastTransaction, _lastAnnouncement, _transactions;
-
-    /// <summary>The timestamp of the last valid block; 0 before the first.</summary>
-    public long LastBlock => Interlocked.Read(ref _lastBlock);
-
-    /// <summary>The timestamp of the last transaction that the mempool accepted; 0 before the first.</summary>
-    public long LastTransaction => Interlocked.Read(ref _lastTransaction);
-
-    /// <summary>The timestamp of the last block that the peer announced or pushed, valid or not; 0 before the first.</summary>
-    public long LastAnnouncement => Interlocked.Read(ref _lastAnnouncement);
-
-    /// <summary>Records a block that was requested, or a pushed one that became the tip. An old block that is pushed again does not count.</summary>
-    public void BroughtBlock() => Interlocked.Exchange(ref _lastBlock, time.GetTimestamp());
-
-    /// <summary>Records a transaction that was new and valid.</summary>
-    public void BroughtTransaction()
-    {
-        Interlocked.Exchange(ref _lastTransaction, time.GetTimestamp());
-        Interlocked.Increment(ref _transactions);
-    }
-
-    /// <summary>Returns the number of transactions since the last call.</summary>
-    public long TakeTransactions() => Interlocked.Exchange(ref _transactions, 0);
-
-    /// <summary>Records the announcement of a block.</summary>
-    public void AnnouncedBlock() => Interlocked.Exchange(ref _lastAnnouncement, time.GetTimestamp());
-}

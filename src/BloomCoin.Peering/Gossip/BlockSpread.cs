@@ -21,7 +21,8 @@ public sealed class BlockSpread(int fanout, Random random)
     /// Sends the block to a peer. Returns false if the peer cannot take it now. It then gets the header, and another peer the block.
     /// </param>
     /// <param name="announce">Sends the header to a peer.</param>
-    public void Send<TPeer>(TPeer[] peers, Func<TPeer, bool> tryPush, Action<TPeer> announce)
+    /// <returns>The number of peers that were sent the block.</returns>
+    public int Send<TPeer>(TPeer[] peers, Func<TPeer, bool> tryPush, Action<TPeer> announce)
     {
         random.Shuffle(peers);
         var pushes = fanout;
@@ -30,6 +31,8 @@ public sealed class BlockSpread(int fanout, Random random)
             if (pushes > 0 && tryPush(peer)) pushes--;
             else announce(peer);
         }
+
+        return fanout - pushes;
     }
 }
 

@@ -1,7 +1,7 @@
 namespace BloomCoin.Peering.Limits;
 
 /// <summary>
-/// Shares a gateway's outbound bandwidth among its connections. Messages are delayed, never dropped (spec/wire-protocol 6.4).
+/// Shares outbound bandwidth among connections. Messages are delayed, never dropped (spec/wire-protocol 6.4).
 /// </summary>
 /// <remarks>
 /// Connections are served in turn, a small piece at a time. Blocks and headers go first, but every fourth piece is of another message while
@@ -155,7 +155,7 @@ public sealed class BandwidthPacer : IDisposable
 /// <summary>The priority of outbound data, highest first.</summary>
 public enum BandwidthRank
 {
-    /// <summary>The rest of a partly sent frame, when a PONG waits behind it.</summary>
+    /// <summary>The rest of a partly sent frame, when a PONG waits behind it; and the announcement of a block.</summary>
     Urgent,
 
     /// <summary>Blocks and headers.</summary>

@@ -22,7 +22,7 @@ internal sealed class SessionPair : IAsyncDisposable
     {
         Peer = peer;
         (_shared, _isOwner) = (shared ?? new SessionContext(), shared is null);
-        _connection = new PeerConnection(gateway, Time, _shared.Context.Bandwidth, _shared.Context.Metrics.Traffic);
+        _connection = new PeerConnection(gateway, Time, _shared.Context.Capacity, _shared.Context.Metrics.Traffic);
         Session = new PeerSession(_connection, outbound, _shared.Context, _shared.Messages, _ => _established.TrySetResult());
         _shared.Sessions.Add(Session);
         peer.Settled = Settled;
