@@ -54,7 +54,7 @@ public interface IMempoolGrain : IGrainWithIntegerKey
     /// <summary>
     /// Returns the txids (32 bytes each) with the highest fee rates. Every transaction comes after those on which it depends.
     /// </summary>
-    /// <param name="count">The most txids to return, 1 to 5000.</param>
+    /// <param name="count">The most txids to return, 1 to 40 000. Silos before version 0.5.0 return at most 5000.</param>
     [Alias("inventory"), AlwaysInterleave, Needs(Right.Read)]
     Task<byte[]> GetInventory(int count);
 

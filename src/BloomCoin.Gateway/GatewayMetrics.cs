@@ -65,7 +65,7 @@ internal sealed class GatewayMetrics
         GatewayQueue.LentBlockBytes => _blocks.Lent.Bytes,
         GatewayQueue.UnsentBytes => _context.Capacity.Unsent.Bytes,
         GatewayQueue.ReceivedBytes => _context.Capacity.Received.Bytes,
-        _ => _transactions.Announcer.Waiting,
+        _ => _transactions.Announcer.Spread.Waiting,
     };
 
     private long? Dropped(GatewayQueue queue) => queue switch

@@ -38,6 +38,7 @@ internal sealed class GatewayService(
     public Task OnTip(TipNews news)
     {
         blocks.OnTip(news);
+        transactions.Announcer.OnTip(news);
         return Task.CompletedTask;
     }
 

@@ -18,6 +18,9 @@ internal sealed class ClusterMembers
     private long _sequence;
     private int _gateways;
 
+    /// <summary>The number of gateways, this one included; 0 before the directory has answered.</summary>
+    public int Gateways => Volatile.Read(ref _gateways);
+
     /// <summary>Addresses that lead to this cluster and must not be dialled.</summary>
     public OwnAddresses Addresses { get; } = new();
 

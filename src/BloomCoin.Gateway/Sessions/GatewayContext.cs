@@ -36,7 +36,8 @@ internal sealed class GatewayContext : IDisposable
         Rates = PeerRates.With(configured);
         var isRelayLimited = network.Definition is null || configured.Keys.Any(type => type is MessageType.Mempool or MessageType.GetTx);
         FastRates = isRelayLimited ? null : Rates.WithFastRelay();
-        Budgets = new AddressBudgets(grains, silo, Rates, time, Log);
+        var ofAddress = network.Definition is null ? Rates : (FastRates ?? Rates).ForAddress().With(configured);
+        Budgets = new AddressBudgets(grains, silo, ofAddress, time, Log);
         Capacity = new SharedCapacity(options.Value.BandwidthOn(network), time);
         TlsPace = new TlsPace(trusted, time);
         LogFailedAnswer = new OncePerMinute(time);
@@ -131,7 +132,7 @@ internal sealed class GatewayContext : IDisposable
     /// <summary>Returns whether a nonce in a peer's VERSION belongs to this node (spec/wire-protocol 3.4). All sessions share the delegate.</summary>
     public Func<ulong, bool> IsOurs { get; }
 
-    /// <summary>Returns the <see cref="FastRates"/> if a peer offers them too. A stranger's address keeps its lower budget.</summary>
+    /// <summary>Returns the <see cref="FastRates"/> if a peer offers them too.</summary>
     public MessageRates? FastRatesFor(NodeServices? offered) => offered?.HasFlag(NodeServices.FastRelay) == true ? FastRates : null;
 
     public void Dispose() => Capacity.Dispose();

@@ -25,7 +25,9 @@ internal sealed class MessageLimits(PeerSession session)
         {
             case LimitVerdict.Accept when budget is null || budget.TryTake(type):
                 return true;
-            case LimitVerdict.Accept when budget!.MayNote():
+
+            // A peer cannot know what its neighbours send, so only the rules of mainnet penalise it for that.
+            case LimitVerdict.Accept when session.Context.Network.Definition is null && budget!.MayNote():
             case LimitVerdict.IgnoreAndNote:
                 session.Note(PeerEvent.RateLimited, 1);
                 break;

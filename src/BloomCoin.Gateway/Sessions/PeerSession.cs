@@ -3,7 +3,6 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Peering;
-using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Sessions;
@@ -158,11 +157,10 @@ internal sealed class PeerSession : IFrameSink
     /// <summary>True while neither side waits for an answer and everything queued is sent.</summary>
     public bool IsSettled => _answers is null or { IsIdle: true } && Connection.Unsent == 0 && Array.TrueForAll(_messages.Features, feature => feature.IsSettled(this));
 
-    /// <summary>The limits by which transactions are announced to the peer and requested from it.</summary>
-    public MessageRates RelayRates => (IsBetweenSealers ? Context.FastRatesFor(Peer?.Services) : null) ?? Context.PeerRates;
+    /// <summary>The role of the key that this node has proved to the peer.</summary>
+    public KeyRole OwnRole => Context.Membership.Keys.RoleOf(_shown?.Key);
 
-    private bool IsBetweenSealers => Trust.Role == KeyRole.Sealer && Context.Membership.Keys.RoleOf(_shown?.Key) == KeyRole.Sealer
-        && Context.Network.Definition?.HasVotes == true;
+    public bool IsBetweenSealers => Trust.Role == KeyRole.Sealer && OwnRole == KeyRole.Sealer && Context.Network.Definition?.HasVotes == true;
 
     private bool OffersTls => Peer?.Services.HasFlag(NodeServices.Tls) == true;
 
@@ -369,7 +367,7 @@ internal sealed class PeerSession : IFrameSink
         {
             Version = VersionMessage.CurrentVersion,
             Services = OwnServices | (Context.Rates.AllowFastSync ? NodeServices.FastSync : NodeServices.None)
-                | (Context.FastRates is null ? NodeServices.None : NodeServices.FastRelay)
+                | (Context.FastRates is null ? NodeServices.None : NodeServices.FastRelay | NodeServices.FlowControl)
                 | (PeerTls.IsAvailable ? NodeServices.Tls : NodeServices.None),
             Timestamp = (ulong)Context.Time.GetUtcNow().ToUnixTimeSeconds(),
             Receiver = NetworkAddress.From(Connection.Remote),

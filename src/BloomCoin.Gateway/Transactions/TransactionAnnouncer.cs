@@ -1,49 +1,104 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering.Transactions;
 
 namespace BloomCoin.Gateway.Transactions;
 
-/// <summary>Announces the mempool's new transactions to all peers, in MEMPOOL inventories that combine those of up to 100 ms.</summary>
-internal sealed class TransactionAnnouncer(SessionRegistry sessions, PeerState<PeerTransactions> peers, TimeProvider time) : IDisposable
+/// <summary>Announces the mempool's transactions to peers, in MEMPOOL inventories that combine those of up to 100 ms.</summary>
+/// <remarks>
+/// The mempool is the queue of last resort. When a peer connects to a backlog, or the list of announcements overflows, the list is filled
+/// from the mempool again, part by part as blocks take the transactions.
+/// </remarks>
+internal sealed class TransactionAnnouncer(GatewayContext context) : IDisposable
 {
-    /// <summary>The number of announcements in memory: about 5 MB. A peer that is further behind misses the oldest ones.</summary>
+    /// <summary>The number of announcements in memory: about 5 MB.</summary>
     public const int MaxBehind = 50_000;
 
-    private readonly TransactionSpread _spread = new(MaxBehind);
-    private readonly Signal _arrived = new();
+    /// <summary>The txids of a backlog that are read at once: more than blocks can take in <see cref="BacklogInterval"/>.</summary>
+    public const int BacklogAtOnce = 40_000;
 
-    /// <inheritdoc cref="TransactionSpread.Waiting"/>
-    public int Waiting => _spread.Waiting;
+    /// <summary>The shortest time between two reads of a backlog.</summary>
+    public static readonly TimeSpan BacklogInterval = TimeSpan.FromSeconds(5);
+
+    private readonly Signal _due = new(), _backlog = new();
+
+    /// <summary>The newest block, until the next round has removed its transactions from the list.</summary>
+    private byte[]? _block;
+
+    /// <summary>Whether the mempool may have transactions that did not fit into the list.</summary>
+    private volatile bool _hasMore;
+    private long _dropped;
+
+    public TransactionSpread Spread { get; } =
+        new(MaxBehind, new AnnouncementBudget(context.Capacity.Bandwidth.Limit, context.Time), context.Time);
 
     public void Add(TransactionNews news)
     {
-        _spread.Add(news.Txids, news.Source, news.Again);
-        _arrived.Set();
+        Spread.Add(news.Txids, news.Source, news.Again);
+        _due.Set();
     }
 
-    /// <inheritdoc cref="TransactionSpread.Begin"/>
-    public void Begin(PeerTransactions peer) => _spread.Begin(peer);
+    public void OnTip(TipNews news)
+    {
+        Volatile.Write(ref _block, Spread.IsAnyPeerBehind ? news.Block : null);
+        if (_hasMore || Spread.Dropped > Interlocked.Read(ref _dropped)) AnnounceBacklog();
+    }
+
+    /// <summary>Announces all pending transactions again, because a peer may lack more of them than one inventory has.</summary>
+    public void AnnounceBacklog() => _backlog.Set();
+
+    /// <summary>Begins a round for peers that had to wait. Called once a second, and after an acknowledgement.</summary>
+    public void Wake()
+    {
+        if (Spread.HasWork) _due.Set();
+    }
 
     public async Task Run(CancellationToken stopping)
     {
-        var pace = new BatchPace(time);
+        var pace = new BatchPace(context.Time);
         while (true)
         {
-            await _arrived.Wait(stopping);
-            await Task.Delay(pace.Begin(), time, stopping);
+            await _due.Wait(stopping);
+            await Task.Delay(pace.Begin(), context.Time, stopping);
             Announce();
         }
     }
 
-    /// <summary>Wakes the loop for peers whose limit was used up. Called once a second.</summary>
-    public void Wake()
+    public async Task RunBacklog(CancellationToken stopping)
     {
-        if (Waiting > 0) _arrived.Set();
+        while (true)
+        {
+            await _backlog.Wait(stopping);
+            await ReadBacklog();
+            await Task.Delay(BacklogInterval, context.Time, stopping);
+        }
     }
 
     /// <summary>Sends each peer the announcements that it has not received. Must not run concurrently.</summary>
-    public void Announce() => _spread.Announce(sessions.AllEstablished.Select(session => peers[session]));
+    public void Announce() => Spread.Announce(Interlocked.Exchange(ref _block, null) is { } bytes && Block.TryParse(bytes, out var block, out _)
+        ? block.Transactions.Select(transaction => transaction.Id).ToHashSet()
+        : null);
 
-    public void Dispose() => _arrived.Dispose();
+    public void Dispose()
+    {
+        _due.Dispose();
+        _backlog.Dispose();
+    }
+
+    private async Task ReadBacklog()
+    {
+        try
+        {
+            Interlocked.Exchange(ref _dropped, Spread.Dropped);
+            var txids = await context.Grains.GetGrain<IMempoolGrain>(0).GetInventory(BacklogAtOnce);
+            _hasMore = txids.Length == BacklogAtOnce * Hash256.Length;
+            Add(new TransactionNews(txids, null, Again: true));
+        }
+        catch (Exception exception)
+        {
+            context.Log.MempoolUnavailable(exception);
+            AnnounceBacklog();
+        }
+    }
 }

@@ -3,7 +3,6 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
-using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Transactions;
 
 namespace BloomCoin.Gateway.Transactions;
@@ -12,7 +11,14 @@ namespace BloomCoin.Gateway.Transactions;
 /// Collects the transactions of all peers and submits them to the mempool in batches. A batch costs one grain call and one write, and its
 /// signatures are checked on all cores.
 /// </summary>
-internal sealed class TransactionInbox(GatewayContext context, TransactionRequests requests) : IDisposable
+/// <remarks>
+/// Three lines take turns: trusted and outbound peers, what was requested from strangers, and what they send unasked. While a line is full,
+/// nothing more is requested for it, so a backlog waits at the peers.
+/// </remarks>
+/// <param name="context">What all sessions share.</param>
+/// <param name="requests">The requests for announced transactions.</param>
+/// <param name="madeRoom">Called after the mempool has judged a batch.</param>
+internal sealed class TransactionInbox(GatewayContext context, TransactionRequests requests, Action madeRoom) : IDisposable
 {
     /// <summary>The number of transactions for which a batch waits. It takes more if more are pending, up to the maximum.</summary>
     public const int Enough = 100, MaxBatch = 500;
@@ -20,21 +26,21 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
     /// <summary>The size at which a batch is full, in bytes. Its last transaction may exceed it.</summary>
     public const int MaxBatchBytes = 1024 * 1024;
 
-    /// <summary>The maximum number of pending transactions. Further ones are dropped; they are requested or announced again later.</summary>
+    /// <summary>The number of transactions at which a line of strangers is full. Those that were requested before still join it.</summary>
     public const int MaxWaiting = 2000;
 
-    /// <summary>The same for trusted peers. A dropped transaction would wait until the sealer that has it seals.</summary>
+    /// <summary>The same for trusted and outbound peers.</summary>
     public const int MaxWaitingTrusted = 20_000;
 
-    /// <summary>The maximum size of the pending transactions: eight batches.</summary>
+    /// <summary>The maximum size of a line: eight batches. A requested transaction that exceeds it is requested again.</summary>
     public const int MaxWaitingBytes = 8 * MaxBatchBytes;
 
     private readonly Lock _lock = new();
-    private readonly Queue<Arrival> _waiting = new();
+    private readonly Line _chosen = new(MaxWaitingTrusted), _requested = new(MaxWaiting), _unasked = new(MaxWaiting);
     private readonly Signal _arrived = new();
     private readonly OncePerMinute _logDropped = new(context.Time);
     private TaskCompletionSource _full = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _bytes;
+    private int _count, _bytes, _turn;
     private long _dropped, _logged;
 
     /// <summary>The pending transactions and their size.</summary>
@@ -42,7 +48,7 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
     {
         get
         {
-            lock (_lock) return (_waiting.Count, _bytes);
+            lock (_lock) return (_count, _bytes);
         }
     }
 
@@ -55,21 +61,27 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
         }
     }
 
+    /// <summary>Returns whether more transactions may be requested from a peer.</summary>
+    public bool HasRoomFor(TransactionPeer peer)
+    {
+        lock (_lock) return LineOf(peer.Rank, isRequested: true) is { IsFull: false, Bytes: < MaxWaitingBytes / 2 };
+    }
+
     /// <summary>Adds a transaction. Returns false if too many are pending and it was dropped.</summary>
-    public bool TryAdd(PeerSession session, Transaction transaction)
+    public bool TryAdd(PeerSession session, Transaction transaction, bool isRequested = false)
     {
         lock (_lock)
         {
-            var limit = session.IsTrusted ? MaxWaitingTrusted : MaxWaiting;
-            if (_waiting.Count >= limit || _bytes + transaction.Bytes.Length > MaxWaitingBytes)
+            var line = LineOf(session.Connection.Rank, isRequested);
+            if ((line.IsFull && !isRequested) || line.Bytes + transaction.Bytes.Length > MaxWaitingBytes)
             {
                 _dropped++;
                 return false;
             }
 
-            _waiting.Enqueue(new Arrival(session, transaction));
-            _bytes += transaction.Bytes.Length;
-            if (_waiting.Count >= Enough || _bytes >= MaxBatchBytes) _full.TrySetResult();
+            line.Arrivals.Enqueue(new Arrival(session, transaction));
+            Count(line, transaction, 1);
+            if (_count >= Enough || _bytes >= MaxBatchBytes) _full.TrySetResult();
         }
 
         _arrived.Set();
@@ -106,19 +118,21 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
             foreach (var (arrival, verdict) in batch.Zip(report.Verdicts))
             {
                 var txid = arrival.Transaction.Id.ToArray();
-                if (verdict.Outcome is SubmitOutcome.Accepted or SubmitOutcome.AlreadyHeld or SubmitOutcome.Confirmed) requests.Complete(txid);
+                if (verdict.Outcome is SubmitOutcome.Accepted or SubmitOutcome.AlreadyHeld or SubmitOutcome.Confirmed)
+                    requests.Complete(txid, isNew: verdict.Outcome == SubmitOutcome.Accepted);
                 else requests.Retry(txid, isInvalid: verdict.Outcome == SubmitOutcome.Invalid);
                 if (verdict.Outcome == SubmitOutcome.Accepted) arrival.Session.Merits.BroughtTransaction();
                 if (verdict.HasBadSignature) arrival.Session.Note(PeerEvent.ProtocolViolation, 1);
             }
 
+            madeRoom();
             context.Log.TransactionsJudged(batch.Count, report.Verdicts.Count(verdict => verdict.Outcome == SubmitOutcome.Accepted));
         }
         catch (Exception exception)
         {
             span.Fail(exception);
             context.Log.MempoolUnavailable(exception);
-            foreach (var arrival in batch) requests.Retry(arrival.Transaction.Id.ToArray(), isInvalid: false);
+            foreach (var arrival in batch) requests.Postpone(arrival.Transaction.Id.ToArray());
         }
 
         return true;
@@ -131,18 +145,36 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
         var batch = new List<Arrival>();
         lock (_lock)
         {
-            for (var bytes = 0; batch.Count < MaxBatch && bytes < MaxBatchBytes && _waiting.TryDequeue(out var arrival);)
+            var line = NextLine();
+            for (var bytes = 0; batch.Count < MaxBatch && bytes < MaxBatchBytes && line.Arrivals.TryDequeue(out var arrival);)
             {
                 batch.Add(arrival);
                 bytes += arrival.Transaction.Bytes.Length;
-                _bytes -= arrival.Transaction.Bytes.Length;
+                Count(line, arrival.Transaction, -1);
             }
 
-            if (_full.Task.IsCompleted && _waiting.Count < Enough && _bytes < MaxBatchBytes)
+            if (_full.Task.IsCompleted && _count < Enough && _bytes < MaxBatchBytes)
                 _full = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         }
 
         return batch;
+    }
+
+    private Line LineOf(PeerRank rank, bool isRequested) => rank != PeerRank.Stranger ? _chosen : isRequested ? _requested : _unasked;
+
+    private Line NextLine()
+    {
+        ReadOnlySpan<Line> lines = [_chosen, _requested, _unasked];
+        do _turn = (_turn + 1) % lines.Length;
+        while (_count > 0 && lines[_turn].Arrivals.Count == 0);
+        return lines[_turn];
+    }
+
+    private void Count(Line line, Transaction transaction, int change)
+    {
+        _count += change;
+        _bytes += change * transaction.Bytes.Length;
+        line.Bytes += change * transaction.Bytes.Length;
     }
 
     private void LogDropped()
@@ -154,69 +186,13 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
     }
 
     private readonly record struct Arrival(PeerSession Session, Transaction Transaction);
-}
 
-/// <summary>
-/// The answer to GET_TX: one TX for each txid in the mempool or among the rivals of its transactions, then NOT_FOUND for the rest (spec/wire-protocol 5).
-/// Transactions are read in pieces of 1 MiB as the peer takes them.
-/// </summary>
-/// <param name="Peer">The peer.</param>
-/// <param name="Rivals">The rivals of pending transactions.</param>
-/// <param name="Txids">1 to 1000 txids of 32 bytes.</param>
-internal sealed record TransactionsAnswer(PeerTransactions Peer, RivalTransactions Rivals, byte[] Txids) : IAnswer
-{
-    private const int PieceBytes = 1024 * 1024;
-
-    public async Task Send()
+    private sealed class Line(int limit)
     {
-        var session = Peer.Session;
-        var mempool = session.Context.Grains.GetGrain<IMempoolGrain>(0);
-        var missing = new List<byte>();
-        for (var offset = 0; offset < Txids.Length && session.Connection.IsOpen;)
-        {
-            await session.Connection.WaitForRoom();
-            if (await session.Answers.Fetch(() => mempool.Find(Txids[offset..], PieceBytes)) is not { } answer)
-            {
-                missing.AddRange(Txids[offset..]);   // tells the peer at once to request them from others
-                break;
-            }
+        public Queue<Arrival> Arrivals { get; } = new();
 
-            var absent = Hash256.Split(answer.Missing).ToHashSet();
-            var found = answer.Found.Split();
-            for (var (asked, next) = (0, 0); asked < answer.Answered; asked++)
-            {
-                var txid = Txids.AsMemory(offset + (asked * Hash256.Length), Hash256.Length);
-                var id = new Hash256(txid.Span);
-                if ((absent.Contains(id) ? Rivals.Find(id) : found[next++]) is not { } transaction || !await TrySend(txid, transaction)) missing.AddRange(txid.Span);
-            }
+        public int Bytes { get; set; }
 
-            offset += answer.Answered * Hash256.Length;
-        }
-
-        if (missing.Count > 0) session.Send(new NotFoundMessage(MessageType.Tx, new HashList(missing.ToArray())));
-    }
-
-    /// <summary>Sends a transaction. Returns false if it is too long for TX, which can happen when a reorganisation returns it from a block.</summary>
-    private async Task<bool> TrySend(ReadOnlyMemory<byte> txid, ReadOnlyMemory<byte> transaction)
-    {
-        if (transaction.Length > TxMessage.MaxLength) return false;
-        await Peer.Session.Connection.WaitForRoom();
-        Peer.Session.Send(new TxMessage(transaction.Span));
-        Peer.Known.Add(txid.Span);
-        return true;
-    }
-}
-
-/// <summary>The answer to an empty MEMPOOL: the txids with the highest fee rates, at most 5000 (spec/wire-protocol 2).</summary>
-internal sealed record InventoryAnswer(PeerTransactions Peer) : IAnswer
-{
-    public async Task Send()
-    {
-        var session = Peer.Session;
-        await session.Connection.WaitForRoom();
-        var mempool = session.Context.Grains.GetGrain<IMempoolGrain>(0);
-        if (await session.Answers.Fetch(() => mempool.GetInventory(MempoolMessage.MaxCount)) is not { } txids) return;
-        session.Send(new MempoolMessage(new HashList(txids)));
-        foreach (var txid in Hash256.Split(txids).Take(TransactionPeer.MaxKnown)) Peer.Known.Add(txid);
+        public bool IsFull => Arrivals.Count >= limit;
     }
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
@@ -20,12 +21,13 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
     private readonly GatewayContext _context;
     private readonly Signal _work = new();
 
-    public TransactionRelay(GatewayContext context, SessionRegistry sessions)
+    public TransactionRelay(GatewayContext context)
     {
         _context = context;
         Requests = new TransactionRequests(FindUnknown, context.Time);
-        Inbox = new TransactionInbox(context, Requests);
-        Announcer = new TransactionAnnouncer(sessions, Peers, context.Time);
+        Inbox = new TransactionInbox(context, Requests, _work.Set);
+        Requests.HasRoomFor = Inbox.HasRoomFor;
+        Announcer = new TransactionAnnouncer(context);
     }
 
     public PeerState<PeerTransactions> Peers { get; } = new(peer => new PeerTransactions(peer));
@@ -43,14 +45,20 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
         messages.Add(Peers);
         messages.On<TxMessage>(OnTx);
         messages.On<MempoolMessage>(OnMempool);
-        messages.OnRequest<GetTxMessage>((peer, asked) => peer.Answers.Add(new TransactionsAnswer(Peers[peer], Rivals, asked.Txids.Bytes.ToArray())));
+        messages.OnRequest<GetTxMessage>(
+            (peer, asked) => Serve(Peers[peer], new TransactionsAnswer(Peers[peer], Rivals, asked.Txids.Bytes.ToArray())));
         messages.OnNotFound(MessageType.Tx, OnNotFound);
     }
 
     public void OnEstablished(PeerSession peer)
     {
-        Announcer.Begin(Peers[peer]);
+        Announcer.Spread.Begin(Peers[peer]);
         RequestInventory(peer);
+    }
+
+    public void OnEnded(PeerSession peer, CloseCause cause)
+    {
+        if (Peers.Find(peer) is { } ended) Announcer.Spread.End(ended);
     }
 
     /// <summary>Announces transactions to the peers.</summary>
@@ -76,7 +84,7 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
     public async Task Run(CancellationToken stopping)
     {
         _context.Grains.GetGrain<IMempoolGrain>(0).OnTip().Ignore();
-        await Loops.Join([Inbox.Run(stopping), Announcer.Run(stopping), RunRequests(stopping)], stopping);
+        await Loops.Join([Inbox.Run(stopping), Announcer.Run(stopping), Announcer.RunBacklog(stopping), RunRequests(stopping)], stopping);
         _context.Log.RelayEnded();
     }
 
@@ -101,23 +109,43 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
 
         var txid = transaction.Id.ToArray();
         peer.Known.Add(txid);
-        if (mayBeRequested && !Requests.Deliver(peer, txid) && !session.Limits.Admits(MessageType.Tx)) return;
-        if (!Inbox.TryAdd(session, transaction)) Requests.Retry(txid, isInvalid: false);
+        var isRequested = mayBeRequested && Requests.Deliver(peer, txid);
+        if (mayBeRequested && !isRequested && !session.Limits.Admits(MessageType.Tx)) return;
+        if (!Inbox.TryAdd(session, transaction, isRequested) && isRequested) Requests.Postpone(txid);
     }
 
-    /// <summary>Handles a MEMPOOL: an inventory or, if it is empty, a request for this node's inventory (spec/wire-protocol 5.5).</summary>
+    /// <summary>Queues the answer to a request, which shows that the peer has use for announcements.</summary>
+    private void Serve(PeerTransactions peer, IAnswer answer)
+    {
+        if (peer is { Rank: PeerRank.Stranger, Fetches: false }) Announcer.Spread.Promote(peer);
+        peer.Fetches = true;
+        peer.Session.Answers.Add(answer);
+    }
+
+    /// <summary>Handles a MEMPOOL: an inventory, an acknowledgement, or a request for the inventory (spec/wire-protocol 5.5).</summary>
     private void OnMempool(PeerSession session, MempoolMessage message)
     {
         var peer = Peers[session];
         if (!message.IsInventory)
         {
-            if (session.Limits.Admits(MessageType.Mempool)) session.Answers.Add(new InventoryAnswer(peer));
+            if (session.Limits.Admits(MessageType.Mempool)) Serve(peer, new InventoryAnswer(peer, Announcer));
             return;
         }
 
-        if (!peer.TakeRequestedInventory() && !session.Limits.Admits(MessageType.Mempool)) return;
-        foreach (var txid in message.Txids) peer.Known.Add(txid);
-        if (IsFarBehind(session)) return;
+        var count = message.Txids.Count;
+        if (count == 0 && peer.OnAcknowledged())
+        {
+            Announcer.Wake();
+            return;
+        }
+
+        if ((!peer.TakeRequestedInventory() && !session.Limits.Admits(MessageType.Mempool)) || IsFarBehind(session))
+        {
+            Requests.Acknowledge(peer, count);
+            return;
+        }
+
+        for (var index = Math.Max(0, count - TransactionPeer.MaxKnown); index < count; index++) peer.Known.Add(message.Txids[index]);
         Requests.Announced(peer, message.Txids.Bytes);
         _work.Set();
     }
@@ -160,68 +188,4 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
     }
 
     private bool IsFarBehind(PeerSession session) => session.ClaimedHeight > _context.Tip.Height + FarBehind;
-}
-
-/// <summary>The state of the transaction relay for one connected peer.</summary>
-internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(session.RelayRates, session.Context.Time)
-{
-    private int _isInventoryPending;
-
-    public PeerSession Session => session;
-
-    public override Guid Connection => session.Connection.Id;
-
-    public override bool IsOpen => session.Connection.IsOpen;
-
-    public override int MaxWanted => session.IsTrusted ? TransactionRequests.MaxPerTrusted : TransactionRequests.MaxPerPeer;
-
-    /// <summary>True once the peer's inventory was requested, which happens once in a connection.</summary>
-    public bool IsAsked { get; private set; }
-
-    /// <summary>Requests the peer's inventory.</summary>
-    public void RequestInventory()
-    {
-        IsAsked = true;
-        Volatile.Write(ref _isInventoryPending, 1);
-        session.Send(MempoolMessage.Request);
-    }
-
-    /// <summary>Returns true for the first inventory after a request.</summary>
-    public bool TakeRequestedInventory() => Interlocked.Exchange(ref _isInventoryPending, 0) == 1;
-
-    public override void Request(byte[] txids) => session.Send(new GetTxMessage(new HashList(txids)));
-
-    public override void Announce(byte[] txids) => session.Send(new MempoolMessage(new HashList(txids)));
-}
-
-/// <summary>
-/// The newest transactions that this node refused because a pending one spends the same output. Peers request them, and learn in this way that the pending
-/// one can be lost.
-/// </summary>
-internal sealed class RivalTransactions
-{
-    /// <summary>The largest number of transactions. They take at most 10 MB, because each has at most 100 000 bytes.</summary>
-    public const int Limit = 100;
-
-    private readonly Lock _lock = new();
-    private readonly Queue<Transaction> _newest = new();
-
-    public void Add(TransactionBatch rivals)
-    {
-        lock (_lock)
-        {
-            foreach (var bytes in rivals.Split())
-            {
-                if (!Transaction.TryParse(bytes.ToArray(), out var rival, out _)) continue;
-                _newest.Enqueue(rival);
-                if (_newest.Count > Limit) _newest.Dequeue();
-            }
-        }
-    }
-
-    /// <summary>Returns a transaction, or nothing if it is not among them.</summary>
-    public ReadOnlyMemory<byte>? Find(Hash256 txid)
-    {
-        lock (_lock) return _newest.FirstOrDefault(rival => rival.Id == txid)?.Bytes;
-    }
 }

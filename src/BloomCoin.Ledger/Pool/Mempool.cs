@@ -32,6 +32,9 @@ internal sealed partial class Mempool : IDisposable
     /// <summary>The largest number of txids in one message, and so in one call (spec/wire-protocol 2, MEMPOOL).</summary>
     private const int MaxInventory = 5000;
 
+    /// <summary>The largest number of txids with which a gateway fills its list of announcements.</summary>
+    private const int MaxBacklog = 40_000;
+
     /// <summary>The largest number of transactions that pay one address in one answer.</summary>
     private const int MaxPaying = 500;
 
@@ -152,7 +155,7 @@ internal sealed partial class Mempool : IDisposable
     public async Task<byte[]> GetInventory(int count)
     {
         await _loaded.Task;
-        return Txids(_pool.ParentsFirst.Where(IsRelayed).Take(Math.Clamp(count, 1, MaxInventory)));
+        return Txids(_pool.ParentsFirst.Where(IsRelayed).Take(Math.Clamp(count, 1, MaxBacklog)));
     }
 
     public async Task<MempoolView> List(int count)

@@ -17,7 +17,7 @@ public sealed class KnownHashes(int limit)
     private ulong[] _prefixes = [];
     private int _count, _next;
 
-    public bool Contains(Hash256 hash) => Contains(PrefixOf(hash));
+    public bool Contains(Hash256 hash) => Volatile.Read(ref _count) > 0 && Contains(PrefixOf(hash));
 
     public bool Contains(ReadOnlySpan<byte> hash) => Contains(BinaryPrimitives.ReadUInt64LittleEndian(hash));
 

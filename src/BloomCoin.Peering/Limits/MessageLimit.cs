@@ -67,6 +67,9 @@ public enum LimitVerdict
 /// </summary>
 public sealed class MessageRates
 {
+    /// <summary>The connections for which an address has a budget on a sealed network, such as the gateways of a cluster.</summary>
+    public const int ConnectionsOfAddress = 16;
+
     private const int MainnetBlocks = 10;
 
     private static readonly MessageType[] Types =
@@ -133,9 +136,13 @@ public sealed class MessageRates
             definition.Changes.Aggregate(definition.Sealers.Count, (most, change) => Math.Max(most, change.Sealers.Count));
     }
 
-    /// <summary>Returns these limits with those of <see cref="NodeServices.FastRelay"/>: twice what a node ever sends.</summary>
+    /// <summary>Returns these limits with those of <see cref="NodeServices.FastRelay"/>.</summary>
     public MessageRates WithFastRelay() =>
         With(new Dictionary<MessageType, int> { [MessageType.Mempool] = 1200, [MessageType.GetTx] = 1200 });
+
+    /// <summary>Returns the budget of an address on a sealed network, if these are the limits of a connection (spec/networks 5).</summary>
+    public MessageRates ForAddress() =>
+        new(type => PerMinute(type) * ConnectionsOfAddress, _votes is null ? null : () => _votes() * ConnectionsOfAddress);
 
     /// <summary>Returns these limits with changes.</summary>
     /// <param name="changed">The new limits; 0 means unlimited.</param>
@@ -168,6 +175,9 @@ public sealed class TokenBucket(int size, TimeSpan refill, TimeProvider time)
 
     /// <summary>The most tokens that can be taken at once.</summary>
     public int Size => size;
+
+    /// <summary>The time in which an empty bucket becomes full.</summary>
+    public TimeSpan Refill => refill;
 
     /// <summary>The number of available tokens, rounded down.</summary>
     public int Whole

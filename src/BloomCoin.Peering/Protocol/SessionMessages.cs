@@ -202,6 +202,11 @@ public enum NodeServices : ulong
 
     /// <summary>Bit 7: accepts more MEMPOOL and GET_TX from peers that set this bit too (spec/networks 5).</summary>
     FastRelay = 1 << 7,
+
+    /// <summary>
+    /// Bit 8: acknowledges announced transactions, and gives an address the budget of several connections (spec/wire-protocol 5.6).
+    /// </summary>
+    FlowControl = 1 << 8,
 }
 
 /// <summary>PING (0x42): tests whether the peer answers. Answered with a PONG of the same nonce; a peer that sends nothing for 90 s after it is disconnected.</summary>

@@ -21,7 +21,10 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     /// <summary>The same for a trusted peer, which may be the only one that has a burst of payments.</summary>
     public const int MaxPerTrusted = 20_000;
 
-    /// <summary>The maximum number of transactions requested from all peers: about 10 MB of state.</summary>
+    /// <summary>
+    /// The number of requested transactions from which on the announcements of strangers are ignored: about 10 MB of state. Other peers
+    /// may double it.
+    /// </summary>
     public const int MaxInAll = 50_000;
 
     /// <summary>The maximum duration of a request.</summary>
@@ -35,7 +38,12 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
 
     private readonly Lock _lock = new();
     private readonly Dictionary<Hash256, WantedTransaction> _wanted = [];
-    private readonly Queue<WantedTransaction> _unasked = new();
+
+    /// <summary>The transactions to request from each peer, in the order of its announcements, so that parents come first.</summary>
+    private readonly OrderedDictionary<TransactionPeer, Queue<WantedTransaction>> _unasked = [];
+
+    /// <summary>Returns whether the mempool can take more transactions of a peer. Otherwise they wait at the peer.</summary>
+    public Predicate<TransactionPeer> HasRoomFor { get; set; } = _ => true;
 
     public int Count
     {
@@ -52,11 +60,27 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     {
         lock (_lock)
         {
-            if (peer.IsIgnored) return;
-            foreach (var id in Hash256.Split(txids))
+            var most = peer.Rank == PeerRank.Stranger ? MaxInAll : 2 * MaxInAll;
+            foreach (var id in Hash256.Split(peer.IsIgnored ? [] : txids))
             {
                 if (_wanted.TryGetValue(id, out var wanted)) wanted.AddAnnouncer(peer);
-                else if (peer.Wanted < peer.MaxWanted && _wanted.Count < MaxInAll) Want(new WantedTransaction(id, peer));
+                else if (peer.Wanted < peer.MaxWanted && _wanted.Count < most) Want(new WantedTransaction(id, peer));
+            }
+
+            Acknowledge(peer, txids.Length / Hash256.Length);
+        }
+    }
+
+    /// <summary>Counts txids that a peer has announced, and acknowledges all that this node is done with.</summary>
+    public void Acknowledge(TransactionPeer peer, int announced)
+    {
+        lock (_lock)
+        {
+            if (announced > 0 && peer.Pace.HasWindow) peer.Unacknowledged += announced;
+            while (peer.Unacknowledged - peer.Wanted >= TransactionPeer.AcknowledgedAtOnce)
+            {
+                peer.Unacknowledged -= TransactionPeer.AcknowledgedAtOnce;
+                peer.Announce([]);
             }
         }
     }
@@ -74,15 +98,17 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     }
 
     /// <summary>Ends the request of a delivered transaction that the mempool has accepted, or did not need.</summary>
-    public void Complete(ReadOnlySpan<byte> txid)
+    public void Complete(ReadOnlySpan<byte> txid, bool isNew = true)
     {
         lock (_lock)
         {
-            if (FindDelivered(txid) is { } wanted) Remove(wanted);
+            if (FindDelivered(txid) is not { } wanted) return;
+            if (isNew) wanted.From.DeliveredValid();
+            Remove(wanted);
         }
     }
 
-    /// <summary>Requests a delivered transaction from the next peer that announced it, because the mempool did not accept this copy or could not be reached.</summary>
+    /// <summary>Requests a delivered transaction from the next peer that announced it, because the mempool did not accept this copy.</summary>
     /// <param name="txid">The txid.</param>
     /// <param name="isInvalid">Whether the copy is invalid, which counts against the peer that delivered it.</param>
     public void Retry(ReadOnlySpan<byte> txid, bool isInvalid)
@@ -92,6 +118,18 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
             if (FindDelivered(txid) is not { } wanted) return;
             if (isInvalid) wanted.From.DeliveredInvalid();
             MoveOn(wanted);
+        }
+    }
+
+    /// <summary>Requests a delivered transaction again, if necessary from the same peer, because the mempool could not judge it.</summary>
+    public void Postpone(ReadOnlySpan<byte> txid)
+    {
+        lock (_lock)
+        {
+            if (FindDelivered(txid) is not { } wanted) return;
+            wanted.From.Wanted--;
+            wanted.Repeat();
+            Want(wanted);
         }
     }
 
@@ -125,57 +163,56 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
         }
     }
 
-    /// <summary>Requests the announced transactions that the mempool does not have, with one GET_TX for up to 1000 transactions of a peer.</summary>
+    /// <summary>
+    /// Requests the announced transactions that the mempool does not have, with one GET_TX for up to 1000 transactions of a peer. Must not
+    /// run concurrently.
+    /// </summary>
     public async Task AskForNew()
     {
-        while (TakeUnasked() is { Count: > 0 } some)
+        while (SelectUnasked() is { Count: > 0 } turns)
         {
-            if (await findUnknown(Hash256.Join([.. some.Select(wanted => wanted.Id)])) is not { } unknown)
-            {
-                lock (_lock) some.ForEach(_unasked.Enqueue);
-                return;
-            }
-
-            if (!Ask(some, [.. Hash256.Split(unknown)])) return;
+            var txids = Hash256.Join([.. turns.SelectMany(turn => turn).Select(wanted => wanted.Id)]);
+            if (await findUnknown(txids) is not { } answer) return;
+            HashSet<Hash256> unknown = [.. Hash256.Split(answer)];
+            lock (_lock) turns.ForEach(turn => Ask(turn, unknown));
         }
     }
 
-    private List<WantedTransaction> TakeUnasked()
+    /// <summary>Returns the next transactions of the peers that can be asked now, as many as one call of the mempool takes.</summary>
+    private List<WantedTransaction[]> SelectUnasked()
     {
-        var some = new List<WantedTransaction>();
+        var (turns, count) = (new List<WantedTransaction[]>(), 0);
         lock (_lock)
         {
-            while (some.Count < MempoolMessage.MaxCount && _unasked.TryDequeue(out var wanted)) some.Add(wanted);
-        }
-
-        return some;
-    }
-
-    /// <summary>Requests transactions. Returns false if some must wait for the next second because of a peer's limit.</summary>
-    private bool Ask(List<WantedTransaction> some, HashSet<Hash256> unknown)
-    {
-        var isPaced = false;
-        lock (_lock)
-        {
-            foreach (var known in some.Where(wanted => !unknown.Contains(wanted.Id))) Remove(known);
-            foreach (var ofPeer in some.Where(wanted => unknown.Contains(wanted.Id)).GroupBy(wanted => wanted.From))
+            foreach (var (peer, queue) in _unasked.OrderBy(one => one.Key.Rank))
             {
-                foreach (var chunk in ofPeer.Chunk(GetTxMessage.MaxCount))
-                {
-                    if (ofPeer.Key.MayRequest()) Ask(ofPeer.Key, chunk);
-                    else foreach (var later in chunk) _unasked.Enqueue(later);
-                    isPaced |= chunk[0].State == WantedState.Announced;
-                }
+                if (count + GetTxMessage.MaxCount > MempoolMessage.MaxCount) break;
+                if (peer.IsOpen && !(HasRoomFor(peer) && peer.GetRequestTokens().HasToken)) continue;
+                turns.Add([.. queue.Take(GetTxMessage.MaxCount)]);
+                count += turns[^1].Length;
             }
         }
 
-        return !isPaced;
+        return turns;
     }
 
-    private void Ask(TransactionPeer peer, WantedTransaction[] chunk)
+    /// <summary>Requests the unknown ones among the next transactions of a peer, and moves the peer behind the others.</summary>
+    private void Ask(WantedTransaction[] turn, HashSet<Hash256> unknown)
     {
-        foreach (var wanted in chunk) (wanted.State, wanted.Since) = (WantedState.Asked, time.GetTimestamp());
-        peer.Request(Hash256.Join([.. chunk.Select(wanted => wanted.Id)]));
+        var (peer, now, asked) = (turn[0].From, time.GetTimestamp(), new List<Hash256>());
+        _unasked.Remove(peer, out var queue);
+        foreach (var wanted in turn)
+        {
+            queue!.Dequeue();
+            (wanted.State, wanted.Since) = (WantedState.Asked, now);
+            if (unknown.Contains(wanted.Id)) asked.Add(wanted.Id);
+            else Remove(wanted);
+        }
+
+        if (queue!.Count > 0) _unasked.Add(peer, queue);
+        if (asked.Count == 0) return;
+        peer.GetRequestTokens().Spend(1);
+        peer.Request(Hash256.Join([.. asked]));
     }
 
     private WantedTransaction? FindAsked(TransactionPeer peer, Hash256 id) =>
@@ -196,7 +233,8 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     {
         _wanted[wanted.Id] = wanted;
         wanted.From.Wanted++;
-        _unasked.Enqueue(wanted);
+        if (!_unasked.TryGetValue(wanted.From, out var queue)) _unasked.Add(wanted.From, queue = new());
+        queue.Enqueue(wanted);
     }
 
     private void MoveOn(WantedTransaction wanted)
@@ -209,6 +247,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     {
         _wanted.Remove(wanted.Id);
         wanted.From.Wanted--;
+        Acknowledge(wanted.From, 0);
     }
 }
 
@@ -238,6 +277,14 @@ internal sealed class WantedTransaction(Hash256 id, TransactionPeer from)
     {
         if (peer == From || _others?.Count == MaxOthers || _others?.Contains(peer) == true) return;
         (_others ??= []).Add(peer);
+    }
+
+    /// <summary>Moves the request to the next announcer, or else repeats it.</summary>
+    public void Repeat()
+    {
+        var last = From;
+        if (TryNext()) AddAnnouncer(last);
+        else (From, State) = (last, WantedState.Announced);
     }
 
     /// <summary>Moves the request to the next announcer that is still connected. Returns false if there is none.</summary>

@@ -1,7 +1,5 @@
+using System.Runtime.InteropServices;
 using BloomCoin.Chain;
-using BloomCoin.Peering.Gossip;
-using BloomCoin.Peering.Limits;
-using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Peering.Transactions;
 
@@ -10,26 +8,45 @@ namespace BloomCoin.Peering.Transactions;
 /// simulation use the same code.
 /// </summary>
 /// <remarks>
-/// All peers share one list of announcements; each peer has a position in it. A peer whose limit is used up gets the rest later, in fewer
-/// messages. Thread-safe, except where a method says otherwise.
+/// All peers share one list of announcements, and each peer has a position in it. Nothing is copied for a peer that cannot take it now.
+/// That peer gets the rest later, in fewer messages, and without what blocks have taken meanwhile. Peers are served by rank, and in turn
+/// within a rank. Thread-safe, except where a method says otherwise.
 /// </remarks>
 /// <param name="maxBehind">The length of the list. A peer that is further behind misses the oldest announcements.</param>
-public sealed class TransactionSpread(int maxBehind)
+/// <param name="budget">The budget of strangers.</param>
+/// <param name="time">The clock.</param>
+public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, TimeProvider time)
 {
-    private readonly Lock _lock = new();
-    private readonly Queue<Announcement> _recent = new();
+    /// <summary>How long an announcement is kept for strangers that have never requested a transaction.</summary>
+    public static readonly TimeSpan KeptForListeners = TimeSpan.FromSeconds(30);
 
-    /// <summary>The sequence number of the next announcement.</summary>
-    private long _end;
+    // Other threads leave their changes here, and so never wait for a round over thousands of peers.
+    private readonly Lock _lock = new();
+    private readonly Queue<Announcement> _added = new();
+    private readonly Queue<(TransactionPeer Peer, LinkedList<TransactionPeer>? Line)> _moved = new();
+    private readonly RecentSet<Hash256> _newest = new(TransactionPeer.MaxKnown);
+    private long _end, _dropped;
+
+    private readonly List<Announcement> _list = [];
+    private readonly List<Hash256> _inventory = [];
+
+    /// <summary>The peers of each rank in the order of their turns. Strangers are listeners until they request a transaction.</summary>
+    private readonly LinkedList<TransactionPeer> _backbone = [], _trusted = [], _fetchers = [], _listeners = [];
 
     /// <summary>The number of announcements that at least one peer may not have received.</summary>
-    public int Waiting
-    {
-        get
-        {
-            lock (_lock) return _recent.Count;
-        }
-    }
+    public int Waiting => _list.Count + _added.Count;
+
+    /// <summary>Whether a round has announcements to send, or peers that have come or gone.</summary>
+    public bool HasWork => Waiting + _moved.Count > 0;
+
+    /// <summary>Whether the last round has left announcements for later.</summary>
+    public bool IsAnyPeerBehind => _list.Count > 0;
+
+    /// <summary>The number of announcements that were dropped because the list was full.</summary>
+    public long Dropped => Interlocked.Read(ref _dropped);
+
+    /// <summary>Whether the budget of the last round was too small for the strangers that fetch transactions.</summary>
+    public bool IsSaturated { get; private set; }
 
     /// <summary>Adds new transactions to the list.</summary>
     /// <param name="txids">Txids of 32 bytes.</param>
@@ -39,11 +56,13 @@ public sealed class TransactionSpread(int maxBehind)
     {
         lock (_lock)
         {
+            var batch = new Batch(source, again, time.GetTimestamp());
             foreach (var id in Hash256.Split(txids))
             {
-                _recent.Enqueue(new Announcement(id, source, again));
-                if (_recent.Count > maxBehind) _recent.Dequeue();
-                _end++;
+                if (!again && _newest.Contains(id)) continue;
+                if (!again) _newest.Add(id);
+                _added.Enqueue(new Announcement(_end++, id, batch));
+                if (_added.Count > maxBehind && _added.TryDequeue(out _)) _dropped++;
             }
         }
     }
@@ -51,136 +70,117 @@ public sealed class TransactionSpread(int maxBehind)
     /// <summary>Begins to announce to a peer. It gets later transactions only, and can request an inventory of the earlier ones.</summary>
     public void Begin(TransactionPeer peer)
     {
-        lock (_lock) peer.AnnouncedUpTo = _end;
-    }
-
-    /// <summary>Sends each peer the announcements that it has not received. Must not run concurrently.</summary>
-    /// <param name="peers">
-    /// All connected peers. Announcements that none of them lacks are removed from the list. It is enumerated a second time for that, because a peer can
-    /// have connected in the meantime.
-    /// </param>
-    public void Announce(IEnumerable<TransactionPeer> peers)
-    {
-        Announcement[] recent;
-        long end;
         lock (_lock)
         {
-            (recent, end) = ([.. _recent], _end);
-        }
-
-        foreach (var peer in peers)
-        {
-            var behind = end - peer.AnnouncedUpTo;
-            if (behind <= 0 || peer.AnnouncedUpTo == TransactionPeer.NotYet) continue;
-            Announce(peer, recent.AsSpan(recent.Length - (int)Math.Min(behind, recent.Length)), end);
-        }
-
-        var slowest = peers.Select(peer => peer.AnnouncedUpTo).DefaultIfEmpty(long.MaxValue).Min();
-        lock (_lock)
-        {
-            while (_recent.Count > 0 && _end - _recent.Count < slowest) _recent.Dequeue();
+            peer.AnnouncedUpTo = _end;
+            _moved.Enqueue((peer, peer.Rank switch { PeerRank.Backbone => _backbone, PeerRank.Trusted => _trusted, _ => _listeners }));
         }
     }
 
-    private static void Announce(TransactionPeer peer, ReadOnlySpan<Announcement> news, long end)
+    /// <summary>Serves a stranger before those that only listen, because it has requested transactions.</summary>
+    public void Promote(TransactionPeer stranger)
     {
-        while (!news.IsEmpty)
+        lock (_lock) _moved.Enqueue((stranger, _fetchers));
+    }
+
+    /// <summary>Forgets a peer in the next round.</summary>
+    public void End(TransactionPeer peer)
+    {
+        lock (_lock) _moved.Enqueue((peer, null));
+    }
+
+    /// <summary>Runs a round, which sends each peer as many of its announcements as it can take. Must not run concurrently.</summary>
+    /// <param name="confirmed">The transactions that blocks have taken since the last round.</param>
+    public void Announce(IReadOnlySet<Hash256>? confirmed = null)
+    {
+        ApplyChanges();
+        if (confirmed is { Count: > 0 }) _list.RemoveAll(one => confirmed.Contains(one.Id));
+        IsSaturated = false;
+        if (_list.Count == 0) return;
+
+        var chosen = Math.Min(Serve(_backbone, 0), Serve(_trusted, 0));
+        var fetchers = Serve(_fetchers, 0);
+        IsSaturated = fetchers < _list.Count && budget.IsSpent;
+        var now = time.GetTimestamp();
+        var fresh = _list.FindIndex(one => time.GetElapsedTime(one.Batch.Added, now) < KeptForListeners);
+        var listeners = fresh < 0 ? _list.Count : Serve(_listeners, fresh);
+        _list.RemoveRange(0, Math.Min(chosen, Math.Min(fetchers, listeners)));
+    }
+
+    private void ApplyChanges()
+    {
+        lock (_lock)
         {
-            var some = news[..Math.Min(news.Length, MempoolMessage.MaxCount)];
-            var unknown = new List<Hash256>();
-            foreach (var one in some)
+            _list.AddRange(_added);
+            _added.Clear();
+            var excess = Math.Max(0, _list.Count - maxBehind);
+            _list.RemoveRange(0, excess);
+            _dropped += excess;
+            while (_moved.TryDequeue(out var move))
             {
-                if (one.Source != peer.Connection && (one.Again || !peer.Known.Contains(one.Id))) unknown.Add(one.Id);
+                move.Peer.Place.List?.Remove(move.Peer.Place);
+                move.Line?.AddLast(move.Peer.Place);
+            }
+        }
+    }
+
+    /// <summary>Gives the peers of a line a turn each. Returns the index of the first announcement that one of them may lack.</summary>
+    /// <param name="line">The peers. Those that were sent something go to its end.</param>
+    /// <param name="first">The index of the oldest announcement that they get.</param>
+    private int Serve(LinkedList<TransactionPeer> line, int first)
+    {
+        var (slowest, next) = (_list.Count, line.First);
+        for (var turns = line.Count; turns > 0; turns--)
+        {
+            var (place, peer) = (next!, next!.Value);
+            next = place.Next;
+            if (IsOverBudget(peer)) return first;
+
+            var start = Math.Max(first, IndexOf(peer.AnnouncedUpTo));
+            var end = !peer.IsOpen ? _list.Count : peer.IsCongested ? start : Send(peer, start);
+            slowest = Math.Min(slowest, end);
+            if (end == start) continue;
+            peer.AnnouncedUpTo = _list[end - 1].Number + 1;
+            line.Remove(place);
+            line.AddLast(place);
+        }
+
+        return slowest;
+    }
+
+    /// <summary>Sends a peer the announcements from an index on, and returns the index of the first one that must wait.</summary>
+    private int Send(TransactionPeer peer, int index)
+    {
+        var connection = peer.Connection;
+        while (index < _list.Count && !IsOverBudget(peer) && peer.CountAcceptable() is > 0 and var most)
+        {
+            _inventory.Clear();
+            for (; index < _list.Count && _inventory.Count < most; index++)
+            {
+                var (_, id, batch) = _list[index];
+                if (batch.Source != connection && (batch.Again || !peer.Known.Contains(id))) _inventory.Add(id);
             }
 
-            if (unknown.Count > 0 && !peer.MayAnnounce()) break;
-            if (unknown.Count > 0) peer.Announce(Hash256.Join([.. unknown]));
-            foreach (var one in some) peer.Known.Add(one.Id);
-            news = news[some.Length..];
+            if (_inventory.Count == 0) break;
+            peer.AnnounceInPace(Hash256.Join(CollectionsMarshal.AsSpan(_inventory)));
+            if (peer.Rank == PeerRank.Stranger) budget.Spend(_inventory.Count * Hash256.Length);
         }
 
-        peer.AnnouncedUpTo = end - news.Length;
+        return index;
     }
 
-    private readonly record struct Announcement(Hash256 Id, Guid? Source, bool Again);
-}
+    private bool IsOverBudget(TransactionPeer peer) =>
+        peer.Place.List == _listeners ? budget.IsHalfSpent : peer.Place.List == _fetchers && budget.IsSpent;
 
-/// <summary>The state of the transaction relay for one peer. Buckets are created on first use, because most connections are idle.</summary>
-/// <param name="rates">The limits that the peer applies.</param>
-/// <param name="time">The clock.</param>
-public abstract class TransactionPeer(MessageRates rates, TimeProvider time)
-{
-    /// <summary>
-    /// The invalid transactions that a peer may deliver on request in a minute. An honest peer delivers some when a new tip conflicts with them.
-    /// Beyond the limit its announcements are ignored for a minute, because each costs a database read and a signature check.
-    /// </summary>
-    public const int InvalidPerMinute = 100;
+    private int IndexOf(long number) =>
+        CollectionsMarshal.AsSpan(_list).BinarySearch(new Position(number)) is var index && index < 0 ? ~index : index;
 
-    /// <summary>The number of transactions that <see cref="Known"/> remembers: several minutes of announcements. A forgotten one may be announced once more.</summary>
-    public const int MaxKnown = 1000;
+    private sealed record Batch(Guid? Source, bool Again, long Added);
 
-    /// <summary>The value of <see cref="AnnouncedUpTo"/> before the handshake is complete.</summary>
-    internal const long NotYet = -1;
+    private readonly record struct Announcement(long Number, Hash256 Id, Batch Batch);
 
-    private static readonly TimeSpan IgnoredFor = TimeSpan.FromMinutes(1);
-
-    private TokenBucket? _inventories, _requests, _invalid;
-    private long? _ignoredSince;
-    private long _announcedUpTo = NotYet;
-
-    /// <summary>Identifies the connection to the peer.</summary>
-    public abstract Guid Connection { get; }
-
-    public abstract bool IsOpen { get; }
-
-    /// <summary>Transactions that the peer has, because it announced, sent or received them. They are not announced to it.</summary>
-    public KnownHashes Known { get; } = new(MaxKnown);
-
-    /// <summary>
-    /// The number of transactions that are requested, or about to be requested, from this peer. Guarded by the lock of
-    /// <see cref="TransactionRequests"/>.
-    /// </summary>
-    public int Wanted { get; internal set; }
-
-    /// <summary>The limit of <see cref="Wanted"/>. Further announcements are ignored.</summary>
-    public virtual int MaxWanted => TransactionRequests.MaxPerPeer;
-
-    /// <summary>When the peer last delivered a requested transaction. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
-    internal long LastDelivery { get; set; }
-
-    /// <summary>
-    /// True after a request that the peer did not answer, until it answers another one. Others are asked before it. Guarded by the lock of
-    /// <see cref="TransactionRequests"/>.
-    /// </summary>
-    internal bool IsSilent { get; set; }
-
-    /// <summary>The sequence number up to which announcements were sent to the peer. Maintained by <see cref="TransactionSpread"/>.</summary>
-    internal long AnnouncedUpTo
+    private readonly struct Position(long number) : IComparable<Announcement>
     {
-        get => Volatile.Read(ref _announcedUpTo);
-        set => Volatile.Write(ref _announcedUpTo, value);
-    }
-
-    /// <summary>True while the peer's announcements are ignored. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
-    internal bool IsIgnored => _ignoredSince is { } since && time.GetElapsedTime(since) < IgnoredFor;
-
-    /// <summary>Sends a GET_TX.</summary>
-    /// <param name="txids">1 to 1000 txids of 32 bytes.</param>
-    public abstract void Request(byte[] txids);
-
-    /// <summary>Sends a MEMPOOL.</summary>
-    /// <param name="txids">1 to 5000 txids of 32 bytes.</param>
-    public abstract void Announce(byte[] txids);
-
-    /// <summary>Returns whether the peer accepts another inventory, and counts it. Called by <see cref="TransactionSpread"/> only.</summary>
-    internal bool MayAnnounce() => (_inventories ??= new TokenBucket(rates.PerMinute(MessageType.Mempool), time)).TryTake();
-
-    /// <summary>Returns whether the peer accepts another GET_TX, and counts it. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
-    internal bool MayRequest() => (_requests ??= new TokenBucket(rates.PerMinute(MessageType.GetTx), time)).TryTake();
-
-    /// <summary>Counts an invalid transaction that was requested from the peer. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
-    internal void DeliveredInvalid()
-    {
-        if (!(_invalid ??= new TokenBucket(InvalidPerMinute, time)).TryTake()) _ignoredSince = time.GetTimestamp();
+        public int CompareTo(Announcement other) => number.CompareTo(other.Number);
     }
 }

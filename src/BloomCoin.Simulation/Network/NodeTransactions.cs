@@ -20,21 +20,20 @@ internal sealed class NodeTransactions
     private static readonly TimeSpan Beat = TimeSpan.FromSeconds(1);
 
     private readonly NetworkContext _network;
-    private readonly Func<IEnumerable<TransactionLink>> _peers;
     private readonly Func<bool> _isWithholding;
     private readonly BatchPace _validating, _announcing;
     private readonly Dictionary<int, TimeSpan> _mempool = [];
     private readonly TransactionRequests _requests;
-    private readonly TransactionSpread _spread = new(MaxBehind);
+    private readonly TransactionSpread _spread;
     private List<(int Transaction, TransactionLink Source)> _arrived = [];
     private bool _isAnnouncing, _isRetrying, _isBeating;
 
     /// <param name="network">The network.</param>
-    /// <param name="peers">Returns the open connections of the node.</param>
     /// <param name="isWithholding">Returns whether the node announces transactions that it does not have, and sends none.</param>
-    public NodeTransactions(NetworkContext network, Func<IEnumerable<TransactionLink>> peers, Func<bool> isWithholding)
+    public NodeTransactions(NetworkContext network, Func<bool> isWithholding)
     {
-        (_network, _peers, _isWithholding) = (network, peers, isWithholding);
+        (_network, _isWithholding) = (network, isWithholding);
+        _spread = new TransactionSpread(MaxBehind, new AnnouncementBudget(bandwidth: 0, network.Time), network.Time);
         (_validating, _announcing) = (new BatchPace(network.Time), new BatchPace(network.Time));
         _requests = new TransactionRequests(txids => Task.FromResult<byte[]?>(Select(txids, isKnown: false)), network.Time);
     }
@@ -135,7 +134,7 @@ internal sealed class NodeTransactions
         _network.Time.Schedule(_isWithholding() ? TimeSpan.Zero : _announcing.Begin(), () =>
         {
             _isAnnouncing = false;
-            _spread.Announce([.. _peers()]);
+            _spread.Announce();
             if (_spread.Waiting == 0 || _isRetrying) return;
             _isRetrying = true;
             _network.Time.Schedule(Beat, () =>

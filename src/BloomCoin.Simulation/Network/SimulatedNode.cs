@@ -47,7 +47,7 @@ internal sealed class SimulatedNode : IDisposable
         _spread = new BlockSpread(network.Settings.Fanout, network.Random);
         Bandwidth = new BandwidthPacer(Math.Min(network.Settings.BandwidthLimit, (long)region.Upload), network.Time);   // connections share a slow line in the same way
         Reputation = new NodeReputation(network.Time);
-        Transactions = new NodeTransactions(network, () => Links.Where(link => link.IsOpen), () => Attack == Attack.Withholding);
+        Transactions = new NodeTransactions(network, () => Attack == Attack.Withholding);
     }
 
     public int Number { get; }

@@ -59,7 +59,7 @@ internal sealed class SessionContext : IDisposable
         };
         Blocks = new BlockRelay(Context, Sessions, gossip);
         Votes = new FinalityFeature(Context, Sessions);
-        Relay = new TransactionRelay(Context, Sessions);
+        Relay = new TransactionRelay(Context);
         Gossip = new PhaseGossip(Context, Sessions, gossip);
         Addresses = new AddressRelay(Context, Sessions);
         Messages = new MessageTable([Blocks, Votes, Relay, Gossip, Addresses]);

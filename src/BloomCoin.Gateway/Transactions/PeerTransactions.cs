@@ -1,0 +1,61 @@
+using BloomCoin.Chain;
+using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
+using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Transactions;
+
+namespace BloomCoin.Gateway.Transactions;
+
+/// <summary>The state of the transaction relay for one connected peer.</summary>
+internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(session.Context.PeerRates, session.Context.Time)
+{
+    private int _isInventoryPending;
+
+    public PeerSession Session => session;
+
+    public override Guid Connection => session.Connection.Id;
+
+    public override bool IsOpen => session.Connection.IsOpen;
+
+    public override PeerRank Rank => session.Connection.Rank;
+
+    public override bool IsCongested => session.Connection.IsCongested;
+
+    public override RelayPace Pace
+    {
+        get
+        {
+            var (context, services) = (session.Context, session.Peer!.Services);
+            var isFast = context.FastRatesFor(services) is not null;
+            if (isFast && services.HasFlag(NodeServices.FlowControl)) return RelayPace.WithWindow(Rank);
+            if (isFast && session.IsBetweenSealers) return RelayPace.BetweenSealers;
+
+            var (gateways, sharesAddress) = (context.Cluster.Gateways, session.Outbound && session.OwnRole == KeyRole.Stranger);
+            if (context.Network.Definition is null) return sharesAddress && gateways > 1 ? RelayPace.Sharing(gateways) : base.Pace;
+            return sharesAddress ? RelayPace.Sharing(Math.Max(gateways, RelayPace.AssumedNeighbours)) : RelayPace.Ordinary;
+        }
+    }
+
+    /// <summary>True once the peer has requested transactions or the inventory.</summary>
+    public bool Fetches { get; set; }
+
+    public override int MaxWanted => session.IsTrusted ? TransactionRequests.MaxPerTrusted : TransactionRequests.MaxPerPeer;
+
+    /// <summary>True once the peer's inventory was requested, which happens once in a connection.</summary>
+    public bool IsAsked { get; private set; }
+
+    /// <summary>Requests the peer's inventory.</summary>
+    public void RequestInventory()
+    {
+        IsAsked = true;
+        Volatile.Write(ref _isInventoryPending, 1);
+        session.Send(MempoolMessage.Request);
+    }
+
+    /// <summary>Returns true for the first inventory after a request.</summary>
+    public bool TakeRequestedInventory() => Interlocked.Exchange(ref _isInventoryPending, 0) == 1;
+
+    public override void Request(byte[] txids) => session.Send(new GetTxMessage(new HashList(txids)));
+
+    public override void Announce(byte[] txids) => session.Send(new MempoolMessage(new HashList(txids)));
+}

@@ -1,0 +1,106 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Transactions;
+
+namespace BloomCoin.Gateway.Transactions;
+
+/// <summary>
+/// The answer to GET_TX: one TX for each txid in the mempool or among the rivals of its transactions, then NOT_FOUND for the rest (spec/wire-protocol 5).
+/// Transactions are read in pieces as the peer takes them.
+/// </summary>
+/// <param name="Peer">The peer.</param>
+/// <param name="Rivals">The rivals of pending transactions.</param>
+/// <param name="Txids">1 to 1000 txids of 32 bytes.</param>
+internal sealed record TransactionsAnswer(PeerTransactions Peer, RivalTransactions Rivals, byte[] Txids) : IAnswer
+{
+    public int RequestBytes => Txids.Length;
+
+    public async Task Send()
+    {
+        var session = Peer.Session;
+        var mempool = session.Context.Grains.GetGrain<IMempoolGrain>(0);
+        var missing = new List<byte>();
+        for (var offset = 0; offset < Txids.Length && session.Connection.IsOpen;)
+        {
+            await session.Connection.WaitForRoom();
+            if (await session.Answers.Fetch(() => mempool.Find(Txids[offset..], session.Context.Capacity.PieceBytes)) is not { } answer)
+            {
+                missing.AddRange(Txids[offset..]);   // tells the peer at once to request them from others
+                break;
+            }
+
+            using var held = session.Connection.UnsentMemory.Lease(answer.Found.Blob.Length);
+            var absent = Hash256.Split(answer.Missing).ToHashSet();
+            var found = answer.Found.Split();
+            for (var (asked, next) = (0, 0); asked < answer.Answered; asked++)
+            {
+                var txid = Txids.AsMemory(offset + (asked * Hash256.Length), Hash256.Length);
+                var id = new Hash256(txid.Span);
+                if ((absent.Contains(id) ? Rivals.Find(id) : found[next++]) is not { } transaction || !await TrySend(txid, transaction)) missing.AddRange(txid.Span);
+            }
+
+            offset += answer.Answered * Hash256.Length;
+        }
+
+        if (missing.Count > 0) session.Send(new NotFoundMessage(MessageType.Tx, new HashList(missing.ToArray())));
+    }
+
+    /// <summary>Sends a transaction. Returns false if it is too long for TX, which can happen when a reorganisation returns it from a block.</summary>
+    private async Task<bool> TrySend(ReadOnlyMemory<byte> txid, ReadOnlyMemory<byte> transaction)
+    {
+        if (transaction.Length > TxMessage.MaxLength) return false;
+        await Peer.Session.Connection.WaitForRoom();
+        Peer.Session.Send(new TxMessage(transaction.Span));
+        Peer.Known.Add(txid.Span);
+        return true;
+    }
+}
+
+/// <summary>The answer to an empty MEMPOOL: the txids with the highest fee rates, at most 5000 (spec/wire-protocol 2).</summary>
+internal sealed record InventoryAnswer(PeerTransactions Peer, TransactionAnnouncer Announcer) : IAnswer
+{
+    public async Task Send()
+    {
+        var session = Peer.Session;
+        await session.Connection.WaitForRoom();
+        var mempool = session.Context.Grains.GetGrain<IMempoolGrain>(0);
+        if (await session.Answers.Fetch(() => mempool.GetInventory(MempoolMessage.MaxCount)) is not { } txids) return;
+        Peer.SendInventory(txids);
+        if (session.IsChosen && txids.Length > GetTxMessage.MaxCount * Hash256.Length) Announcer.AnnounceBacklog();
+        foreach (var txid in Hash256.Split(txids).Take(TransactionPeer.MaxKnown)) Peer.Known.Add(txid);
+    }
+}
+
+/// <summary>
+/// The newest transactions that this node refused because a pending one spends the same output. Peers request them, and learn in this way that the pending
+/// one can be lost.
+/// </summary>
+internal sealed class RivalTransactions
+{
+    /// <summary>The largest number of transactions. They take at most 10 MB, because each has at most 100 000 bytes.</summary>
+    public const int Limit = 100;
+
+    private readonly Lock _lock = new();
+    private readonly Queue<Transaction> _newest = new();
+
+    public void Add(TransactionBatch rivals)
+    {
+        lock (_lock)
+        {
+            foreach (var bytes in rivals.Split())
+            {
+                if (!Transaction.TryParse(bytes.ToArray(), out var rival, out _)) continue;
+                _newest.Enqueue(rival);
+                if (_newest.Count > Limit) _newest.Dequeue();
+            }
+        }
+    }
+
+    /// <summary>Returns a transaction, or nothing if it is not among them.</summary>
+    public ReadOnlyMemory<byte>? Find(Hash256 txid)
+    {
+        lock (_lock) return _newest.FirstOrDefault(rival => rival.Id == txid)?.Bytes;
+    }
+}

@@ -1,0 +1,67 @@
+using BloomCoin.Peering.Limits;
+using BloomCoin.Peering.Protocol;
+
+namespace BloomCoin.Peering.Transactions;
+
+/// <summary>
+/// How fast a node relays transactions over one connection, so that the peer neither drops a message nor lowers the node's score
+/// (spec/wire-protocol 5.6).
+/// </summary>
+/// <param name="Inventories">The rate of MEMPOOL.</param>
+/// <param name="Requests">The rate of GET_TX.</param>
+public readonly record struct RelayPace(SendRate Inventories, SendRate Requests)
+{
+    /// <summary>The nodes behind one address for which a peer without <see cref="NodeServices.FlowControl"/> has room.</summary>
+    public const int AssumedNeighbours = 4;
+
+    /// <summary>Both stay below the peer's limit, because messages can arrive closer together than they were sent.</summary>
+    private static readonly SendRate Fast = new(450, TimeSpan.FromSeconds(30)), Slow = new(48, TimeSpan.FromSeconds(30));
+
+    /// <summary>The pace between two sealers that have <see cref="NodeServices.FastRelay"/>.</summary>
+    public static RelayPace BetweenSealers => new(Fast, Fast);
+
+    /// <summary>The pace for a peer that has no higher limits, and one connection to this node's address.</summary>
+    public static RelayPace Ordinary => new(Slow, Slow);
+
+    /// <summary>Whether both sides acknowledge announcements, and keep to <see cref="TransactionPeer.Window"/>.</summary>
+    public bool HasWindow { get; init; }
+
+    /// <summary>The rate of announced txids; null for any.</summary>
+    public SendRate? Txids { get; init; }
+
+    /// <summary>Returns the pace that uses a connection's limits to the full.</summary>
+    public static RelayPace Of(MessageRates rates) => new(
+        new(rates.PerMinute(MessageType.Mempool), TimeSpan.FromMinutes(1)),
+        new(rates.PerMinute(MessageType.GetTx), TimeSpan.FromMinutes(1)));
+
+    /// <summary>Returns the pace between nodes with <see cref="NodeServices.FlowControl"/>. Strangers get longer inventories.</summary>
+    public static RelayPace WithWindow(PeerRank rank) => new(rank == PeerRank.Stranger ? Slow : Fast, Fast) { HasWindow = true };
+
+    /// <summary>
+    /// Returns the pace for a peer that allows this node's address no more than one connection. Such a peer also drops the transactions of
+    /// strangers while 2 000 wait, and requests at most 1 667 a second.
+    /// </summary>
+    /// <param name="connections">The number of connections that share the address.</param>
+    public static RelayPace Sharing(int connections)
+    {
+        var burst = Math.Max(1, Slow.Burst / connections);
+        var share = new SendRate(burst, Slow.Period * burst * connections / Slow.Burst);
+        return new(share, share) { Txids = new(2000, TimeSpan.FromSeconds(1.25)) };
+    }
+}
+
+/// <summary>A rate that a sender keeps to.</summary>
+/// <param name="Burst">The most items at once.</param>
+/// <param name="Period">The time in which as many are allowed again.</param>
+public readonly record struct SendRate(int Burst, TimeSpan Period)
+{
+    /// <summary>Returns the bucket that keeps this rate. The bucket of another rate is replaced, without a new burst.</summary>
+    internal TokenBucket Apply(ref TokenBucket? bucket, TimeProvider time)
+    {
+        if (bucket?.Size == Burst && bucket.Refill == Period) return bucket;
+        var left = bucket?.Whole ?? Burst;
+        bucket = new TokenBucket(Burst, Period, time);
+        bucket.Spend(Math.Max(0, Burst - left));
+        return bucket;
+    }
+}

@@ -1,0 +1,128 @@
+using BloomCoin.Peering.Gossip;
+using BloomCoin.Peering.Limits;
+using BloomCoin.Peering.Protocol;
+
+namespace BloomCoin.Peering.Transactions;
+
+/// <summary>The state of the transaction relay for one peer. Buckets are created on first use, because most connections are idle.</summary>
+/// <param name="rates">The limits that the peer applies.</param>
+/// <param name="time">The clock.</param>
+public abstract class TransactionPeer(MessageRates rates, TimeProvider time)
+{
+    /// <summary>
+    /// The invalid transactions that a peer may deliver on request in a minute. An honest peer delivers some when a new tip conflicts with them.
+    /// Beyond the limit its announcements are ignored for a minute, because each costs a database read and a signature check.
+    /// </summary>
+    public const int InvalidPerMinute = 100;
+
+    /// <summary>The number of transactions that <see cref="Known"/> remembers. A forgotten one may be announced once more.</summary>
+    public const int MaxKnown = 1000;
+
+    /// <summary>The txids that may be unacknowledged, and those that one acknowledgement covers (spec/wire-protocol 5.6).</summary>
+    public const int Window = MempoolMessage.MaxCount, AcknowledgedAtOnce = 1000;
+
+    private static readonly TimeSpan IgnoredFor = TimeSpan.FromMinutes(1);
+
+    private TokenBucket? _inventories, _txids, _requests, _invalid;
+    private long? _ignoredSince;
+
+    /// <summary>The txids that were sent to the peer, and that it has not acknowledged.</summary>
+    private int _inFlight;
+
+    /// <summary>Each accepted transaction excuses an invalid one. In a backlog, children can overtake their parents.</summary>
+    private int _accepted;
+
+    /// <summary>Identifies the connection to the peer.</summary>
+    public abstract Guid Connection { get; }
+
+    public abstract bool IsOpen { get; }
+
+    public virtual PeerRank Rank => PeerRank.Backbone;
+
+    /// <summary>How fast transactions are announced to the peer, and requested from it.</summary>
+    public virtual RelayPace Pace => RelayPace.Of(rates);
+
+    /// <summary>True while announcements would only wait in the peer's send queue.</summary>
+    public virtual bool IsCongested => false;
+
+    /// <summary>Transactions that the peer has, because it announced, sent or received them. They are not announced to it.</summary>
+    public KnownHashes Known { get; } = new(MaxKnown);
+
+    /// <summary>
+    /// The number of transactions that are requested, or about to be requested, from this peer. Guarded by the lock of
+    /// <see cref="TransactionRequests"/>.
+    /// </summary>
+    public int Wanted { get; internal set; }
+
+    /// <summary>The limit of <see cref="Wanted"/>. Further announcements are ignored.</summary>
+    public virtual int MaxWanted => TransactionRequests.MaxPerPeer;
+
+    /// <summary>When the peer last delivered a requested transaction. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
+    internal long LastDelivery { get; set; }
+
+    /// <summary>
+    /// True after a request that the peer did not answer, until it answers another one. Others are asked before it. Guarded by the lock of
+    /// <see cref="TransactionRequests"/>.
+    /// </summary>
+    internal bool IsSilent { get; set; }
+
+    /// <summary>The txids that the peer has announced, and that this node has not acknowledged. Guarded by the same lock.</summary>
+    internal int Unacknowledged { get; set; }
+
+    /// <summary>The sequence number of the peer's next announcement. Maintained by <see cref="TransactionSpread"/>.</summary>
+    internal long AnnouncedUpTo { get; set; }
+
+    /// <summary>The peer's place in a line of <see cref="TransactionSpread"/>.</summary>
+    internal LinkedListNode<TransactionPeer> Place => field ??= new(this);
+
+    /// <summary>True while the peer's announcements are ignored. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
+    internal bool IsIgnored => _ignoredSince is { } since && time.GetElapsedTime(since) < IgnoredFor;
+
+    /// <summary>Sends a GET_TX.</summary>
+    /// <param name="txids">1 to 1000 txids of 32 bytes.</param>
+    public abstract void Request(byte[] txids);
+
+    /// <summary>Sends a MEMPOOL.</summary>
+    /// <param name="txids">1 to 5000 txids of 32 bytes; none for an acknowledgement.</param>
+    public abstract void Announce(byte[] txids);
+
+    /// <summary>Sends txids, and counts them against the peer's window.</summary>
+    public void SendInventory(byte[] txids)
+    {
+        if (Pace.HasWindow) Interlocked.Add(ref _inFlight, txids.Length / HashLayout.Size);
+        if (txids.Length > 0 || !Pace.HasWindow) Announce(txids);
+    }
+
+    /// <summary>Handles an acknowledgement. Returns false if none was due. Must not run concurrently.</summary>
+    public bool OnAcknowledged() =>
+        Volatile.Read(ref _inFlight) >= AcknowledgedAtOnce && Interlocked.Add(ref _inFlight, -AcknowledgedAtOnce) >= 0;
+
+    /// <summary>Returns how many txids the peer accepts in an inventory now. Called by <see cref="TransactionSpread"/> only.</summary>
+    internal int CountAcceptable()
+    {
+        var pace = Pace;
+        if (!pace.Inventories.Apply(ref _inventories, time).HasToken) return 0;
+        return pace.Txids is { } rate ? rate.Apply(ref _txids, time).Whole : Math.Max(0, Window - Volatile.Read(ref _inFlight));
+    }
+
+    /// <summary>Announces at most <see cref="CountAcceptable"/> txids.</summary>
+    internal void AnnounceInPace(byte[] txids)
+    {
+        _inventories!.Spend(1);
+        _txids?.Spend(txids.Length / HashLayout.Size);
+        SendInventory(txids);
+    }
+
+    /// <summary>Returns the GET_TX that the peer accepts. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
+    internal TokenBucket GetRequestTokens() => Pace.Requests.Apply(ref _requests, time);
+
+    /// <summary>Counts a requested transaction that was new and valid. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
+    internal void DeliveredValid() => _accepted = Math.Min(Window, _accepted + 1);
+
+    /// <summary>Counts a requested transaction that is invalid. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
+    internal void DeliveredInvalid()
+    {
+        if (_accepted > 0) _accepted--;
+        else if (!(_invalid ??= new TokenBucket(InvalidPerMinute, time)).TryTake()) _ignoredSince = time.GetTimestamp();
+    }
+}
