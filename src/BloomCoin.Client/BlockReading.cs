@@ -35,9 +35,9 @@ public static class BlockReading
         }
 
         return final;
-
-        static bool IsFinal(BlockSummary block) => block.Confirmations?.IsFinal != false;
     }
+
+    internal static bool IsFinal(BlockSummary block) => block.Confirmations?.IsFinal != false;
 
     /// <summary>
     /// Reads the blocks from a height to the tip that the chain has now, oldest first. Throws <see cref="ChainReorganisedException"/> if a reorganisation

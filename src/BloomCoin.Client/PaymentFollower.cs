@@ -9,8 +9,8 @@ using BloomCoin.Keys;
 namespace BloomCoin.Client;
 
 /// <summary>
-/// Compares the payments to an address with those that it has reported, whenever the node has news of the address. The chain is the only
-/// truth, so it does not matter which news were lost.
+/// Compares the payments to an address with those that it has reported. While it is up to date, it gets them from the blocks that were read
+/// once for all followers. Otherwise it queries the node. The chain is the only truth, so it does not matter which news were lost.
 /// </summary>
 /// <param name="node">The node.</param>
 /// <param name="address">The address.</param>
@@ -19,6 +19,9 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
 {
     /// <summary>The most unsettled payments to remember. Further pending ones are reported when they are in a block.</summary>
     public const int MaxPending = 500;
+
+    /// <summary>The same for all followers of a process. Each may still remember as many as fit into a position.</summary>
+    public const int MaxPendingInAll = 100_000, AlwaysRemembered = 40;
 
     private const int Page = 1000;
 
@@ -32,6 +35,8 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
 
     /// <summary>Lets one undone block be in memory at a time, because all followers of a process meet it at once.</summary>
     private static readonly SemaphoreSlim Turn = new(1, 1);
+
+    private static int _rememberedInAll;
 
     /// <summary>The payments that were last reported as pending or in a block.</summary>
     private readonly Dictionary<OutPoint, PaymentNews> _unsettled = [];
@@ -47,6 +52,8 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
 
     /// <summary>Whether the last read could not finish, or found something that the mempool may not have followed yet.</summary>
     private bool _mustReadAgain;
+
+    private bool HasRoom => _unsettled.Count < (Volatile.Read(ref _rememberedInAll) < MaxPendingInAll ? MaxPending : AlwaysRemembered);
 
     private PaymentPosition Position => PaymentPosition.Of(_final, _last, _unsettled.Values.OrderByDescending(payment => payment.State));
 
@@ -78,22 +85,69 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         _last = new NamedBlock(start.Height, start.Block!.Value);
         (_final, _awaited) = (new NamedBlock(start.Final, finalBlock ?? _last.Hash), start.Height);
         foreach (var payment in unsettled) _unsettled[payment.Output] = payment;
-        while (true)
+        Interlocked.Add(ref _rememberedInAll, _unsettled.Count);
+        try
         {
-            _mustReadAgain = false;
-            var tip = await node.Chain.GetTip(cancellation);
-            await foreach (var news in Rewind(cancellation)) yield return news;
-            await foreach (var news in ReadMempool(cancellation)) yield return news;
-            await foreach (var news in ReadChain(new NamedBlock(tip.Height, tip.Hash), cancellation)) yield return news;
-            await subscription.Wait(_mustReadAgain || _unsettled.Count > 0 || _awaited > _final.Height, cancellation);
+            while (true)
+            {
+                if (ReadNews(subscription) is { } view)
+                {
+                    foreach (var news in ReportNews(view)) yield return news;
+                }
+                else if (_mustReadAgain || !subscription.IsBehind(_last))
+                {
+                    await foreach (var news in Query(subscription, cancellation)) yield return news;
+                }
+
+                var isUnsettled = !subscription.Continues(_last) || _unsettled.Count > 0 || _awaited > _final.Height;
+                await (_mustReadAgain ? subscription.WaitToRetry(cancellation) : subscription.Wait(isUnsettled, cancellation));
+            }
         }
+        finally
+        {
+            Interlocked.Add(ref _rememberedInAll, -_unsettled.Count);
+        }
+    }
+
+    /// <summary>Returns the shared news if they have every payment that is still to be reported; otherwise null.</summary>
+    private AddressState? ReadNews(AddressSubscription subscription) =>
+        !_mustReadAgain && subscription.Continues(_last) && subscription.ReadNews() is { } view
+        && view.Since <= (_awaited > _final.Height ? _final : _last).Height ? view : null;
+
+    /// <summary>Reports the shared news in the order of a query, without a call.</summary>
+    private IEnumerable<PaymentNews> ReportNews(AddressState view)
+    {
+        _read.Clear();
+        foreach (var payment in view.NewPending.Where(one => HasRoom && !_unsettled.ContainsKey(one.Output))) yield return Report(payment);
+        foreach (var (state, end) in new[] { (PaymentState.Final, view.Final ?? _final), (PaymentState.InBlock, view.Tip) })
+        {
+            var start = state == PaymentState.Final ? _final.Height : _last.Height;
+            if (end.Height <= start) continue;
+            var blocks = view.Blocks.Where(paid => paid.Block.Height > start && paid.Block.Height <= end.Height);
+            foreach (var news in blocks.SelectMany(paid => ReportBlock(paid, state))) yield return news;
+            Advance(state, end);
+        }
+    }
+
+    private async IAsyncEnumerable<PaymentNews> Query(
+        AddressSubscription subscription, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        _mustReadAgain = false;
+        subscription.BeginQuery();
+        var tip = await node.Chain.GetTip(cancellation);
+        await foreach (var news in Rewind(cancellation)) yield return news;
+        await foreach (var news in ReadMempool(cancellation)) yield return news;
+        await foreach (var news in ReadChain(new NamedBlock(tip.Height, tip.Hash), cancellation)) yield return news;
+        subscription.EndQuery(_unsettled.Values.Where(one => one.State == PaymentState.Pending).Select(one => one.Output.TxId));
     }
 
     /// <summary>Records the new state of a payment, and returns it with the position after it.</summary>
     private PaymentNews Report(PaymentNews payment)
     {
+        var before = _unsettled.Count;
         if (payment.State is PaymentState.Final or PaymentState.Undone) _unsettled.Remove(payment.Output);
-        else if (_unsettled.Count < MaxPending || _unsettled.ContainsKey(payment.Output)) _unsettled[payment.Output] = payment;
+        else if (HasRoom || _unsettled.ContainsKey(payment.Output)) _unsettled[payment.Output] = payment;
+        Interlocked.Add(ref _rememberedInAll, _unsettled.Count - before);
         if (payment.State == PaymentState.Undone)
         {
             _read.Remove(payment.Output.TxId);
@@ -111,7 +165,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         try
         {
-            while (!await IsReached(end.Token)) await subscription.Wait(isUnsettled: true, end.Token);
+            while (!await IsReached(end.Token)) await subscription.WaitToRetry(end.Token);
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
@@ -158,7 +212,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
             }
         }
 
-        var confirmed = await FindConfirmed(lost.Select(payment => payment.Output.TxId), cancellation);
+        var confirmed = await node.Ledger.FindConfirmed(lost.Select(payment => payment.Output.TxId), cancellation);
         lost.RemoveAll(payment => confirmed.Contains(payment.Output.TxId));
 
         // Only the last news moves the position, so that a reader who stops before it gets the others again.
@@ -181,7 +235,8 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         var doubtful = _unsettled.Values.Where(one => one.State != PaymentState.Pending || !paying.Contains(one.Output.TxId)).ToList();
         var unlisted = doubtful.Where(one => one.State == PaymentState.Pending).Select(one => one.Output.TxId).Distinct();
         var waiting = (await node.Mempool.ReadTransactions([.. unlisted], cancellation)).Select(transaction => transaction.Id).ToHashSet();
-        var confirmed = await FindConfirmed(doubtful.Select(one => one.Output.TxId).Concat(paying.Except(_read)), cancellation);
+        var confirmed = await node.Ledger.FindConfirmed(
+            doubtful.Select(one => one.Output.TxId).Concat(paying.Except(_read)), cancellation);
         foreach (var payment in doubtful.Where(one => !confirmed.Contains(one.Output.TxId) && !waiting.Contains(one.Output.TxId)))
             yield return Report(payment with { State = PaymentState.Undone, Height = null });
 
@@ -192,7 +247,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
             var payers = await SpentOutputs.FindPayers(node, transactions, cancellation);
             foreach (var payment in transactions.SelectMany(transaction => PaymentsIn(transaction, PaymentState.Pending)))
             {
-                if (_unsettled.Count < MaxPending && !_unsettled.ContainsKey(payment.Output))
+                if (HasRoom && !_unsettled.ContainsKey(payment.Output))
                     yield return Report(payment with { Payer = payers[payment.Output.TxId] });
             }
         }
@@ -215,16 +270,22 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
             await foreach (var (height, payments) in ReadBlocks(start, end, state, cancellation))
             {
                 if (await FindOnChainOf(tip, height, cancellation) is not { } block) yield break;
-                foreach (var payment in payments.SkipLast(1)) yield return Report(payment);
-                Advance(state, block);
-                _awaited = Math.Max(_awaited, height);
-                yield return Report(payments[^1]);
+                foreach (var news in ReportBlock(new PaidBlock(block, payments), state)) yield return news;
             }
 
             if (end <= start) continue;
             if (await FindOnChainOf(tip, end, cancellation) is not { } reached) yield break;
             Advance(state, reached);
         }
+    }
+
+    /// <summary>Reports the payments of a block. Only the last one moves the position past the block.</summary>
+    private IEnumerable<PaymentNews> ReportBlock(PaidBlock paid, PaymentState state)
+    {
+        foreach (var payment in paid.Payments.SkipLast(1)) yield return Report(payment with { State = state });
+        Advance(state, paid.Block);
+        _awaited = Math.Max(_awaited, paid.Block.Height);
+        yield return Report(paid.Payments[^1] with { State = state });
     }
 
     private void Advance(PaymentState state, NamedBlock block)
@@ -286,22 +347,6 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
             ? PaymentsIn(transaction.Id, transaction.Outputs, state)
             : [];
 
-    private IEnumerable<PaymentNews> PaymentsIn(Hash256 txid, IReadOnlyList<TransactionOutput> outputs, PaymentState state)
-    {
-        var references = PaymentReference.ReadAll(outputs);
-        for (var i = 0; i < outputs.Count; i++)
-        {
-            if (outputs[i].Address == address && outputs[i].Amount > 0)
-                yield return new PaymentNews(state, new OutPoint(txid, (uint)i), outputs[i].Amount, references[i], null, default);
-        }
-    }
-
-    /// <summary>Returns those of the transactions that are in a block of the best chain. Each has an output 0.</summary>
-    private async Task<HashSet<Hash256>> FindConfirmed(IEnumerable<Hash256> txids, CancellationToken cancellation)
-    {
-        var found = new HashSet<Hash256>();
-        foreach (var some in txids.Distinct().Select(txid => new OutPoint(txid, 0)).Chunk(Page))
-            found.UnionWith((await node.Ledger.FindOutputs(some, cancellation)).Select(output => output.Output.TxId));
-        return found;
-    }
+    private IEnumerable<PaymentNews> PaymentsIn(Hash256 txid, IReadOnlyList<TransactionOutput> outputs, PaymentState state) =>
+        ResolvedTransaction.PaymentsAmong(txid, outputs, address, state);
 }

@@ -22,18 +22,30 @@ internal static class SpentOutputs
     {
         var inputs = 0;
         var first = transactions.TakeWhile((transaction, index) => (inputs += transaction.Inputs.Count) <= MaxInAll || index == 0).ToList();
-        var known = await Read(node, first, cancellation);
-        return [.. first.Select(one => TransactionFacts.Of(one, one.CreatesCoins ? [] : [.. SpentBy(one, known)]))];
+        return [.. (await Resolve(node, first, cancellation)).Select(one => TransactionFacts.Of(one.Transaction, one.Spent))];
     }
 
     /// <summary>Returns who pays each transaction, by txid; null if several addresses do, or if an output is unknown.</summary>
     public static async Task<Dictionary<Hash256, Hash256?>> FindPayers(
+        IBloomClient node, IReadOnlyList<Transaction> transactions, CancellationToken cancellation) =>
+        (await Resolve(node, transactions, cancellation)).ToDictionary(one => one.Id, one => one.Payer);
+
+    /// <summary>Returns the transactions with the outputs that they spend.</summary>
+    public static async Task<ResolvedTransaction[]> Resolve(
         IBloomClient node, IReadOnlyList<Transaction> transactions, CancellationToken cancellation)
     {
         var known = await Read(node, transactions, cancellation);
-        return transactions.ToDictionary(
-            transaction => transaction.Id,
-            transaction => SpentBy(transaction, known).Select(output => output?.Address).Distinct().ToArray() is [var only] ? only : null);
+        return [.. transactions.Select(one => new ResolvedTransaction(one, one.CreatesCoins ? [] : [.. SpentBy(one, known)]))];
+    }
+
+    /// <summary>Returns those of the transactions that are in a block of the best chain. Each has an output 0.</summary>
+    public static async Task<HashSet<Hash256>> FindConfirmed(
+        this ILedgerClient ledger, IEnumerable<Hash256> txids, CancellationToken cancellation)
+    {
+        var found = new HashSet<Hash256>();
+        foreach (var some in txids.Distinct().Select(txid => new OutPoint(txid, 0)).Chunk(MaxOutputs))
+            found.UnionWith((await ledger.FindOutputs(some, cancellation)).Select(output => output.Output.TxId));
+        return found;
     }
 
     /// <summary>Returns those of the transactions that are pending.</summary>

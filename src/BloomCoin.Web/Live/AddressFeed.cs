@@ -15,36 +15,54 @@ internal sealed class AddressFeed(IBloomClient node, PendingTransactions mempool
         using var subscription = await AddressNews.Of(node, time).Subscribe(address, cancellation);
         for (Summary? before = null; ;)
         {
-            var now = await Summarise(address, before, cancellation);
-            if (now.Pending != (before?.Pending ?? "")) mempool.Invalidate();   // the page asks at once
-            if (now != before) yield return time.GetUtcNow();
+            var view = subscription.ReadNews();
+            var now = (view is null ? null : before?.After(view)) ?? await Query(subscription, before, cancellation);
+            var hasChanged = view?.HasChanged == true;
+            if (hasChanged || now.Pending != (before?.Pending ?? "")) mempool.Invalidate();   // the page asks at once
+            if (hasChanged || now != before) yield return time.GetUtcNow();
             before = now;
             await subscription.Wait(now.IsUnsettled, cancellation);
         }
     }
 
-    private async Task<Summary> Summarise(Hash256 address, Summary? before, CancellationToken cancellation)
+    private async Task<Summary> Query(AddressSubscription subscription, Summary? before, CancellationToken cancellation)
     {
-        var paying = await node.Mempool.FindPaying(address, cancellation);
+        subscription.BeginQuery();
+        var paying = await node.Mempool.FindPaying(subscription.Address, cancellation);
         var contested = paying.Length == 0 ? [] : await node.Mempool.FindContested(paying, cancellation);
         var pending = string.Join(' ', paying.Zip(contested));
-        var (tip, rows) = await node.Ledger.GetHistory(address, null, 1, cancellation);
-        if (rows is not [var newest]) return new Summary(pending, null, 0, null);
+        subscription.EndQuery(paying);
+        var (tip, rows) = await node.Ledger.GetHistory(subscription.Address, null, 1, cancellation);
+        if (rows is not [var newest]) return new Summary(pending, null, null, 0, null);
 
-        var height = newest.Place.Height;
-        var isKnownFinal = before?.Newest == newest && before.Final == height;
-        var final = isKnownFinal ? height : Math.Min(height, await node.Chain.FindFinal(0, tip, cancellation));
-        var isImmature = newest.Place is { Position: 0, Height: > 0 } && tip + 1 - height < Constants.CoinbaseMaturity;
-        return new Summary(pending, newest, final, isImmature ? tip : null);
+        var isKnownFinal = before?.Row == newest && before.Final == newest.Place.Height;
+        var final = isKnownFinal ? newest.Place.Height : await node.Chain.FindFinal(0, tip, cancellation);
+        return Summary.Of(pending, newest.Place, newest, final, tip);
     }
 
     /// <summary>Stands for everything that a page shows of an address.</summary>
-    /// <param name="Pending">The pending transactions that pay it, and whether they are contested.</param>
-    /// <param name="Newest">Its newest transaction in a block, with the balance after it.</param>
+    /// <param name="Pending">The pending transactions that pay it, and whether they are contested; null for some that are not known.</param>
+    /// <param name="Newest">The place of its newest transaction in a block.</param>
+    /// <param name="Row">That transaction with the balance after it, if a query has read it.</param>
     /// <param name="Final">The height up to which its transactions are final.</param>
     /// <param name="MaturingAt">The height of the tip while its newest transaction is a reward that cannot be spent yet.</param>
-    private sealed record Summary(string Pending, AddressPayment? Newest, int Final, int? MaturingAt)
+    private sealed record Summary(string? Pending, TransactionPlace? Newest, AddressPayment? Row, int Final, int? MaturingAt)
     {
-        public bool IsUnsettled => Pending != "" || Final < Newest?.Place.Height || MaturingAt is not null;
+        public bool IsUnsettled => Pending != "" || Final < Newest?.Height || MaturingAt is not null;
+
+        public static Summary Of(string? pending, TransactionPlace? newest, AddressPayment? row, int final, int tip)
+        {
+            var isImmature = newest is { Position: 0, Height: > 0 and var height } && tip + 1 - height < Constants.CoinbaseMaturity;
+            return new Summary(pending, newest, row, Math.Min(newest?.Height ?? 0, final), isImmature ? tip : null);
+        }
+
+        /// <summary>Applies the shared news. Returns null if they cannot tell whether an older transaction has become final.</summary>
+        public Summary? After(AddressState view)
+        {
+            if (view.Final is null && Final < Math.Min(view.Since, Newest?.Height ?? 0)) return null;
+            var newest = view.Newest is null || view.Newest.Value.Height < Newest?.Height ? Newest : view.Newest;
+            var pending = !view.HasPending ? "" : view.HasChanged ? null : Pending;
+            return Of(pending, newest, newest == Newest ? Row : null, Math.Max(Final, view.Final?.Height ?? 0), view.Tip.Height);
+        }
     }
 }

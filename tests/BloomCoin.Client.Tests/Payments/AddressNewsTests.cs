@@ -12,12 +12,13 @@ public sealed class AddressNewsTests
 
     private readonly PaidChain _chain = new(Shop);
     private readonly LiveLog _log = new();
+    private readonly PauseSkippingTime _time = new(TimeSpan.FromSeconds(1));
     private readonly AddressNews _news;
 
     public AddressNewsTests()
     {
         _chain.Node.LiveEvents = _log;
-        _news = new AddressNews(_chain.Node, new PauseSkippingTime(TimeSpan.FromSeconds(1)));
+        _news = AddressNews.Of(_chain.Node, _time);
     }
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;
@@ -28,9 +29,12 @@ public sealed class AddressNewsTests
         var others = new List<Task>();
         for (var number = 0; number < 2000; number++) others.Add(await Wait(DoubleSha256.Of(BitConverter.GetBytes(number))));
         var (shop, before) = (await Wait(Shop), _chain.Node.Calls);
-        AddBlock(PaidChain.Pay(1, (Shop, 500, null)));
+
+        AddBlock(Spend(1, (Shop, 500, null)));
         await shop;
-        Assert.Equal((2, 1), (_chain.Node.Calls - before, _log.Readers));   // the block, and the owners of its inputs
+
+        Assert.InRange(_chain.Node.Calls - before, 2, 3);   // the block, the owners of its inputs, and what is final
+        Assert.Equal(1, _log.Readers);
         Assert.DoesNotContain(others, other => other.IsCompleted);
     }
 
@@ -62,7 +66,7 @@ public sealed class AddressNewsTests
     }
 
     [Fact]
-    public async Task A_block_whose_event_was_lost_wakes_everybody_with_the_next_one()
+    public async Task A_block_whose_event_was_lost_is_read_with_the_next_one()
     {
         var shop = await Wait(Shop);
         _chain.Add(PaidChain.Pay(1, (Shop, 500, null)));
@@ -83,6 +87,133 @@ public sealed class AddressNewsTests
         var shop = await Wait(Shop);
         _log.Fail(new TimeoutException());
         await Assert.ThrowsAsync<TimeoutException>(() => shop);
+    }
+
+    [Theory, InlineData(1), InlineData(200)]
+    public async Task Streams_that_are_up_to_date_make_no_call_of_their_own(int count)
+    {
+        var payment = Spend(1, (Shop, 500, "INV-1"));
+        var streams = await Follow(count);
+        var before = _chain.Node.Calls;
+
+        Accept(payment);
+        await Expect(streams, "Pending 500 INV-1");
+        AddBlock(payment);
+        await Expect(streams, "InBlock 500 INV-1");
+        await AwaitFinal(2);
+        AddBlock();
+        await Expect(streams, "Final 500 INV-1");
+
+        Assert.Equal(3 + 3 + 2, _chain.Node.Calls - before);
+    }
+
+    [Fact]
+    public async Task Shared_news_are_those_of_a_query_with_their_positions_also_after_many_idle_blocks()
+    {
+        var streams = await Follow(1);
+        for (var blocks = 0; blocks < 2 * FollowedAddresses.MaxBlocks; blocks++)
+        {
+            AddBlock();
+            await AwaitFinal(_chain.Node.Best.Count - 2);
+        }
+
+        var before = _chain.Node.Calls;
+        AddBlock(Spend(1, (Shop, 500, "INV-1")));
+        var inBlock = await streams[0].ReadAsync(Cancellation);
+        await AwaitFinal(inBlock.Height!.Value - 1);
+        AddBlock();
+        var final = await streams[0].ReadAsync(Cancellation);
+        Assert.Equal(3 + 2, _chain.Node.Calls - before);
+
+        var queried = await new PaymentFollower(_chain.Node, Shop, _time).Read(inBlock.Position, Cancellation).FirstAsync(Cancellation);
+        Assert.Equal(queried with { Position = default }, final with { Position = default });
+        Assert.Equal((PaymentState.Final, queried.Position.Final), (final.State, final.Position.Final));
+    }
+
+    [Fact]
+    public async Task The_change_of_an_address_and_a_late_event_of_a_confirmed_payment_are_no_news()
+    {
+        var (streams, payment) = (await Follow(1), Spend(1, (Shop, 500, "INV-1")));
+        AddBlock(payment);
+        await Expect(streams, "InBlock 500 INV-1");
+        await AwaitFinal(2);
+        AddBlock(Transaction.Create([new(new OutPoint(payment.Id, 0), new byte[64])], [new(100, TestBlocks.Alice), new(400, Shop)]));
+        await Expect(streams, "Final 500 INV-1");
+
+        Accept(payment, Spend(2, (Shop, 600, "INV-2")));   // the mempool has not followed the blocks
+        await Expect(streams, "Pending 600 INV-2");
+    }
+
+    [Fact]
+    public async Task A_stream_that_is_up_to_date_learns_of_an_undone_block()
+    {
+        var streams = await Follow(1);
+        AddBlock(Spend(1, (Shop, 500, "INV-1")));
+        await Expect(streams, "InBlock 500 INV-1");
+
+        await AwaitFinal(2);
+        _chain.Undo(1);
+        _chain.Add();
+        AddBlock();   // its event does not mention the reorganisation
+        await Expect(streams, "Undone 500 INV-1");
+    }
+
+    [Fact]
+    public async Task A_stream_that_is_up_to_date_learns_that_its_pending_payment_was_evicted()
+    {
+        var streams = await Follow(1);
+        Accept(Spend(1, (Shop, 500, "INV-1")));
+        await Expect(streams, "Pending 500 INV-1");
+
+        _chain.Node.Waiting.Clear();
+        _time.Advance(TimeSpan.FromSeconds(2));
+        await Expect(streams, "Undone 500 INV-1");
+    }
+
+    /// <summary>Waits until the reader knows a final block, which is the last thing that it reads for an event.</summary>
+    private async Task AwaitFinal(int height)
+    {
+        using var probe = await _news.Subscribe(default, Cancellation);
+        probe.BeginQuery();
+        while (probe.ReadNews()?.Final?.Height != height) await probe.Wait(isUnsettled: true, Cancellation);
+    }
+
+    private static async Task Expect(List<ChannelReader<PaymentNews>> streams, string expected)
+    {
+        foreach (var stream in streams)
+        {
+            var news = await stream.ReadAsync(Cancellation).AsTask().WaitAsync(TimeSpan.FromMinutes(1), Cancellation);
+            Assert.Equal(expected, $"{news.State} {news.Amount} {news.Reference}");
+        }
+    }
+
+    /// <summary>Opens streams of the shop. Each has made its first query on return, which a pause follows.</summary>
+    private async Task<List<ChannelReader<PaymentNews>>> Follow(int count)
+    {
+        await _news.Subscribe(default, Cancellation);
+        List<ChannelReader<PaymentNews>> streams = [.. Enumerable.Range(0, count).Select(number =>
+        {
+            var stream = Channel.CreateUnbounded<PaymentNews>();
+            _ = Copy(stream.Writer);
+            return stream.Reader;
+        })];
+        await Eventually.True("the streams are up to date", () => _time.Pauses.Count == count);
+        return streams;
+
+        async Task Copy(ChannelWriter<PaymentNews> to)
+        {
+            await foreach (var news in new PaymentFollower(_chain.Node, Shop, _time).Read(PaymentPosition.At(2), Cancellation)) to.TryWrite(news);
+        }
+    }
+
+    /// <summary>Creates a payment from the reward of a block, so that the node knows its payer.</summary>
+    private Transaction Spend(int height, params (Hash256, ulong, string?)[] payees) =>
+        Transaction.Create([new(_chain.RewardAt(height), new byte[64])], [.. PaidChain.Pay(0, payees).Outputs]);
+
+    private void Accept(params Transaction[] transactions)
+    {
+        _chain.Node.Waiting.AddRange(transactions);
+        _log.Publish(TransactionsAccepted.Of([.. transactions.Select(transaction => transaction.Id)]));
     }
 
     private async Task<Task> Wait(Hash256 address, bool isUnsettled = false) =>

@@ -260,6 +260,7 @@ internal sealed class PaidChain
     {
         (_address, _nonce) = (address, nonce);
         Node = new FakeNode([.. _blocks.Select(block => block.Bytes.ToArray())]) { Confirm = height => new Confirmations(Math.Min(3, Node!.Best.Count - height), 3) };
+        Describe();
     }
 
     public FakeNode Node { get; }
@@ -278,6 +279,8 @@ internal sealed class PaidChain
         Describe();
         Node.Add(block.Bytes.ToArray());
     }
+
+    public OutPoint RewardAt(int height) => new(_blocks[height].Transactions[0].Id, 0);
 
     /// <summary>Lets the next blocks replace the last ones.</summary>
     public void Undo(int count) => _blocks.RemoveRange(_blocks.Count - count, count);
