@@ -31,6 +31,9 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// <summary>The same for the milliseconds that the mempool takes to answer, by which a sealer knows that it is overloaded.</summary>
     private const int DelayPerWait = 50;
 
+    /// <summary>Must be above 1. Otherwise blocks would come too early on average, and the difficulty would rise without end.</summary>
+    private const double LateBlockTimes = 1.25;
+
     private const uint Version = 1;
 
     /// <summary>The definition of the network, which names the sealers.</summary>
@@ -55,6 +58,14 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
 
     /// <summary>Whether it is one of the first two blocks of the sealers that an amendment has put in charge.</summary>
     public bool FollowsAmendment => _network.Amendments is [.., var last] && Parent.Tip.Height <= last.Commits.Ballot.Height + 1;
+
+    /// <summary>
+    /// The time after which payments should not wait for the bloom any longer; null if other miners share their phases, which keeps blooms
+    /// short. The devnet's miners all have the same key.
+    /// </summary>
+    public TimeSpan? LateAfter => _network.SealersAt(Height) is [var only] && !NetworkKeys.IsPublic(only)
+        ? TimeSpan.FromSeconds(LateBlockTimes * _network.BlockTime)
+        : null;
 
     /// <summary>Whether this is still the next block: the chain has the same tip, and the same keys may seal.</summary>
     public bool IsNext(ChainTip tip) => tip.Hash == Parent.Tip.Hash && ReferenceEquals(Rules.Network, _network);

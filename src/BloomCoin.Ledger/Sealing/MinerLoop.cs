@@ -35,7 +35,7 @@ internal sealed class MinerLoop(
     private static readonly TimeSpan MempoolTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// The rounds of an iteration while the sealers change, a millisecond's worth: payments wait for several blocks then.
+    /// The rounds of an iteration, a few milliseconds' worth, while payments wait for a late bloom or for a change of the sealers.
     /// </summary>
     private const int HurriedRounds = 5_000;
 
@@ -126,7 +126,8 @@ internal sealed class MinerLoop(
         if (!run.IsBloomed)
         {
             var before = run.Rounds;
-            if (run.Template.Wait is not null && (run.Template.FollowsAmendment || work.End.Approved is not null))
+            var isLate = work.HasPayments && time.GetElapsedTime(_begun) >= run.Template.LateAfter;
+            if (run.Template.Wait is not null && (isLate || run.Template.FollowsAmendment || work.End.Approved is not null))
                 due = Math.Max(due, HurriedRounds);
             if (_pacer.IsPaced ? run.Advance(due) : await Task.Run(() => run.Advance(due))) figures.Bloomed();
             figures.Ran(run.Rounds - before, run.Oscillators.R);
