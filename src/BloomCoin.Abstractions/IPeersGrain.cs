@@ -55,6 +55,10 @@ public sealed record GatewayLoad(
     /// <summary>The number of received PHASE messages; null from a gateway before version 0.4.0.</summary>
     [Id(7)]
     public long? PhasesReceived { get; init; }
+
+    /// <summary>The bytes that it may send in a second; 0 without a limit, and null from a gateway before version 0.5.0.</summary>
+    [Id(8)]
+    public long? BandwidthLimit { get; init; }
 }
 
 /// <summary>Connected peers.</summary>

@@ -25,6 +25,7 @@ internal sealed class GatewayHost(
     CredentialRenewal credential,
     PeerConditions conditions,
     KeyConditions keyConditions,
+    SaturationWatch saturation,
     GatewayState state) : BackgroundService
 {
     private static readonly TimeSpan BeatEvery = TimeSpan.FromSeconds(1);
@@ -149,6 +150,7 @@ internal sealed class GatewayHost(
                 context.Budgets.Beat();
                 conditions.Beat();
                 keyConditions.Beat();
+                saturation.Beat();
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)

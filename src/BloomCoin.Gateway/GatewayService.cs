@@ -131,6 +131,7 @@ internal sealed class ConnectedPeers(GatewayContext context, SessionRegistry ses
             traffic.BytesReceived, traffic.BytesSent)
         {
             PhasesReceived = traffic.ReceivedOf(MessageType.Phase),
+            BandwidthLimit = context.Capacity.Bandwidth.Limit,
         };
     }
 

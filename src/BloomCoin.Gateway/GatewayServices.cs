@@ -55,6 +55,7 @@ public static class GatewayServices
             .AddSingleton<PeerConditions>()
             .AddSingleton<KeyConditions>()
 
+            .AddSingleton<SaturationWatch>()
             .AddSingleton<ConnectedPeers>()
             .AddSingleton<GatewayMetrics>()
             .AddSingleton<GossipMetrics>()

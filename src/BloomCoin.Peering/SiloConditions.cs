@@ -119,6 +119,12 @@ public enum ConditionKind
 
     /// <summary>The silos of the node differ in a setting that all must share.</summary>
     SiloSettingsDiffer = 45,
+
+    /// <summary>Peers ask a gateway for more than its bandwidth allows.</summary>
+    GatewaySaturated = 60,
+
+    /// <summary>Payments arrive faster than the node judges them, or than blocks take them.</summary>
+    MempoolSaturated = 61,
 }
 
 /// <summary>What follows from a condition.</summary>
@@ -131,5 +137,5 @@ public static class ConditionKinds
     public static bool ConcernsNode(this ConditionKind kind) => kind
         is ConditionKind.TooFewSealers or ConditionKind.BlocksLost or ConditionKind.ConfirmedBlockUndone or ConditionKind.SealerKeyTwice or ConditionKind.NotSealing
         or (>= ConditionKind.DefinitionTooLate and <= ConditionKind.ParentNeeded) or ConditionKind.NotAdmitted
-        or ConditionKind.SiloKeysDiffer or ConditionKind.SiloSettingsDiffer or ConditionKind.NoGateway;
+        or ConditionKind.SiloKeysDiffer or ConditionKind.SiloSettingsDiffer or ConditionKind.NoGateway or ConditionKind.MempoolSaturated;
 }

@@ -6,6 +6,7 @@ using BloomCoin.Grains.Hosting;
 using BloomCoin.Ledger;
 using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Peering;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Orleans.Concurrency;
@@ -29,6 +30,7 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
     private readonly LocalChain _local;
     private readonly GatewayClient _gateways;
     private readonly EventPublisher _events;
+    private readonly SiloConditions _conditions;
     private readonly TimeProvider _time;
     private readonly TimeSpan _upkeep, _blockTime;
     private readonly CancellationToken _stopping;
@@ -43,9 +45,10 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
     public MempoolGrain(
         IMempoolStore store, WriterFence fence, ICoinStore coins, IChainStore chain, GatewayClient gateways, EventPublisher events,
         SharedSignatureChecks signatures, VerifiedTransactions verified, LocalChain local, MempoolLimits limits, MempoolMetrics metrics,
-        IHostApplicationLifetime silo, ChainParameters network, TimeProvider time, Random random, ILogger<MempoolGrain> log)
+        IHostApplicationLifetime silo, SiloConditions conditions, ChainParameters network, TimeProvider time, Random random,
+        ILogger<MempoolGrain> log)
     {
-        (_fence, _local, _gateways, _events, _time) = (fence, local, gateways, events, time);
+        (_fence, _local, _gateways, _events, _conditions, _time) = (fence, local, gateways, events, conditions, time);
         (_upkeep, _blockTime, _stopping) = (limits.Upkeep, network.BlockTime, silo.ApplicationStopping);
         _mempool = new Mempool(this, store, fence, coins, chain, signatures, verified, network, limits, metrics, time, random, log);
     }
@@ -64,6 +67,7 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
 
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
+        _conditions.Report(ConditionKind.MempoolSaturated, null);
         _shown?.Dispose();
         _shared?.Dispose();
         return Task.CompletedTask;
@@ -122,6 +126,7 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
 
     void IMempoolHost.ReportPayments(bool areWaiting)
     {
+        _conditions.Report(ConditionKind.MempoolSaturated, _mempool.DescribeSaturation());
         if (areWaiting == _hasPayments) return;
         _hasPayments = areWaiting;
         WakeMiners();

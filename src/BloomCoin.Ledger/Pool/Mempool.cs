@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
 using Microsoft.Extensions.Logging;
 
@@ -96,6 +97,13 @@ internal sealed partial class Mempool : IDisposable
     public IDisposable ShowMetrics() => _metrics.Show(() => (_pool, _waiting));
 
     public void Dispose() => _turn.Dispose();
+
+    /// <summary>Returns the text of <see cref="Peering.ConditionKind.MempoolSaturated"/>; null if the pool keeps up.</summary>
+    public string? DescribeSaturation() =>
+        _waiting.IsSaturated ? "the mempool is saturated: payments arrive faster than the processor and the database can check and store them"
+        : _network.Definition is { } network && _pool.Length > 2L * BlockTemplate.CapacityOf(network)
+            ? "the mempool is saturated: more payments wait than two blocks can take, and the highest fee rates go first"
+            : null;
 
     public async Task<SubmitReport> Submit(TransactionBatch transactions, Guid? source)
     {

@@ -34,6 +34,9 @@ internal sealed class SubmitQueue(TimeProvider time)
 
     private bool _arePeersNext;
 
+    /// <summary>The timestamp since which calls have waited without a break.</summary>
+    private long _busySince;
+
     /// <summary>The transactions of this node's clients.</summary>
     public Line Clients { get; } = new();
 
@@ -42,11 +45,15 @@ internal sealed class SubmitQueue(TimeProvider time)
 
     public bool IsEmpty => Clients.IsEmpty && Peers.IsEmpty;
 
+    /// <summary>Whether calls have waited without a break for <see cref="Patience"/>, so that they come faster than they are judged.</summary>
+    public bool IsSaturated => !IsEmpty && time.GetElapsedTime(_busySince) >= Patience;
+
     /// <summary>Adds a call and returns its report when it was judged.</summary>
     /// <exception cref="LimitExceededException">Too many transactions wait, or the call has waited too long. None of its transactions was judged.</exception>
     public async Task<SubmitReport> Wait(Submission call)
     {
         var line = call.Source is null ? Clients : Peers;
+        if (IsEmpty) _busySince = time.GetTimestamp();
         if (!line.TryAdd(call)) throw Busy($"{line.Transactions} transactions wait already");
         await Judged().WaitAsync(Patience, time).ConfigureAwait(Quietly);
         if (line.TryRemove(call)) throw Busy($"the transactions have waited for {Patience.TotalSeconds} s");

@@ -34,6 +34,9 @@ internal sealed class TransactionPool(long maxBytes)
     /// <summary>The memory that the transactions take, in bytes as <see cref="PooledTransaction.Cost"/> counts them.</summary>
     public long Bytes { get; private set; }
 
+    /// <summary>The serialized size of all transactions, in bytes.</summary>
+    public long Length { get; private set; }
+
     public long MaxBytes => maxBytes;
 
     /// <summary>The transactions by fee rate, highest first.</summary>
@@ -132,6 +135,7 @@ internal sealed class TransactionPool(long maxBytes)
         _byFeeRate.Add(entry);
         _outputs.Add(entry);
         Bytes += entry.Cost;
+        Length += entry.Length;
         foreach (var victim in victims)
         {
             Remove(victim);
@@ -222,6 +226,7 @@ internal sealed class TransactionPool(long maxBytes)
         _byFeeRate.Remove(entry);
         _outputs.Remove(entry);
         Bytes -= entry.Cost;
+        Length -= entry.Length;
     }
 
     /// <summary>

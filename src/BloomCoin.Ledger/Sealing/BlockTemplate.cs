@@ -42,7 +42,7 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     public int Height => Parent.Tip.Height + 1;
 
     /// <summary>The bytes of transactions that fit. The other sealers must have taken the block before their next one is due.</summary>
-    public int Capacity => (int)Math.Min(MaxTransactionBytes, (long)_network.BlockTime * BytesPerSecond);
+    public int Capacity => CapacityOf(_network);
 
     /// <summary>How long to wait with a short block after the bloom, or after it has become due; null if it is others' turn to seal.</summary>
     public TimeSpan? Wait { get; } = Rules.WaitAfterBloom(Key.Address, Parent.Tip.Height + 1, new SealerHistory(Parent.Sealers));
@@ -66,6 +66,9 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     public TimeSpan? LateAfter => _network.SealersAt(Height) is [var only] && !NetworkKeys.IsPublic(only)
         ? TimeSpan.FromSeconds(LateBlockTimes * _network.BlockTime)
         : null;
+
+    /// <inheritdoc cref="Capacity"/>
+    public static int CapacityOf(NetworkDefinition network) => (int)Math.Min(MaxTransactionBytes, (long)network.BlockTime * BytesPerSecond);
 
     /// <summary>Whether this is still the next block: the chain has the same tip, and the same keys may seal.</summary>
     public bool IsNext(ChainTip tip) => tip.Hash == Parent.Tip.Hash && ReferenceEquals(Rules.Network, _network);

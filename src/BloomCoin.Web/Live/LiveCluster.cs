@@ -13,7 +13,14 @@ internal sealed record LiveCluster(IReadOnlyList<LiveSilo>? Silos);
 /// <param name="Grains">The number of its active grains by their kind.</param>
 /// <param name="Peers">The number of its connections.</param>
 /// <param name="Phases">The PHASE messages that it has received in a second, lately.</param>
-internal sealed record LiveSilo(string Name, bool IsGateway, IReadOnlyDictionary<string, int>? Grains, int? Peers, double? Phases);
+internal sealed record LiveSilo(string Name, bool IsGateway, IReadOnlyDictionary<string, int>? Grains, int? Peers, double? Phases)
+{
+    /// <summary>The bytes that it has sent to peers in a second, lately.</summary>
+    public double? Sent { get; init; }
+
+    /// <inheritdoc cref="GatewayLoad.BandwidthLimit"/>
+    public long? Bandwidth { get; init; }
+}
 
 /// <summary>Reads the silos for the live view. Not thread-safe.</summary>
 internal sealed class ClusterPoll(IBloomClient node, TimeProvider time)
@@ -39,15 +46,20 @@ internal sealed class ClusterPoll(IBloomClient node, TimeProvider time)
     private static GatewayLoad? Find(IReadOnlyList<GatewayLoad> loads, string silo) => loads.FirstOrDefault(load => load.Gateway == silo);
 
     private LiveSilo Describe(SiloView silo, GatewayLoad? load, long now) => new(
-        silo.Name, load is not null || silo.Roles is "Gateway" or "All", silo.Grains, load?.Inbound + load?.Outbound, RateOf(load, now));
+        silo.Name, load is not null || silo.Roles is "Gateway" or "All", silo.Grains, load?.Inbound + load?.Outbound,
+        RateOf(load, now, one => one?.PhasesReceived))
+    {
+        Sent = RateOf(load, now, one => one?.BytesSent),
+        Bandwidth = load?.BandwidthLimit,
+    };
 
     /// <summary>Compares with the oldest count in the window. A higher one is from before a restart of the gateway.</summary>
-    private double? RateOf(GatewayLoad? load, long now)
+    private double? RateOf(GatewayLoad? load, long now, Func<GatewayLoad?, long?> counter)
     {
-        if (load?.PhasesReceived is not { } count) return null;
+        if (load is null || counter(load) is not { } count) return null;
         foreach (var (then, loads) in _earlier)
         {
-            if (then < now && Find(loads, load.Gateway)?.PhasesReceived is { } before && before <= count)
+            if (then < now && counter(Find(loads, load.Gateway)) is { } before && before <= count)
                 return Math.Round((count - before) / time.GetElapsedTime(then, now).TotalSeconds, 1);
         }
 

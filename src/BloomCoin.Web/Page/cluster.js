@@ -4,7 +4,8 @@ import { number } from "./values.js";
 import { Wires } from "./wires.js";
 
 /**
- * @typedef {{ name: string, is_gateway: boolean, grains?: Record<string, number>, peers?: number, phases?: number }} Silo
+ * @typedef {{ name: string, is_gateway: boolean, grains?: Record<string, number>, peers?: number, phases?: number,
+ *   sent?: number, bandwidth?: number }} Silo
  * @typedef {{ origin: string, name?: string, gateway?: string, coherence: number, share: number }} Contribution
  * @typedef {{ working_height?: number, coherence?: number, merged_at?: string, contributors: number, contributions: Contribution[] }} Merge
  */
@@ -107,6 +108,7 @@ function siloCard(silo, peers) {
       make("span", { className: "count" }, silo.peers === undefined ? "peers unknown" : counted(silo.peers, "peer")),
       bar((silo.peers ?? 0) / Math.max(1, peers)),
       make("span", { className: "note" }, `${silo.phases === undefined ? "–" : number(Math.round(silo.phases))} phases/s`),
+      make("span", { className: "note bandwidth" }, describeBandwidth(silo)),
     ],
     isUp && make("ul", { className: "grains" }, [...MainGrains, ...SingleGrains].map(kind => grainChip(silo, kind))));
 }
@@ -140,6 +142,11 @@ function mergeCard() {
     make("span", { className: "count" }, merge.coherence.toFixed(2)),
     bar(merge.coherence),
     make("span", { className: "note" }, `coherence of ${counted(merge.contributors, "contributor")}`));
+}
+
+/** @param {Silo} gateway */
+function describeBandwidth({ sent, bandwidth }) {
+  return `sends ${sent === undefined ? "–" : (sent / 1e6).toFixed(1)}${bandwidth ? ` of ${bandwidth / 1e6}` : ""} MB/s`;
 }
 
 /** @param {number} part From 0 to 1. */
