@@ -16,6 +16,8 @@ namespace BloomCoin.Crowd;
 /// <param name="choosePort">Returns the port on 127.0.0.1 for the next connection.</param>
 internal class LightPeer(int number, Func<int> choosePort)
 {
+    private const int BufferBytes = 16 * 1024;
+
     private static readonly TimeSpan PhaseEvery = TimeSpan.FromSeconds(10), Lifetime = TimeSpan.FromMinutes(10);
 
     private static readonly TimeSpan Redial = TimeSpan.FromSeconds(1);
@@ -110,7 +112,7 @@ internal class LightPeer(int number, Func<int> choosePort)
     private async Task Hold(int port, CancellationTokenSource connection)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        socket.Bind(new IPEndPoint(AddressOf(number), 0));
+        if (!OperatingSystem.IsMacOS()) socket.Bind(new IPEndPoint(AddressOf(number), 0));   // macOS has only 127.0.0.1
         await socket.ConnectAsync(IPAddress.Loopback, port, connection.Token);
         await socket.SendAsync(Encode(Greet()), connection.Token);
         await Task.WhenAny(Receive(socket, port, connection.Token), SendPhases(socket, connection.Token));
@@ -123,21 +125,35 @@ internal class LightPeer(int number, Func<int> choosePort)
         while (await timer.WaitForNextTickAsync(end)) await socket.SendAsync(NextPhase(), end);
     }
 
-    /// <summary>Ends with the connection, and at a frame that does not fit into the buffer.</summary>
+    /// <summary>Ends with the connection, and at a frame that breaks the rules.</summary>
     private async Task Receive(Socket socket, int port, CancellationToken end)
     {
-        var buffer = new byte[16 * 1024];
+        var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         for (var count = 0; await socket.ReceiveAsync(buffer.AsMemory(count), end) is > 0 and var read;)
         {
-            count += read;
-            while (FrameReader.TryRead(buffer.AsSpan(0, count), out var frame, out _) == FrameStatus.Complete)
+            var (rest, needed) = (buffer.AsMemory(0, count + read), 0);
+            while (needed == 0)
             {
+                var status = FrameReader.TryRead(rest.Span, out var frame, out _);
+                if (status == FrameStatus.Incomplete) needed = Math.Max(BufferBytes, frame.Length);
+                else if (status != FrameStatus.Complete) return;
+                if (needed > 0) continue;
+
                 if (frame.Type == MessageType.Verack) Port = port;
-                var (length, answer) = (frame.Length, AnswerTo(frame));
-                buffer.AsSpan(length..count).CopyTo(buffer);
-                count -= length;
-                if (answer is not null) await socket.SendAsync(answer, end);
+                rest = rest[frame.Length..];
+                if (AnswerTo(frame) is { } answer) await socket.SendAsync(answer, end);
             }
+
+            (buffer, count) = (MoveToFront(rest.Span, buffer, needed), rest.Length);
         }
+    }
+
+    /// <summary>Returns a buffer of about the needed length that begins with the rest of the present one.</summary>
+    private static byte[] MoveToFront(ReadOnlySpan<byte> rest, byte[] buffer, int needed)
+    {
+        var next = buffer.Length >= needed && buffer.Length < 2 * needed ? buffer : ArrayPool<byte>.Shared.Rent(needed);
+        rest.CopyTo(next);
+        if (next != buffer) ArrayPool<byte>.Shared.Return(buffer);
+        return next;
     }
 }

@@ -1,14 +1,18 @@
 // The light peers of ./dev cluster. It reads one line from a file, again and again: the number of peers, then the ports of the gateways.
 // Like a load balancer, each connection takes one of the ports at random. The program runs until it is killed.
+// With "pay" it makes the payments of ./dev cluster instead.
 using System.Globalization;
 using System.Security.Cryptography;
 using BloomCoin.Crowd;
 
 const int JoiningAtOnce = 30;   // 300 a second leave a small machine time for blocks
 
+if (args is ["pay", var urls, var keyFile, var rate] && int.TryParse(rate, out var perSecond) && perSecond is > 0 and <= Customers.MaxRate)
+    return await Customers.Run([.. urls.Split(',').Select(url => new Uri(url))], keyFile, perSecond);
+
 if (args is not [var file])
 {
-    await Console.Error.WriteLineAsync("usage: BloomCoin.Crowd FILE");
+    await Console.Error.WriteLineAsync($"usage: BloomCoin.Crowd FILE | pay URL[,URL...] KEY_FILE PER_SECOND (1 to {Customers.MaxRate})");
     return 2;
 }
 
