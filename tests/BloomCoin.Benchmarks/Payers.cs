@@ -33,6 +33,8 @@ internal sealed class Payers : IDisposable
 
     public ChainParameters Network { get; }
 
+    public IEnumerable<Hash256> Addresses => _keys.Select(key => key.Address);
+
     /// <summary>The address of one owner.</summary>
     public Hash256 Address => _keys[0].Address;
 

@@ -3,6 +3,7 @@ using BenchmarkDotNet.Configs;
 using BenchmarkDotNet.Jobs;
 using BenchmarkDotNet.Running;
 using BenchmarkDotNet.Toolchains.InProcess.Emit;
+using BloomCoin.Benchmarks.Busy;
 using BloomCoin.Benchmarks.Cluster;
 using BloomCoin.Benchmarks.Payments;
 using BloomCoin.Benchmarks.PhasePath;
@@ -88,6 +89,8 @@ var benchmarks = new Dictionary<string, Func<Task>>(StringComparer.Ordinal)
     ["relay"] = RelayBenchmark.Run,
     ["finality"] = FinalityBenchmark.Run,
     ["burst"] = BurstBenchmark.Run,
+    ["lasting"] = BurstBenchmark.RunLasting,
+    ["busy"] = BusyBenchmark.Run,
     ["payments"] = async () =>
     {
         await BurstBenchmark.Run(only: "4");

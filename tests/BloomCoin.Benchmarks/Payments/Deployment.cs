@@ -11,6 +11,9 @@ internal sealed class Deployment : IAsyncDisposable
 {
     public const uint BlockTime = 2;
 
+    /// <summary>The setting with which a node takes peers on this machine for strangers.</summary>
+    public const string Untrusting = "--Bloom:Gateway:Trusted=";
+
     private const string Token = "the token of the benchmark";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-bench-");
@@ -29,17 +32,20 @@ internal sealed class Deployment : IAsyncDisposable
     public HttpClient Http { get; } = new() { DefaultRequestHeaders = { { "Authorization", $"Bearer {Token}" } } };
 
     /// <summary>The processes that take requests.</summary>
-    public IReadOnlyList<NodeUnderTest> Entries { get; private set; } = [];
+    public IReadOnlyList<NodeUnderTest> Entries { get; set; } = [];
+
+    /// <summary>All processes of the first node.</summary>
+    public IReadOnlyList<NodeUnderTest> FirstNode { get; private set; } = [];
 
     /// <summary>One process of each node.</summary>
     public IReadOnlyList<NodeUnderTest> Nodes { get; private set; } = [];
 
     /// <summary>Starts sealers that are one process on SQLite each, and waits until their connections are encrypted.</summary>
-    public static async Task<Deployment> OnSqlite(int sealers)
+    public static async Task<Deployment> OnSqlite(int sealers, params string[] settings)
     {
         var all = new Deployment(sealers);
-        all.Nodes = all.Entries = await NodeUnderTest.Sealers(all.Payers.Network, all._keys, all._folder, $"--Bloom:Http:Token={Token}");
-        all._processes.AddRange(all.Nodes.Select(node => ("sealer", node)));
+        all.Nodes = all.Entries = await all.AddSealers(all._keys, settings);
+        all.FirstNode = [all.Nodes[0]];
         foreach (var node in all.Nodes)
         {
             await Eventually.True("the sealers have proved their keys", async () =>
@@ -50,21 +56,22 @@ internal sealed class Deployment : IAsyncDisposable
         return all;
     }
 
-    /// <summary>Starts one sealer that is a compute silo and two gateways on PostgreSQL.</summary>
-    public static async Task<Deployment> OnPostgreSql()
+    /// <summary>Starts a sealer that is a compute silo and two gateways on PostgreSQL, and the other sealers on SQLite.</summary>
+    public static async Task<Deployment> OnPostgreSql(int sealers = 1, params string[] settings)
     {
-        var all = new Deployment(sealers: 1) { _database = PostgreSqlServer.Durable() };
+        var all = new Deployment(sealers) { _database = PostgreSqlServer.Durable() };
         var (network, key) = (Path.Combine(all._folder.FullName, "network.json"), Path.Combine(all._folder.FullName, "sealer.key"));
-        await File.WriteAllTextAsync(network, all.Payers.Network.Definition!.ToJson());
+        var others = await all.AddSealers(all._keys[1..], settings);
         KeyFile.Create(key, all._keys[0]);
         string[] shared =
         [
-            $"--Bloom:Network={network}", $"--Bloom:Http:Token={Token}",
+            $"--Bloom:Network={network}", $"--Bloom:Http:Token={Token}", .. settings,
             "--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={await all._database.CreateDatabase()}",
         ];
-        await Add("compute silo", "--Bloom:Roles=Compute", "--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={key}");
-        all.Entries = [await Add("gateway", "--Bloom:Roles=Gateway"), await Add("gateway", "--Bloom:Roles=Gateway")];
-        all.Nodes = [all.Entries[0]];
+        var compute = await Add("compute silo", "--Bloom:Roles=Compute", "--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={key}");
+        string[] gateway = ["--Bloom:Roles=Gateway", .. NodeUnderTest.ConnectTo(others)];
+        all.Entries = [await Add("gateway", gateway), await Add("gateway", gateway)];
+        (all.Nodes, all.FirstNode) = ([all.Entries[0], .. others], [compute, .. all.Entries]);
         return all;
 
         async Task<NodeUnderTest> Add(string name, params string[] own)
@@ -72,6 +79,18 @@ internal sealed class Deployment : IAsyncDisposable
             all._processes.Add((name, await NodeUnderTest.Ready([.. shared, .. own])));
             return all._processes[^1].Process;
         }
+    }
+
+    /// <summary>Starts a node without a key that dials the sealers, and lets all payments enter there.</summary>
+    public async Task EnterAtReader()
+    {
+        var reader = await NodeUnderTest.Ready(
+        [
+            $"--Bloom:Network={Path.Combine(_folder.FullName, "network.json")}", $"--Bloom:Http:Token={Token}", Untrusting,
+            $"--Bloom:DataDirectory={Path.Combine(_folder.FullName, "reader")}", .. NodeUnderTest.ConnectTo(Nodes),
+        ]);
+        _processes.Add(("reader", reader));
+        (Nodes, Entries) = ([.. Nodes, reader], [reader]);
     }
 
     /// <summary>Kills the last of the sealers on SQLite.</summary>
@@ -96,5 +115,12 @@ internal sealed class Deployment : IAsyncDisposable
         foreach (var one in owned) one.Dispose();
         if (_database is not null) await _database.DisposeAsync();
         _folder.Delete(recursive: true);
+    }
+
+    private async Task<List<NodeUnderTest>> AddSealers(PrivateKey[] keys, string[] settings)
+    {
+        var sealers = await NodeUnderTest.Sealers(Payers.Network, keys, _folder, [$"--Bloom:Http:Token={Token}", .. settings]);
+        _processes.AddRange(sealers.Select(node => ("sealer", node)));
+        return sealers;
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using BloomCoin.Api;
@@ -26,6 +27,9 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
 
     /// <summary>The moments at which more payments were final on all nodes.</summary>
     public IReadOnlyList<FinalStep> Steps => _steps;
+
+    /// <summary>The seconds for which a lasting load runs, unless BLOOM_BENCH_SECONDS has another number.</summary>
+    public static int SecondsOr(int usual) => int.TryParse(Environment.GetEnvironmentVariable("BLOOM_BENCH_SECONDS"), out var set) ? set : usual;
 
     /// <summary>Sends all payments, and waits until they are final.</summary>
     /// <param name="connections">The most requests at a time.</param>
@@ -87,6 +91,13 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
         using var body = new ByteArrayContent(_bodies[request]) { Headers = { ContentType = new("application/json") } };
         var route = network.Entries[request % network.Entries.Count].Api(together == 1 ? "transactions" : "transactions/batch");
         using var answer = await network.Http.PostAsync(route, body, cancellation);
+        if (answer.StatusCode == HttpStatusCode.ServiceUnavailable)
+        {
+            await Task.Delay(LookEvery, TimeProvider.System, cancellation);   // the mempool is busy
+            await Post(request, cancellation);
+            return;
+        }
+
         answer.EnsureSuccessStatusCode();
         Acknowledged.Add(_due[request], Stopwatch.GetTimestamp());
         Interlocked.Add(ref _sent, together);

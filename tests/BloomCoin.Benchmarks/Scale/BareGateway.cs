@@ -2,13 +2,15 @@ using System.Net;
 using System.Net.Sockets;
 using BloomCoin.Benchmarks.Sockets;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Transactions;
 using static BloomCoin.Crowd.LightPeer;
 
 namespace BloomCoin.Benchmarks.Scale;
 
 /// <summary>
 /// The baseline of <see cref="ScaleBenchmark"/>: the simplest server that makes a gateway's exchange with an ordinary peer. It completes the
-/// handshake, announces each header, answers GET_HEADERS, and acknowledges each PHASE. It has no limits, deadlines, scores or queues.
+/// handshake, announces each header, answers GET_HEADERS, and acknowledges each PHASE. It sends inventories within the same budget.
+/// It has no limits, deadlines, scores or queues.
 /// </summary>
 internal sealed class BareGateway(SealedHeaders chain)
 {
@@ -20,6 +22,9 @@ internal sealed class BareGateway(SealedHeaders chain)
     private readonly Lock _lock = new();
     private readonly HashSet<Socket> _peers = [];
 
+    /// <summary>The number of payments since the last block.</summary>
+    private int _pending;
+
     /// <summary>Prints the port and serves peers. This is the entry point of its process.</summary>
     public static void Serve()
     {
@@ -30,15 +35,37 @@ internal sealed class BareGateway(SealedHeaders chain)
         listener.Listen();
         Console.WriteLine(((IPEndPoint)listener.LocalEndPoint!).Port);
         _ = server.Accept(listener);
+        _ = server.AnnouncePayments();
         foreach (var _ in ChildProcess.ReadCommands(chain)) server.Announce();
     }
 
     private void Announce()
     {
         var tip = HeadersFrom(chain.Height, 1);
+        Interlocked.Exchange(ref _pending, 0);
         lock (_lock)
         {
             foreach (var peer in _peers) peer.Send(tip, SocketFlags.None, out _);
+        }
+    }
+
+    /// <summary>Sends the peers in turn as many txids as are pending.</summary>
+    private async Task AnnouncePayments()
+    {
+        var (budget, turns) = (new AnnouncementBudget(bandwidth: 0, TimeProvider.System), new Queue<Socket>());
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        while (await timer.WaitForNextTickAsync())
+        {
+            var count = Math.Min(MempoolMessage.MaxCount, Interlocked.Add(ref _pending, ScaledCluster.PaymentsPerSecond / 10));
+            var inventory = Encode(new MempoolMessage(new(new byte[count * HashLayout.Size])));
+            lock (_lock)
+            {
+                if (turns.Count == 0) turns = new(_peers);
+                for (; !budget.IsHalfSpent && turns.TryDequeue(out var peer); budget.Spend(inventory.Length))
+                {
+                    if (_peers.Contains(peer)) peer.Send(inventory, SocketFlags.None, out _);
+                }
+            }
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Testing;
@@ -12,10 +13,12 @@ namespace BloomCoin.Benchmarks.Scale;
 
 /// <summary>
 /// A compute silo on PostgreSQL to which gateways can be added. It follows a sealer in a process of its own, so that mining does not count.
-/// The sealer gets a payment every 5 s, and so makes a block.
+/// The sealer gets 500 payments a second, and makes a block every 5 s on average.
 /// </summary>
 internal sealed class ScaledCluster : IAsyncDisposable
 {
+    public const int PaymentsPerSecond = 500;
+
     private const uint BlockTime = 5;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-bench-");
@@ -135,16 +138,26 @@ internal sealed class ScaledCluster : IAsyncDisposable
 
     private async Task Pay()
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(BlockTime));
         var following = Follow();
-        for (var payment = _payers.Divide(1000)[0]; !following.IsCompleted; payment = _payers.Pay())
+        await Submit(_payers.Divide(30 * PaymentsPerSecond));
+        await Eventually.True("the coins are divided", async () => (await Sealer.Mempool.List(1)).Count == 0);
+        var start = Stopwatch.GetTimestamp();
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
+        for (var paid = 0; !following.IsCompleted && await timer.WaitForNextTickAsync(_end.Token);)
         {
-            var verdict = (await Sealer.Transactions.Submit(TransactionBatch.Of([payment.Bytes]))).Verdicts[0];
-            if (!verdict.IsHeld()) throw new InvalidOperationException($"the payment was refused: {verdict.Reason}");
-            await timer.WaitForNextTickAsync(_end.Token);
+            var due = Math.Min(1000, (int)(Stopwatch.GetElapsedTime(start).TotalSeconds * PaymentsPerSecond) - paid);
+            await Submit(_payers.Pay(due));
+            paid += due;
         }
 
         await following;
+    }
+
+    private async Task Submit(IEnumerable<Transaction> payments)
+    {
+        var report = await Sealer.Transactions.Submit(TransactionBatch.Of(payments.Select(payment => payment.Bytes)));
+        if (Array.Find(report.Verdicts, verdict => !verdict.IsHeld()) is { } refused)
+            throw new InvalidOperationException($"a payment was refused: {refused.Reason}");
     }
 
     private async Task Follow()

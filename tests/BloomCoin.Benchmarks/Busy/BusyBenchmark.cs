@@ -1,0 +1,105 @@
+using System.Diagnostics;
+using System.Net.Http.Json;
+using BloomCoin.Api;
+using BloomCoin.Benchmarks.Payments;
+using BloomCoin.Client;
+using BloomCoin.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace BloomCoin.Benchmarks.Busy;
+
+/// <summary>
+/// Measures payments, peers and streams together, at one of three sealers, and then two overloads. The baseline is the same load of payments
+/// without peers and streams. All nodes have the heap of a container with 1 GiB.
+/// </summary>
+/// <remarks>BLOOM_BENCH_STORE selects SQLite or PostgreSQL, and BLOOM_BENCH_SECONDS shortens the ten minutes.</remarks>
+internal sealed class BusyBenchmark(string store, Deployment network)
+{
+    private const int Rate = 500, Batch = 50, Connections = 64, Brief = 20;
+    private const string HeapLimit = "DOTNET_GCHeapHardLimit";
+
+    private static readonly TimeSpan Recovery = TimeSpan.FromSeconds(10);
+
+    public static async Task Run()
+    {
+        Console.WriteLine("| store | load | final/s | final, s: p50 | p99 | longest pause, s | cores | MB: after a fifth | at most "
+            + "| lost peers | fetches of a payment | last header, s | final in streams, p99 s | status |");
+        Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
+        var only = Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE");
+        string[] settings = [Deployment.Untrusting, "--Bloom:Gateway:MaxConnections=4000"];
+        Environment.SetEnvironmentVariable(HeapLimit, "0x30000000");
+        if (only is null or "SQLite")
+        {
+            await using var network = await Deployment.OnSqlite(sealers: 3, settings);
+            network.Entries = network.FirstNode;
+            await new BusyBenchmark("SQLite", network).Measure();
+        }
+
+        if (only is null or "PostgreSQL")
+        {
+            await using var network = await Deployment.OnPostgreSql(sealers: 3, settings);
+            await new BusyBenchmark("PostgreSQL", network).Measure();
+        }
+
+        Environment.SetEnvironmentVariable(HeapLimit, null);
+    }
+
+    private async Task Measure()
+    {
+        var seconds = PaymentLoad.SecondsOr(600);
+        await new PaymentLoad(network, network.Payers.Divide(50_000), together: 1).Run(connections: 1);
+        await Row("warm-up", Brief, audience: null);
+        var baseline = await Row("baseline", seconds, audience: null);
+
+        using var app = await network.Entries[0].Client();
+        await using var audience = new Audience();
+        await audience.Arrive(network, app.Services.GetRequiredService<IBloomClient>());
+        await Row("warm-up", Brief, audience);
+        var busy = await Row("peers and streams", seconds, audience);
+        Console.WriteLine($"| {store} | times the baseline | | {busy.Median / baseline.Median:0.00} | {busy.P99 / baseline.P99:0.00} | "
+            + $"| {busy.Cores / baseline.Cores:0.00} |");
+
+        await Row("ten times the payments", Brief / 2, audience, 10 * Rate);
+        await Recover(audience);
+        audience.LetFetch(Audience.Peers);
+        await Row("all peers fetch everything", Brief, audience);
+        audience.LetFetch(Audience.FullNodes);
+        await Recover(audience);
+    }
+
+    private async Task Recover(Audience audience)
+    {
+        await Task.Delay(Recovery, TimeProvider.System);
+        await Row("10 s later", Brief / 2, audience);
+    }
+
+    private async Task<(double Median, double P99, double Cores)> Row(string title, int seconds, Audience? audience, int rate = Rate)
+    {
+        var count = seconds * rate;
+        var load = new PaymentLoad(network, [.. network.Payers.Pay(count)], Batch);
+        var (cpu, start, memory, status) = (CpuSeconds(), Stopwatch.GetTimestamp(), new List<long>(), new HashSet<string>());
+        audience?.ForgetHeaders();
+        var running = load.Run(Connections, rate);
+        do
+        {
+            memory.Add(network.FirstNode.Max(silo => silo.Memory));
+            var facts = await network.Http.GetFromJsonAsync(network.Entries[0].Api("status"), ApiJson.Default.StatusFacts);
+            status.UnionWith(facts!.Health!.Reasons.Select(reason => reason.Split(", so ")[0]));
+        }
+        while (await Task.WhenAny(running, Task.Delay(TimeSpan.FromSeconds(3), TimeProvider.System)) != running);
+
+        await running;
+        var took = Stopwatch.GetElapsedTime(start).TotalSeconds;
+        var cores = (CpuSeconds() - cpu) / took;
+        if (audience is not null) await Eventually.True("the streams have each payment as final once", () => audience.Streamed == count);
+        var heard = audience is null ? "| | |" : await audience.TakeReport(count);
+        var final = await load.ReadFinal();
+        var (median, p99) = (final.Quantile(0.5) / 1000, final.Quantile(0.99) / 1000);
+        var pause = load.Steps.Zip(load.Steps.Skip(1), (last, next) => Stopwatch.GetElapsedTime(last.Time, next.Time)).Max();
+        Console.WriteLine($"| {store} | {title} | {count / took:0} | {median:0.00} | {p99:0.00} | {pause.TotalSeconds:0.0} | {cores:0.00} "
+            + $"| {memory[memory.Count / 5] / 1e6:0} | {memory.Max() / 1e6:0} | {heard} | {string.Join("; ", status.DefaultIfEmpty("healthy"))} |");
+        return (median, p99, cores);
+    }
+
+    private double CpuSeconds() => network.FirstNode.Sum(silo => silo.Cpu.TotalSeconds);
+}

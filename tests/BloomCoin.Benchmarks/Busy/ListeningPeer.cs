@@ -1,0 +1,66 @@
+using BloomCoin.Chain;
+using BloomCoin.Crowd;
+using BloomCoin.Peering.Protocol;
+
+namespace BloomCoin.Benchmarks.Busy;
+
+/// <summary>A light peer that notes when it hears of a block, and that can fetch every payment and block as a full node does.</summary>
+/// <param name="number">Determines its address.</param>
+/// <param name="port">The port of its gateway.</param>
+/// <param name="audience">Records what the peer experiences.</param>
+internal sealed class ListeningPeer(int number, int port, Audience audience) : LightPeer(number, () => port)
+{
+    /// <summary>The most blocks that it waits for, as a node does.</summary>
+    private const int MaxUnanswered = 2;
+
+    private int _unanswered;
+
+    /// <summary>False until the first HEADERS of a connection, which announce an old block.</summary>
+    private bool _knowsTip;
+
+    public bool Fetches { get; set; }
+
+    protected override VersionMessage Greet()
+    {
+        (_knowsTip, _unanswered) = (false, 0);
+        return base.Greet() with { Services = NodeServices.Phases | NodeServices.FastRelay };
+    }
+
+    protected override void OnLost(int port) => audience.CountLost();
+
+    protected override byte[]? AnswerTo(Frame frame)
+    {
+        var answer = base.AnswerTo(frame);
+        switch (frame.Type)
+        {
+            case MessageType.Verack when Fetches:
+                return [.. answer!, .. Encode(MempoolMessage.Request)];
+            case MessageType.Mempool when Fetches && MempoolMessage.TryRead(frame.Payload, out var inventory, out _):
+                return [.. inventory.Txids.Bytes.ToArray().Chunk(GetTxMessage.MaxCount * Hash256.Length)
+                    .SelectMany(txids => Encode(new GetTxMessage(new(txids))))];
+            case MessageType.Tx:
+                audience.CountFetched();
+                break;
+            case MessageType.Block when _unanswered == 0:
+                audience.Heard(BlockHeader.HashOf(frame.Payload[..BlockHeader.Length]));
+                break;
+            case MessageType.Block:
+            case MessageType.NotFound when NotFoundMessage.TryRead(frame.Payload, out var missing, out _) && missing.Asked == MessageType.Block:
+                _unanswered = Math.Max(0, _unanswered - 1);
+                break;
+            case MessageType.Headers when HeadersMessage.TryRead(frame.Payload, out var news, out _) && news.Headers.Count > 0:
+                return OnHeader(BlockHeader.HashOf(news.Headers[news.Headers.Count - 1]));
+        }
+
+        return answer;
+    }
+
+    private byte[]? OnHeader(Hash256 block)
+    {
+        if (_knowsTip) audience.Heard(block);
+        _knowsTip = true;
+        if (!Fetches || _unanswered == MaxUnanswered) return null;
+        _unanswered++;
+        return Encode(new GetBlocksMessage(new(block.ToArray())));
+    }
+}
