@@ -42,6 +42,7 @@ internal sealed class TransactionAnnouncer(GatewayContext context) : IDisposable
     public void OnTip(TipNews news)
     {
         Volatile.Write(ref _block, Spread.IsAnyPeerBehind ? news.Block : null);
+        Wake();
         if (_hasMore || Spread.Dropped > Interlocked.Read(ref _dropped)) AnnounceBacklog();
     }
 

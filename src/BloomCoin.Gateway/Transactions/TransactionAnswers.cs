@@ -66,7 +66,8 @@ internal sealed record InventoryAnswer(PeerTransactions Peer, TransactionAnnounc
         var session = Peer.Session;
         await session.Connection.WaitForRoom();
         var mempool = session.Context.Grains.GetGrain<IMempoolGrain>(0);
-        if (await session.Answers.Fetch(() => mempool.GetInventory(MempoolMessage.MaxCount)) is not { } txids) return;
+        var most = Peer.Pace.Txids?.Burst ?? MempoolMessage.MaxCount;
+        if (await session.Answers.Fetch(() => mempool.GetInventory(most)) is not { } txids) return;
         Peer.SendInventory(txids);
         if (session.IsChosen && txids.Length > GetTxMessage.MaxCount * Hash256.Length) Announcer.AnnounceBacklog();
         foreach (var txid in Hash256.Split(txids).Take(TransactionPeer.MaxKnown)) Peer.Known.Add(txid);

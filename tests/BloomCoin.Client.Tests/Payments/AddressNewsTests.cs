@@ -3,6 +3,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client.Tests.Connection;
 using BloomCoin.Client.Tests.Fakes;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Client.Tests.Payments;
 

@@ -4,9 +4,11 @@ using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Phases;
 using BloomCoin.Gateway.Tests.Scripted;
+using BloomCoin.Gateway.Transactions;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Transactions;
 using BloomCoin.Testing;
 using static BloomCoin.Gateway.Tests.Members.KeyedNetwork;
 
@@ -53,7 +55,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
         var second = await _network.Start(network, Sealers[1], [$"{first.EndPoint}"]);
         foreach (var session in new[] { await AwaitPeer(first, Sealers[1]), await AwaitPeer(second, Sealers[0]) })
         {
-            Assert.Equal(1200, session.RelayRates.PerMinute(MessageType.GetTx));
+            Assert.Equal(RelayPace.WithWindow(PeerRank.Backbone), new PeerTransactions(session).Pace);
             Assert.Equal(1000, Enumerable.Range(0, 1000).Count(_ => session.Limits.Admits(MessageType.Mempool)));
         }
     }

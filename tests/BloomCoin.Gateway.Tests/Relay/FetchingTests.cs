@@ -262,6 +262,39 @@ public sealed class FetchingTests : IAsyncLifetime
         Assert.Equal(TransactionInbox.MaxWaitingTrusted, taken);
     }
 
+    [Fact]
+    public async Task A_backlog_waits_at_the_peer_while_the_inbox_is_full_and_others_can_still_pay()
+    {
+        var (backlog, inbox) = (TestTransactions.Make(0..4000), _gateway.Relay.Inbox);
+        await Announce(_first, backlog[..3000]);
+        for (var part = 0; part < 3; part++) await _first.Peer.Expect(MessageType.GetTx);
+        await _first.Peer.Send([.. backlog[..3000].Select(Wire.Tx)]);
+        await Announce(_first, backlog[3000..]);
+        await _first.Peer.ExpectAnswerToPing();   // nothing more is requested
+
+        await Deliver(_second, TestTransactions.Make(5000));
+        await Beat();
+
+        Assert.Equal(Payload(Wire.GetTx(TestTransactions.Ids(backlog[3000..]))), await _first.Peer.Expect(MessageType.GetTx));
+        Assert.Equal((3001, 0), (_gateway.Mempool.Submitted.Sum(batch => batch.Transactions.Count), inbox.Dropped));
+        Assert.Contains(_gateway.Mempool.Submitted.Take(2), batch => batch.Source == _second.Connection.Id);
+    }
+
+    [Fact]
+    public async Task The_only_announcer_is_asked_again_for_what_the_mempool_could_not_judge()
+    {
+        var wanted = TestTransactions.Make(1);
+        await Announce(_first, wanted);
+        await _first.Peer.Expect(MessageType.GetTx);
+        _gateway.Mempool.IsBroken = true;
+        await Deliver(_first, wanted);
+        _gateway.Mempool.IsBroken = false;
+
+        await Beat();
+
+        Assert.Equal(Payload(Wire.GetTx(wanted.Id())), await _first.Peer.Expect(MessageType.GetTx));
+    }
+
     private async Task<SessionPair> Connect()
     {
         var pair = await SessionPair.Establish(_gateway);

@@ -42,6 +42,18 @@ public sealed class MinerLoopTests : IAsyncDisposable
         Assert.Equal([2, 1, 2, 2], _chain.Offered.Take(4).Select(block => block.Transactions.Count));
     }
 
+    [Fact]
+    public async Task While_payments_wait_a_lone_sealer_needs_less_than_two_block_times_and_keeps_the_average()
+    {
+        await using var miner = new SimulatedMiner(ChainParameters.Sealed(Network.Definition! with { BlockTime = 2 }));
+        miner.Chain.Waiting = [miner.Chain.Payment];
+        miner.Run(TimeSpan.FromMinutes(10));
+
+        var blocks = miner.Chain.Blocks;
+        Assert.InRange(blocks.Count, 280, 320);
+        Assert.All(blocks.Zip(blocks.Skip(1)), pair => Assert.InRange(pair.Second.Header.Timestamp - pair.First.Header.Timestamp, 1u, 3u));
+    }
+
     // Gossip fails in every test of this class, as after the loss of the height's silo; here the chain fails too.
     [Fact]
     public async Task Mining_continues_after_a_temporary_failure_of_the_chain()

@@ -1,0 +1,117 @@
+using BloomCoin.Gateway.Connections;
+using BloomCoin.Gateway.Tests.Relay;
+using BloomCoin.Gateway.Tests.Scripted;
+using BloomCoin.Peering;
+using BloomCoin.Peering.Protocol;
+
+namespace BloomCoin.Gateway.Tests.Connections;
+
+/// <summary>spec/wire-protocol 6.4: strangers neither delay the backbone nor exceed the gateway's memory. The clock stands still.</summary>
+public sealed class SaturationTests : IAsyncDisposable
+{
+    private static readonly byte[] Long = new byte[65_000];
+
+    private readonly SessionContext _limited = new(bandwidthLimit: 20_000_000), _unlimited = new();
+    private readonly List<SessionPair> _pairs = [];
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var pair in _pairs) await pair.DisposeAsync();
+        _limited.Dispose();
+        _unlimited.Dispose();
+    }
+
+    [Fact]
+    public async Task An_outbound_peer_is_served_at_once_while_strangers_have_used_up_bandwidth_and_memory()
+    {
+        var (outbound, strangers) = (await Connect(_limited, outbound: true), await ConnectStrangers(_limited, 100));
+        foreach (var stranger in strangers) Queue(stranger, megabytes: 1);
+        await Eventually.True("strangers wait", () => _limited.Context.Capacity.Bandwidth.Waiting(Peering.Limits.BandwidthRank.Bulk) > 0);
+        var payment = TestTransactions.Make(1);
+        _limited.Mempool.Hold(payment);
+
+        outbound.Session.Send(new BlockMessage(new byte[500_000]));
+        await outbound.Peer.Expect(MessageType.Block);
+        await outbound.Peer.Send(Wire.GetTx(payment.Id()));
+        await outbound.Peer.Expect(MessageType.Tx);
+
+        var conditions = new SiloConditions(_limited.Time);
+        var watch = new SaturationWatch(_limited.Context, _limited.Relay, conditions);
+        for (var second = 0; second < 3; second++) watch.Beat();
+        Assert.Contains("bandwidth of 20 MB/s is saturated", Assert.Single(conditions.Active).Text, StringComparison.Ordinal);
+
+        strangers.ForEach(stranger => stranger.Connection.Dispose());
+        await Task.WhenAll(strangers.Select(stranger => stranger.Ended));
+        for (var second = 0; second < 3; second++) watch.Beat();
+        Assert.Empty(conditions.Active);
+    }
+
+    [Fact]
+    public async Task Over_the_bound_of_unsent_bytes_strangers_with_a_backlog_are_disconnected_and_nobody_else()
+    {
+        var (outbound, reader) = (await Connect(_unlimited, outbound: true), await Connect(_unlimited));
+        var (strangers, memory) = (await ConnectStrangers(_unlimited, 80), _unlimited.Context.Capacity.Unsent);
+        Queue(outbound, megabytes: 3);
+        foreach (var stranger in strangers) Queue(stranger, megabytes: 2);
+
+        await Eventually.True("the bound holds", () => memory.Bytes <= SharedCapacity.MaxUnsent);
+        Assert.Contains(strangers, stranger => stranger.Connection.Cause?.Reason == DisconnectReason.SlowReader);
+        Assert.True(outbound.Connection.IsOpen);
+        await reader.Peer.ExpectAnswerToPing();
+
+        _pairs.ForEach(pair => pair.Connection.Dispose());
+        await Eventually.True("all memory is released", () => memory.Bytes == 0);
+    }
+
+    [Fact]
+    public async Task Answers_wait_while_memory_is_short_until_those_who_do_not_read_are_gone()
+    {
+        var (reader, strangers) = (await Connect(_unlimited), await ConnectStrangers(_unlimited, 30));
+        foreach (var stranger in strangers) Queue(stranger, megabytes: 2);
+        await Eventually.True("nobody reads", () => strangers.TrueForAll(stranger => stranger.Connection.SendAge is not null));
+        var payment = TestTransactions.Make(1);
+        _unlimited.Mempool.Hold(payment);
+        _unlimited.Time.Advance(SharedCapacity.ReadTimeout);
+
+        await reader.Peer.Send(Wire.GetTx(payment.Id()));
+        await reader.Peer.ExpectAnswerAmongOthers();
+        Assert.False(reader.Session.Answers.IsIdle);
+        await Eventually.True("the reader has its answer", () =>
+        {
+            _pairs.ForEach(pair => pair.Session.CheckDeadlines());
+            _unlimited.Time.Advance(TimeSpan.FromMilliseconds(10));
+            return reader.Session.Answers.IsIdle;
+        });
+
+        await reader.Peer.Expect(MessageType.Tx);
+    }
+
+    [Fact]
+    public async Task Frames_that_never_end_stay_within_one_bound()
+    {
+        var (reader, memory) = (await Connect(_unlimited), _unlimited.Context.Capacity.Received);
+        foreach (var stranger in await ConnectStrangers(_unlimited, 300))
+            await stranger.Peer.Send(Wire.Header(MessageType.Mempool, MempoolMessage.MaxLength));
+
+        await Eventually.True("the bound holds", () => memory is { Evicted: > 0, Bytes: <= SharedCapacity.MaxReceived });
+        await reader.Peer.ExpectAnswerToPing();
+    }
+
+    private static void Queue(SessionPair pair, int megabytes)
+    {
+        for (var count = 0; count < 16 * megabytes; count++) pair.Session.Send(new TxMessage(Long));
+    }
+
+    private async Task<SessionPair> Connect(SessionContext gateway, bool outbound = false)
+    {
+        _pairs.Add(await SessionPair.Establish(gateway, receiveBuffer: 64 * 1024, outbound: outbound));
+        if (outbound) await _pairs[^1].Peer.Expect(MessageType.GetAddr);
+        return _pairs[^1];
+    }
+
+    private async Task<List<SessionPair>> ConnectStrangers(SessionContext gateway, int count)
+    {
+        for (var number = 0; number < count; number++) await Connect(gateway);
+        return _pairs[^count..];
+    }
+}

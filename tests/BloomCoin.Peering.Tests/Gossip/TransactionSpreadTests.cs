@@ -1,0 +1,149 @@
+using BloomCoin.Chain;
+using BloomCoin.Peering.Limits;
+using BloomCoin.Peering.Transactions;
+using CsCheck;
+using Microsoft.Extensions.Time.Testing;
+
+namespace BloomCoin.Peering.Tests.Gossip;
+
+/// <summary>spec/wire-protocol 5.5 and 5.6: the budget of strangers, and back-pressure.</summary>
+public sealed class TransactionSpreadTests
+{
+    private const int Bandwidth = 20_000_000;
+
+    private readonly FakeTimeProvider _time = new();
+    private readonly TransactionSpread _spread;
+    private int _made;
+
+    public TransactionSpreadTests() => _spread = new(50_000, new AnnouncementBudget(Bandwidth, _time), _time);
+
+    [Fact]
+    public void Within_the_budget_everybody_hears_everything()
+    {
+        var strangers = Connect(5000, PeerRank.Stranger);
+        var payments = Pay(3);
+        Assert.All(strangers, stranger => Assert.Equal(payments, stranger.Heard));
+        Assert.Equal(0, _spread.Waiting);
+    }
+
+    [Fact]
+    public void Beyond_the_budget_only_listeners_hear_less_and_in_turn()
+    {
+        const int Seconds = 30;
+        var (listeners, fetchers, sealers) = (Connect(3000, PeerRank.Stranger), Connect(20, PeerRank.Stranger), Connect(2, PeerRank.Backbone));
+        fetchers.ForEach(_spread.Promote);
+        for (var block = 0; block < Seconds / 2; block++)
+        {
+            var payments = Enumerable.Range(0, 20).SelectMany(_ => Pay(50)).ToHashSet();
+            Assert.False(_spread.IsSaturated);
+            _spread.Announce(confirmed: payments);
+            Assert.Equal(0, _spread.Waiting);
+        }
+
+        Assert.All(sealers.Concat(fetchers), peer => Assert.Equal(_made, peer.Heard.Count));
+        Assert.All(listeners, listener => Assert.InRange(listener.Heard.Count, 1, _made / 2));
+        var bytes = listeners.Concat(fetchers).Sum(peer => (long)peer.Heard.Count * Hash256.Length);
+        Assert.InRange(bytes, 0, (Seconds + 2L) * Bandwidth * AnnouncementBudget.Percent / 100);
+    }
+
+    [Fact]
+    public void A_congested_peer_later_gets_what_no_block_has_taken()
+    {
+        var peer = Connect(1, PeerRank.Trusted)[0];
+        peer.Congested = true;
+        var payments = Pay(10);
+        Assert.Empty(peer.Heard);
+
+        peer.Congested = false;
+        _spread.Announce(confirmed: payments[..6].ToHashSet());
+        Assert.Equal(payments[6..], peer.Heard);
+    }
+
+    [Fact]
+    public void A_backlog_arrives_whole_and_in_order_however_slow_the_receiver_is() =>
+        Gen.Select(Gen.Int[1, 20_000], Gen.Int[50, 4000].Array[1, 10]).Sample((backlog, speeds) =>
+        {
+            var sender = new TransactionSpreadTests();
+            var (toReceiver, toSender) = (sender.Connect(1, PeerRank.Backbone)[0], new Peer(PeerRank.Stranger, sender._time));
+            toReceiver.Agreed = toSender.Agreed = RelayPace.WithWindow(PeerRank.Backbone);
+            var requests = new TransactionRequests(Task.FromResult<byte[]?>, sender._time);
+            toReceiver.OnInventory = txids => requests.Announced(toSender, txids);
+            toSender.OnInventory = _ => Assert.True(toReceiver.OnAcknowledged());
+
+            var payments = sender.Pay(backlog);
+            for (var (round, taken) = (0, 0); round < 500 && taken < backlog; round++)
+            {
+                Assert.True(requests.AskForNew().IsCompletedSuccessfully);
+                for (var end = Math.Min(toSender.Requested.Count, taken + speeds[round % speeds.Length]); taken < end; taken++)
+                {
+                    Assert.True(requests.Deliver(toSender, toSender.Requested[taken].ToArray()));
+                    requests.Complete(toSender.Requested[taken].ToArray());
+                }
+
+                sender.Pay(0);
+            }
+
+            Assert.True(payments.SequenceEqual(toSender.Requested));
+        }, seed: "0N0XIzNsQ0O2", iter: 20);
+
+    [Theory, InlineData(4), InlineData(7), InlineData(12), InlineData(60)]
+    public void Connections_that_share_an_address_stay_within_its_budget_at_an_older_peer(int connections)
+    {
+        var (peers, budget) = (Connect(connections, PeerRank.Backbone), new TokenBucket(100, _time));
+        foreach (var peer in peers) (peer.Agreed, peer.OnInventory) = (RelayPace.Sharing(connections), _ => Assert.True(budget.TryTake()));
+
+        for (var round = 0; round < 3000; round++) Pay(1);
+        _time.Advance(TimeSpan.FromMinutes(1));
+        Pay(0);
+
+        Assert.All(peers, peer => Assert.Equal(_made, peer.Heard.Count));
+    }
+
+    private List<Peer> Connect(int count, PeerRank rank)
+    {
+        List<Peer> peers = [.. Enumerable.Range(0, count).Select(_ => new Peer(rank, _time))];
+        peers.ForEach(_spread.Begin);
+        return peers;
+    }
+
+    /// <summary>Runs the next round with new transactions.</summary>
+    private Hash256[] Pay(int count)
+    {
+        Hash256[] txids = [.. Enumerable.Range(0, count).Select(_ => DoubleSha256.Of(BitConverter.GetBytes(_made++)))];
+        _time.Advance(BatchPace.Interval);
+        _spread.Add(Hash256.Join(txids), source: null, again: false);
+        _spread.Announce();
+        return txids;
+    }
+
+    private sealed class Peer(PeerRank rank, TimeProvider time) : TransactionPeer(MessageRates.Mainnet, time)
+    {
+        public List<Hash256> Heard { get; } = [];
+
+        public List<Hash256> Requested { get; } = [];
+
+        public Action<byte[]>? OnInventory { get; set; }
+
+        public RelayPace Agreed { get; set; } = RelayPace.BetweenSealers;
+
+        public bool Congested { get; set; }
+
+        public override Guid Connection { get; } = Guid.NewGuid();
+
+        public override bool IsOpen => true;
+
+        public override PeerRank Rank => rank;
+
+        public override RelayPace Pace => Agreed;
+
+        public override bool IsCongested => Congested;
+
+        public override void Request(byte[] txids) => Requested.AddRange(Hash256.Split(txids));
+
+        public override void Announce(byte[] txids)
+        {
+            Heard.AddRange(Hash256.Split(txids));
+            OnInventory?.Invoke(txids);
+        }
+    }
+}
