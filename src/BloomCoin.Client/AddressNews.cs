@@ -8,6 +8,9 @@ namespace BloomCoin.Client;
 /// </summary>
 internal sealed class AddressNews(IBloomClient node, TimeProvider time)
 {
+    /// <summary>The most followers that query the node at a time.</summary>
+    public const int MaxQueries = 3;
+
     private static readonly ConditionalWeakTable<IBloomClient, AddressNews> Shared = [];
 
     private readonly Lock _lock = new();
@@ -26,7 +29,7 @@ internal sealed class AddressNews(IBloomClient node, TimeProvider time)
         lock (_lock)
         {
             reading = _reading ??= Start();
-            subscription = new AddressSubscription(reading.Followed, address, time, onDisposed: StopIfUnused);
+            subscription = new AddressSubscription(reading.Followed, address, reading.Turns, time, onDisposed: StopIfUnused);
         }
 
         try
@@ -43,7 +46,7 @@ internal sealed class AddressNews(IBloomClient node, TimeProvider time)
 
     private Reading Start()
     {
-        var reading = new Reading(new(), new(TaskCreationOptions.RunContinuationsAsynchronously), new());
+        var reading = new Reading(new(), new(TaskCreationOptions.RunContinuationsAsynchronously), new(), new(MaxQueries));
         using (ExecutionContext.SuppressFlow()) _ = Task.Run(() => Run(reading), CancellationToken.None);
         return reading;
     }
@@ -82,5 +85,6 @@ internal sealed class AddressNews(IBloomClient node, TimeProvider time)
     /// <param name="Followed">What the reader has found.</param>
     /// <param name="Started">Completes when the reader has its first position, so that it misses nothing that happens afterwards.</param>
     /// <param name="End">Ends the reader.</param>
-    private sealed record Reading(FollowedAddresses Followed, TaskCompletionSource Started, CancellationTokenSource End);
+    /// <param name="Turns">Limits the queries of the followers.</param>
+    private sealed record Reading(FollowedAddresses Followed, TaskCompletionSource Started, CancellationTokenSource End, SemaphoreSlim Turns);
 }

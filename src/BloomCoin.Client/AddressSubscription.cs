@@ -4,8 +4,8 @@ using BloomCoin.Chain;
 namespace BloomCoin.Client;
 
 /// <summary>
-/// Gives one reader the news of an address. The reader queries the node once, and then gets the changes from memory, until a reorganisation
-/// or a lost event makes it query again.
+/// Gives one reader the news of an address. The reader queries the node once, and then gets the changes from memory, until the news have
+/// a gap, such as a deep reorganisation.
 /// </summary>
 internal sealed class AddressSubscription : IDisposable
 {
@@ -17,6 +17,7 @@ internal sealed class AddressSubscription : IDisposable
 
     private readonly Channel<bool> _signal = Channel.CreateBounded<bool>(1);
     private readonly FollowedAddresses _followed;
+    private readonly SemaphoreSlim _turns;
     private readonly TimeProvider _time;
     private readonly Action _onDisposed;
     private volatile bool _isUnsettled = true;
@@ -26,9 +27,9 @@ internal sealed class AddressSubscription : IDisposable
     private long _version;
     private bool _hasQueried, _isOnChain;
 
-    public AddressSubscription(FollowedAddresses followed, Hash256 address, TimeProvider time, Action onDisposed)
+    public AddressSubscription(FollowedAddresses followed, Hash256 address, SemaphoreSlim turns, TimeProvider time, Action onDisposed)
     {
-        (_followed, Address, _time, _onDisposed) = (followed, address, time, onDisposed);
+        (_followed, Address, _turns, _time, _onDisposed) = (followed, address, turns, time, onDisposed);
         followed.Add(this);
     }
 
@@ -36,6 +37,20 @@ internal sealed class AddressSubscription : IDisposable
 
     /// <summary>Whether every change of the chain wakes it. True while its owner reads, who may find a payment that is not final.</summary>
     public bool IsUnsettled => _isUnsettled;
+
+    /// <summary>Runs a query, or a part of one, while few others run. Thousands at once would hold up the node's blocks.</summary>
+    public async Task<T> InTurn<T>(Func<Task<T>> query, CancellationToken cancellation)
+    {
+        await _turns.WaitAsync(cancellation);
+        try
+        {
+            return await query();
+        }
+        finally
+        {
+            _turns.Release();
+        }
+    }
 
     /// <summary>Notes that the owner is about to query the node, and so learns everything up to now.</summary>
     public void BeginQuery()
@@ -48,16 +63,17 @@ internal sealed class AddressSubscription : IDisposable
     public void EndQuery(IEnumerable<Hash256> pending) => _followed.Watch(Address, pending);
 
     /// <summary>Returns whether the news continue a block. Once they do, that holds until the next query.</summary>
-    public bool Continues(NamedBlock block) => _isOnChain = _isOnChain || _followed.Contains(block);
+    public bool Continues(NamedBlock block) => _isOnChain = _isOnChain || _followed.Knows(block);
 
     /// <summary>Returns whether the news have yet to reach a block that a query has found.</summary>
     public bool IsBehind(NamedBlock block) =>
         _followed.GetView(Address, long.MaxValue) is var view && view.Generation == _generation && view.Tip.Height < block.Height;
 
     /// <summary>Returns the state of the address with the new pending payments; null if the owner must query the node.</summary>
-    public AddressState? ReadNews()
+    /// <param name="last">The last block that the owner has seen.</param>
+    public AddressState? ReadNews(NamedBlock last = default)
     {
-        var view = _followed.GetView(Address, _version);
+        var view = _followed.GetView(Address, _version, last);
         _version = view.Version;
         return view.Generation == _generation ? view : null;
     }

@@ -15,11 +15,17 @@ internal sealed class FollowedAddresses
     /// <summary>The most payments of these blocks, and as many pending ones.</summary>
     public const int MaxPayments = 50_000;
 
+    /// <summary>The number of undone blocks from which a follower can go back without a query.</summary>
+    private const int MaxUndone = 1000;
+
     private readonly Lock _lock = new();
     private readonly Dictionary<Hash256, Followed> _addresses = [];
 
     /// <summary>The newest blocks, each the parent of the next. The payments of the first one are not in memory.</summary>
     private readonly List<(NamedBlock Block, List<Followed> Paid)> _chain = [(default, [])];
+
+    /// <summary>The parent of each block that has left the best chain.</summary>
+    private readonly Dictionary<NamedBlock, NamedBlock> _undone = [];
     private NamedBlock? _final;
     private int _confirmed, _pending;
     private long _changes;
@@ -40,6 +46,13 @@ internal sealed class FollowedAddresses
     private IEnumerable<AddressSubscription> Subscriptions => _addresses.Values.SelectMany(followed => followed.Subscriptions);
 
     public bool Contains(NamedBlock block) => Locked(() => _chain.Exists(one => one.Block == block));
+
+    /// <summary>Returns whether a block is in memory, or was until it was undone.</summary>
+    public bool Knows(NamedBlock block) => Locked(() => Contains(block) || _undone.ContainsKey(block));
+
+    /// <summary>Returns whether the blocks after one can be replaced in memory.</summary>
+    public bool CanContinueAt(NamedBlock block) =>
+        Locked(() => block == Tip || (Contains(block) && !(block.Height < _final?.Height) && _undone.Count < MaxUndone));
 
     /// <summary>Returns those of the transactions that pay a followed address.</summary>
     public List<Transaction> SelectPaying(List<Transaction> transactions) =>
@@ -65,14 +78,19 @@ internal sealed class FollowedAddresses
     }
 
     /// <summary>Returns the state of an address, with the pending payments that have come after a version.</summary>
-    public AddressState GetView(Hash256 address, long after)
+    /// <param name="address">The address.</param>
+    /// <param name="after">The last version that the follower has seen.</param>
+    /// <param name="last">The last block that it has seen.</param>
+    public AddressState GetView(Hash256 address, long after, NamedBlock last = default)
     {
         using var locked = _lock.EnterScope();
         var followed = _addresses[address];
+        while (_undone.TryGetValue(last, out var parent)) last = parent;
         PaymentNews[] pending = followed.Version <= after ? []
             : [.. followed.Pending.Values.Where(one => one.Version > after).OrderBy(one => one.Version).SelectMany(one => one.Payments)];
         return new(followed.Generation, followed.Version, _chain[^1].Block, _final, followed.Since, followed.Blocks, pending)
         {
+            Fork = last,
             Newest = followed.Newest,
             HasChanged = followed.Version > after,
             HasPending = followed.Pending.Count > 0,
@@ -84,6 +102,7 @@ internal sealed class FollowedAddresses
     {
         using var locked = _lock.EnterScope();
         _chain.Clear();
+        _undone.Clear();
         _chain.Add((tip, []));
         (_final, _confirmed, _pending) = (null, 0, 0);
         foreach (var followed in _addresses.Values)
@@ -94,34 +113,13 @@ internal sealed class FollowedAddresses
         }
     }
 
-    /// <summary>Adds the child of the tip.</summary>
-    public void AddBlock(NamedBlock block, IReadOnlyList<ResolvedTransaction> transactions)
+    /// <summary>Replaces the blocks after a fork in one step, and returns the txids of the payments in the undone ones.</summary>
+    public HashSet<Hash256> ContinueAt(NamedBlock fork, IReadOnlyList<(Hash256 Hash, ResolvedTransaction[] Transactions)> blocks)
     {
         using var locked = _lock.EnterScope();
-        Dictionary<Followed, List<PaymentNews>> concerned = [];
-        foreach (var (position, transaction) in transactions.Index())
-        {
-            foreach (var (address, followed) in FindFollowed(transaction.Payees.Concat(transaction.Payers), transaction))
-            {
-                if (!concerned.TryGetValue(followed, out var payments)) concerned[followed] = payments = [];
-                if (position > 0) payments.AddRange(transaction.PaymentsTo(address, block.Height));
-                followed.Newest = new TransactionPlace(block.Height, position);
-                RemovePending(followed, transaction.Id);
-            }
-        }
-
-        _chain.Add((block, []));
-        foreach (var (followed, payments) in concerned)
-        {
-            followed.Change();
-            if (payments.Count == 0) continue;
-            followed.Blocks = [.. followed.Blocks, new PaidBlock(block, payments)];
-            _chain[^1].Paid.Add(followed);
-            _confirmed += payments.Count;
-        }
-
-        while (_chain.Count > MaxBlocks || _confirmed > MaxPayments) ForgetOldestPayments();
-        WakeUnsettled();
+        var undone = fork == Tip ? [] : UndoAfter(fork);
+        foreach (var (hash, transactions) in blocks) AddBlock(new NamedBlock(Tip.Height + 1, hash), transactions);
+        return undone;
     }
 
     /// <summary>Notes that a block is final. Returns false if it is not among the blocks in memory.</summary>
@@ -186,6 +184,59 @@ internal sealed class FollowedAddresses
     {
         using var locked = _lock.EnterScope();
         foreach (var subscription in Subscriptions) subscription.Fail(failure);
+    }
+
+    /// <summary>Adds the child of the tip.</summary>
+    private void AddBlock(NamedBlock block, ResolvedTransaction[] transactions)
+    {
+        _undone.Remove(block);
+        Dictionary<Followed, List<PaymentNews>> concerned = [];
+        foreach (var (position, transaction) in transactions.Index())
+        {
+            foreach (var (address, followed) in FindFollowed(transaction.Payees.Concat(transaction.Payers), transaction))
+            {
+                if (!concerned.TryGetValue(followed, out var payments)) concerned[followed] = payments = [];
+                if (position > 0) payments.AddRange(transaction.PaymentsTo(address, block.Height));
+                followed.Newest = new TransactionPlace(block.Height, position);
+                RemovePending(followed, transaction.Id);
+            }
+        }
+
+        _chain.Add((block, []));
+        foreach (var (followed, payments) in concerned)
+        {
+            followed.Change();
+            if (payments.Count == 0) continue;
+            followed.Blocks = [.. followed.Blocks, new PaidBlock(block, payments)];
+            _chain[^1].Paid.Add(followed);
+            _confirmed += payments.Count;
+        }
+
+        while (_chain.Count > MaxBlocks || _confirmed > MaxPayments) ForgetOldestPayments();
+        WakeUnsettled();
+    }
+
+    private HashSet<Hash256> UndoAfter(NamedBlock fork)
+    {
+        HashSet<Hash256> txids = [];
+        for (; Tip != fork; _chain.RemoveAt(_chain.Count - 1))
+        {
+            _undone[Tip] = _chain[^2].Block;
+            foreach (var followed in _chain[^1].Paid)
+            {
+                txids.UnionWith(followed.Blocks[^1].Payments.Select(payment => payment.Output.TxId));
+                _confirmed -= followed.Blocks[^1].Payments.Count;
+                followed.Blocks = followed.Blocks[..^1];
+            }
+        }
+
+        foreach (var followed in _addresses.Values.Where(one => one.Since > fork.Height || one.Newest?.Height > fork.Height))
+        {
+            (followed.Since, followed.Newest) = (Math.Min(followed.Since, fork.Height), null);
+            followed.Change();
+        }
+
+        return txids;
     }
 
     /// <summary>Returns the followed ones among some addresses. Without its payers, a transaction leaves them to query the node.</summary>
@@ -279,6 +330,9 @@ internal sealed record AddressState(
     public bool HasChanged { get; init; }
 
     public bool HasPending { get; init; }
+
+    /// <summary>The follower's last block, or its newest ancestor that is still on the best chain.</summary>
+    public NamedBlock Fork { get; init; }
 }
 
 /// <summary>The payments of a block to one address.</summary>

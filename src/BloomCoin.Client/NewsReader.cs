@@ -16,7 +16,7 @@ internal sealed class NewsReader(IBloomClient node, FollowedAddresses followed, 
     public const int MaxInputs = 50_000;
 
     /// <summary>The same for the number of blocks.</summary>
-    private const int MaxNewBlocks = 4;
+    private const int MaxNewBlocks = 8;
 
     /// <summary>The reviews that follow a change, because the mempool learns of blocks and rivals a moment later.</summary>
     private const int ReviewsAfterChange = 2;
@@ -30,7 +30,10 @@ internal sealed class NewsReader(IBloomClient node, FollowedAddresses followed, 
     /// <summary>The events that are not handled yet. Null stands for a tick of the timer.</summary>
     private readonly Channel<NodeEvent?> _events = Channel.CreateBounded<NodeEvent?>(256);
     private long _reviewed = time.GetTimestamp(), _changes;
-    private int _reviewsLeft;
+    private int _reviewsLeft, _searchesLeft;
+
+    /// <summary>The payments of the last undone blocks. They return to the mempool without an event, so the next reviews look for them.</summary>
+    private Hash256[] _undone = [];
 
     /// <summary>Reads until it is ended, or fails.</summary>
     /// <param name="started">Called when the reader has its first position.</param>
@@ -83,40 +86,32 @@ internal sealed class NewsReader(IBloomClient node, FollowedAddresses followed, 
 
     private async Task OnTipMoved(TipMoved moved, CancellationToken end)
     {
-        var tip = new NamedBlock(moved.Height, moved.Hash);
-        if (moved.Undone > 0) followed.Restart(tip);
-        else if (!followed.Contains(tip)) await MoveTo(tip, end);
+        if (moved.Undone > 0 || !followed.Contains(new NamedBlock(moved.Height, moved.Hash))) await FollowTip(end);
 
         // A follower that waits for a block below those in memory has to ask for itself.
         if (!await TryAdvanceFinal(end) && moved.FinalHeight is not null) followed.WakeUnsettled();
     }
 
-    private async Task MoveTo(NamedBlock tip, CancellationToken end)
+    /// <summary>Reads the blocks that lead to the present tip. An event's tip may have been replaced since.</summary>
+    private async Task FollowTip(CancellationToken end)
     {
-        if (await ReadBlocksUpTo(tip, end) is not { } blocks)
+        var (tip, blocks, inputs) = (await ReadTip(end), new List<(Hash256, ResolvedTransaction[])>(), 0);
+        var fork = tip;
+        while (!followed.CanContinueAt(fork))
         {
-            followed.Restart(tip);
-            return;
+            var isNear = blocks.Count < MaxNewBlocks && tip.Height - followed.Tip.Height <= MaxNewBlocks && fork.Height >= followed.FirstOpen;
+            var block = isNear ? (await node.Chain.FindBlock(fork.Hash, end))?.Parse() : null;
+            if (block is null || (inputs += block.Transactions.Sum(transaction => transaction.Inputs.Count)) > MaxInputs)
+            {
+                followed.Restart(tip);
+                return;
+            }
+
+            blocks.Insert(0, (fork.Hash, await SpentOutputs.Resolve(node, block.Transactions, end)));
+            fork = new NamedBlock(fork.Height - 1, block.Header.PrevHash);
         }
 
-        foreach (var block in blocks)
-            followed.AddBlock(new NamedBlock(followed.Tip.Height + 1, block.Hash), await SpentOutputs.Resolve(node, block.Transactions, end));
-    }
-
-    /// <summary>Returns the blocks that lead to a new tip, oldest first; null if they are too much, or on another branch.</summary>
-    private async Task<Stack<Block>?> ReadBlocksUpTo(NamedBlock tip, CancellationToken end)
-    {
-        var (known, blocks, hash, inputs) = (followed.Tip, new Stack<Block>(), tip.Hash, 0);
-        if (tip.Height - known.Height > MaxNewBlocks) return null;
-        while (known.Height + blocks.Count < tip.Height)
-        {
-            if ((await node.Chain.FindBlock(hash, end))?.Parse() is not { } block) return null;
-            if ((inputs += block.Transactions.Sum(transaction => transaction.Inputs.Count)) > MaxInputs) return null;
-            blocks.Push(block);
-            hash = block.Header.PrevHash;
-        }
-
-        return hash == known.Hash ? blocks : null;
+        if (followed.ContinueAt(fork, blocks) is { Count: > 0 } undone) (_undone, _searchesLeft) = ([.. undone], ReviewsAfterChange);
     }
 
     private async Task<bool> TryAdvanceFinal(CancellationToken end)
@@ -140,7 +135,7 @@ internal sealed class NewsReader(IBloomClient node, FollowedAddresses followed, 
     {
         var changes = followed.Changes;
         (_reviewsLeft, _changes) = (changes == _changes ? Math.Max(0, _reviewsLeft - 1) : ReviewsAfterChange, changes);
-        return (_reviewsLeft > 0 && followed.IsAnyUnsettled) || time.GetElapsedTime(_reviewed) >= Seldom;
+        return _undone.Length > 0 || (_reviewsLeft > 0 && followed.IsAnyUnsettled) || time.GetElapsedTime(_reviewed) >= Seldom;
     }
 
     /// <summary>Finds what no event has told: another tip, a final block, and pending transactions that are gone or contested.</summary>
@@ -148,8 +143,10 @@ internal sealed class NewsReader(IBloomClient node, FollowedAddresses followed, 
     {
         if (time.GetElapsedTime(_reviewed) >= Seldom) followed.WakeUnsettled();
         _reviewed = time.GetTimestamp();
-        await MoveTo(await ReadTip(end), end);
+        await FollowTip(end);
         await TryAdvanceFinal(end);
+        foreach (var txids in _undone.Chunk(SpentOutputs.MaxOutputs)) await ReadPending(txids, end);
+        if (_undone.Length > 0 && --_searchesLeft == 0) _undone = [];
 
         HashSet<Hash256> gone = [], contested = [];
         foreach (var txids in followed.ListPending().Chunk(SpentOutputs.MaxOutputs))

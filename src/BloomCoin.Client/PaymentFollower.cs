@@ -23,7 +23,11 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     /// <summary>The same for all followers of a process. Each may still remember as many as fit into a position.</summary>
     public const int MaxPendingInAll = 100_000, AlwaysRemembered = 40;
 
-    private const int Page = 1000;
+    /// <summary>The rows of the history to read at once. A follower that is nearly up to date needs only the short page.</summary>
+    private const int Page = 1000, ShortPage = 16;
+
+    /// <summary>The news of a query that are collected before its turn ends, so that a slow reader does not keep the turn.</summary>
+    private const int NewsInATurn = 100;
 
     /// <summary>The number of transactions whose outputs are in memory at a time. Each has at most 2500.</summary>
     private const int AtOnce = 20;
@@ -49,6 +53,9 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
 
     /// <summary>The height that must be final before every payment that was reported as in a block is.</summary>
     private int _awaited;
+
+    /// <summary>The height up to which blocks may have reported payments that <see cref="_unsettled"/> lacks, or has without a height.</summary>
+    private int _forgotten;
 
     /// <summary>Whether the last read could not finish, or found something that the mempool may not have followed yet.</summary>
     private bool _mustReadAgain;
@@ -84,6 +91,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         start.TryReadDetails(out var finalBlock, out var unsettled);
         _last = new NamedBlock(start.Height, start.Block!.Value);
         (_final, _awaited) = (new NamedBlock(start.Final, finalBlock ?? _last.Hash), start.Height);
+        _forgotten = start.Height;
         foreach (var payment in unsettled) _unsettled[payment.Output] = payment;
         Interlocked.Add(ref _rememberedInAll, _unsettled.Count);
         try
@@ -96,7 +104,12 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
                 }
                 else if (_mustReadAgain || !subscription.IsBehind(_last))
                 {
-                    await foreach (var news in Query(subscription, cancellation)) yield return news;
+                    await using var parts = Query(subscription, cancellation).Chunk(NewsInATurn).GetAsyncEnumerator(cancellation);
+                    for (var hasMore = true; hasMore && await subscription.InTurn(() => parts.MoveNextAsync().AsTask(), cancellation);)
+                    {
+                        hasMore = parts.Current.Length == NewsInATurn;
+                        foreach (var news in parts.Current) yield return news;
+                    }
                 }
 
                 var isUnsettled = !subscription.Continues(_last) || _unsettled.Count > 0 || _awaited > _final.Height;
@@ -110,14 +123,25 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     }
 
     /// <summary>Returns the shared news if they have every payment that is still to be reported; otherwise null.</summary>
-    private AddressState? ReadNews(AddressSubscription subscription) =>
-        !_mustReadAgain && subscription.Continues(_last) && subscription.ReadNews() is { } view
-        && view.Since <= (_awaited > _final.Height ? _final : _last).Height ? view : null;
+    private AddressState? ReadNews(AddressSubscription subscription)
+    {
+        if (_mustReadAgain || !subscription.Continues(_last) || subscription.ReadNews(_last) is not { } view) return null;
+        if (view.Fork.Height < Math.Max(_final.Height, Math.Min(_forgotten, _last.Height))) return null;
+        return view.Since <= (_awaited > _final.Height ? _final : view.Fork).Height ? view : null;
+    }
 
     /// <summary>Reports the shared news in the order of a query, without a call.</summary>
     private IEnumerable<PaymentNews> ReportNews(AddressState view)
     {
         _read.Clear();
+        if (view.Fork != _last)
+        {
+            var confirmed = view.Blocks.SelectMany(paid => paid.Payments).Select(payment => payment.Output).ToHashSet();
+            var lost = _unsettled.Values.Where(one => one.Height > view.Fork.Height && !confirmed.Contains(one.Output));
+            foreach (var news in ReportLost([.. lost], _final, view.Fork)) yield return news;
+            _mustReadAgain = false;   // the shared news say when they are pending again
+        }
+
         foreach (var payment in view.NewPending.Where(one => HasRoom && !_unsettled.ContainsKey(one.Output))) yield return Report(payment);
         foreach (var (state, end) in new[] { (PaymentState.Final, view.Final ?? _final), (PaymentState.InBlock, view.Tip) })
         {
@@ -147,6 +171,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         var before = _unsettled.Count;
         if (payment.State is PaymentState.Final or PaymentState.Undone) _unsettled.Remove(payment.Output);
         else if (HasRoom || _unsettled.ContainsKey(payment.Output)) _unsettled[payment.Output] = payment;
+        else _forgotten = Math.Max(_forgotten, payment.Height ?? 0);
         Interlocked.Add(ref _rememberedInAll, _unsettled.Count - before);
         if (payment.State == PaymentState.Undone)
         {
@@ -215,12 +240,21 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         var confirmed = await node.Ledger.FindConfirmed(lost.Select(payment => payment.Output.TxId), cancellation);
         lost.RemoveAll(payment => confirmed.Contains(payment.Output.TxId));
 
-        // Only the last news moves the position, so that a reader who stops before it gets the others again.
-        foreach (var payment in lost.SkipLast(1)) yield return Report(WithPayer(payment));
-        (_final, _last, _awaited) = (final, last, Math.Min(_awaited, last.Height));
-        if (lost.Count > 0) yield return Report(WithPayer(lost[^1]));
+        foreach (var news in ReportLost(lost, final, last)) yield return news;
+    }
 
-        PaymentNews WithPayer(PaymentNews payment) => payment with { Payer = _unsettled.GetValueOrDefault(payment.Output)?.Payer };
+    /// <summary>
+    /// Reports undone payments, and goes back to earlier blocks. Only the last news moves the position, so that a reader who stops before it
+    /// gets the others again.
+    /// </summary>
+    private IEnumerable<PaymentNews> ReportLost(List<PaymentNews> lost, NamedBlock final, NamedBlock last)
+    {
+        foreach (var payment in lost.SkipLast(1)) yield return Report(AsUndone(payment));
+        (_final, _last, _awaited) = (final, last, Math.Min(_awaited, last.Height));
+        if (lost.Count > 0) yield return Report(AsUndone(lost[^1]));
+
+        PaymentNews AsUndone(PaymentNews payment) =>
+            payment with { State = PaymentState.Undone, Height = null, Payer = _unsettled.GetValueOrDefault(payment.Output)?.Payer };
     }
 
     /// <summary>
@@ -336,7 +370,10 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         }
 
         async Task<List<AddressPayment>> ReadPage(TransactionPlace before) =>
-            [.. (await node.Ledger.GetHistory(address, before, Page, cancellation))
+            await ReadRows(before, ShortPage) is { Count: < ShortPage } few ? few : await ReadRows(before, Page);
+
+        async Task<List<AddressPayment>> ReadRows(TransactionPlace before, int count) =>
+            [.. (await node.Ledger.GetHistory(address, before, count, cancellation))
                 .Transactions.TakeWhile(row => row.Place.Height > after)];
     }
 

@@ -16,7 +16,8 @@ internal sealed class AddressFeed(IBloomClient node, PendingTransactions mempool
         for (Summary? before = null; ;)
         {
             var view = subscription.ReadNews();
-            var now = (view is null ? null : before?.After(view)) ?? await Query(subscription, before, cancellation);
+            var now = (view is null ? null : before?.After(view))
+                ?? await subscription.InTurn(() => Query(subscription, before, cancellation), cancellation);
             var hasChanged = view?.HasChanged == true;
             if (hasChanged || now.Pending != (before?.Pending ?? "")) mempool.Invalidate();   // the page asks at once
             if (hasChanged || now != before) yield return time.GetUtcNow();

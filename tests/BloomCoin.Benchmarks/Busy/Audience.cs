@@ -24,9 +24,6 @@ internal sealed class Audience : IAsyncDisposable
     private readonly ConcurrentQueue<(int Height, long Time)> _streamed = [];
     private long _lost, _fetched;
 
-    /// <summary>The number of final payments that the streams have reported since the last report.</summary>
-    public int Streamed => _streamed.Count;
-
     /// <summary>Connects the peers, and opens a stream for each payee.</summary>
     public async Task Arrive(Deployment network, IBloomClient node)
     {
@@ -58,10 +55,13 @@ internal sealed class Audience : IAsyncDisposable
 
     public void CountFetched() => Interlocked.Increment(ref _fetched);
 
-    /// <summary>Returns what has happened since the last call, as cells of a table. Fails if a stream has ended.</summary>
+    /// <summary>Returns what has happened since the last call, as cells of a table. Fails unless the streams have each payment once.</summary>
     public async Task<string> TakeReport(int payments)
     {
+        await Eventually.True("the streams have all payments", () => _streamed.Count >= payments, TimeSpan.FromSeconds(30))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_running.Find(task => task.IsCompleted) is { } ended) await ended;
+        if (_streamed.Count != payments) throw new InvalidOperationException($"{_streamed.Count} of {payments} payments were streamed as final");
         var (headers, streams) = (new Latencies(_lastHeard.Count), new Latencies(_streamed.Count));
         foreach (var (block, heard) in _lastHeard) headers.Add(_stored.GetValueOrDefault(block, heard), heard);
         while (_streamed.TryDequeue(out var one)) streams.Add(_final.GetValueOrDefault(one.Height, one.Time), one.Time);

@@ -3,7 +3,6 @@ using System.Net.Http.Json;
 using BloomCoin.Api;
 using BloomCoin.Benchmarks.Payments;
 using BloomCoin.Client;
-using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Benchmarks.Busy;
@@ -91,7 +90,6 @@ internal sealed class BusyBenchmark(string store, Deployment network)
         await running;
         var took = Stopwatch.GetElapsedTime(start).TotalSeconds;
         var cores = (CpuSeconds() - cpu) / took;
-        if (audience is not null) await Eventually.True("the streams have each payment as final once", () => audience.Streamed == count);
         var heard = audience is null ? "| | |" : await audience.TakeReport(count);
         var final = await load.ReadFinal();
         var (median, p99) = (final.Quantile(0.5) / 1000, final.Quantile(0.99) / 1000);

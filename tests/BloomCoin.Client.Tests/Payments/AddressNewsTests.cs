@@ -34,7 +34,7 @@ public sealed class AddressNewsTests
         AddBlock(Spend(1, (Shop, 500, null)));
         await shop;
 
-        Assert.InRange(_chain.Node.Calls - before, 2, 3);   // the block, the owners of its inputs, and what is final
+        Assert.InRange(_chain.Node.Calls - before, 3, 4);   // the tip, the block, the owners of its inputs, and what is final
         Assert.Equal(1, _log.Readers);
         Assert.DoesNotContain(others, other => other.IsCompleted);
     }
@@ -105,7 +105,7 @@ public sealed class AddressNewsTests
         AddBlock();
         await Expect(streams, "Final 500 INV-1");
 
-        Assert.Equal(3 + 3 + 2, _chain.Node.Calls - before);
+        Assert.Equal(3 + 4 + 3, _chain.Node.Calls - before);
     }
 
     [Fact]
@@ -124,7 +124,7 @@ public sealed class AddressNewsTests
         await AwaitFinal(inBlock.Height!.Value - 1);
         AddBlock();
         var final = await streams[0].ReadAsync(Cancellation);
-        Assert.Equal(3 + 2, _chain.Node.Calls - before);
+        Assert.Equal(4 + 3, _chain.Node.Calls - before);
 
         var queried = await new PaymentFollower(_chain.Node, Shop, _time).Read(inBlock.Position, Cancellation).FirstAsync(Cancellation);
         Assert.Equal(queried with { Position = default }, final with { Position = default });
@@ -146,16 +146,41 @@ public sealed class AddressNewsTests
     }
 
     [Fact]
-    public async Task A_stream_that_is_up_to_date_learns_of_an_undone_block()
+    public async Task Streams_follow_a_reorganisation_without_a_call_of_their_own()
+    {
+        var (streams, lost, kept) = (await Follow(50), Spend(1, (Shop, 500, "INV-1")), Spend(2, (Shop, 600, "INV-2")));
+        AddBlock(lost, kept);
+        await Expect(streams, "InBlock 500 INV-1");
+        await Expect(streams, "InBlock 600 INV-2");
+        await AwaitFinal(2);
+        var before = _chain.Node.Calls;
+
+        _chain.Undo(1);
+        _chain.Add();
+        _chain.Node.Waiting.Add(lost);
+        AddBlock(kept);   // its event does not mention the reorganisation
+        await Expect(streams, "Undone 500 INV-1");
+        await Expect(streams, "InBlock 600 INV-2");
+        _time.Advance(TimeSpan.FromSeconds(2));
+        await Expect(streams, "Pending 500 INV-1");
+
+        Assert.InRange(_chain.Node.Calls - before, 0, 15);
+    }
+
+    [Fact]   // possible on a network without votes
+    public async Task A_stream_that_is_up_to_date_learns_that_a_final_block_was_replaced()
     {
         var streams = await Follow(1);
         AddBlock(Spend(1, (Shop, 500, "INV-1")));
         await Expect(streams, "InBlock 500 INV-1");
-
         await AwaitFinal(2);
-        _chain.Undo(1);
+        AddBlock();
+        await Expect(streams, "Final 500 INV-1");
+
+        _chain.Undo(2);
         _chain.Add();
-        AddBlock();   // its event does not mention the reorganisation
+        _chain.Add();
+        AddBlock();
         await Expect(streams, "Undone 500 INV-1");
     }
 
