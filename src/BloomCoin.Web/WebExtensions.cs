@@ -6,6 +6,7 @@ using BloomCoin.Web.Api;
 using BloomCoin.Web.Live;
 using Microsoft.AspNetCore.Http.Timeouts;
 using Microsoft.AspNetCore.HttpOverrides;
+using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Web;
@@ -23,6 +24,8 @@ public static class WebExtensions
     /// </summary>
     public static IServiceCollection AddBloomCoinWeb(this IServiceCollection services, WebSettings settings)
     {
+        services.Configure<SocketTransportOptions>(sockets =>
+            (sockets.MaxReadBufferSize, sockets.MaxWriteBufferSize) = (OpenStreams.MaxUnread, OpenStreams.MaxUnsent));
         services.AddSingleton(settings);
         AccessControl.AddTo(services);
         services.AddSingleton<PendingTransactions>();

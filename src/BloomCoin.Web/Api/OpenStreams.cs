@@ -6,6 +6,9 @@ namespace BloomCoin.Web.Api;
 /// </summary>
 internal sealed class OpenStreams(int total, int perCaller)
 {
+    /// <summary>The bytes that the web server buffers for a connection. With its defaults, 10 000 streams could take 11 GB.</summary>
+    public const int MaxUnread = 16 * 1024, MaxUnsent = 16 * 1024;
+
     private readonly Lock _lock = new();
 
     /// <summary>The number of open requests by client, without zeros.</summary>
