@@ -110,7 +110,7 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
         return _open.Count == 0;
     }
 
-    private void Report() => Console.WriteLine($"{_made} payments made, {_final} final; the slowest took {_slowest.TotalSeconds:0.0} s");
+    private void Report() => Console.WriteLine($"payments: {_made} made, {_final} final; the slowest took {_slowest.TotalSeconds:0.0} s");
 
     private void Spend(OwnedCoin coin)
     {

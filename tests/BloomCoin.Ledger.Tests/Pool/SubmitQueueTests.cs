@@ -67,6 +67,24 @@ public sealed class SubmitQueueTests
         Assert.False(_queue.Wait(Call(1, length: length)).IsCompleted);
     }
 
+    [Fact]
+    public void It_is_saturated_while_calls_have_waited_without_a_break_for_five_seconds()
+    {
+        _ = _queue.Wait(Call(SubmitQueue.MaxTogether));
+        for (var second = 0; second < 5; second++)
+        {
+            Assert.False(_queue.IsSaturated);
+            _ = _queue.Wait(Call(SubmitQueue.MaxTogether));
+            _queue.TakeNext();
+            _time.Advance(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.True(_queue.IsSaturated);
+        _queue.TakeNext();
+        _ = _queue.Wait(Call(1));
+        Assert.False(_queue.IsSaturated);
+    }
+
     [Fact]   // a client may submit 1000 transactions of 100 000 bytes
     public void A_call_that_is_larger_than_the_line_can_wait_alone() =>
         Assert.False(_queue.Wait(Call(1, length: 2 * SubmitQueue.MaxWaitingBytes)).IsCompleted);

@@ -30,6 +30,7 @@ public sealed class ReadmeTests
         await FitsAPhone(url);
         await MovesGrains(cluster, browser.Page);
         await Pays(cluster);
+        Assert.Matches(@"^payments: ([1-9]\d*) made, \1 final", Assert.Single(await cluster.Do("pay", "0")));
 
         Assert.Equal(["gateway-3 is removed"], await cluster.Do("remove", "gateway"));
         await cluster.Script.Line("gateway-3 has ended");
@@ -90,13 +91,15 @@ public sealed class ReadmeTests
         var commands = CommandsOf("Scale gateways");
         await cluster.Do([.. commands[0].Select(word => word == ReadmePeers ? Peers : word)]);
         await Assertions.Expect(page.Locator("#peers")).ToHaveTextAsync($"{int.Parse(Peers, CultureInfo.InvariantCulture) + 4}");
-        await cluster.Do(commands[1]);
+        await cluster.Do([.. commands[1].SkipLast(1), "10"]);
+        await cluster.Do(commands[2]);
         await cluster.Script.Line("gateway-3 is ready");
         await Eventually.True("the new gateway has taken over peers", async () =>
-            (await cluster.Do(commands[2])).Select(WordsOf).Single(row => row[0] == "gateway-3") is [.., var connections]
+            (await cluster.Do(commands[3])).Select(WordsOf).Single(row => row[0] == "gateway-3") is [.., var connections]
             && int.TryParse(connections, CultureInfo.InvariantCulture, out var count) && count >= 15);
-        Assert.Equal(FirstWords(OutputOf("Scale gateways")), FirstWords(await cluster.Do(commands[2])));
+        Assert.Equal(FirstWords(OutputOf("Scale gateways")), FirstWords(await cluster.Do(commands[3])));
         await Assertions.Expect(page.Locator("[data-silo=gateway-3] .count")).ToContainTextAsync(" peers");
+        await Assertions.Expect(page.Locator("[data-silo=gateway-3] .bandwidth")).ToContainTextAsync(" of 20 MB/s");
         await Assertions.Expect(page.Locator("#compute [data-grain=Reputation]")).Not.ToHaveCountAsync(0);
         await Assertions.Expect(page.Locator("#wires .verified")).ToHaveCountAsync(3);
     }
