@@ -1,3 +1,6 @@
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
+
 namespace BloomCoin.Architecture.Tests;
 
 /// <summary>Projects may reference only the projects and packages that the table in docs/architecture.md allows.</summary>
@@ -9,7 +12,13 @@ public sealed class ReferenceTests
         .ToDictionary(row => $"BloomCoin.{row[0]}", row => row[2].Split(", ").Except(["-"]).Select(name => $"BloomCoin.{name}").ToArray());
 
     private static readonly string[] KnowOrleans =
-        ["BloomCoin.Abstractions", "BloomCoin.Grains", "BloomCoin.Gateway", "BloomCoin.Client", "BloomCoin.Web", "BloomCoin.Node"];
+    [
+        "BloomCoin.Abstractions", "BloomCoin.Grains", "BloomCoin.Gateway", "BloomCoin.Client", "BloomCoin.Client.Sample", "BloomCoin.Web",
+        "BloomCoin.Node",
+    ];
+
+    /// <summary>The types that Abstractions makes part of its contracts: in records, and as the refusal of a busy mempool.</summary>
+    private static readonly string[] InContracts = ["Orleans.Runtime.SiloAddress", "Orleans.Runtime.LimitExceededException"];
 
     public static TheoryData<string> Projects => [.. Repository.Projects.Keys];
 
@@ -35,11 +44,27 @@ public sealed class ReferenceTests
         }
 
         Assert.DoesNotContain(Repository.Projects[project].PackageReferences, package => package.Contains("Orleans", StringComparison.Ordinal));
-        Assert.All(Repository.Projects[project].Sources(), file =>
-            Assert.DoesNotContain("using Orleans", File.ReadAllText(file.FullName), StringComparison.Ordinal));
+        if (ReachesOrleans(project)) Assert.Empty(FindOrleans(project));
+
+        static bool ReachesOrleans(string one) =>
+            KnowOrleans.Contains(one) || Repository.Projects[one].ProjectReferences.Any(ReachesOrleans);
     }
+
+    [Fact]
+    public void The_search_for_Orleans_finds_it_in_the_grains() => Assert.NotEmpty(FindOrleans("BloomCoin.Grains"));
 
     [Theory, MemberData(nameof(Projects))]
     public void A_project_is_in_the_solution(string project) =>
         Assert.Contains($@"""src\{project}\{project}.csproj""", File.ReadAllText(Path.Combine(Repository.Root.FullName, "BloomCoin.Orleans.sln")), StringComparison.Ordinal);
+
+    /// <summary>Reads the compiled project, because a reference to Abstractions brings Orleans along, with global usings.</summary>
+    /// <returns>The types of Orleans that it uses, except <see cref="InContracts"/>.</returns>
+    private static List<string> FindOrleans(string project)
+    {
+        using var file = new PEReader(File.OpenRead(Path.Combine(AppContext.BaseDirectory, $"{project}.dll")));
+        var metadata = file.GetMetadataReader();
+        var types = metadata.TypeReferences.Select(metadata.GetTypeReference)
+            .Select(type => $"{metadata.GetString(type.Namespace)}.{metadata.GetString(type.Name)}");
+        return [.. types.Where(name => name.StartsWith("Orleans.", StringComparison.Ordinal)).Except(InContracts)];
+    }
 }

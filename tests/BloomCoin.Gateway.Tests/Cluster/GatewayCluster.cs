@@ -24,6 +24,8 @@ namespace BloomCoin.Gateway.Tests.Cluster;
 /// </summary>
 internal sealed class GatewayCluster : IAsyncDisposable
 {
+    private static readonly ConcurrentDictionary<InProcessTestCluster, SessionRegistry[]> Running = [];
+
     private readonly string _folder;
     private readonly InProcessTestCluster _silos;
     private readonly ChainStorage _storage;
@@ -109,6 +111,7 @@ internal sealed class GatewayCluster : IAsyncDisposable
     /// <summary>Kills this node's only silo without a shutdown, and starts a new one on the same store.</summary>
     public async Task<GatewayCluster> Kill(GatewayOptions options, OutboundSettings? outbound = null)
     {
+        Running.TryRemove(_silos, out _);
         await _silos.KillSiloAsync(_silos.Silos[0]);
         await _silos.DisposeAsync();
         await _storage.DisposeAsync();
@@ -127,6 +130,11 @@ internal sealed class GatewayCluster : IAsyncDisposable
 
     /// <summary>Shuts one gateway down, as SIGTERM does. The task completes when the silo has stopped.</summary>
     public Task Stop(ClusterGateway gateway) => _silos.StopSiloAsync(_silos.Silos.Single(silo => silo.SiloAddress.Equals(gateway.Silo)));
+
+    /// <summary>Returns the session of a scripted peer, at whichever gateway of this process; null if there is none.</summary>
+    public static PeerSession? FindSession(string key) =>
+        Running.Values.SelectMany(gateways => gateways).SelectMany(sessions => sessions.All).Where(session => session.Key == key)
+            .MaxBy(session => session.Connection.IsOpen);
 
     private static string NewFolder() => StoreFolder.Create("bloom-gateway-").FullName;
 
@@ -157,7 +165,8 @@ internal sealed class GatewayCluster : IAsyncDisposable
             silo.AddBloomCoinGrains();
             silo.AddBloomCoinGateway();
         });
-        var started = silos.Silos.Select(silo => new ClusterGateway(silo.ServiceProvider, silo.SiloAddress));
+        var started = silos.Silos.Select(silo => new ClusterGateway(silo.ServiceProvider, silo.SiloAddress)).ToList();
+        Running[silos] = [.. started.Select(gateway => gateway.Sessions)];
         return new GatewayCluster(
             folder, silos, storage, events, calls, time, [.. started.OrderBy(gateway => Array.IndexOf(gateways, gateway.Options))])
         {
@@ -223,6 +232,7 @@ internal sealed class GatewayCluster : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        Running.TryRemove(_silos, out _);
         await _silos.DisposeAsync();
         await _storage.DisposeAsync();
         Directory.Delete(_folder, recursive: true);

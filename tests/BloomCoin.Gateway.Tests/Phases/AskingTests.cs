@@ -62,7 +62,7 @@ public sealed class AskingTests : PhaseSessions
         height.BeforePull = () => answer.Task;
         height.Mine(phases.Coherence, phases.Phases);
         foreach (var pair in pairs) await pair.Peer.Send(Wire.GetPhase(Working));
-        foreach (var pair in pairs) await pair.Peer.ExpectAnswerToPing();   // the receive loops do not wait for the grain
+        foreach (var pair in pairs) await pair.Peer.ExpectPong();   // the receive loops do not wait for the grain
         answer.SetResult();
         foreach (var pair in pairs) Assert.Equal(Payload(phases.Frame(Working)), await pair.Peer.Expect(MessageType.Phase));
         Assert.Equal(1, height.Pulls);

@@ -53,7 +53,7 @@ public sealed class ServingTests : IAsyncLifetime
         await _pair.Peer.Send(Wire.GetTx(held.Id()));
         for (var second = 0; second < 5; second++)
         {
-            await _pair.Peer.ExpectAnswerToPing();
+            await _pair.Peer.ExpectPong();
             _gateway.Time.Advance(TimeSpan.FromSeconds(1));
         }
 
@@ -69,7 +69,7 @@ public sealed class ServingTests : IAsyncLifetime
         _gateway.Mempool.Hold(held);
         _gateway.Mempool.IsBroken = true;
         await _pair.Peer.Send(Wire.GetTx(held.Id()));
-        await _pair.Peer.ExpectAnswerToPing();
+        await _pair.Peer.ExpectPong();
         var asked = _gateway.Time.GetTimestamp();
         await UntilAnswered();
         Assert.InRange(_gateway.Time.GetElapsedTime(asked), AnswerQueue.Patience / 2, AnswerQueue.Patience * 2);

@@ -6,6 +6,8 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Gateway.Sessions;
+using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
 
@@ -99,19 +101,34 @@ internal sealed class ScriptedPeer(Socket socket) : IDisposable
         return next.Payload;
     }
 
-    /// <summary>
-    /// Waits until the gateway has sent all queued frames. Null if the test cannot observe the gateway's queue. Needed because a PONG overtakes
-    /// frames in other lanes.
-    /// </summary>
-    public Func<Task>? Settled { get; set; }
+    /// <summary>The gateway's end of the connection; null if no gateway has it.</summary>
+    public PeerSession? Session
+    {
+        get => field ??= GatewayCluster.FindSession(Key);
+        set;
+    }
 
     /// <summary>
-    /// Sends a PING and expects its PONG as the next message. After that, the gateway has processed everything sent before, and nothing else was
-    /// queued for this peer.
+    /// Sends a PING, and expects its PONG and nothing else. After that, the gateway has processed everything sent before, and has neither
+    /// answered it nor queued anything else for this peer.
     /// </summary>
+    /// <remarks>The PONG alone does not show that: it overtakes frames in other lanes, and answers that are being prepared.</remarks>
     public async Task ExpectAnswerToPing(ulong nonce = 4711)
     {
-        if (Settled is { } settled) await settled();
+        await ExpectPong(nonce);
+        var session = Session;
+        Assert.NotNull(session);
+        await GatewayCluster.Until(
+            () => Task.FromResult(HasUnread() || !session.Connection.IsOpen || (session.Answers.IsIdle && session.Connection.Unsent == 0)),
+            "the gateway is still preparing an answer");
+        if (HasUnread()) Assert.Fail($"the gateway has also sent {(await Next()).Type}");
+
+        bool HasUnread() => _consumed < _received.WrittenCount || socket.Available > 0;
+    }
+
+    /// <summary>Sends a PING and expects its PONG as the next message. Answers to earlier requests may still follow.</summary>
+    public async Task ExpectPong(ulong nonce = 4711)
+    {
         await Send(Wire.Ping(nonce));
         Assert.Equal(Wire.Ping(nonce)[FrameHeader.Size..], await Expect(MessageType.Pong));
     }

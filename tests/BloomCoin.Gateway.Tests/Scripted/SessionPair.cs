@@ -25,7 +25,7 @@ internal sealed class SessionPair : IAsyncDisposable
         _connection = new PeerConnection(gateway, Time, _shared.Context.Capacity, _shared.Context.Metrics.Traffic);
         Session = new PeerSession(_connection, outbound, _shared.Context, _shared.Messages, _ => _established.TrySetResult());
         _shared.Sessions.Add(Session);
-        peer.Settled = Settled;
+        peer.Session = Session;
         Ended = Session.Run();
     }
 
