@@ -266,5 +266,5 @@ public sealed record Confirmations([property: Id(0)] int Sealers, [property: Id(
     /// <summary>Whether the block is final.</summary>
     public bool IsFinal => Sealers >= Majority;
 
-    public override string ToString() => $"confirmed by {Sealers} of {Total} sealers";
+    public override string ToString() => IsFinal ? "final" : "not final yet";
 }

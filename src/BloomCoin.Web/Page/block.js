@@ -3,7 +3,8 @@ import { get } from "./api.js";
 import { bloomOf } from "./certificate.js";
 import { Circle } from "./circle.js";
 import { element, make, replace } from "./dom.js";
-import { confirmed, facts, isFinal, title } from "./facts.js";
+import { facts, title } from "./facts.js";
+import { isFinal } from "./final.js";
 import { List } from "./list.js";
 import { on } from "./live.js";
 import { transactionCard } from "./transactions.js";
@@ -32,20 +33,19 @@ export async function show(name) {
   new List(list, more, "transactions", "txid", transaction => transactionCard(transaction, MostSides)).update(block);
   showState(state, block);
   on("blocks", async ([{ height }]) => {   // also when a block becomes final without a new one
-    if (block.header.branch !== "best" || !isFinal(block.confirmations)) Object.assign(block, await get(`blocks/${header.hash}?limit=1`));
+    if (block.header.branch !== "best" || !isFinal(block)) Object.assign(block, await get(`blocks/${header.hash}?limit=1`));
     next.hidden = block.header.branch !== "best" || header.height >= height;
     showState(state, block);
   });
   new Circle(element("bloomed")).show(await bloomOf(header.hash, block.bytes), "bloom");
 }
 
-function showState(shown, { header, confirmations }) {
-  const isBest = header.branch === "best";
-  shown.className = `state ${isBest && isFinal(confirmations) ? "final" : "open"}`;
+function showState(shown, block) {
+  const isBest = block.header.branch === "best";
+  shown.className = `state ${isBest && isFinal(block) ? "final" : "open"}`;
   shown.textContent = !isBest ? "This block lost against another one of the same height. Its payments do not count here."
-    : !confirmations ? "Part of the chain."
-    : isFinal(confirmations) ? `Final: ${confirmed(confirmations)}.`
-      : `Not final yet: ${confirmed(confirmations)}; ${confirmations.majority} are needed.`;
+    : !block.confirmations ? "Part of the chain."
+    : isFinal(block) ? "Final." : "Not final yet.";
 }
 
 const summary = ({ header, sealer, interval, certificate, bytes, work }) => [

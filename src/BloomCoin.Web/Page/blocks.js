@@ -1,6 +1,6 @@
 // The list of blocks on the home page.
 import { element, make } from "./dom.js";
-import { isFinal } from "./facts.js";
+import { isFinal } from "./final.js";
 import { List } from "./list.js";
 import { addressLink, ago, blockLink, duration, paymentLink } from "./values.js";
 
@@ -34,7 +34,7 @@ function paymentsOf({ height, payments }) {
   ];
 }
 
-function confirmationsOf({ confirmations }) {
-  if (!confirmations) return undefined;
-  return make("span", { className: isFinal(confirmations) ? "final" : "note" }, `${confirmations.sealers} of ${confirmations.total}`);
+function confirmationsOf(block) {
+  if (!block.confirmations) return undefined;
+  return isFinal(block) ? make("span", { className: "final" }, "final") : make("span", { className: "note" }, "not final");
 }

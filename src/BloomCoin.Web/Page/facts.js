@@ -1,4 +1,4 @@
-// Parts that several pages use: a title, a list of facts, the confirmations of a block, and the state of a pending payment.
+// Parts that several pages use: a title, a list of facts, and the state of a pending payment.
 import { make } from "./dom.js";
 
 export function title(words, ...more) {
@@ -9,11 +9,6 @@ export function title(words, ...more) {
 // Creates a list from rows of a name, a value and, where the name does not say it all, one sentence. Rows without a value are left out.
 export const facts = rows => make("dl", { className: "facts" }, rows.filter(([, value]) => value !== undefined).map(([name, value, meaning]) =>
   make("div", null, make("dt", null, name), make("dd", null, value, meaning && make("span", { className: "note" }, meaning)))));
-
-// Says who has confirmed a block, and what that means. Blocks of mainnet have no sealers and so no confirmations.
-export const isFinal = confirmations => confirmations === undefined || confirmations.final === true;
-
-export const confirmed = ({ sealers, total }) => `confirmed by ${sealers} of ${total} ${total === 1 ? "sealer" : "sealers"}`;
 
 // Says that a payment waits for a block. A contested one can still be lost: another transaction spends the same coins.
 export const pendingBadge = contested => make("span", { className: "badge pending" }, contested ? "contested" : "pending");

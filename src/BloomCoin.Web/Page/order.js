@@ -1,4 +1,5 @@
 // Pays an order exactly once (spec/payments 4). Knows neither the page nor the browser's storage, so that tests can play any scenario.
+import { isFinal } from "./final.js";
 
 /**
  * @typedef {object} Signed A signed transaction.
@@ -43,9 +44,6 @@ const Missing = ["unreachable", "contested", "too_cheap", "rejected", "lost"];
 
 /** Says that the order is not paid, and that no transaction of it can ever become final. */
 export class NotPaid extends Error {}
-
-/** @param {Block | undefined} block */
-const isFinal = block => block !== undefined && (block.confirmations === undefined || block.confirmations.final === true);
 
 /** @type {(failure: Error) => Promise<never>} */
 const notPaid = failure => Promise.reject(new NotPaid(failure.message));

@@ -1,5 +1,6 @@
 // The requests of the till. They are kept in the browser, so that a reload or a restart does not lose them.
 import { get } from "./api.js";
+import { isFinal } from "./final.js";
 import { readHistory } from "./history.js";
 import { findPayments } from "./tally.js";
 
@@ -82,8 +83,7 @@ export async function refreshRequests(requests) {
 async function lookUp(payment) {
   try {
     const { block, contested } = await get(`transactions/${payment.output.split(":")[0]}`);
-    const isFinal = block && (block.confirmations === undefined || block.confirmations.final === true);
-    return { ...payment, state: isFinal ? "final" : block ? "in_block" : contested ? "contested" : "pending" };
+    return { ...payment, state: isFinal(block) ? "final" : block ? "in_block" : contested ? "contested" : "pending" };
   } catch (failure) {
     if (/** @type {{ status?: number }} */ (failure).status !== 404) throw failure;
     return { ...payment, state: "undone" };

@@ -1,7 +1,8 @@
 // /tx/{txid}: one transaction, pending or in a block.
 import { get } from "./api.js";
 import { element, make, replace } from "./dom.js";
-import { confirmed, facts, isFinal, title } from "./facts.js";
+import { facts, title } from "./facts.js";
+import { isFinal } from "./final.js";
 import { on } from "./live.js";
 import { receiptButton } from "./screen.js";
 import { transactionCard } from "./transactions.js";
@@ -32,15 +33,15 @@ export async function show(txid) {
 function stateOf(txid, found) {
   const shown = make("p", { className: "state", role: "status" }), actions = make("div", { className: "actions" });
   const update = ({ block, contested, isGone }) => {
-    shown.className = `state ${block && isFinal(block.confirmations) ? "final" : "open"}`;
+    shown.className = `state ${isFinal(block) ? "final" : "open"}`;
     replace(shown, isGone ? ["Not paid: this transaction is neither pending nor in a block any more."]
       : contested ? ["Contested: another transaction spends the same coins, and only one of them can be in a block."]
       : !block ? ["Pending: waits for the next block."]
-      : ["In block ", blockLink(block.height), !block.confirmations ? "." : isFinal(block.confirmations) ? `, final: ${confirmed(block.confirmations)}.` : `, ${confirmed(block.confirmations)}.`]);
-    if (block?.height > 0 && isFinal(block.confirmations)) replace(actions, [receiptButton(txid)]);
+      : ["In block ", blockLink(block.height), !block.confirmations ? "." : isFinal(block) ? ", final." : ", not final yet."]);
+    if (block?.height > 0 && isFinal(block)) replace(actions, [receiptButton(txid)]);
   };
   const follow = async () => {
-    if (found.block && isFinal(found.block.confirmations)) return;
+    if (isFinal(found.block)) return;
     found = await get(`transactions/${txid}`).catch(failure => failure.status === 404 ? { isGone: true } : Promise.reject(failure));
     update(found);
   };

@@ -42,7 +42,7 @@ public sealed class LiveViewTests
         await Assertions.Expect(browser.Page.Locator("#networks li")).ToHaveCountAsync(1);
         await Assertions.Expect(browser.Page.Locator("#peers")).ToHaveTextAsync("1");
 
-        await Assertions.Expect(browser.Page.Locator("#blocks .confirmed").Nth(1)).ToHaveTextAsync("2 of 3");
+        await Assertions.Expect(browser.Page.Locator("#blocks .confirmed").Nth(1)).ToHaveTextAsync("final");
         await Assertions.Expect(browser.Page.Locator("#doing")).ToContainTextAsync("The bloom that sealed block");
         await ShowsPayments(browser, node, network);
         using (var client = new ApiClient(Browser.At(node)))
@@ -127,7 +127,7 @@ public sealed class LiveViewTests
     private static async Task ShowsTheBlockThatIsClicked(Browser browser)
     {
         await browser.OpenBlock(row: 2);
-        await Assertions.Expect(browser.Page.Locator(".state")).ToContainTextAsync("of 3 sealers");
+        await Assertions.Expect(browser.Page.Locator(".state")).ToContainTextAsync("Final.");
         await Assertions.Expect(browser.Page.Locator(".transaction")).Not.ToHaveCountAsync(0);
     }
 

@@ -92,8 +92,8 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
             {
                 if (paid.Transaction.Id != sent.Transaction.Id) Write(sheet, paid);
                 sheet.Add("block", $"{paid.Block.Height}");
-                paid.Block.Confirmations.WriteTo(sheet);
-                sheet.Add("final", "yes");
+                if (paid.Block.Confirmations is { } confirmations) confirmations.WriteTo(sheet);
+                else sheet.Add("final", "yes");
             });
         }, cancellation);
         return isFinal ? code : CodeWhileNotFinal;   // the reader of the output has exited

@@ -65,7 +65,9 @@ public static class BlockText
     /// <summary>Writes nothing for a block without a sealer, as on mainnet.</summary>
     public static void WriteTo(this ConfirmationFacts? facts, FactSheet sheet)
     {
-        if (facts is not null) sheet.Add("confirmed", $"by {facts.Sealers} of {facts.Total} sealers");
+        if (facts is null) return;
+        sheet.Add("confirmed", $"by {facts.Sealers} of {facts.Total} sealers");   // for released scripts; it counts no votes
+        sheet.Add("final", facts.Final ? "yes" : "no");
     }
 }
 
