@@ -3,6 +3,7 @@ using System.Globalization;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Commands;
 using BloomCoin.Cli.Commands.Network;
+using BloomCoin.Cli.Terminal;
 
 namespace BloomCoin.Cli.LocalNetwork;
 
@@ -161,8 +162,15 @@ internal sealed class NetworkRun(CommandContext context, string folder, string[]
 
     private void Print(string line)
     {
-        context.Output.WriteLine(line);
-        context.Output.Flush();
+        try
+        {
+            context.Output.WriteLine(line);
+            context.Output.Flush();
+        }
+        catch (OutputException failure) when (failure.IsUnread)
+        {
+            // A script has read the lines that it needs, and goes on using the nodes.
+        }
     }
 
     private void Warn(string line) => context.Error.WriteLine($"network: {line}");

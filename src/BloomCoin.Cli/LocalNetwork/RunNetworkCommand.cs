@@ -9,7 +9,7 @@ internal static class RunNetworkCommand
 {
     private static readonly string Description = $"""
         Runs a node for each sealer's key in a folder of bloom network new, until Ctrl+C.
-        The nodes also stop when bloom ends in another way, or its output loses its reader. It ends with 1 if they have died.
+        The nodes also stop when bloom ends in another way. It ends with 1 if they have died.
         Each node has the ports after those of the node before, and keeps its data and its log in the folder.
         {NetworkRun.OffsetVariable} is added to all ports. While one is in use, all nodes take ports that are {NetworkRun.PortStep} higher.
         {NodeProgram.Variable} names the node's program; by default it is the one installed with bloom, or bloomcoin on the PATH.
@@ -25,7 +25,7 @@ internal static class RunNetworkCommand
         {
             await Task.Yield();   // until this method has returned its task, a signal ends bloom without waiting for it
             var path = Path.TrimEndingDirectorySeparator(parsed.GetRequiredValue(folder));
-            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, context.ReaderExited);
+            using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
             {
                 signal.Cancel = true;

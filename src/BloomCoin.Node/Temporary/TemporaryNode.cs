@@ -20,6 +20,9 @@ internal sealed class TemporaryNode : IDisposable
 {
     public const string Option = "--temporary";
 
+    /// <summary>Not the default, because a killed test cannot be told from a script that leaves its node to later steps.</summary>
+    private const string EndOption = "--end-with-caller";
+
     /// <summary>What the funded key owns, in units.</summary>
     private const ulong Funds = 1_000_000 * Constants.UnitsPerBloom;
 
@@ -35,7 +38,7 @@ internal sealed class TemporaryNode : IDisposable
     private readonly List<PosixSignalRegistration> _signals;
     private readonly TemporaryFolder _folder;
     private readonly Abandonment _abandonment = new();
-    private readonly ITimer? _watch;
+    private ITimer? _watch;
 
     /// <exception cref="StartupException">The folder cannot be created.</exception>
     public TemporaryNode()
@@ -44,7 +47,6 @@ internal sealed class TemporaryNode : IDisposable
         PosixSignal[] signals = [PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGQUIT, PosixSignal.SIGHUP];
         _signals = [.. signals.Select(signal => PosixSignalRegistration.Create(signal, RequestStop))];
         _folder = new TemporaryFolder();
-        _watch = _abandonment.Watch(() => _stopRequested.TrySetResult());
     }
 
     private string NetworkFile => _folder.PathOf("network.json");
@@ -68,7 +70,8 @@ internal sealed class TemporaryNode : IDisposable
     public async Task<NodeHost> Start(string[] args)
     {
         NodeConfiguration.IgnoreEnvironment();
-        string[] settings = [.. args.Where(argument => argument != Option)];
+        if (args.Contains(EndOption)) _watch = _abandonment.Watch(() => _stopRequested.TrySetResult());
+        string[] settings = [.. args.Where(argument => argument is not (Option or EndOption))];
         var given = new ConfigurationBuilder().AddCommandLine([.. settings.Where(argument => argument is not ['-', not '-', ..])]).Build();
         if (FixedSettings.Select(setting => setting.Key).FirstOrDefault(key => given[key] is not null) is { } refused)
             throw new StartupException($"{refused} cannot be set with {Option}, which makes a network of its own and keeps nothing");

@@ -10,7 +10,7 @@ namespace BloomCoin.Node.Tests.Temporary;
 public sealed class BloomNode : IAsyncLifetime
 {
     private readonly Process _node = Process.Start(
-        new ProcessStartInfo("bloomcoin", "--temporary") { UseShellExecute = false, RedirectStandardOutput = true })!;
+        new ProcessStartInfo("bloomcoin", "--temporary --end-with-caller") { UseShellExecute = false, RedirectStandardOutput = true })!;
 
     public Uri Url { get; private set; } = null!;
 

@@ -73,13 +73,14 @@ public sealed class TemporaryNodeTests : IDisposable
     [Fact]
     public async Task It_ends_with_the_test_that_reads_its_output_and_survives_a_shell_that_leaves_it_to_later_steps()
     {
-        await using var step = Script("\"$0\" --temporary >node.json 2>&1 & echo $!; until grep -s '^{' node.json; do sleep 0.1; done");
+        await using var step = Script("mkfifo pipe; \"$0\" --temporary >pipe 2>left.log & echo $!; head -n 1 pipe");
         Assert.Equal(0, await step.Exit());
         using var left = Process.GetProcessById(int.Parse(step.Output.First(), CultureInfo.InvariantCulture));
         try
         {
             // The script closes the pipe after the first line, and waits.
-            await using var test = Script("read -r line < <(exec \"$0\" --temporary 2>log); echo \"$line\"; exec sleep 600");
+            await using var test = Script(
+                "read -r line < <(exec \"$0\" --temporary --end-with-caller 2>log); echo \"$line\"; exec sleep 600");
             await Answers(await test.Line("{"));
             Assert.Equal(2, Folders.Length);
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using BloomCoin.Api;
+using BloomCoin.Chain;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Wallet;
 
@@ -44,11 +45,14 @@ public sealed class NetworkRunTests : IDisposable
     }
 
     [Fact]
-    public async Task The_node_stops_when_the_reader_of_the_output_has_gone()
+    public async Task The_node_runs_on_when_the_reader_of_the_output_has_gone()
     {
-        await using var network = await Start(sealers: 1, under: ["bash", "-o", "pipefail", "-c", "\"$@\" | head -n 2", "bash"]);
+        await using var network = await Start(sealers: 1, under: ["bash", "-c", "exec \"$@\" > >(head -n 2)", "bash"]);
+        var (address, treasury) = (network.Output.First().Split(' ')[^1], $"{_folder}/shop/treasury.key");
+        var (code, line) = await Bloom.RunAt(address, null, "pay", treasury, $"{NetworkDefinition.Devnet.Sealers[0]}", "1", "--wait");
+        Assert.True(code == 0, line);
+        await network.Terminate();
         Assert.Equal(0, await network.Exit());
-        Assert.False(Directory.Exists($"/proc/{IdOf(network)}"));
     }
 
     [Fact]
