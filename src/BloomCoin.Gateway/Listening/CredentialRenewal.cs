@@ -7,7 +7,7 @@ namespace BloomCoin.Gateway.Listening;
 
 /// <summary>Gets this gateway's credential from a compute silo, and renews it (spec/members 1).</summary>
 /// <remarks>While no compute silo answers, the last credential stays in use. It is valid for a week.</remarks>
-internal sealed class CredentialRenewal(GatewayContext context)
+internal sealed class CredentialRenewal(GatewayContext context, IClusterMembershipService silos)
 {
     /// <summary>The time between two renewals.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromHours(1);
@@ -23,6 +23,9 @@ internal sealed class CredentialRenewal(GatewayContext context)
 
     /// <summary>The time of the last answer; null before the first, and after a failure.</summary>
     private DateTimeOffset? _answered;
+
+    /// <summary>The version of the cluster at the last call. A node's key changes only when a compute silo replaces another.</summary>
+    private MembershipVersion _askedAt;
 
     /// <summary>True once a compute silo has said whether the node has a key.</summary>
     public bool IsAnswered { get; private set; }
@@ -41,7 +44,8 @@ internal sealed class CredentialRenewal(GatewayContext context)
         {
             await Task.Delay(Retry, context.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             var period = context.Membership.Credential is null ? WithoutKey : Period;
-            var isDue = _answered is not { } answered || (context.Time.GetUtcNow() - answered).Duration() >= period;
+            var isDue = _answered is not { } answered || (context.Time.GetUtcNow() - answered).Duration() >= period
+                || silos.CurrentSnapshot.Version != _askedAt;
             if (isDue && !stopping.IsCancellationRequested) await Renew();
         }
     }
@@ -50,6 +54,7 @@ internal sealed class CredentialRenewal(GatewayContext context)
     public async Task Renew()
     {
         if (!PeerTls.IsAvailable) return;
+        _askedAt = silos.CurrentSnapshot.Version;
         try
         {
             var bytes = await context.Grains.GetGrain<ICredentialGrain>(0).Issue(context.Silo, _secret);
