@@ -80,7 +80,7 @@ internal sealed partial class Mempool : IDisposable
         store = _displaced = new DisplacedTransactions(store, network, time);
         (_host, _store, _fence, _chain, _limits, _metrics, _time, _log) = (host, store, fence, chain, limits, metrics, time, log);
         _network = network;
-        _admission = new PoolAdmission(coins, signatures, verified, network, _displaced);
+        _admission = new PoolAdmission(coins, signatures, verified, network, _displaced, new FormerFeeRate(chain, limits.Expiry, time));
         _recovery = new Recovery(store, fence, _admission, limits, time);
         _reorganisation = new Reorganisation(store, fence, coins, _admission, time);
         _connected = new ConnectedBlocks(chain);

@@ -19,7 +19,8 @@ namespace BloomCoin.Ledger.Pool;
 /// </list>
 /// </remarks>
 internal sealed class PoolAdmission(
-    ICoinStore store, ISignatureChecks signatures, VerifiedTransactions verified, ChainParameters network, DisplacedTransactions displaced)
+    ICoinStore store, ISignatureChecks signatures, VerifiedTransactions verified, ChainParameters network, DisplacedTransactions displaced,
+    FormerFeeRate formerRate)
 {
     /// <summary>The transactions that blocks have made invalid.</summary>
     private readonly LostTransactions _lost = new();
@@ -41,12 +42,14 @@ internal sealed class PoolAdmission(
         var coins = await BatchCoins.Find(open, pool, store, nextHeight);
         var view = new CoinView(coins.Find);
         foreach (var candidate in open) CheckSpending(candidate, view, nextHeight);
-        foreach (var candidate in open.Where(one => one.IsOpen && one.IsNew)) CheckPolicy(candidate, coins, nextHeight);
+        foreach (var candidate in open.Where(one => one.IsOpen && one.IsNew)) CheckInputs(candidate, coins);
+        var atFormerRate = await CheckFees(open, nextHeight);
         RefuseDescendants(open, coins);
         await FindDecided(open.FindAll(candidate => candidate.Fault is Fault.AlreadySpent or Fault.MissingOutput), coins);
         foreach (var orphan in open.Where(one => one.IsOrphan)) ClaimConflicts(orphan, pool, coins);
         await VerifySignatures(open);
         var evicted = AddToPool(pool, [.. open], coins);
+        formerRate.Count(atFormerRate);
         foreach (var accepted in open.Where(one => one.IsAccepted)) verified.Add(accepted.Transaction!);
         foreach (var refused in open.Where(one => one.IsOrphan || one.Verdict!.Outcome == SubmitOutcome.Conflict)) refused.Contest(pool);
         open.ForEach(TrackDisplaced);
@@ -84,11 +87,11 @@ internal sealed class PoolAdmission(
     }
 
     /// <summary>
-    /// Refuses a valid transaction that would fill the chain too cheaply (spec/payments 7). Blocks may contain it all the same.
+    /// Refuses a valid transaction that spends an output of amount 0 (spec/payments 7). Blocks may contain it all the same.
     /// </summary>
-    private void CheckPolicy(CandidateTransaction candidate, BatchCoins coins, int nextHeight)
+    private void CheckInputs(CandidateTransaction candidate, BatchCoins coins)
     {
-        if (network.Definition is not { } definition) return;
+        if (network.Definition is null) return;
         var transaction = candidate.Transaction!;
         foreach (var output in transaction.Inputs.Select(input => input.Spends))
         {
@@ -97,11 +100,23 @@ internal sealed class PoolAdmission(
                 PoolRefusal.Of(SubmitOutcome.NotRelayed, $"it spends output {output.Index} of {output.TxId}, whose amount is 0"));
             return;
         }
+    }
 
-        var (rate, length) = (definition.FeeRateAt(nextHeight) ?? 0, transaction.Bytes.Length);
-        if (candidate.Fee >= rate * (ulong)length) return;
-        candidate.Refuse(PoolRefusal.Of(SubmitOutcome.FeeTooLow,
-            $"it pays {candidate.Fee} units, and {length} bytes cost {rate * (ulong)length} at this network's fee rate of {rate}"));
+    /// <summary>Refuses new transactions below the fee rate. Returns those that pass only because they pay a former one.</summary>
+    private async Task<List<CandidateTransaction>> CheckFees(List<CandidateTransaction> candidates, int nextHeight)
+    {
+        if (network.Definition is not { } definition || definition.FeeRateAt(nextHeight) is not { } rate) return [];
+        var cheap = candidates.FindAll(one => one.IsOpen && one.IsNew && one.Fee < rate * (ulong)one.Transaction!.Bytes.Length);
+        if (cheap.Count == 0) return [];
+        var allowed = await formerRate.Select(cheap, definition, nextHeight);
+        foreach (var candidate in cheap.Except(allowed))
+        {
+            var length = candidate.Transaction!.Bytes.Length;
+            candidate.Refuse(PoolRefusal.Of(SubmitOutcome.FeeTooLow,
+                $"it pays {candidate.Fee} units, and {length} bytes cost {rate * (ulong)length} at this network's fee rate of {rate}"));
+        }
+
+        return allowed;
     }
 
     /// <summary>Refuses all descendants of the refused transactions of the batch.</summary>

@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Tests.Support;
 
 namespace BloomCoin.Grains.Tests.Mempool;
@@ -32,6 +33,30 @@ public sealed class PolicyTests
         await cluster.AwaitHeld(enough.Id, cluster.Pay(4, 5 * Length).Id);
 
         async Task<ulong?> FeeRate() => (await cluster.Grains.GetGrain<ILedgerGrain>(0).GetAvailable(cluster.Miner.Address)).FeeRate;
+    }
+
+    [Fact]
+    public async Task After_a_rise_peers_may_relay_a_limited_amount_at_the_former_rate_while_such_payments_can_be_pending()
+    {
+        var recent = (uint)TimeProvider.System.GetUtcNow().AddHours(-1).ToUnixTimeSeconds();
+        var definition = Sealed with { GenesisTime = recent, FeeRate = 2, Changes = [new(21, Sealed.Sealers) { FeeRate = 5 }] };
+        await using var cluster = await MempoolCluster.Start(network: ChainParameters.Sealed(definition));
+        await cluster.Append(cluster.Branch.Extend(10), 21);
+        var peer = Guid.NewGuid();
+        Assert.Equal(0, await CountAccepted(null, cluster.Pay(1, 2 * Length)));
+        Assert.Equal(0, await CountAccepted(peer, cluster.Pay(2, (2 * Length) - 1)));
+        Assert.Equal(1, await CountAccepted(peer, cluster.Pay(3, 2 * Length)));
+
+        var large = Enumerable.Range(4, 12).Select(coin => cluster.Pay(coin, fee: 200_000, outputs: 2400)).ToArray();
+        Assert.Equal(0, await CountAccepted(peer, [.. large.Select(Owner.Forge)]));
+        Assert.Equal(FormerFeeRate.Limit / large[0].Bytes.Length, await CountAccepted(peer, large[..^1]));
+        Assert.Equal(0, await CountAccepted(peer, large[^1]));
+
+        cluster.Time.ClockError = new MempoolLimits().Expiry;
+        Assert.Equal(0, await CountAccepted(peer, cluster.Pay(16, 2 * Length)));
+
+        async Task<int> CountAccepted(Guid? source, params Transaction[] batch) =>
+            (await cluster.Submit(source, batch)).Count(verdict => verdict.Outcome == SubmitOutcome.Accepted);
     }
 
     [Theory, InlineData(true, SubmitOutcome.NotRelayed), InlineData(false, SubmitOutcome.Accepted)]
