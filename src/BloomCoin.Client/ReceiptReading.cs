@@ -37,8 +37,7 @@ public static class ReceiptReading
         var transactions = block.Parse().Transactions;
         var index = transactions.TakeWhile(transaction => transaction.Id != txid).Count();
         var receipt = Receipts.Create((await chain.GetIdentity(cancellation)).Genesis, transactions, index, headers, commits);
-        var proofs = Array.ConvertAll(amendments, proof => Convert.ToHexStringLower(proof.Bytes.Span));
-        return (proofs.Length == 0 ? receipt : receipt with { Amendments = proofs }, null);
+        return (receipt.WithAmendments(amendments), null);
     }
 
     /// <summary>Returns the header of a block and those after it, as far as the best chain continues it.</summary>

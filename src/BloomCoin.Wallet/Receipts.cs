@@ -14,10 +14,18 @@ public static class Receipts
     /// <summary>The most headers of a receipt.</summary>
     public const int MaxHeaders = 10_000;
 
-    /// <summary>The most bytes of a receipt as JSON: twice what the longest one without amendments needs in UTF-16.</summary>
+    /// <summary>The most bytes of a receipt as JSON, without its amendments: twice what the longest one needs in UTF-16.</summary>
     public const int MaxLength = 10 << 20;
 
-    /// <summary>The most amendments of a receipt. Fewer fit into <see cref="MaxLength"/>.</summary>
+    /// <summary>The most bytes of a file with a receipt. A byte of a proof takes four in UTF-16.</summary>
+    public const int MaxFileLength = MaxLength + (4 * MaxProofBytes);
+
+    /// <summary>The most bytes of a receipt's proofs. Each repeats all members, so 1 000 that joined one by one take 21 MB.</summary>
+    private const int MaxProofBytes = 24 << 20;
+
+    private const string Outdated = "the definition is outdated (bloom network export at a node that you trust prints the present one)";
+
+    /// <summary>The most amendments of a receipt.</summary>
     private const int MaxAmendments = 10_000;
 
     /// <summary>Also reads the names that JsonSerializer gave the fields of a receipt of version 0.3.0.</summary>
@@ -40,12 +48,23 @@ public static class Receipts
         commits.Ballot.Height,
         [.. commits.Votes.Select(vote => new ReceiptVote(vote.Key.ToString(), Convert.ToHexStringLower(vote.Signature.Span)))]);
 
+    /// <summary>Adds the newest proofs that fit into a receipt. A verifier needs a definition that has the entries of the rest.</summary>
+    /// <param name="receipt">The receipt.</param>
+    /// <param name="proofs">The proofs of the amendments below its height, oldest first.</param>
+    public static Receipt WithAmendments(this Receipt receipt, IReadOnlyList<AmendmentProof> proofs)
+    {
+        var left = MaxProofBytes;
+        var count = proofs.Reverse().Take(MaxAmendments).TakeWhile(proof => (left -= proof.Bytes.Length) >= 0).Count();
+        return count == 0 ? receipt
+            : receipt with { Amendments = [.. proofs.TakeLast(count).Select(proof => Convert.ToHexStringLower(proof.Bytes.Span))] };
+    }
+
     /// <summary>Reads a file with a receipt, in UTF-8 or in the encoding of its byte order mark. Does not verify it.</summary>
     /// <remarks>A file that cannot be read says nothing about the payment: it may have been damaged on its way.</remarks>
     public static bool TryRead(byte[] file, [NotNullWhen(true)] out Receipt? receipt, [NotNullWhen(false)] out string? fault)
     {
-        (receipt, fault) = (null, $"it has more than {MaxLength} bytes");
-        if (file.Length > MaxLength) return false;
+        (receipt, fault) = (null, $"it has more than {MaxFileLength} bytes");
+        if (file.Length > MaxFileLength) return false;
         try
         {
             using var text = new StreamReader(new MemoryStream(file));
@@ -101,17 +120,18 @@ public static class Receipts
                 BlockHeader.Read(headers[i]).PrevHash == BlockHeader.HashOf(headers[i - 1]), $"header {i + 1} does not follow header {i}");
         Require(receipt.Height >= headers.Count, $"{headers.Count} headers cannot end at height {receipt.Height}");
 
-        var schedule = network.Definition is { } definition ? SealerSchedule.Of(Amend(definition, amendments, receipt.Height)) : null;
+        var definition = network.Definition is { } trusted ? Amend(trusted, amendments, receipt.Height) : null;
+        var schedule = definition is null ? null : SealerSchedule.Of(definition);
         var list = schedule?.At(receipt.Height);
-        Require(list is not null, $"by this definition, {network.Name} has no votes at height {receipt.Height}");
+        Require(
+            list is not null, $"by this definition, {network.Name} has no votes at height {receipt.Height}: it is forged, or {Outdated}");
         var ballot = new Ballot(VoteKind.Commit, receipt.Height, BlockHeader.HashOf(headers[^1]), list.Hash);
         var signers = votes.Where(vote => list.Contains(vote.Key) && SignatureCheck.Verifies(new VoteSet(ballot, vote), genesis))
             .Select(vote => vote.Key).Distinct().ToList();
         Require(
             signers.Count >= list.Quorum,
             $"block {receipt.Height} has valid commits of {signers.Count} sealers, and needs {list.Quorum}: "
-                + (list.Parent is null ? "it is forged, or the definition is outdated"
-                    : "it is forged, its block was undone by an entry with parent, or the definition is outdated"));
+                + $"it is forged, {(list.Parent is null ? "" : "its block was undone by an entry with parent, ")}or {Outdated}");
         Require(
             schedule!.Restarts.All(term => term.From != receipt.Height + 1 || term.List.Parent == ballot.Block),
             $"its block {receipt.Height} was undone: the definition names another one as parent");
@@ -119,9 +139,15 @@ public static class Receipts
         var (height, time) = (receipt.Height - headers.Count + 1, DateTimeOffset.FromUnixTimeSeconds(header.Timestamp));
         return new ReceiptProof(transaction, height, time, signers)
         {
-            ReplacedAt = schedule.Terms.FirstOrDefault(term => term.From > receipt.Height)?.From,
-            RestartedAt = schedule.Restarts.FirstOrDefault(term => term.From - 1 > receipt.Height)?.From,
+            ReplacedAt = schedule.Terms.FirstOrDefault(term => term.From > receipt.Height
+                && (term.List.Quorum != list.Quorum || !term.List.Sealers.SequenceEqual(list.Sealers)))?.From,
+            RestartedAt = definition!.Changes.FirstOrDefault(entry => entry.Height - 1 > receipt.Height && MayBeRepair(entry))?.Height,
         };
+
+        // A file has no proofs. But a repair always names the quorum, and an amendment only if it changes the list.
+        bool MayBeRepair(SealerChange entry) => entry.Parent is not null && definition!.Amendments.All(proof => proof.Block != entry.Parent)
+            && (entry.Quorum is not null || !entry.Sealers.SequenceEqual(definition.SealersAt(entry.Height - 1))
+                || (entry is { Reward: null, FeeRate: null } && definition.Members is null));
     }
 
     /// <summary>Completes a trusted definition by the amendments of a receipt.</summary>
@@ -147,7 +173,7 @@ public static class Receipts
             }
             catch (FormatException wrong)
             {
-                throw new FormatException($"amendment {index + 1} is forged, or the definition is outdated: {wrong.Message}", wrong);
+                throw new FormatException($"amendment {index + 1} is forged, or {Outdated}: {wrong.Message}", wrong);
             }
         }
 
@@ -217,8 +243,8 @@ public sealed record ReceiptProof(Transaction Transaction, int Height, DateTimeO
     public int? ReplacedAt { get; init; }
 
     /// <summary>
-    /// The height of an entry whose <c>parent</c> is above the receipt's last header; null if the definition has none. If the operators
-    /// have repaired broken finality with it, the receipt may be from the branch that lost. Only a node can tell.
+    /// The height of an entry whose <c>parent</c> is above the receipt's last header; null if there is none that can be a repair. If
+    /// the operators have written it, the receipt may be from the branch that lost. Only a node can tell.
     /// </summary>
     public int? RestartedAt { get; init; }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using static BloomCoin.Chain.Amendments.ByteReader;
 
@@ -14,6 +15,9 @@ public sealed class Amendment
 
     private const int ChangeAt = (2 * Hash256.Length) + sizeof(uint);
 
+    /// <summary>Keys that were checked before. Each amendment of the members repeats all of them.</summary>
+    private static readonly ConcurrentDictionary<Hash256, bool> CheckedKeys = [];
+
     private readonly byte[] _bytes;
     private readonly Lazy<string?> _keyFault;
 
@@ -29,7 +33,7 @@ public sealed class Amendment
         _bytes = [.. genesis.ToArray(), .. replaces.ToArray(), .. BytesOf(end, sizeof(uint)), .. change.ToBytes()];
         Id = new Hash256(SHA256.HashData(_bytes));
         _keyFault = new(() => (change.Sealers ?? []).Concat(change.Members ?? [])
-            .Where(key => !Ed25519Point.IsKey(key)).Select(key => $"{key} is not an Ed25519 public key").FirstOrDefault());
+            .Where(key => !IsKey(key)).Select(key => $"{key} is not an Ed25519 public key").FirstOrDefault());
     }
 
     /// <summary>The SHA-256 of its bytes.</summary>
@@ -56,7 +60,7 @@ public sealed class Amendment
     public byte[] GetSignedBytes() => [.. "BloomCoin approval"u8, .. Id.ToArray()];
 
     /// <summary>
-    /// Names a key that is no point of the curve; null if there is none. The first call takes a millisecond for each key.
+    /// Names a key that is no point of the curve; null if there is none. The first call takes a millisecond for each new key.
     /// </summary>
     public string? FindKeyFault() => _keyFault.Value;
 
@@ -72,4 +76,10 @@ public sealed class Amendment
             "it has an unknown field, or keys that are not in ascending order");
         return amendment;
     }
+
+    private static bool IsKey(Hash256 key) => CheckedKeys.GetOrAdd(key, static unknown =>
+    {
+        if (CheckedKeys.Count >= 4 * NetworkLimits.MaxMembers) CheckedKeys.Clear();
+        return Ed25519Point.IsKey(unknown);
+    });
 }

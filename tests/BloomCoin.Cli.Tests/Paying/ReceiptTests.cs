@@ -2,8 +2,10 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Cli.Tests.Fakes;
+using BloomCoin.Keys;
 using BloomCoin.Testing;
 
 namespace BloomCoin.Cli.Tests.Paying;
@@ -107,6 +109,71 @@ public sealed class ReceiptTests : IDisposable
 
         static NetworkDefinition Restarted(int height, Hash256 parent) =>
             Definition with { Changes = [new SealerChange(height + 1, Definition.Sealers) { Parent = parent }] };
+    }
+
+    [Fact]
+    public async Task An_amendment_that_keeps_the_sealers_casts_no_doubt_but_a_repair_with_the_same_change_does()
+    {
+        var entry = new SealerChange(100, Definition.Sealers) { Parent = TestBlocks.Alice };
+        NetworkDefinition[] amended =
+        [
+            Definition with { Changes = [entry with { FeeRate = 5 }] },
+            Definition with { Changes = [entry with { Reward = 5 }] },
+            Definition with { Changes = [entry], Members = [TestBlocks.Bob] },
+        ];
+        foreach (var exported in amended)
+        {
+            Assert.Equal(0, await Verify(Vectors["receipt"]!.ToJsonString(), exported));
+            Assert.DoesNotContain("warning", _app.Output, StringComparison.Ordinal);
+            var repaired = exported with { Changes = [exported.Changes[0] with { Quorum = 2 }] };
+            Assert.True(Valid.TryVerify(ChainParameters.Sealed(repaired), out var proof, out _));
+            Assert.Equal((100, null), (proof.RestartedAt, proof.ReplacedAt));
+        }
+    }
+
+    [Fact, Trait("Needs", "Time")]
+    public async Task A_receipt_verifies_after_500_members_have_joined_one_by_one()
+    {
+        using var sealer = PrivateKey.Generate();
+        var first = Definition with { Sealers = [sealer.Address], Quorum = 1, Members = [] };
+        var (network, members) = (ChainParameters.Sealed(first), new List<Hash256>());
+        var (list, proofs) = (SealerList.At(first, 1)!, new List<AmendmentProof>());
+        while (members.Count < 500)
+        {
+            using var member = PrivateKey.Generate();
+            members.Add(member.Address);
+            var amendment = new Amendment(network.GenesisHash, list.Hash, uint.MaxValue, new NetworkChange { Members = members });
+            var (stop, header, commits) = Seal(new Proposal(amendment, sealer.Approve(amendment)));
+            proofs.Add(AmendmentProof.Create(stop, header, commits));
+            list = new SealerList(1, first.Sealers, stop.Hash);
+        }
+
+        var last = Seal(null);
+        var bare = Receipts.Create(network.GenesisHash, last.Block.Transactions, 0, [last.Header], last.Commits);
+        var text = Write(proofs);
+        Assert.True(text.Length > Receipts.MaxLength);
+        Assert.Equal(0, await Verify(text, first));
+
+        // Of many more, a receipt has only the newest, which complete an export.
+        var newest = bare.WithAmendments([.. Enumerable.Repeat(proofs[^2], 2000), proofs[^1]]).Amendments!;
+        Assert.InRange(2 * newest.Sum(hex => hex.Length), 1, Receipts.MaxFileLength - Receipts.MaxLength);
+        Assert.Equal(proofs[^1].Bytes.ToArray(), Convert.FromHexString(newest[^1]));
+        Assert.Equal(1, await Verify(Write(proofs[^2..]), first));
+        Assert.Contains("bloom network export", _app.Error, StringComparison.Ordinal);
+        var entries = proofs[..^1].ConvertAll(one => new SealerChange(one.Height + 1, first.Sealers) { Parent = one.Block });
+        Assert.Equal(0, await Verify(Write(proofs[^2..]), first with { Changes = entries }));
+
+        string Write(List<AmendmentProof> some) => JsonSerializer.Serialize(bare.WithAmendments(some), ApiJson.Default.Receipt);
+
+        (Block Block, byte[] Header, VoteSet Commits) Seal(Proposal? carried)
+        {
+            var plain = Transaction.CreateCoinbase(proofs.Count + 1, 0, sealer.Address);
+            var coinbase = Transaction.Create(plain.Inputs, [.. plain.Outputs, .. carried?.ToOutputs() ?? []]);
+            var header = network.Genesis.Header with { MerkleRoot = coinbase.Id, Nonce = Proposal.CarrierNonce };
+            var block = Block.Create(header, network.Genesis.Certificate, [coinbase]);
+            var ballot = new Ballot(VoteKind.Commit, proofs.Count + 1, block.Hash, list.Hash);
+            return (block, block.Bytes[..BlockHeader.Length].ToArray(), new VoteSet(ballot, sealer.Vote(ballot, network.GenesisHash)));
+        }
     }
 
     [Fact]

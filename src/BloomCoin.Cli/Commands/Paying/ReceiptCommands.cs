@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.CommandLine;
 using System.Text.Json;
 using BloomCoin.Chain;
@@ -57,11 +58,12 @@ public static class VerifyCommand
 
     private static int Run(CommandContext context, string path, string definition, bool asJson)
     {
-        var content = new byte[Receipts.MaxLength + 1];
+        var content = new ArrayBufferWriter<byte>();
         try
         {
             using var file = File.OpenRead(path);
-            content = content[..file.ReadAtLeast(content, content.Length, throwOnEndOfStream: false)];
+            while (content.WrittenCount <= Receipts.MaxFileLength && file.Read(content.GetSpan(4096)) is > 0 and var read)
+                content.Advance(read);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
@@ -70,7 +72,7 @@ public static class VerifyCommand
 
         var (network, unusable) = NetworkName.Read(definition);
         if (network is null) return context.End(ExitCode.Unusable, $"cannot use {definition}: {unusable ?? "there is no such file"}");
-        if (!Receipts.TryRead(content, out var receipt, out var fault))
+        if (!Receipts.TryRead(content.WrittenSpan.ToArray(), out var receipt, out var fault))
             return context.End(ExitCode.Unusable, $"cannot read {path}: {fault}; it may be damaged, so ask for the original file");
         if (!receipt.TryVerify(network, out var proof, out fault)) return context.End(ExitCode.Refused, $"{path} proves nothing: {fault}");
 
