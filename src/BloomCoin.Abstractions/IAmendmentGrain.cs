@@ -40,7 +40,12 @@ public interface IAmendmentGrain : IGrainWithIntegerKey
 [GenerateSerializer, Immutable, Alias("amendments.view.v1")]
 public sealed record AmendmentView(
     [property: Id(0)] string? Definition, [property: Id(1)] Proposal[] Open, [property: Id(2)] AmendmentProof[] Adopted,
-    [property: Id(3)] Hash256? Key, [property: Id(4)] string? Obstacle);
+    [property: Id(3)] Hash256? Key, [property: Id(4)] string? Obstacle)
+{
+    /// <summary>The ids of the proposals that the last adoption has made void. Null from a silo before version 0.5.0.</summary>
+    [Id(9)]
+    public Hash256[]? Voided { get; init; }
+}
 
 /// <summary>The result of an approval.</summary>
 /// <param name="Proposal">The amendment with all approvals that the node knows; null if it is refused.</param>

@@ -44,6 +44,10 @@ public sealed record StatusFacts(
     /// <summary>The ids of the proposals that wait for the approval of this node's sealer; null if there are none.</summary>
     [JsonPropertyName("proposals")]
     public IReadOnlyList<string>? Proposals { get; init; }
+
+    /// <summary>True if the node's file lacks an amendment of the sealers, which it needs after losing its data; otherwise null.</summary>
+    [JsonPropertyName("file_outdated")]
+    public bool? FileOutdated { get; init; }
 }
 
 /// <summary>Whether a chain goes on as it should.</summary>

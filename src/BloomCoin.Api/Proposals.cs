@@ -61,7 +61,12 @@ public sealed record ProposalFacts(
 public sealed record ProposalsFacts(
     [property: JsonPropertyName("proposals")] IReadOnlyList<ProposalFacts> Proposals,
     [property: JsonPropertyName("key")] string? Key,
-    [property: JsonPropertyName("obstacle")] string? Obstacle) : ApiRecord;
+    [property: JsonPropertyName("obstacle")] string? Obstacle) : ApiRecord
+{
+    /// <summary>The ids of the proposals that the last adoption has made void, until the node restarts; null if there are none.</summary>
+    [JsonPropertyName("voided")]
+    public IReadOnlyList<string>? Voided { get; init; }
+}
 
 /// <summary>The amendments that a network has adopted.</summary>
 /// <param name="Proofs">Their proofs as hexadecimal digits, oldest first.</param>

@@ -96,8 +96,7 @@ internal static class NetworkFile
 
         var seeds = ReadList(fields["seeds"], "seeds").Select(entry => ReadText(entry.Value, entry.Field, HostAndPort.IsSeed, HostAndPort.SeedForm)).ToList();
         var name = ReadText(fields["name"], "name", IsName, $"1 to {MaxNameLength} of a-z, 0-9 and -");
-        if (name is "mainnet" or "devnet") throw Wrong("name", fields["name"], "a name that is not built in");
-        return new NetworkDefinition(name, (uint)genesisTime, (uint)blockTime, sealers, changes, seeds)
+        var definition = new NetworkDefinition(name, (uint)genesisTime, (uint)blockTime, sealers, changes, seeds)
         {
             Members = fields.Has("members") ? ReadMembers(fields["members"]) : null,
             Quorum = quorum,
@@ -108,6 +107,9 @@ internal static class NetworkFile
                 fields["idleTime"], "idleTime", blockTime, NetworkDefinition.MaxIdleTime, $"the blockTime ({blockTime}) to {NetworkDefinition.MaxIdleTime} seconds, as a whole number"),
             Symbol = fields.Has("symbol") ? ReadText(fields["symbol"], "symbol", IsSymbol, $"1 to {MaxSymbolLength} of A-Z and 0-9, a letter first") : NetworkDefinition.DefaultSymbol,
         };
+        return name is not ("mainnet" or "devnet") || Write(definition) == Write(NetworkDefinition.Devnet)   // as a node exports it
+            ? definition
+            : throw Wrong("name", fields["name"], "a name that is not built in");
     }
 
     private static List<SealerChange> ReadChanges(JsonElement list, Hash256[] sealers, int? quorum)

@@ -45,7 +45,12 @@ internal sealed class KeyConditions(
         }
 
         var remedy = $"send this node's key {key} to the others, {add}";
-        if (keys.RoleOf(key) == KeyRole.Stranger) return $"the network is private, and this node is no member: {remedy}";
+        if (keys.RoleOf(key) == KeyRole.Stranger)
+        {
+            return $"the network is private, and this node is no member: {remedy}. If they have added it, this node's definition is too "
+                + "old: ask them for the output of bloom network export";
+        }
+
         var isRefused = host.LastRefused > _connected && context.Time.GetElapsedTime(host.LastRefused) < RefusalCounts;
         return isRefused ? $"the other nodes of the private network refuse this one: {remedy}. If they have it, compare the clocks" : null;
     }

@@ -91,7 +91,7 @@ internal sealed class PeerConditions(
         if (unknown.Count == 0) return null;
         var file = context.Network.File is { } path ? $"definition {path}" : "definition";
         return $"blocks of other nodes are sealed by {string.Join(" and ", unknown.Select(one => one.Key))}, which {(unknown.Count == 1 ? "is no sealer" : "are no sealers")} "
-            + $"at height {unknown[0].Height} in this node's {file}: get the new file";
+            + $"at height {unknown[0].Height} in this node's {file}: get the new file (bloom network export)";
     }
 
     /// <summary>
@@ -106,7 +106,7 @@ internal sealed class PeerConditions(
         if (!other.Exists(peer => peer.Session.IsTrusted) && other.DistinctBy(peer => peer.Session.Account).Count() < 2) return null;
         var file = context.Network.File is { } path ? $"definition {path}" : "definition";
         return $"other nodes vote with other sealers or another quorum at height {other.Min(peer => peer.OtherList!.Height)} than this node's {file}, "
-            + "so their votes do not count here: compare the files, and give every node the newest one";
+            + "so their votes do not count here: compare the files, and give every node the newest one (bloom network export)";
     }
 
     private string? DescribeMissing()

@@ -14,6 +14,9 @@ internal sealed class ProposalPool
     /// <summary>The proposals, the one that ends first at the front. Replaced, never modified.</summary>
     public IReadOnlyList<Proposal> Open { get; private set; } = [];
 
+    /// <summary>The proposals that were open when the list last changed, the adopted one included. Replaced, never modified.</summary>
+    public IReadOnlyList<Proposal> Overtaken { get; private set; } = [];
+
     /// <summary>A number that changes with <see cref="Open"/>; 0 if that is empty.</summary>
     public int Version => Open.Aggregate(0, (hash, one) => HashCode.Combine(hash, one.Amendment.Id, one.Approvals.Count) | 1);
 
@@ -41,8 +44,9 @@ internal sealed class ProposalPool
     public void Sweep(SealerList? list, DateTimeOffset now)
     {
         using var locked = _lock.EnterScope();
-        if (Open.Count > 0)
-            Open = [.. Open.Where(one => one.Amendment.Replaces == list?.Hash && one.Amendment.End >= now.ToUnixTimeSeconds())];
+        if (Open.Count == 0) return;
+        if (Open.Where(one => one.Amendment.Replaces != list?.Hash).ToList() is [_, ..] overtaken) Overtaken = overtaken;
+        Open = [.. Open.Where(one => one.Amendment.Replaces == list?.Hash && one.Amendment.End >= now.ToUnixTimeSeconds())];
     }
 
     private static (uint End, Hash256 Id) RankOf(Amendment amendment) => (amendment.End, amendment.Id);

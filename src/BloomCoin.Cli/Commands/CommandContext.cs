@@ -48,6 +48,13 @@ public sealed record CommandContext(ITransferView View, TextWriter Output, TextW
         return password.Length > 0 ? password : null;
     }
 
+    /// <summary>Asks a question, and returns whether the answer is yes. The end of the input means no.</summary>
+    public async Task<bool> Confirm(string question, CancellationToken cancellation)
+    {
+        await Error.WriteAsync($"{question} [y/N] ");
+        return (await Input.ReadLineAsync(cancellation))?.Trim().ToUpperInvariant() is "Y" or "YES";
+    }
+
     /// <summary>Prints in one line what the command has changed, or why it failed, and returns the exit code.</summary>
     public int End(int code, string line)
     {

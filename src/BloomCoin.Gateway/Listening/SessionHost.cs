@@ -103,7 +103,8 @@ internal sealed class SessionHost(GatewayContext context, SessionRegistry sessio
         if (!isSilent || context.Membership.Keys.IsEmpty) return cause;
         if (session.Connection.IsEncrypted) Interlocked.Exchange(ref _lastRefused, context.Time.GetTimestamp());
         var key = context.Membership.Credential is { } own ? $"this node's key {own.Key}" : "a key in Bloom:NodeKeyFile";
-        var detail = $"it closed the connection without an answer; if it is private, both nodes need a definition with {key}";
+        var detail = $"it closed the connection without an answer; if it is private, both nodes need a definition with {key}"
+            + " (bloom network export prints the present one)";
         return cause with { Detail = detail };
     }
 

@@ -82,7 +82,8 @@ internal sealed class PeerTrust(PeerConnection connection, GatewayContext contex
     }
 
     private string ExplainRefusal(string lack) =>
-        $"the network is private, and {(Key is { } key ? $"its key {key} is no member or sealer in this node's definition" : lack)}";
+        $"the network is private, and {(Key is { } key ? $"its key {key} is no member or sealer in this node's definition" : lack)}"
+        + (Key is null ? "" : "; if that is too old, take the output of bloom network export at another node");
 
     /// <summary>Logs why a credential with a valid signature proves nothing, and returns the same words.</summary>
     private string ReportClocks(PeerCredential credential, ulong peerClock, NetworkKeys keys)

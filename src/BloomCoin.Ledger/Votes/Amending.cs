@@ -25,7 +25,13 @@ internal sealed class Amending(
         var network = Network;
         var file = Files.GetValue(network, static one => one.ToJson());
         Pool.Sweep(AmendmentRules.FindList(network), time.GetUtcNow());
-        return new AmendmentView(file, [.. Pool.Open], [.. network.Amendments], key?.Address, FindObstacle(network));
+        return new AmendmentView(file, [.. Pool.Open], [.. network.Amendments], key?.Address, FindObstacle(network))
+        {
+            Voided = [.. Pool.Overtaken.Select(proposal => proposal.Amendment).Where(IsVoid).Select(amendment => amendment.Id)],
+        };
+
+        bool IsVoid(Amendment other) => network.Amendments is [.., { Amendment: var last }] && other.Replaces == last.Replaces
+            && !other.IsLike(last) && other.End >= time.GetUtcNow().ToUnixTimeSeconds();
     }
 
     /// <inheritdoc cref="IAmendmentGrain.Approve"/>

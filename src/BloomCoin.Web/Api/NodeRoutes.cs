@@ -30,12 +30,17 @@ internal static class NodeRoutes
         var status = await StatusFacts.Read(node, cancellation) with
         {
             Proposals = await unapproved is [_, ..] ids ? ids : null,
+            FileOutdated = IsFileOutdated(network) ? true : null,
             Health = await checking,
             Version = typeof(NodeRoutes).Assembly.GetName().Version!.ToString(3),
         };
         return context.Has(Right.Operate) ? status
             : status with { Sync = status.Sync.ForEverybody(), Silos = [.. status.Silos.Select(silo => silo with { Address = Hidden })] };
     }
+
+    private static bool IsFileOutdated(ChainParameters network) =>
+        network.Definition?.Amendments.LastOrDefault(proof => proof.Amendment.Change.Sealers is not null) is { } last
+        && network.FileDefinition!.Changes.All(entry => entry.Parent != last.Block);
 
     private static NetworkFacts GetNetwork([FromServices] ChainParameters network) => NetworkFacts.Of(network);
 

@@ -72,7 +72,10 @@ internal static class ProposalRoutes
     {
         var view = await node.Chain.GetAmendments(cancellation);
         var needed = FindList(view, network)?.Quorum ?? 0;
-        return new ProposalsFacts([.. view.Open.Select(proposal => Describe(proposal, needed))], view.Key?.ToString(), view.Obstacle);
+        return new ProposalsFacts([.. view.Open.Select(proposal => Describe(proposal, needed))], view.Key?.ToString(), view.Obstacle)
+        {
+            Voided = view.Voided is [_, ..] ids ? Array.ConvertAll(ids, id => id.ToString()) : null,
+        };
     }
 
     private static async Task<Results<Ok<ProposalFacts>, ProblemHttpResult>> Get(

@@ -37,7 +37,7 @@ public sealed class OutdatedDefinitionTests
         await GatewayCluster.Until(
             () => Task.FromResult(conditions.Active is [{ Kind: ConditionKind.DefinitionOutdated, Text: var text }]
                 && text.StartsWith($"blocks of other nodes are sealed by {$"{successor.Address}"[..8]}..., which is no sealer at height ", StringComparison.Ordinal)
-                && text.EndsWith(" in this node's definition network.json: get the new file", StringComparison.Ordinal)),
+                && text.EndsWith(" definition network.json: get the new file (bloom network export)", StringComparison.Ordinal)),
             "the node does not notice that its definition is outdated");
         await GatewayCluster.Until(async () => (await node.Chain.GetTip()).Height == 2, "the node does not have the blocks that it can check");
         Assert.Empty(node.Events.Ends);

@@ -108,7 +108,8 @@ public sealed class PeerConditionsTests : IAsyncDisposable
 
         conditions.Beat();
         Assert.Equal(
-            isTold ? $"blocks of other nodes are sealed by {$"{sealer.Address}"[..8]}..., which is no sealer at height 900 in this node's definition: get the new file" : null,
+            isTold ? $"blocks of other nodes are sealed by {$"{sealer.Address}"[..8]}..., which is no sealer at height 900 in this node's "
+                + "definition: get the new file (bloom network export)" : null,
             TextOf(ConditionKind.DefinitionOutdated));
         Assert.Equal(_peers.Any(peer => peer.Session.IsChosen), _gateway.Peers.Notes.IsEmpty);
     }

@@ -25,6 +25,8 @@ internal static class ChangeNetwork
 
     private const string Example = "bloom network change shop/network.json --reward 0";
 
+    private const string ShutOut = "bloom network propose --remove-member shuts it out";
+
     private const string Meanwhile = """
         Each node that gets this file undoes the payments that are final in other or later blocks there, also those that become final until
         then, and their receipts. If blocks still become final, stop the payments, and repeat this command with the newest final block.
@@ -79,6 +81,13 @@ internal static class ChangeNetwork
                 return context.End(ExitCode.Refused, $"{path} contradicts an amendment: start from the file of bloom network export");
             var (change, wrong) = options.Read(parsed, definition);
             if (change is null) return context.End(ExitCode.Unusable, wrong!);
+            if (MemberOptions.FindLeaving(definition, change) is [var leaving, ..] all)
+            {
+                if (parsed.GetValue(parent) is null && definition.Amendments.Any(proof => proof.Amendment.Change.SetsMembers))
+                    await context.Error.WriteLineAsync($"bloom: an amendment has made {leaving} a member, so it reads on: {ShutOut}");
+                else definition = definition with { Members = [.. definition.Members!.Except(all)] };
+            }
+
             if (parsed.GetValue(parent) is { } hash)
             {
                 var branch = await NodeBranch.Read(api, Hash256.Parse(hash), cancellation);

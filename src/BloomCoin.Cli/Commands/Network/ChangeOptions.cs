@@ -15,7 +15,7 @@ internal sealed class ChangeOptions
 
     private readonly Option<string[]> _removed = new("--remove")
     {
-        Description = "The key of a sealer that leaves, or that was lost or stolen.",
+        Description = "The key of a sealer that leaves, or that was lost or stolen. It leaves the members too.",
         HelpName = "KEY",
     };
 
@@ -52,6 +52,9 @@ internal sealed class ChangeOptions
 
     /// <summary>Returns whether the command line has any of these options.</summary>
     public bool AreGiven(CommandResult result) => Array.Exists(All, option => result.GetResult(option) is not null);
+
+    /// <summary>Returns whether the operator has chosen the quorum.</summary>
+    public bool HasQuorum(ParseResult parsed) => parsed.GetValue(_quorum) is not null;
 
     /// <summary>Returns the next entry of a definition, without its height; or what is wrong with a key.</summary>
     public (SealerChange? Change, string? Fault) Read(ParseResult parsed, NetworkDefinition network)

@@ -72,11 +72,15 @@ internal sealed class MemberOptions
         if (network?.Definition is not { } definition) return context.End(ExitCode.Unusable, $"cannot use {path}: {fault}");
         var (members, wrong) = Read(parsed, definition);
         return members is null ? context.End(ExitCode.Unusable, wrong!)
-            : Write(context, path, definition with { Members = members }, hasRemoved: KeysOf(parsed, _removed).Length > 0);
+            : Write(context, path, definition with { Members = members }, KeysOf(parsed, _removed));
     }
 
-    /// <summary>Returns all members after the change; or what is wrong with it.</summary>
-    public (List<Hash256>? Members, string? Fault) Read(ParseResult parsed, NetworkDefinition network)
+    /// <summary>Returns the members that lose their seat as sealers. They leave the members too, or a stolen key would read on.</summary>
+    public static List<Hash256> FindLeaving(NetworkDefinition network, SealerChange change) =>
+        [.. network.SealersAt(int.MaxValue).Except(change.Sealers).Intersect(network.Members ?? [])];
+
+    /// <summary>Returns all members after the change, without the leaving ones that it does not add again; or what is wrong.</summary>
+    public (List<Hash256>? Members, string? Fault) Read(ParseResult parsed, NetworkDefinition network, params List<Hash256> leaving)
     {
         if (network.Members is null && !parsed.GetValue(_private))
             return (null, $"{network.Name} is open to every node and has no members: add --private to close it to all others");
@@ -88,6 +92,7 @@ internal sealed class MemberOptions
             if (!members.Remove(key)) return (null, $"{_removed.Name} {key} is not a member{hint}");
         }
 
+        members.RemoveAll(leaving.Contains);
         foreach (var key in KeysOf(parsed, _added))
         {
             if (members.Contains(key)) return (null, $"{_added.Name} {key} is a member already");
@@ -105,15 +110,18 @@ internal sealed class MemberOptions
         foreach (var key in members) sheet.Add("  member", sheet.Address(key));
     }
 
-    private static int Write(CommandContext context, string path, NetworkDefinition definition, bool hasRemoved) =>
+    private static int Write(CommandContext context, string path, NetworkDefinition definition, Hash256[] removed) =>
         ChangeNetwork.Save(context, path, definition, (facts, sheet) =>
         {
             WriteTo(facts, sheet);
+            foreach (var key in removed.Intersect(definition.SealersAt(int.MaxValue)))
+                sheet.Add("warning", $"{sheet.Address(key)} is still a sealer, and reads on: --remove shuts it out");
             sheet.AddLine($"""
 
                 Give {path} to everybody who runs a node of {facts.Name}. Nodes read it without a restart.
                 """);
-            if (hasRemoved) sheet.AddLine($"A former member can connect to each node that has the old file, and keeps what it has read.");
+            if (removed.Length > 0)
+                sheet.AddLine($"A former member can connect to each node that has the old file, and keeps what it has read.");
         });
 
     private static Option<string[]> KeyOption(string name, string description)

@@ -27,7 +27,7 @@ internal sealed class ParentEntry(NodeBranch branch, NetworkDefinition file, Net
             if (FindListChange(network, height) is not { Parent: null } late)
             {
                 return (network, moves, Invariant($"it does not allow the node's block {height}, sealed by {branch.SealerAt(height)}. ")
-                    + "Use the definition that the node has");
+                    + "Use the definition that the node has (bloom network export)");
             }
 
             network = Postpone(network, late.Height, height + 1);

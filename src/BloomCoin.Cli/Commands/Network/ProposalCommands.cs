@@ -20,6 +20,7 @@ internal static class ProposalCommands
         var command = new Verb("propose", Description, "bloom network propose --fee-rate 100");
         var options = new ChangeOptions(command, "[default: a smallest quorum follows the number of sealers, and another one stays]");
         var (members, yes) = (MemberOptions.AddTo(command), YesOption());
+        yes.Description += " Do not ask if fewer sealers may lie afterwards.";
         command.Add(yes);
         command.Validators.Add(result =>
         {
@@ -32,8 +33,11 @@ internal static class ProposalCommands
             if (session.Obstacle is { } obstacle) return context.End(ExitCode.Refused, obstacle);
             var (network, list) = (session.Network, AmendmentRules.FindList(session.Network)!);
             var (entry, fault) = options.Read(parsed, network);
-            var (keys, wrong) = members.AreGiven(parsed.CommandResult) ? members.Read(parsed, network) : (null, null);
-            if (entry is null || wrong is not null) return context.End(ExitCode.Unusable, fault ?? wrong!);
+            if (entry is null) return context.End(ExitCode.Unusable, fault!);
+            var leaving = MemberOptions.FindLeaving(network, entry);
+            var setsMembers = leaving.Count > 0 || members.AreGiven(parsed.CommandResult);
+            var (keys, wrong) = setsMembers ? members.Read(parsed, network, leaving) : (null, null);
+            if (wrong is not null) return context.End(ExitCode.Unusable, wrong);
 
             var isNewList = entry.Quorum is not null || !entry.Sealers.Order().SequenceEqual(list.Sealers);
             var change = new NetworkChange
@@ -44,7 +48,7 @@ internal static class ProposalCommands
                 Reward = entry.Reward,
                 FeeRate = entry.FeeRate,
             };
-            return await session.Propose(change, parsed.GetValue(yes));
+            return await session.Propose(change, parsed.GetValue(yes), options.HasQuorum(parsed));
         }, cancellation));
         return command;
     }
@@ -84,7 +88,7 @@ internal static class ProposalCommands
 
     public static Verb CreateExport(CommandContext context, NodeOption node)
     {
-        const string Description = "Prints the node's definition with its amendments: the file for a new node, or one of version 0.3.0.";
+        const string Description = "Prints the node's definition with its amendments: the file for a new or restored node.";
 
         var command = new Verb("export", Description, "bloom network export");
         command.SetAction((parsed, cancellation) => NodeCommand.Run(

@@ -13,6 +13,9 @@ namespace BloomCoin.Cli.Commands.Network;
 internal sealed class ProposalSession(
     CommandContext context, NodeApi node, NetworkDefinition network, ProposalsFacts open, CancellationToken cancellation)
 {
+    public const string ReplaceFile =
+        "replace the definition by the output of bloom network export. With the old file, a node that loses its data can undo payments";
+
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(100), LongestWait = TimeSpan.FromMinutes(1);
 
     /// <summary>How long a proposal may take from the node at which it was made.</summary>
@@ -23,7 +26,8 @@ internal sealed class ProposalSession(
 
     /// <summary>Why the node approves nothing now; null if it can.</summary>
     public string? Obstacle =>
-        !network.HasVotes ? $"{network.Name} has no votes, so only its file changes it: see bloom network change --help"
+        network.Name == NetworkDefinition.Devnet.Name ? "the devnet cannot be changed: create a network with bloom network new"
+        : !network.HasVotes ? $"{network.Name} has no votes, so only its file changes it: see bloom network change --help"
         : open.Obstacle is { } obstacle ? $"the node cannot approve: {obstacle}"
         : null;
 
@@ -49,9 +53,12 @@ internal sealed class ProposalSession(
             WriteChange(proposal.Change, sheet);
             WriteApprovals(proposal, sheet);
         }
+
+        if (facts.Proposals.Count > 1) sheet.Add("note", "when one of these is adopted, the others become void");
+        foreach (var id in facts.Voided ?? []) sheet.Add("void", DescribeVoid(id));
     });
 
-    public async Task<int> Propose(NetworkChange change, bool insists)
+    public async Task<int> Propose(NetworkChange change, bool insists, bool hasChosenQuorum)
     {
         try
         {
@@ -71,12 +78,24 @@ internal sealed class ProposalSession(
             Reward = change.Reward,
             FeeRate = change.FeeRate,
         };
+        if (!insists && !hasChosenQuorum && ListAfter(facts) is var after && after.MayLie < Present.MayLie)
+        {
+            var question = Invariant($"With {after.Sealers.Count} sealers and a quorum of {after.Quorum}, {after.MayLie} may lie or have ")
+                + Invariant($"their key stolen, instead of {Present.MayLie}. Propose that?");
+            var safe = (Present.MayLie + after.Sealers.Count + 2) / 2;
+            var keep = safe <= after.Sealers.Count ? Invariant($"keep the protection with --quorum {safe}, or ") : "";
+            if (!await context.Confirm(question, cancellation))
+                return context.End(ExitCode.Refused, $"nothing was proposed: {keep}add --yes");
+        }
+
         return await Sign(facts, insists, () => node.Post(
             "proposals", facts, ApiJson.Default.NetworkChangeFacts, ApiJson.Default.ProposalFacts, cancellation));
     }
 
     public async Task<int> Approve(Hash256 id, bool insists)
     {
+        if (!network.HasVotes) return context.End(ExitCode.Refused, Obstacle!);
+        if (open.Voided?.Contains($"{id}") == true) return context.End(ExitCode.Refused, DescribeVoid($"{id}"));
         var proposal = await Find($"{id}");
         for (var start = context.Time.GetTimestamp(); proposal is null && context.Time.GetElapsedTime(start) < Arrival;)
         {
@@ -90,6 +109,9 @@ internal sealed class ProposalSession(
         return await Sign(proposal.Change, insists || proposal.Approvals.Contains(open.Key), () => node.Post(
             $"proposals/{id}/approval", ReadOnlyMemory<byte>.Empty, ApiJson.Default.ProposalFacts, cancellation));
     }
+
+    private static string DescribeVoid(string id) =>
+        $"{id} is void, because another proposal was adopted: propose its change again if you still want it";
 
     private static void WriteKeys(string name, IReadOnlyList<Hash256> before, IReadOnlyList<string> after, FactSheet sheet)
     {
@@ -115,10 +137,13 @@ internal sealed class ProposalSession(
 
         var proposal = await approve();
         var done = $"approved {proposal.Id}";
+        var rivals = open.Proposals.Select(other => other.Id).Where(id => id != proposal.Id).ToList();
         context.Report(done, sheet =>
         {
             sheet.Add("id", proposal.Id);
             WriteApprovals(proposal, sheet);
+            if (proposal.Approvals.Count < proposal.Needed)
+                rivals.ForEach(id => sheet.Add("rival", $"{id} is open too: when one of the two is adopted, the other becomes void"));
         });
         if (proposal.Approvals.Count < proposal.Needed)
             return context.Report(done, sheet => sheet.Add("state", $"waits for other sealers: bloom network approve {proposal.Id}"));
@@ -134,6 +159,8 @@ internal sealed class ProposalSession(
         return context.Report(done, sheet =>
         {
             sheet.Add("state", $"adopted, from height {proposal.Height} on");
+            rivals.ForEach(id => sheet.Add("void", DescribeVoid(id)));
+            if (change.Sealers is not null) sheet.Add("file", $"at every sealer's node, {ReplaceFile}");
             if (open.Key is { } own && !ListAfter(change).Contains(Hash256.Parse(own)))
                 sheet.Add("note", "this node's key no longer seals. If a new key replaces it, give that to the node now, and restart it");
         });
@@ -165,6 +192,11 @@ internal sealed class ProposalSession(
             WriteKeys("member", network.Members ?? [], members, sheet);
         }
 
+        var remaining = change.Members?.Select(key => Hash256.Parse(key)).ToList() ?? network.Members ?? [];
+        foreach (var key in before.Sealers.Except(after.Sealers).Intersect(remaining))
+            sheet.Add("warning", $"{sheet.Address(key)} is a member afterwards, and reads on");
+        foreach (var key in (network.Members ?? []).Except(remaining).Intersect(after.Sealers))
+            sheet.Add("warning", $"{sheet.Address(key)} is a sealer afterwards, and reads on");
         if (change.Reward is { } reward) sheet.Add("reward", $"{sheet.Coins(reward)} a block");
         if (change.FeeRate is not null) NetworkText.WriteFeeRate(change.FeeRate, network.Symbol, sheet);
     }

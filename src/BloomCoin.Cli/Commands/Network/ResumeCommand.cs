@@ -24,18 +24,12 @@ internal static class ResumeCommand
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
             await context.Error.WriteLineAsync(Risk);
-            if (!parsed.GetValue(yes) && !await IsAgreed(context, cancellation))
+            if (!parsed.GetValue(yes) && !await context.Confirm("Resume?", cancellation))
                 return context.End(ExitCode.Refused, "nothing has changed: answer y to resume, or add --yes");
 
             var answer = await api.Post("resume", ReadOnlyMemory<byte>.Empty, ApiJson.Default.ResumedFacts, cancellation);
             return context.End(ExitCode.Done, answer.Resumed ? "the sealer seals and votes again" : "the node has no sealer that waits");
         }, cancellation));
         return command;
-    }
-
-    private static async Task<bool> IsAgreed(CommandContext context, CancellationToken cancellation)
-    {
-        await context.Error.WriteAsync("Resume? [y/N] ");
-        return (await context.Input.ReadLineAsync(cancellation))?.Trim().ToUpperInvariant() is "Y" or "YES";
     }
 }

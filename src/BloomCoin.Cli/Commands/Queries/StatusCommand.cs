@@ -1,4 +1,5 @@
 using System.CommandLine;
+using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
 using BloomCoin.Cli.Watch;
@@ -39,6 +40,7 @@ public static class StatusText
         TipText.WriteFinal(facts.FinalBlock, sheet);
         if (facts.Health is { } health) sheet.Add("health", health.ToLine());
         foreach (var id in facts.Proposals ?? []) sheet.Add("proposal", $"{id} waits for this sealer: see bloom network proposals");
+        if (facts.FileOutdated == true) sheet.Add("file", $"lacks a change of the sealers: {ProposalSession.ReplaceFile}");
         if (facts.Pace is { } pace) sheet.Add("pace", pace.NextBlockBy is { } latest ? $"{pace.State}: the next block is due with the next payment, or at {latest}" : pace.State);
         sheet.Add("sync", Describe(facts.Sync));
         sheet.Add("working_height", $"{facts.WorkingHeight}");
