@@ -16,8 +16,13 @@ internal static partial class NodeLog
     [LoggerMessage(1003, LogLevel.Warning, "Could not start {Miner}; retrying")]
     public static partial void MinerStartFailed(this ILogger log, Exception exception, string miner);
 
-    [LoggerMessage(1007, LogLevel.Warning, "This node does not mine: its key {Address} is not a sealer of {Network}")]
+    [LoggerMessage(1007, LogLevel.Warning, "This node does not mine: its key {Address} is not a sealer of {Network}. "
+        + "If it has become one, the definition is too old: take the output of bloom network export at another node")]
     public static partial void NoSealer(this ILogger log, Hash256 address, string network);
+
+    [LoggerMessage(1050, LogLevel.Warning, "The database has no block, although {Network} is over a day old. Unless a peer has the chain, "
+        + "this sealer begins a new one, in which spent coins can be spent again. Bloom:Mining:GuardEmptyStore=true makes it wait instead")]
+    public static partial void EmptyStore(this ILogger log, string network);
 
     [LoggerMessage(1004, LogLevel.Debug, "Stopped supervising the miners, because the node is stopping")]
     public static partial void SupervisionStopped(this ILogger log);

@@ -45,9 +45,10 @@ public sealed class PostgreSqlServer : IAsyncDisposable
     public static PostgreSqlServer Own() => new(() => PostgreSqlProcess.Start(durable: true));
 
     /// <summary>Starts a standby of the server with this connection string, and returns the connection string of the same database there.</summary>
-    public static async Task<(PostgreSqlServer Standby, string ConnectionString)> StandbyOf(string connectionString)
+    public static async Task<(PostgreSqlServer Standby, string ConnectionString)> StandbyOf(
+        string connectionString, params string[] settings)
     {
-        var standby = new PostgreSqlServer(() => PostgreSqlProcess.Start(durable: true, primary: connectionString));
+        var standby = new PostgreSqlServer(() => PostgreSqlProcess.Start(durable: true, primary: connectionString, settings: settings));
         var there = new NpgsqlConnectionStringBuilder((await standby._process.Value)!.ConnectionString);
         return (standby, new NpgsqlConnectionStringBuilder(connectionString) { Host = there.Host, Port = there.Port }.ToString());
     }

@@ -289,6 +289,7 @@ internal sealed class Decision(
     private async Task EndWait(Circumstances circumstances)
     {
         if (signer is null || _state.Wait is not { } wait) return;
+        if (circumstances is { AwaitsChain: true, IsResumed: false }) return;
         if (wait.Cause == WaitCause.NewKey && circumstances.Peers != PeerContact.Trying && await WasKeyUsed(signer.Key))
             _state = _state with { Wait = wait = wait with { Cause = WaitCause.UsedKey } };
 

@@ -133,6 +133,9 @@ internal sealed record Circumstances(DateTimeOffset Now, PeerContact Peers)
 
     /// <summary>Whether the operator has ended the wait.</summary>
     public bool IsResumed { get; init; }
+
+    /// <summary>Whether the store is empty although the network may have a chain. Only the operator can end a wait then.</summary>
+    public bool AwaitsChain { get; init; }
 }
 
 /// <summary>The result of counting a message.</summary>

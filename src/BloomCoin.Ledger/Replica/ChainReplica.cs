@@ -36,7 +36,8 @@ internal sealed class ChainReplica : IChainLink, IDisposable
         (_setup, _host, _log) = (setup, host, log);
         var (parameters, key, time) = (setup.Parameters, setup.Miner?.Key, setup.Time);
         var mayVote = parameters.Definition is not null && parameters != ChainParameters.Devnet;
-        var votes = mayVote ? new ChainVotes(setup.Chain, setup.Votes, parameters, key, time, setup.KnowsAmendments) : null;
+        var votes = !mayVote ? null
+            : new ChainVotes(setup.Chain, setup.Votes, parameters, key, time, setup.KnowsAmendments) { Miner = setup.Miner };
         Watch = new ChainWatch(parameters, setup.Chain, setup.Conditions, time, setup.WatchLog, setup.Miner);
         Writer = new ChainWriter(setup.Chain, setup.Coins, parameters, setup.Metrics, Watch.Keys, time, log, Publish, votes)
         {

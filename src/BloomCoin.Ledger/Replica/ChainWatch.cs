@@ -67,6 +67,7 @@ internal sealed class ChainWatch(
         var report = new FinalityReport(parameters.Definition!, votes.State, new BlockId(chain.Tip.Height, chain.Tip.Hash), Own)
         {
             Stop = votes.Stop,
+            AwaitsChain = votes.AwaitsChain(chain.Tip.Height),
             Proofs = parameters.Proofs,
         };
         conditions.Report(ConditionKind.SealerKeyTwice, report.DescribeEvidence(votes.Evidence.Recent) ?? Keys.Describe());
@@ -99,7 +100,9 @@ internal sealed class ChainWatch(
         var height = chain.Tip.Height;
         var start = Math.Max(1, height + 1 - SealerHistory.Length);
         var last = await store.ReadOutlines(start, height + 1 - start);
-        return Stall.Describe(network, height + 1, [.. last.Select(block => new SealedBlock(block.Sealer, TimeOf(block)))], Own, chain.HasRefusedEarlyBlock);
+        SealedBlock[] blocks = [.. last.Select(block => new SealedBlock(block.Sealer, TimeOf(block)))];
+        return Stall.Describe(network, height + 1, blocks, Own, chain.HasRefusedEarlyBlock)
+            + Stall.AdviseOnNewKeys(network, chain.End.FinalHeight);
     }
 
     private static DateTimeOffset TimeOf(BlockOutline block) => DateTimeOffset.FromUnixTimeSeconds(BlockHeader.Read(block.Header).Timestamp);

@@ -33,6 +33,12 @@ internal static class Stall
         string LastBlockOf(Hash256 sealer) => history.BlocksSince(sealer) is var since && since < last.Count ? $"last block {Format(last[^(since + 1)].Time)}" : "no block lately";
     }
 
+    /// <summary>Returns a further sentence if the sealers of an amendment have made no block final yet; otherwise null.</summary>
+    public static string? AdviseOnNewKeys(NetworkDefinition network, int? finalHeight) =>
+        network.Amendments is [.., { Amendment.Change.Sealers: not null } last] && last.Height == finalHeight
+            ? $". If the amendment in block {last.Height} names a key that nobody has, replace the key with bloom network change --parent"
+            : null;
+
     /// <summary>Returns the first digits of a key, by which people tell keys apart.</summary>
     public static string Short(Hash256 key) => key.ToString()[..KeyDigits];
 

@@ -76,7 +76,8 @@ public sealed class ChainStorage : IAsyncDisposable
         OpenPostgreSql(connectionString, checkGenesis, onWait: null, cancellation);
 
     /// <summary>
-    /// Opens a PostgreSQL database, and tells <paramref name="onWait"/> in a line for whom the update of its schema waits.
+    /// Opens a PostgreSQL database, and tells <paramref name="onWait"/> in a line for whom the update of its schema waits, or that
+    /// another schema has a chain too.
     /// </summary>
     public static Task<ChainStorage> OpenPostgreSql(
         string connectionString, Action<Hash256>? checkGenesis, Action<string>? onWait, CancellationToken cancellation) =>
@@ -95,6 +96,7 @@ public sealed class ChainStorage : IAsyncDisposable
         try
         {
             await source.Start();
+            if (await PostgreSqlSchemas.Check(source, settings, cancellation) is { } warning) onWait?.Invoke(warning);
             await Check(source, SqlDialect.PostgreSql, checkGenesis, cancellation);
             if (compaction == Compaction.Now) await PostgreSqlCompaction.RequireNoSilos(source, cancellation);
             await new SchemaMigration(SqlDialect.PostgreSql, "chain") { OnWait = onWait }.Apply(source, cancellation);
@@ -179,6 +181,9 @@ public sealed class ChainStorage : IAsyncDisposable
             throw new StorageException($"the data folder {Path.GetFullPath(dataDirectory)} cannot be used: {e.Message}", e);
         }
     }
+
+    /// <summary>Declares that a promoted standby has every commit, so that a sealer need not wait on it (spec/finality 4).</summary>
+    public void DeclareSynchronousFailover() => (_store as PostgreSqlChainStore)?.HasSynchronousFailover = true;
 
     /// <summary>Makes a sealer that starts on this database wait, because it may have voted since (spec/finality 4).</summary>
     public Task MarkRestored(CancellationToken cancellation = default) => _store.SetRestored(cancellation);

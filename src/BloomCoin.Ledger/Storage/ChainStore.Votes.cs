@@ -66,8 +66,11 @@ internal abstract partial class ChainStore : IVoteStore
     public async Task<ChainFence> ReadFence(CancellationToken cancellation = default) =>
         (await Read(db => db.First(SelectFence, FenceOf), cancellation))!;
 
-    public Task<StoredFinality> ReadState(CancellationToken cancellation = default) =>
-        Read(async db => (await db.First(SelectFinality, FinalityOf))! with { Place = await ReadPlace(db) }, cancellation);
+    public Task<StoredFinality> ReadState(CancellationToken cancellation = default) => Read(async db =>
+    {
+        var (stored, place) = ((await db.First(SelectFinality, FinalityOf))!, await ReadPlace(db));
+        return stored with { Place = place, PromotedFrom = place is null ? null : await ReadPromotedFrom(db, place) };
+    }, cancellation);
 
     /// <summary>Sets <see cref="StoredFinality.IsRestored"/>.</summary>
     public Task SetRestored(CancellationToken cancellation) => Write(null, [new(InsertRestored)], cancellation);
@@ -140,6 +143,9 @@ internal abstract partial class ChainStore : IVoteStore
 
     /// <inheritdoc cref="StoredFinality.Place"/>
     protected abstract Task<string?> ReadPlace(StoreSession db);
+
+    /// <inheritdoc cref="StoredFinality.PromotedFrom"/>
+    protected virtual Task<string?> ReadPromotedFrom(StoreSession db, string place) => Task.FromResult<string?>(null);
 
     /// <summary>Called when a step of finality is committed, before its votes leave the node.</summary>
     protected virtual void OnSaved(long revision)

@@ -72,6 +72,9 @@ public sealed record ChainFence(Hash256 Tip, long Epoch, long Revision);
 /// <param name="IsRestored">Whether the database was restored from a backup since that step.</param>
 public sealed record StoredFinality(string? State, long Revision, bool IsRestored)
 {
+    /// <summary>The place from which a failover has moved the database without loss; null if the store knows of none.</summary>
+    public string? PromotedFrom { get; init; }
+
     /// <summary>
     /// Identifies where the database lives now; null if the store cannot tell. It is no part of the data: a copy and a promoted standby
     /// have another place, while restarts, crashes and upgrades of the node keep it (spec/finality 4).

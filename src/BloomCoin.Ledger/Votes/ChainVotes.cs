@@ -68,6 +68,9 @@ internal sealed class ChainVotes(
 
     public Hash256? Key => key?.Address;
 
+    /// <summary>The settings of the sealer; null if the node has none.</summary>
+    public MinerSettings? Miner { get; init; }
+
     /// <summary>The keys that are in two places. Thread-safe.</summary>
     public EvidenceBook Evidence { get; } = new(store, time);
 
@@ -91,6 +94,10 @@ internal sealed class ChainVotes(
 
     /// <summary>Gives the next steps the latest news of peers.</summary>
     public void ReportPeers(PeerNews news) => _reported = news;
+
+    /// <inheritdoc cref="Circumstances.AwaitsChain"/>
+    public bool AwaitsChain(int tipHeight) =>
+        Miner is { GuardsEmptyStore: true } && Miner.MayHaveLostChain(Network, tipHeight, time.GetUtcNow());
 
     /// <summary>Lets the next step end the sealer's wait.</summary>
     public void Resume() => _isResumed = true;
@@ -120,7 +127,7 @@ internal sealed class ChainVotes(
         var stored = await _fence.Compare();
         await Amendments.Load();
         Voter.Reset(_fence.IsUnsaved ? State : Parse(stored));
-        if (isFirst && stored.HasLeft(State.Place)) _doubt = WaitCause.Moved;
+        if (isFirst && stored.HasLeft(State.Place) && stored.PromotedFrom != State.Place) _doubt = WaitCause.Moved;
         if (stored.IsRestored) _doubt = WaitCause.Restored;
     }
 
@@ -221,6 +228,7 @@ internal sealed class ChainVotes(
         {
             Doubt = isShared ? WaitCause.SharedKey : _doubt,
             IsResumed = _isResumed,
+            AwaitsChain = AwaitsChain(tree.Tip.Height),
         };
         var adopted = await Amendments.FindOffered(network, State, tree);
         var step = adopted is null ? await Voter.Decide(network, tree, circumstances) : null;

@@ -24,6 +24,9 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     /// <inheritdoc cref="ChainParameters.Proofs"/>
     public IReadOnlyList<AmendmentProof> Proofs { get; init; } = [];
 
+    /// <inheritdoc cref="Circumstances.AwaitsChain"/>
+    public bool AwaitsChain { get; init; }
+
     private IReadOnlyList<SealerList> InCharge(int height) => state.ScopeAt(tip).InCharge(network, height);
 
     /// <summary>Says why the sealer neither seals nor votes, and what ends that.</summary>
@@ -31,6 +34,13 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     {
         if (own is not { } key || state.Wait is not { } wait || !network.MaySeal(key)) return null;
         var goal = wait.GetGoal(key, InCharge(tip.Height + 1));
+        if (AwaitsChain && goal != WaitGoal.Operator)
+        {
+            return $"The sealer {Stall.Short(key)} does not begin a new chain, because its database has no block and {network.Name} is "
+                + "over a day old. Check the setting of the database, restore a backup, or connect the node to one that has the chain, "
+                + "with that node's file (bloom network export). Only if the network has never had a block, run bloom resume";
+        }
+
         if (goal == WaitGoal.PeersTried)
         {
             return now - wait.Since < SealerWait.ClockMargin ? null   // every first start passes through this
@@ -51,6 +61,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
             WaitCause.Moved => "its database is a copy, or has failed over while the node did not run",
             _ => "the network has blocks or votes of its key that its database does not record",
         };
+        var others = goal == WaitGoal.FinalBlock ? "the other sealers" : "these nodes";
         var until = goal switch
         {
             WaitGoal.FinalBlock => $"a block that is dated after {Stall.Format(wait.NewAfter)} has become final without it",
@@ -58,7 +69,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
             _ => "it has the chain of all other nodes that it knows, for at most a minute",
         };
         return $"The sealer {Stall.Short(key)} may have forgotten what it has signed, because {cause}. It neither seals nor votes, and "
-            + $"waits until {until}. Start the other sealers. If they are lost, or were restored too, run bloom resume";
+            + $"waits until {until}. Start {others}. If they are lost, or were restored too, run bloom resume";
     }
 
     /// <summary>Names the sealers without which blocks become final.</summary>
@@ -85,7 +96,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
             + $"{current.Quorum} of {current.Sealers.Count} sealers must vote. ";
         return start + (absent.Count > 0
             ? $"There is no vote of {Name(absent)}. Start them, connect this node to them, and check that they have this version and "
-                + "definition"
+                + $"definition{Stall.AdviseOnNewKeys(network, state.Final.Height)}"
             : "All of them vote, but too late or for different blocks. Check the connections between them");
     }
 

@@ -19,6 +19,9 @@ internal static class NodeConfiguration
     /// </summary>
     private const string DefaultTokenVariable = "BLOOM_DEFAULT_TOKEN";
 
+    /// <summary>The package's default for <see cref="MiningOptions.GuardEmptyStore"/>, which yields to the operator's file too.</summary>
+    private const string DefaultGuardVariable = "BLOOM_DEFAULT_GUARD";
+
     /// <summary>The first parts of keys that belong to the framework.</summary>
     private static readonly string[] FrameworkRoots = ["Logging", "environment", "contentRoot", "applicationName"];
 
@@ -38,7 +41,7 @@ internal static class NodeConfiguration
     {
         var settings = System.Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(name =>
             name.Replace("__", ":", StringComparison.Ordinal).StartsWith($"{NodeOptions.Section}:", StringComparison.OrdinalIgnoreCase));
-        foreach (var name in settings.Concat([EnvironmentVariable, SettingsVariable, DefaultTokenVariable]))
+        foreach (var name in settings.Concat([EnvironmentVariable, SettingsVariable, DefaultTokenVariable, DefaultGuardVariable]))
             System.Environment.SetEnvironmentVariable(name, null);
     }
 
@@ -75,6 +78,8 @@ internal static class NodeConfiguration
         if (FileOf(environment) is { } file) sources.AddJsonFile(file, optional: false);
         if (System.Environment.GetEnvironmentVariable(DefaultTokenVariable) is { } token)
             sources.AddInMemoryCollection([new($"{HttpOptions.Section}:{nameof(HttpOptions.Token)}", token)]);
+        if (System.Environment.GetEnvironmentVariable(DefaultGuardVariable) is { } guard)
+            sources.AddInMemoryCollection([new($"{MiningOptions.Section}:{nameof(MiningOptions.GuardEmptyStore)}", guard)]);
         if (SettingsFile is { } own && Path.GetPathRoot(own) is { } root)   // the usual provider does not find a name that begins with a dot
             sources.AddJsonFile(new PhysicalFileProvider(root, ExclusionFilters.None), own[root.Length..], optional: false, reloadOnChange: false);
         try

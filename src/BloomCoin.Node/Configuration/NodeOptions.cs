@@ -50,6 +50,11 @@ public sealed class StorageOptions
     /// <value>An Npgsql connection string; none by default.</value>
     [PasswordPropertyText(true), Description("an Npgsql connection string, such as Host=db;Database=bloomcoin;Username=bloom;Password=...")]
     public string? ConnectionString { get; init; }
+
+    /// <summary>Declares that only a standby with every commit is ever promoted, so that a sealer need not wait after a failover.</summary>
+    /// <value>true or false; false by default.</value>
+    [Description("true or false")]
+    public bool SynchronousFailover { get; init; }
 }
 
 /// <summary>The supported databases.</summary>
@@ -132,6 +137,11 @@ public sealed class MiningOptions
     /// <value>The path of a file whose first line is the password; none by default.</value>
     [MinLength(1), Description("the path of a file whose first line is the password of the key file")]
     public string? PasswordFile { get; init; }
+
+    /// <summary>Whether the only founder of a network that is over a day old waits on an empty store instead of sealing block 1.</summary>
+    /// <value>true or false; false by default. The package and the manifests set it.</value>
+    [Description("true or false")]
+    public bool GuardEmptyStore { get; init; }
 
     /// <summary>The number of miners in the cluster. Each has its own oscillators, and they share their phases like peers.</summary>
     /// <value>1 to 64 miners; 1 by default.</value>

@@ -71,6 +71,6 @@ internal sealed record MiningPlan(int Miners, MinerSettings Settings)
         var isEnabled = mining.Enabled ?? (parameters == ChainParameters.Devnet || mining.KeyFile is not null);
         if (!isEnabled || parameters.Definition is null || !roles.HasFlag(SiloRoles.Compute)) return new MiningPlan(0, settings);
         var key = KeyFiles.ReadSealerKey(mining) ?? PrivateKey.OfDevnet();
-        return new MiningPlan(mining.Miners, settings with { Key = key, Miners = mining.Miners });
+        return new(mining.Miners, settings with { Key = key, Miners = mining.Miners, GuardsEmptyStore = mining.GuardEmptyStore });
     }
 }

@@ -113,6 +113,9 @@ internal sealed class NodeHost : IAsyncDisposable
             foreach (var (setting, consequence) in IneffectiveSettings.In(configuration, parameters))
                 application.Logger.SettingWithoutEffect(setting, consequence);
             foreach (var shortage in limits.FindShortages(node.Roles, gateway, http)) application.Logger.LimitTooLow(shortage);
+            if (!mining.GuardEmptyStore && parameters.Definition is { } network
+                && plan.Settings.MayHaveLostChain(network, (await storage.Chain.ReadTip())!.Height, TimeProvider.System.GetUtcNow()))
+                application.Logger.EmptyStore(network.Name);
             return new NodeHost(application, storage);
         }
         catch (Exception exception)

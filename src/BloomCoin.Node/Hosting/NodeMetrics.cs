@@ -15,7 +15,7 @@ internal sealed class NodeMetrics : IHealthCheckPublisher
 
     private volatile bool _isReady;
 
-    public NodeMetrics(IMeterFactory meters, ChainParameters parameters, SiloRoles roles)
+    public NodeMetrics(IMeterFactory meters, ChainParameters parameters, SiloRoles roles, MiningPlan mining)
     {
         var meter = meters.CreateBloomMeter();
         KeyValuePair<string, object?>[] what =
@@ -24,6 +24,10 @@ internal sealed class NodeMetrics : IHealthCheckPublisher
         ];
         meter.CreateObservableGauge("bloom.node.info", () => new Measurement<int>(1, what), "{node}", "Always 1. The labels are the version, the network and the roles of the process.");
         meter.CreateObservableGauge("bloom.node.ready", () => _isReady ? 1 : 0, "{node}", "1 if the node is ready, otherwise 0.");
+        meter.CreateObservableGauge(
+            "bloom.node.only_sealer",
+            () => parameters.Definition?.SealersAt(int.MaxValue) is [var only] && only == mining.Settings.Key?.Address ? 1 : 0,
+            "{node}", "1 if this silo has the key of the network's only sealer, otherwise 0.");
     }
 
     public Task PublishAsync(HealthReport report, CancellationToken cancellationToken)

@@ -25,6 +25,7 @@ internal static class NodeStorage
             storage = options.Provider == StorageProvider.Sqlite
                 ? await ChainStorage.OpenSqlite(await FolderOf(parameters, node, cancellation), Check, cancellation)
                 : await ChainStorage.OpenPostgreSql(options.ConnectionString!, Check, Console.Error.WriteLine, compaction, cancellation);
+            if (options.SynchronousFailover) storage.DeclareSynchronousFailover();
             await GenesisBlock.Plant(storage.Chain, parameters, cancellation);
             parameters.Adopt(await storage.Votes.ReadAmendments(cancellation));
             if (options.Provider == StorageProvider.Sqlite)

@@ -39,7 +39,7 @@ internal static class Telemetry
         if (options.NamesFromEnvironment) telemetry.ConfigureResource(resource => resource.AddEnvironmentVariableDetector());
         if (options.Otlp is not null) builder.AddOtlp(telemetry, options);
 
-        builder.Services.AddSingleton(services => new NodeMetrics(services.GetRequiredService<IMeterFactory>(), parameters, roles));
+        builder.Services.AddSingleton(services => ActivatorUtilities.CreateInstance<NodeMetrics>(services, parameters, roles));
         builder.Services.AddSingleton<IHealthCheckPublisher>(services => services.GetRequiredService<NodeMetrics>());
         builder.Services.Configure<HealthCheckPublisherOptions>(publisher => (publisher.Delay, publisher.Period) = (TimeSpan.FromSeconds(1), NodeMetrics.Period));
     }
