@@ -11,6 +11,16 @@ fail() {
     exit 1
 }
 
+# WSL also finds the Azure CLI of Windows, which has az.cmd beside it, needs the paths of Windows, and ends its lines with CR.
+az() {
+    local argument arguments=()
+    for argument in "$@"; do
+        if [[ "$argument" == /* && -f "$(type -P az).cmd" ]]; then argument="$(wslpath -w "${argument%/*}")\\${argument##*/}"; fi
+        arguments+=("$argument")
+    done
+    command az "${arguments[@]}" | tr -d '\r'
+}
+
 # Prints the comment at the top of the script, and exits with a code.
 usage() {
     sed -n '2,/^$/s/^# \{0,1\}//p' "$0"

@@ -23,9 +23,11 @@ param clusterTier 'Free' | 'Standard' | 'Premium' = size == 'trial' ? 'Free' : '
 
 @description('Keeps the cluster on a minor version, such as 1.34. Without it, AKS also upgrades to later ones.')
 param kubernetesVersion string?
+
+@description('AKS asks for at least two nodes of four cores. The size of an existing pool cannot be changed.')
 param systemPool pool = size == 'trial'
-  ? { size: 'Standard_D4as_v5', min: 1, max: 3 }
-  : { size: 'Standard_D2ds_v5', min: 3, max: 5 }
+  ? { size: 'Standard_D4as_v5', min: 2, max: 3 }
+  : { size: 'Standard_D4ds_v5', min: 2, max: 5 }
 param computePool pool = { size: 'Standard_D4ds_v5', min: 3, max: 6 }
 param gatewayPool pool = { size: 'Standard_D4ds_v5', min: 3, max: 12 }
 

@@ -103,7 +103,7 @@ groups:
   - name: bloomcoin-peers
     rules:
       - alert: BloomNoPeers
-        expr: sum(bloom_gateway_connections{job="bloomcoin"}) == 0
+        expr: sum(bloom_gateway_connections{job="bloomcoin"}) == 0 unless max(bloom_node_only_sealer{job="bloomcoin"}) == 1
         for: 10m
         labels: { severity: critical }
         annotations:

@@ -32,7 +32,8 @@ spec:
               containerPort: 8333
           resources:
             requests:
-              cpu: 250m
+              # The target of the autoscaler. Kubernetes adds nodes by requests, not by load.
+              cpu: 700m
               memory: 512Mi
             limits:
               cpu: "2"

@@ -15,7 +15,7 @@ public sealed class RefusingRegionTests : IDisposable
     {
         { "up --yes --location nowhere", ".", "has no region nowhere" },
         { "up --yes --location ukwest", ".", "ukwest has fewer than three availability zones" },
-        { Trial, """.quotas[1].limit = "0" """, "the quota of standardDASv5Family has 0 cores left; the cluster and its upgrades need 8" },
+        { Trial, """.quotas[1].limit = "0" """, "the quota of standardDASv5Family has 0 cores left; the cluster and its upgrades need 12" },
         { Trial, ".quotas[1] += { currentValue: 4, limit: 10 }", "standardDASv5Family has 6 cores left" },
         { Trial, "del(.quotas[1])", "standardDASv5Family has 0 cores left" },
         { Production, """.quotas[0].limit = "37" """, "all families together has 35 cores left; the cluster and its upgrades need 36" },

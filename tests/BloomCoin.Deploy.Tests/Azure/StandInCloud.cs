@@ -7,7 +7,7 @@ namespace BloomCoin.Deploy.Tests.Azure;
 /// <summary>Runs the scripts of deploy/azure with the file stand-in in place of every program that could contact another machine.</summary>
 internal sealed class StandInCloud : IDisposable
 {
-    private static readonly string[] Programs = ["az", "kubectl", "kubelogin", "curl", "docker", "podman", "sleep", "bloom"];
+    private static readonly string[] Programs = ["az", "kubectl", "kubelogin", "curl", "docker", "podman", "sleep", "bloom", "wslpath"];
 
     /// <summary>The calls that neither cost money nor change a resource.</summary>
     private static readonly string[] Harmless =

@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using BloomCoin.Deploy.Tests.Kubernetes;
+using BloomCoin.Testing;
 using BloomCoin.Testing.Processes;
 using k8s.Models;
 using static BloomCoin.Deploy.Tests.Azure.StandInCloud;
@@ -65,7 +66,7 @@ public sealed class UpAndDownTests : IDisposable
     }
 
     [Theory]
-    [InlineData("up", "280 US dollars"), InlineData("up --size production", "2600 US dollars")]
+    [InlineData("up", "440 US dollars"), InlineData("up --size production", "2600 US dollars")]
     [InlineData("up --size huge", "accepts trial")]
     [InlineData("up --group ../x", "--group accepts"), InlineData("up --address ::1", "IPv4"), InlineData("up --size", "--location REGION")]
     [InlineData("down --yes", "has created no cluster")]
@@ -108,6 +109,58 @@ public sealed class UpAndDownTests : IDisposable
         await _cloud.Succeed("up --address 198.51.100.0/24");
         Assert.Equal(("production", "512"), (_cloud.Parameter("size"), _cloud.Parameter("postgresStorageGb")));
         Assert.Equal("[\"198.51.100.0/24\"]", _cloud.Parameter("operatorAddresses"));
+    }
+
+    [Fact]
+    public async Task The_image_is_built_from_a_copy_of_its_sources_also_by_the_Azure_CLI_of_Windows()
+    {
+        _cloud["bin/az.cmd"] = "";
+        await _cloud.Succeed("up --yes");
+
+        var modes = File.ReadLines(_cloud.PathOf("context")).ToDictionary(line => line[..^4], line => line[^3..], StringComparer.Ordinal);
+        Assert.All(["Dockerfile", ".editorconfig", "deploy/publish", "appsettings/appsettings.json"],
+            file => Assert.Equal(GuidePage.Run("stat", ["--format=%a", RepositoryFile.Path(file)]).Trim(), modes[file]));
+        Assert.DoesNotContain(modes.Keys, file => file is "dev" || file.Contains("/obj/", StringComparison.Ordinal));
+        Assert.DoesNotContain('\r', _cloud["calls"] + _cloud[Kept("choices")]);
+        await _cloud.Succeed("down --yes");
+    }
+
+    [Fact]
+    public async Task Up_says_that_the_cluster_runs_only_if_gateways_scale_and_accept_peers()
+    {
+        foreach (var (fault, said) in ((string, string)[])[("no-metrics", "gateways do not scale"), ("closed-port", "cannot connect to")])
+        {
+            _cloud[fault] = "";
+            var (code, lines) = await _cloud.Run("up --yes");
+            Assert.True(code == 1 && lines.Contains(said, StringComparison.Ordinal), lines);
+            File.Delete(_cloud.PathOf(fault));
+        }
+
+        _cloud["no-identity"] = "";
+        Assert.Contains("The cluster runs", await _cloud.Succeed("up"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_trial_of_an_earlier_version_keeps_what_it_has()
+    {
+        await _cloud.Succeed("up --yes");
+        Assert.NotEmpty(_cloud["rights"]);
+        foreach (var file in (string[])["trial-nodes", "client-rights"]) File.Delete(_cloud.PathOf(Kept(file)));
+
+        await _cloud.Succeed("up");
+
+        Assert.Contains("\"min\":1", _cloud.Parameter("systemPool"), StringComparison.Ordinal);
+        Assert.Empty(_cloud["rights"]);
+    }
+
+    [Fact]
+    public async Task Up_lets_a_sealer_begin_the_chain_of_an_old_network_only_at_its_first_start()
+    {
+        _cloud["late"] = "";
+        await _cloud.Succeed("up --yes");
+        Assert.Contains("bloom resume --yes", _cloud.Calls);
+        await _cloud.Succeed("up");
+        Assert.DoesNotContain("bloom resume --yes", _cloud.Calls);
     }
 
     [Fact]
@@ -205,7 +258,7 @@ public sealed class UpAndDownTests : IDisposable
             .GetProperty("predictedResources").EnumerateArray().ToLookup(resource => resource.GetProperty("type").GetString());
         var pool = Assert.Single(resources["Microsoft.ContainerService/managedClusters"])
             .GetProperty("properties").GetProperty("agentPoolProfiles")[0];
-        Assert.Equal(("\"Standard_D4as_v5\"", "1"), (pool.At("vmSize"), pool.At("count")));
+        Assert.Equal(("\"Standard_D4as_v5\"", "2"), (pool.At("vmSize"), pool.At("count")));
         Assert.False(pool.TryGetProperty("nodeTaints", out _));
         Assert.Empty(resources["Microsoft.ContainerService/managedClusters/agentPools"]);
         var server = Assert.Single(resources["Microsoft.DBforPostgreSQL/flexibleServers"]);
@@ -216,12 +269,19 @@ public sealed class UpAndDownTests : IDisposable
         Assert.Equal(("restored", "\"patch\""), (server.Name(), cluster.At("properties.autoUpgradeProfile.upgradeChannel")));
     }
 
+    private static string Setting(Workload silo, string key) => silo.Silo.Env.Single(variable => variable.Name == $"Bloom__{key}").Value;
+
     private void CheckManifests(string yaml)
     {
         Assert.Empty(MistakeTests.Findings(yaml));
         Assert.All(["example.", "example-", "00000000-", "203.0.113.", "10.20.0.0", "from-settings"],
             text => Assert.DoesNotContain(text, yaml, StringComparison.Ordinal));
         var manifests = new Manifests(yaml);
+        Assert.All(manifests.Of<V1Deployment>(), silos => Assert.Equal(20 * 60, silos.Spec.ProgressDeadlineSeconds));
+        Assert.All(manifests.Silos, silo => Assert.Equal("read", Setting(silo, "Cluster__ClientRights")));
+        var (trial, production) = (manifests.WorkloadNamed("compute"), Overlay.Aks.Manifests.WorkloadNamed("compute"));
+        Assert.Equal("true", Setting(trial, "Mining__GuardEmptyStore"));
+        Assert.Equal(["false", "true"], ((Workload[])[trial, production]).Select(silo => Setting(silo, "Storage__SynchronousFailover")));
         Assert.All(manifests.Silos, silo => Assert.Null(silo.Pod.NodeSelector));
         Assert.All(manifests.Silos, silo => Assert.Equal($"output-registryLoginServer/{_cloud["images"].Trim()}", silo.Silo.Image));
         Assert.Contains(manifests.Of<V1ConfigMap>(),

@@ -107,12 +107,21 @@ public sealed partial class AzureOverlayTests
     }
 
     [Fact]
-    public void Two_gateways_never_share_a_node()
+    public void Gateways_spread_evenly_over_their_nodes()
     {
         var gateway = Manifests.WorkloadNamed("gateway");
         Assert.Contains(gateway.Pod.TopologySpreadConstraints, constraint =>
             constraint is { TopologyKey: "kubernetes.io/hostname", WhenUnsatisfiable: "DoNotSchedule", MaxSkew: 1, NodeTaintsPolicy: "Honor" }
             && constraint.LabelSelector.Matches(gateway.Labels));
+    }
+
+    [Fact]   // AKS adds nodes only for pods whose requests do not fit, and keeps a part of each node for itself
+    public void Gateways_request_what_the_autoscaler_lets_them_use_and_outgrow_three_nodes_of_four_cores()
+    {
+        var scaler = Manifests.Of<ScaledObject>().Single().Spec;
+        var request = Manifests.WorkloadNamed("gateway").Silo.Resources.Requests["cpu"].ToDecimal();
+        Assert.True(request >= new ResourceQuantity(scaler.Triggers.Single(one => one.Type == "cpu").Metadata["value"]).ToDecimal());
+        Assert.True(scaler.MaxReplicaCount * request >= 3 * 4);
     }
 
     /// <summary>By default, KEDA takes a missing metric for 0 and removes gateways.</summary>

@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace BloomCoin.Deploy.Tests.Kubernetes;
 
-/// <summary>deploy/postgresql/job reads a connection string as Npgsql does. A stand-in for psql prints what libpq would get.</summary>
+/// <summary>The jobs' script reads a connection string as Npgsql does. A stand-in for psql prints what libpq would get.</summary>
 public sealed class JobConnectionTests : IDisposable
 {
     private readonly RepositoryCopy _folder = new();
@@ -19,6 +19,11 @@ public sealed class JobConnectionTests : IDisposable
     }
 
     public void Dispose() => _folder.Dispose();
+
+    [Theory, InlineData("backup"), InlineData("restore")]
+    public void The_jobs_have_the_same_script_as_an_operator(string name) => Assert.Equal(
+        File.ReadAllText(RepositoryFile.Path("deploy/postgresql", name)),
+        File.ReadAllText(RepositoryFile.Path("deploy/kubernetes/components/jobs/scripts", name)));
 
     [Theory]
     [InlineData("Host=db;Database=d;Username=u;Password=\"a;\"\"b\";SSL Mode=VerifyFull;Timeout=5", "db|5432|d|u|a;\"b|verify-full|")]
@@ -52,7 +57,8 @@ public sealed class JobConnectionTests : IDisposable
 
     private async Task<(int Code, string Lines)> Read(string connectionString)
     {
-        await using var job = ChildProcess.StartCommand("job", [RepositoryFile.Path("deploy", "postgresql", "job"), "psql"], environment:
+        var script = RepositoryFile.Path("deploy/kubernetes/components/jobs/scripts/job");
+        await using var job = ChildProcess.StartCommand("job", [script, "psql"], environment:
         [
             ("PATH", $"{_folder.Root}:{Environment.GetEnvironmentVariable("PATH")}"),
             ("Bloom__Storage__ConnectionString", connectionString),

@@ -51,7 +51,7 @@ internal sealed class Overlay
     /// <summary>Copies the manifests without a developer's own networks, which git ignores.</summary>
     public static RepositoryCopy Copy()
     {
-        var copy = new RepositoryCopy("deploy/kubernetes", "deploy/postgresql", "appsettings");
+        var copy = new RepositoryCopy("deploy/kubernetes", "appsettings");
         foreach (var network in Directory.GetDirectories(copy.Path("deploy/kubernetes/overlays"), "network", SearchOption.AllDirectories))
             Directory.Delete(network, recursive: true);
         return copy;

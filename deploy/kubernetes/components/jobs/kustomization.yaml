@@ -3,10 +3,16 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:
-  - ../../../postgresql
   - jobs.yaml
   - backups.yaml
   - network-policy.yaml
+# backup and restore are also in deploy/postgresql, because each of the two folders must work when it is copied alone.
+configMapGenerator:
+  - name: bloomcoin-postgresql
+    files:
+      - scripts/backup
+      - scripts/restore
+      - scripts/job
 patches:
   - path: job.yaml
     target:

@@ -1,4 +1,4 @@
-# The part of the jobs that use the scripts of deploy/postgresql.
+# The part of the jobs that use the folder scripts.
 apiVersion: batch/v1
 kind: CronJob
 metadata:

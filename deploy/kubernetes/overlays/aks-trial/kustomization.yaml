@@ -17,9 +17,16 @@ patches:
     patch: |-
       - { op: remove, path: /spec/template/spec/nodeSelector }
       - { op: remove, path: /spec/template/spec/tolerations }
+      - { op: replace, path: /spec/template/spec/containers/0/resources/requests/cpu, value: 700m }
   - target:
       kind: ScaledObject
       name: gateway
     patch: |-
       - { op: replace, path: /spec/minReplicaCount, value: 1 }
       - { op: replace, path: /spec/maxReplicaCount, value: 8 }
+  # Its database has no standby.
+  - patch: |-
+      apiVersion: apps/v1
+      kind: Deployment
+      metadata: { name: compute }
+      spec: { template: { spec: { containers: [{ name: silo, env: [{ name: Bloom__Storage__SynchronousFailover, value: "false" }] }] } } }

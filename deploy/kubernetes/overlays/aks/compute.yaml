@@ -9,3 +9,9 @@ spec:
     spec:
       nodeSelector:
         bloomcoin/pool: compute
+      containers:
+        - name: silo
+          env:
+            # The standby of deploy/azure is synchronous. Remove this if your database has another kind.
+            - name: Bloom__Storage__SynchronousFailover
+              value: "true"

@@ -27,3 +27,7 @@ spec:
           env:
             - name: Bloom__Gateway__ExternalAddress
               value: from-settings
+          resources:
+            requests:
+              # Above the autoscaler's target, so that a node of four cores takes three gateways, and AKS adds a node for the next.
+              cpu: "1"

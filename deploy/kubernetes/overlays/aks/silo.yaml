@@ -4,6 +4,8 @@ kind: Deployment
 metadata:
   name: any
 spec:
+  # A new identity can take ten minutes to open the vault, and kubectl rollout status fails at this deadline.
+  progressDeadlineSeconds: 1200
   template:
     metadata:
       labels:
