@@ -39,7 +39,7 @@ public sealed class AddressExchangeTests
         await using var gateway = await Start(Options);
         await using var honest = await HonestWitness.Connect(gateway.EndPoint.Port);
         using var teller = await ScriptedPeer.Establish(gateway.EndPoint);
-        await teller.Send(Wire.Addr(Now, "8.1.1.1:8333"));
+        await teller.Send(Wire.Addr(Now - TimeSpan.FromHours(1), "8.1.1.1:8333"));   // too old to be passed on unasked
         await GatewayCluster.Until(async () => (await gateway.Book.GetStatistics()).New == 1, "the address was not stored");
 
         using var asker = await ScriptedPeer.Establish(gateway.EndPoint);
