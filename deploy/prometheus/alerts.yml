@@ -128,6 +128,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} closed connections because of internal errors"
           runbook: docs/operations.md#bloominternalerrors
+      - alert: BloomBandwidthNearLimit
+        expr: >-
+          sum by (instance) (rate(bloom_gateway_sent_bytes_total{job="bloomcoin"}[5m]))
+          / (sum by (instance) (bloom_gateway_bandwidth_limit_bytes{job="bloomcoin"}) > 0) > 0.8
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its bandwidth for peers"
+          runbook: docs/operations.md#bloombandwidthnearlimit
       - alert: BloomQueueNearBound
         expr: >-
           max by (instance, queue) (bloom_gateway_queue{job="bloomcoin", queue!="Announcements"}

@@ -63,6 +63,7 @@
         kind: ScaledObject
       fieldPaths:
         - spec.triggers.1.metadata.serverAddress
+        - spec.triggers.2.metadata.serverAddress
 - source:
     kind: ConfigMap
     name: settings

@@ -1,5 +1,5 @@
-# KEDA creates a HorizontalPodAutoscaler from this definition. It adds gateways when their processor time or their number of connections grows.
-# While the number of connections is unknown, it removes none.
+# KEDA creates a HorizontalPodAutoscaler from this definition. It adds gateways when their processor time, their number of
+# connections or their used bandwidth grows. While a metric is unknown, it removes none.
 apiVersion: keda.sh/v1alpha1
 kind: ScaledObject
 metadata:
@@ -21,6 +21,18 @@ spec:
         query: sum(bloom_gateway_connections{job="bloomcoin"})
         threshold: "2500"
         # Otherwise a missing metric counts as 0 connections.
+        ignoreNullValues: "false"
+      authenticationRef:
+        name: prometheus
+    # The percentage of its bandwidth that a gateway uses. Gateways without a limit count as 0.
+    - type: prometheus
+      metricType: AverageValue
+      metadata:
+        serverAddress: from-settings
+        query: >-
+          100 * sum(rate(bloom_gateway_sent_bytes_total{job="bloomcoin"}[2m]) / (bloom_gateway_bandwidth_limit_bytes{job="bloomcoin"} > 0))
+          or 0 * sum(bloom_gateway_sent_bytes_total{job="bloomcoin"})
+        threshold: "70"
         ignoreNullValues: "false"
       authenticationRef:
         name: prometheus
