@@ -31,6 +31,9 @@ public sealed record CommandContext(ITransferView View, TextWriter Output, TextW
     /// <summary>Reads a line from the keyboard without showing it; null if the input is redirected.</summary>
     public Func<string>? ReadHidden { get; init; }
 
+    /// <summary>Whether a person types the input.</summary>
+    public bool HasKeyboard => ReadHidden is not null;
+
     /// <summary>Receives the lines of commands that run until they are stopped.</summary>
     public TextWriter Lines { get; init; } = Output;
 

@@ -45,11 +45,14 @@ public sealed class ChangeEffectsTests(PostgreSqlServer server)
         await network.Start(0);
         string[] propose = ["network", "propose", "--add", $"{network.Files.Keys[4].Address}"];
 
-        var (code, refusal) = await Bloom.Run(network[0], propose);
+        var (code, refusal) = await Bloom.RunAndType(network[0], "n", propose);
 
         Assert.True(code == 1 && refusal.EndsWith("with --quorum 4, or add --yes", StringComparison.Ordinal), refusal);
         Assert.Equal("there are no open proposals", await Run(network[0], "network", "proposals"));
-        Assert.DoesNotContain("[y/N]", (await Bloom.Run(network[0], [.. propose, "--quorum", "3"])).Line);
+        Assert.DoesNotContain("[y/N]", (await Bloom.RunAndType(network[0], "n", [.. propose, "--quorum", "3"])).Line);
+        var (_, script) = await Bloom.Run(network[0], propose);
+        Assert.StartsWith("bloom: warning: with 5 sealers and a quorum of 3, 0 may lie", script);
+        Assert.DoesNotContain("[y/N]", script);
         Assert.Contains("1 of 3 that are needed", await Run(network[0], [.. propose, "--yes"]));
     }
 

@@ -27,11 +27,19 @@ internal static class Bloom
     public static Task<(int Code, string Line)> Run(TestNode node, params string[] arguments) => RunAt(node.Ports.HttpEndpoint, NodeProcess.Token, arguments);
 
     /// <summary>Runs a command inside the test process with the node at an address.</summary>
-    public static async Task<(int Code, string Line)> RunAt(string address, string? token, params string[] arguments)
+    public static Task<(int Code, string Line)> RunAt(string address, string? token, params string[] arguments) =>
+        Run(address, token, typed: null, arguments);
+
+    /// <summary>Runs a command inside the test process for a person who types an answer.</summary>
+    public static Task<(int Code, string Line)> RunAndType(TestNode node, string typed, params string[] arguments) =>
+        Run(node.Ports.HttpEndpoint, NodeProcess.Token, typed, arguments);
+
+    private static async Task<(int Code, string Line)> Run(string address, string? token, string? typed, string[] arguments)
     {
         using StringWriter results = new(), failures = new();
         var (output, error) = (TextWriter.Synchronized(results), TextWriter.Synchronized(failures));
         var context = new CommandContext(new LineView(output, TimeProvider.System), output, error) { Variable = name => name == NodeApi.TokenVariable ? token : null };
+        if (typed is not null) context = context with { Input = new StringReader(typed), ReadHidden = () => typed };
         var code = await new BloomApp(context).Run(At(address, arguments)).WaitAsync(Eventually.Limit);
         return (code, $"{results}{failures}".TrimEnd('\n'));
     }

@@ -80,11 +80,13 @@ internal sealed class ProposalSession(
         };
         if (!insists && !hasChosenQuorum && ListAfter(facts) is var after && after.MayLie < Present.MayLie)
         {
-            var question = Invariant($"With {after.Sealers.Count} sealers and a quorum of {after.Quorum}, {after.MayLie} may lie or have ")
-                + Invariant($"their key stolen, instead of {Present.MayLie}. Propose that?");
+            var effect = Invariant($"with {after.Sealers.Count} sealers and a quorum of {after.Quorum}, {after.MayLie} may lie or have ")
+                + Invariant($"their key stolen, instead of {Present.MayLie}");
             var safe = (Present.MayLie + after.Sealers.Count + 2) / 2;
             var keep = safe <= after.Sealers.Count ? Invariant($"keep the protection with --quorum {safe}, or ") : "";
-            if (!await context.Confirm(question, cancellation))
+            if (!context.HasKeyboard)
+                await context.Error.WriteLineAsync($"bloom: warning: {effect}");   // a script cannot answer
+            else if (!await context.Confirm($"Propose the change, although {effect}?", cancellation))
                 return context.End(ExitCode.Refused, $"nothing was proposed: {keep}add --yes");
         }
 
