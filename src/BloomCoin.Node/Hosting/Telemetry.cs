@@ -93,7 +93,13 @@ internal static class Telemetry
         private readonly TraceIdRatioBasedSampler _part = new(ratio);
 
         public override SamplingResult ShouldSample(in SamplingParameters samplingParameters) =>
-            samplingParameters.Kind == ActivityKind.Server || IsOperation(samplingParameters.Name) ? _part.ShouldSample(samplingParameters) : new(SamplingDecision.Drop);
+            IsRequest(samplingParameters) || IsOperation(samplingParameters.Name)
+                ? _part.ShouldSample(samplingParameters)
+                : new(SamplingDecision.Drop);
+
+        /// <summary>Orleans delivers the tick of a grain's timer as a request too.</summary>
+        private static bool IsRequest(in SamplingParameters span) =>
+            span.Kind == ActivityKind.Server && !span.Name.StartsWith("IGrainTimerInvoker/", StringComparison.Ordinal);
 
         private static bool IsOperation(string span) => span.StartsWith("bloom.", StringComparison.Ordinal) && !span.StartsWith("bloom.store ", StringComparison.Ordinal);
     }

@@ -36,6 +36,7 @@ public sealed class CollectorTests
 
         // The last metrics are sent when the node stops.
         Assert.True(collector.Holds("/v1/metrics", "bloom.chain.blocks", "bloom.gateway.received_messages"));
+        Assert.False(collector.Holds("/v1/traces", "IGrainTimerInvoker"));
         Assert.True(collector.Holds("/v1/logs", "miner:0 sealed block 1"));
         Assert.All(collector.Posts, post => Assert.Equal("application/x-protobuf", post.ContentType));
     }
