@@ -32,6 +32,24 @@ jobs:
           sudo git config --system --add safe.directory "$PWD"
           sudo env CI=true "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" bash .ci/run
 
+  portable:
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [windows-2025, macos-15]
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v5
+        with:
+          global-json-file: global.json
+      # The job test runs the analyzers, and the tests that need Linux.
+      - run: dotnet build --configuration Release -p:RunAnalyzers=false
+      - run: dotnet test --configuration Release --no-build
+
   # A job of its own, so that an advisory hides no result of the tests.
   audit:
     runs-on: ubuntu-24.04

@@ -32,6 +32,9 @@ public sealed record WebSettings(bool IsLoopback, string? Token, IReadOnlyList<I
     /// <summary>The secret in the link <c>/dashboard/login#TOKEN</c>, which opens only the dashboard; null for no such link.</summary>
     public string? DashboardLinkToken { get; init; }
 
+    /// <summary>Returns whether a program of the node's own user has sent a request. By default it asks the kernel of Linux.</summary>
+    public Func<HttpContext, bool> IsFromOwnUser { get; init; } = LocalProgram.Sent;
+
     /// <summary>Returns whether the node answers only callers with a right (spec/members 4). That can change while it runs.</summary>
     public Func<bool> IsClosed { get; init; } = () => false;
 }

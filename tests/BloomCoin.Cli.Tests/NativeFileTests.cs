@@ -7,6 +7,7 @@ namespace BloomCoin.Cli.Tests;
 
 /// <summary>Installs bloom as a native file and runs it.</summary>
 [Trait("Builds", "Programs")]
+[NeedsLinux("./dev install")]
 public sealed class NativeFileTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-tool-");

@@ -47,6 +47,7 @@ internal sealed class NodeServer : IDisposable
         builder.Services.AddSingleton<TimeProvider>(new TimeWithoutTimers()).AddSingleton(network ?? ChainParameters.Devnet).AddSingleton(node);
         var web = new WebSettings(
             IsLoopback: true, token, [.. (trustedProxies ?? []).Select(proxy => IPNetwork.Parse(proxy))], hasDashboard, requestsPerSecond);
+        if (!OperatingSystem.IsLinux()) web = web with { IsFromOwnUser = _ => true };   // what Linux answers for this process
         builder.Services.AddBloomCoinWeb(settings?.Invoke(web) ?? web);
         builder.Services.AddHealthChecks().AddCheck("test", () => reasons?.Invoke() is { Length: > 0 } why ? HealthCheckResult.Degraded(why) : HealthCheckResult.Healthy());
         var application = builder.Build();

@@ -41,6 +41,8 @@ internal sealed class PostgreSqlProcess : IAsyncDisposable
         bool durable, string address = "127.0.0.1", IReadOnlyList<string>? under = null, int? given = null, string? primary = null,
         params string[] settings)
     {
+        if (!OperatingSystem.IsLinux())   // Assert.Skip, for a library without assertions
+            throw new PlatformNotSupportedException($"{Xunit.v3.DynamicSkipToken.Value}needs Linux for its PostgreSQL server");
         var binaries = FindBinaries();
         string? output = null;
         for (var attempt = 0; attempt < PortAttempts; attempt++)

@@ -86,7 +86,7 @@ public sealed class PostgreSqlServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         if (_isPaused) await Continue();   // else it could not end
-        if (_process.IsValueCreated && await _process.Value is { } process)
+        if (OperatingSystem.IsLinux() && _process.IsValueCreated && await _process.Value is { } process)
             await process.DisposeAsync();
     }
 

@@ -6,7 +6,8 @@ public static class StoreFolder
     private const string Memory = "/dev/shm";
     private const long Room = 1 << 30;
 
-    private static readonly bool IsInMemory = Directory.Exists(Memory) && new DriveInfo(Memory).AvailableFreeSpace > Room;
+    private static readonly bool IsInMemory =
+        OperatingSystem.IsLinux() && Directory.Exists(Memory) && new DriveInfo(Memory).AvailableFreeSpace > Room;
 
     /// <summary>Creates a folder. The caller must delete it.</summary>
     /// <param name="prefix">The start of the folder's name.</param>

@@ -70,6 +70,7 @@ public sealed class CallerTests
     }
 
     [Fact]
+    [NeedsLinux("a second loopback address")]
     public async Task Only_clients_behind_a_trusted_proxy_have_separate_limits()
     {
         using var web = await WebServer.Start(trustedProxies: ["127.0.0.2/32"], requestsPerSecond: 1);
@@ -128,6 +129,7 @@ public sealed class CallerTests
     }
 
     [Fact]   // DNS rebinding: another web site whose host name points to 127.0.0.1
+    [NeedsLinux("a second loopback address")]
     public async Task Another_host_name_is_accepted_only_through_a_trusted_proxy()
     {
         using var web = await WebServer.Start(trustedProxies: ["127.0.0.2/32"]);

@@ -52,8 +52,8 @@ internal static class Rights
         public bool Has(Right right)
         {
             if (context.HasToken) return context.User.HasClaim(ClaimTypes.Role, right.Name);
-            return context.RequestServices.GetRequiredService<WebSettings>().Token is null && CallerAccount.Of(context).IsLocal
-                && HighestRightOf(context.Request) >= right && LocalProgram.Sent(context);
+            return context.RequestServices.GetRequiredService<WebSettings>() is { Token: null } settings
+                && CallerAccount.Of(context).IsLocal && HighestRightOf(context.Request) >= right && settings.IsFromOwnUser(context);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Security.Cryptography;
 using System.Text;
 using BloomCoin.Keys;
@@ -42,9 +43,9 @@ public sealed class KeyFileTests : IDisposable
     }
 
     [Fact]
+    [NeedsLinux("file modes"), UnsupportedOSPlatform("windows")]
     public void Only_the_owner_can_access_the_file()
     {
-        if (OperatingSystem.IsWindows()) return;   // Windows has no file modes; the permissions of the folder apply
         KeyFile.Create(FilePath, _key);
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(FilePath));
     }
@@ -53,9 +54,9 @@ public sealed class KeyFileTests : IDisposable
     [InlineData(UnixFileMode.GroupRead), InlineData(UnixFileMode.OtherRead)]
     [InlineData(UnixFileMode.GroupWrite)]
     [InlineData(UnixFileMode.OtherWrite)]
+    [NeedsLinux("file modes"), UnsupportedOSPlatform("windows")]
     public void A_file_that_other_users_can_access_is_rejected(UnixFileMode others)
     {
-        if (OperatingSystem.IsWindows()) return;
         KeyFile.Create(FilePath, _key);
         File.SetUnixFileMode(FilePath, File.GetUnixFileMode(FilePath) | others);
         Assert.Equal($"others may read or write it; make it yours alone with: chmod 600 {FilePath}", Fault());

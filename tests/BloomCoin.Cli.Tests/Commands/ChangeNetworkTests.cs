@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Tests.Fakes;
 
@@ -19,9 +20,9 @@ public sealed class ChangeNetworkTests : IDisposable
     public void Dispose() => _app.Dispose();
 
     [Fact]   // the node's service could not read a new file of root
+    [NeedsLinux("file modes"), UnsupportedOSPlatform("windows")]
     public async Task The_file_keeps_its_mode_and_a_link_to_it_stays_one()
     {
-        if (OperatingSystem.IsWindows()) return;
         const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.OtherRead;
         await File.AppendAllTextAsync(_file, $"// {new string('-', 2000)}");   // longer than the new contents
         File.SetUnixFileMode(_file, Mode);

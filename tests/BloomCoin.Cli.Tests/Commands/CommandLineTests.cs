@@ -12,7 +12,8 @@ public sealed class CommandLineTests : IDisposable
         "01000000" + "01000000" + Zeros + "07000000" + Zeros + Zeros + "01000000" + "0500000000000000" + Zeros + "00000000";
     private const string Zeros = "0000000000000000000000000000000000000000000000000000000000000000";
 
-    private static readonly string NoAnswer = $"bloom: no node answers at http://{TestApp.Nowhere}/: Connection refused{Environment.NewLine}";
+    private static readonly string NoAnswer = $"bloom: no node answers at http://{TestApp.Nowhere}/: "
+        + new System.Net.Sockets.SocketException((int)System.Net.Sockets.SocketError.ConnectionRefused).Message + Environment.NewLine;
 
     private readonly FakeNode _node = new(Chain[..1]);
     private readonly TestApp _app;

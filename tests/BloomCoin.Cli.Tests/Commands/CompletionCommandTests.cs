@@ -20,6 +20,7 @@ public sealed class CompletionCommandTests
     }
 
     [Fact, Trait("Needs", "Processes")]
+    [NeedsLinux("a current bash")]
     public async Task The_script_for_bash_completes_in_bash()
     {
         var script = ShellScripts.For("bash") + """

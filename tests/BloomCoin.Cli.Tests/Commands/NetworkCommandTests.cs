@@ -11,6 +11,8 @@ public sealed class NetworkCommandTests : IDisposable
 
     private string Folder => _app.PathOf("shop");
 
+    private string Prefix => Folder + Path.DirectorySeparatorChar;
+
     public void Dispose() => _app.Dispose();
 
     [Fact]
@@ -43,7 +45,7 @@ public sealed class NetworkCommandTests : IDisposable
         using var treasury = KeyFile.Read(Path.Combine(Folder, "treasury.key")).Key!;
         Assert.Equal((0ul, 300u, "BLOOM"), (network.Reward, network.IdleTime, network.Symbol));
         Assert.Equal([new(Constants.MaxAmount, treasury.Address), new(900_000_050_000_000, treasury.Address)], network.Allocations);
-        Assert.Contains($"  ./dev bloom pay {Folder}/treasury.key ADDRESS 1.5\n", _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
+        Assert.Contains($"  ./dev bloom pay {Prefix}treasury.key ADDRESS 1.5\n", _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -96,7 +98,7 @@ public sealed class NetworkCommandTests : IDisposable
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "3"));
         Assert.Contains($"  ./dev network {Folder}\n", _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
         for (var i = 1; i <= 3; i++)
-            Assert.Contains($"  ./dev run --Bloom:Network={Folder}/network.json --Bloom:Mining:KeyFile={Folder}/sealer-{i}.key\n", _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
+            Assert.Contains($"  ./dev run --Bloom:Network={Prefix}network.json --Bloom:Mining:KeyFile={Prefix}sealer-{i}.key\n", _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
         Assert.Contains("whoever has 2 of the 3 controls the network", _app.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("Warning", _app.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("seed", _app.Output, StringComparison.Ordinal);
@@ -116,7 +118,7 @@ public sealed class NetworkCommandTests : IDisposable
             "",
         ];
         for (var i = 0; i < settings.Length; i++)
-            Assert.Contains($"/sealer-{i + 1}.key{settings[i]}\n", _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
+            Assert.Contains($"{Prefix}sealer-{i + 1}.key{settings[i]}\n", _app.Output.ReplaceLineEndings("\n"), StringComparison.Ordinal);
         Assert.Equal(["203.0.113.7:8333", "shop.example.org:9000"], seeds.Where(seed => _app.Output.Contains($"Warning: {seed} is an address for examples", StringComparison.Ordinal)));
     }
 

@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
@@ -373,9 +374,9 @@ public sealed class PayCommandTests : IDisposable
     }
 
     [Fact]
+    [NeedsLinux("file modes"), UnsupportedOSPlatform("windows")]
     public async Task A_key_file_that_others_may_read_exits_2()
     {
-        if (OperatingSystem.IsWindows()) return;
         File.SetUnixFileMode(KeyPath, UnixFileMode.UserRead | UnixFileMode.OtherRead);
         Assert.Equal(2, await Pay("1"));
         AssertError($"cannot use {KeyPath}: others may read or write it; make it yours alone with: chmod 600 {KeyPath}");

@@ -66,6 +66,7 @@ public sealed class PayOnceTests : IDisposable
     }
 
     [Fact]
+    [NeedsLinux("symbolic links")]
     public async Task All_links_to_a_key_or_a_table_share_its_journal()
     {
         await File.WriteAllTextAsync(_app.PathOf("payees.csv"), $"{TestBlocks.Bob},2\n");
@@ -83,6 +84,7 @@ public sealed class PayOnceTests : IDisposable
     }
 
     [Fact]
+    [NeedsLinux("symbolic links")]
     public async Task The_journals_that_version_0_3_0_has_kept_beside_links_still_count()
     {
         var (key, table) = (_app.PathOf("k"), _app.PathOf("t"));

@@ -17,7 +17,7 @@ public sealed class RunNetworkTests : IDisposable
     [Fact]
     public async Task It_says_what_is_missing()
     {
-        await Fails($"there is no {Folder}/network.json: bloom network new {Folder} ");
+        await Fails($"there is no {Path.Combine(Folder, "network.json")}: bloom network new {Folder} ");
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "1"));
         await Fails("bloomcoin is not installed");
         _app.Variables["BLOOM_PROGRAM"] = _app.PathOf("missing");
@@ -25,10 +25,11 @@ public sealed class RunNetworkTests : IDisposable
         _app.Variables["BLOOM_NETWORK_OFFSET"] = "60000";
         await Fails("BLOOM_NETWORK_OFFSET = \"60000\" is not a whole number");
         File.Delete($"{Folder}/sealer-1.key");
-        await Fails($"there is no {Folder}/sealer-1.key");
+        await Fails($"there is no {Path.Combine(Folder, "sealer-1.key")}");
     }
 
     [Fact, Trait("Needs", "Processes")]
+    [NeedsLinux("/bin/echo in the place of a node")]
     public async Task Each_node_gets_its_key_and_the_settings_and_the_end_of_its_log_is_shown_if_it_ends()
     {
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "2"));
@@ -41,6 +42,7 @@ public sealed class RunNetworkTests : IDisposable
     }
 
     [Fact, Trait("Needs", "Processes")]
+    [NeedsLinux("/bin/echo in the place of a node")]
     public async Task Missing_keys_are_named_and_the_keys_after_them_get_their_nodes()
     {
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "4"));

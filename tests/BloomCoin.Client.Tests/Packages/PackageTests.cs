@@ -9,6 +9,7 @@ namespace BloomCoin.Client.Tests.Packages;
 /// version 0.1.0 had it. The node and bloom are installed as .NET tools.
 /// </summary>
 [Trait("Builds", "Programs")]
+[NeedsLinux("the tools that it installs and starts")]
 public sealed class PackageTests : IDisposable
 {
     private static readonly string[] Libraries = ["Api", "Chain", "Phases", "Keys", "Wallet", "Abstractions", "Client"];

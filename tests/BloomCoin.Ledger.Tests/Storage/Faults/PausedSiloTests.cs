@@ -9,6 +9,7 @@ namespace BloomCoin.Ledger.Tests.Storage.Faults;
 /// <summary>A silo is paused, or its machine freezes, while it writes a block. Its connection stays open, and so would its lock.</summary>
 [Trait("Needs", "Processes")]
 [Trait("Needs", "Time")]
+[NeedsLinux("SIGSTOP")]
 public sealed class PausedSiloTests(PostgreSqlServer server)
 {
     /// <summary>Ten seconds of patience, and what a busy machine needs.</summary>

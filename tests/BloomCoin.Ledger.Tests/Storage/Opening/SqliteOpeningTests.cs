@@ -59,7 +59,7 @@ public sealed class SqliteOpeningTests : IDisposable
 
         var refusal = await Assert.ThrowsAsync<StorageException>(() => ChainStorage.OpenSqlite(Path.Combine(file, "data")));
 
-        Assert.StartsWith($"the data folder {file}/data cannot be written: ", refusal.Message, StringComparison.Ordinal);
+        Assert.StartsWith($"the data folder {Path.Combine(file, "data")} cannot be written: ", refusal.Message, StringComparison.Ordinal);
     }
 
     [Fact]
