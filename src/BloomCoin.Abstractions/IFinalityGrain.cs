@@ -67,6 +67,10 @@ public sealed record FinalityView(
     /// <summary>False if the chain is on a silo of version 0.3.0, which logs an error for each call about amendments.</summary>
     [Id(6)]
     public bool KnowsAmendments { get; init; }
+
+    /// <summary>The payload of a NEED_BLOCK, of this sealer or of another one, that the gateways send; null if there is none.</summary>
+    [Id(7)]
+    public byte[]? BlockRequest { get; init; }
 }
 
 /// <summary>Votes that gateways send to their peers (spec/finality 3).</summary>

@@ -50,6 +50,10 @@ public sealed record GatewayPeers([property: Id(0)] SiloAddress Gateway, [proper
     /// <summary>Whether the clock is so far ahead of those of most trusted peers that they would refuse this node's blocks.</summary>
     [Id(6)]
     public bool IsClockAhead { get; init; }
+
+    /// <summary>Whether all configured peers are connected, so that only seeds can be missing.</summary>
+    [Id(7)]
+    public bool HasConfiguredPeers { get; init; }
 }
 
 /// <summary>A peer to sync from.</summary>
@@ -137,4 +141,8 @@ public sealed record SyncStatus(
     /// </summary>
     [Id(20)]
     public int MissingBlocks { get; init; }
+
+    /// <inheritdoc cref="GatewayPeers.HasConfiguredPeers"/>
+    [Id(14)]
+    public bool HasConfiguredPeers { get; init; }
 }

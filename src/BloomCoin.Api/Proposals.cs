@@ -63,6 +63,10 @@ public sealed record ProposalsFacts(
     [property: JsonPropertyName("key")] string? Key,
     [property: JsonPropertyName("obstacle")] string? Obstacle) : ApiRecord
 {
+    /// <summary>The sealers whose votes for the last blocks the node has seen; null if it does not tell.</summary>
+    [JsonPropertyName("voters")]
+    public IReadOnlyList<string>? Voters { get; init; }
+
     /// <summary>The ids of the proposals that the last adoption has made void, until the node restarts; null if there are none.</summary>
     [JsonPropertyName("voided")]
     public IReadOnlyList<string>? Voided { get; init; }

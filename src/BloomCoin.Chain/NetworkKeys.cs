@@ -6,6 +6,7 @@ namespace BloomCoin.Chain;
 public sealed class NetworkKeys
 {
     private readonly Dictionary<Hash256, KeyRole> _roles = [];
+    private readonly IReadOnlyList<Hash256> _predecessors = [];
 
     /// <param name="network">The definition; null for mainnet, which has no keys.</param>
     /// <param name="finalHeight">The height of the node's final block. Its sealers are in charge until a later block is final.</param>
@@ -16,6 +17,7 @@ public sealed class NetworkKeys
 
         // An entry with a parent needs no handover: it ends the charge of all earlier sealers at once.
         var from = Math.Max(finalHeight, network.Changes.LastOrDefault(change => change.Parent is not null)?.Height ?? 0);
+        if (finalHeight < from - 1) _predecessors = network.SealersAt(from - 1);
         var coming = network.Changes.Where(change => change.Height > from).SelectMany(change => change.Sealers);
         foreach (var member in network.Members ?? []) _roles[member] = KeyRole.Member;
         foreach (var sealer in network.SealersAt(from).Concat(coming)) _roles[sealer] = KeyRole.Sealer;
@@ -48,6 +50,9 @@ public sealed class NetworkKeys
 
     /// <summary>Returns what a key is in the network. No key is that of a stranger.</summary>
     public KeyRole RoleOf(Hash256? key) => key is { } known ? _roles.GetValueOrDefault(known) : KeyRole.Stranger;
+
+    /// <summary>Returns whether a key was a sealer's at the newest <c>parent</c>, and the node has not reached that block yet.</summary>
+    internal bool MayHaveParent(Hash256? key) => key is { } known && _predecessors.Contains(known);
 }
 
 /// <summary>What a key is in a network.</summary>

@@ -32,18 +32,18 @@ internal sealed class PeerConditions(
     private readonly long _started = context.Time.GetTimestamp();
 
     /// <summary>What the sync was last told of <see cref="GetReach"/>.</summary>
-    private (bool, bool) _reach;
+    private (bool, bool, bool) _reach;
 
     /// <inheritdoc cref="GatewayContext.Reach"/>
     /// <remarks>Seeds are dialled through the address book, so any connected node stands for one of them.</remarks>
-    public (bool IsDialling, bool MissesPeers) GetReach()
+    public (bool IsDialling, bool MissesPeers, bool MissesSeeds) GetReach()
     {
         var seeds = outbound.Seeds.Others.ToList();
         var connected = Math.Max(sessions.Nodes.Take(seeds.Count).Count(), admission.Others);
         var hasFailedOnce = outbound.Seeds.Missing.Any(seed => !seed.IsRepeated && seeds.Contains(seed.Name));
         var awaitsSeeds = seeds.Count > sessions.KnownNodes.Count(session => session.IsChosen)
             && context.Time.GetElapsedTime(_started) < (hasFailedOnce ? Patience : Dialer.Timeout + Margin);
-        return (configured.IsDialling || awaitsSeeds, configured.Missing.Any() || connected < seeds.Count);
+        return (configured.IsDialling || awaitsSeeds, configured.Missing.Any(), connected < seeds.Count);
     }
 
     /// <summary>Updates the conditions. Called once a second.</summary>

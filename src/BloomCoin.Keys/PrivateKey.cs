@@ -65,6 +65,10 @@ public sealed class PrivateKey : IDisposable
     /// <summary>Returns this key's approval of an amendment (spec/amendments 1). It cannot be withdrawn.</summary>
     public Vote Approve(Amendment amendment) => new(Address, SignatureAlgorithm.Ed25519.Sign(_key, amendment.GetSignedBytes()));
 
+    /// <summary>Signs a <see cref="NewBlockRequest"/> at a time, in Unix seconds.</summary>
+    public Vote RequestBlock(Hash256 genesisHash, uint time) =>
+        new(Address, SignatureAlgorithm.Ed25519.Sign(_key, NewBlockRequest.GetSignedBytes(genesisHash, time)));
+
     /// <summary>Returns a text with the address. It does not contain the seed.</summary>
     public override string ToString() => $"the key of {Address}";
 

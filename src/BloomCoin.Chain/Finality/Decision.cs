@@ -273,17 +273,18 @@ internal sealed class Decision(
 
     private void BeginWait(Circumstances circumstances)
     {
-        if (signer is not null && signer.Key != _state.Key)
+        var isKeyNew = signer is not null && signer.Key != _state.Key;
+        if (isKeyNew)
         {
             // A node that has followed a network without votes has nothing to forget.
             var isSafe = _schedule.FirstHeight is null && _tip.Height > 0 && _state.Wait is null;
             var earlier = _state.Wait?.Cause == WaitCause.SharedKey ? null : _state.Wait?.Cause;   // that was about the former key
-            var wait = isSafe ? null : new SealerWait(earlier ?? WaitCause.NewKey, circumstances.Now);
-            _state = _state with { Key = signer.Key, OwnPrepare = null, OwnCommit = null, Wait = wait };
+            var wait = isSafe ? null : new SealerWait(earlier ?? WaitCause.NewKey, circumstances.Now) { IsKeyNew = true };
+            _state = _state with { Key = signer!.Key, OwnPrepare = null, OwnCommit = null, Wait = wait };
         }
 
         if (circumstances.Doubt is { } cause && _state.Key is not null && _state.Wait?.Cause != WaitCause.SharedKey)
-            _state = _state with { Wait = new SealerWait(cause, circumstances.Now) };
+            _state = _state with { Wait = new SealerWait(cause, circumstances.Now) { IsKeyNew = isKeyNew } };
     }
 
     private async Task EndWait(Circumstances circumstances)
@@ -304,10 +305,12 @@ internal sealed class Decision(
             WaitGoal.Operator => false,
             _ => circumstances.Peers == PeerContact.Complete || isLong,
         };
-        if (!isOver) return;
+        var joins = wait.IsKeyNew && goal is WaitGoal.FinalBlock or WaitGoal.Chains && circumstances.HasChainsOfPeers;
+        if (!isOver && !(joins && await IsFirstTerm(signer.Key, lists))) return;
 
         // The chains of others end at a stop block for now. A new key that votes from here on could not be told from a used one later.
-        var isPartial = goal == WaitGoal.Chains || (goal == WaitGoal.PeersTried && !lists.Any(list => list.Contains(signer.Key)));
+        var isPartial = !isOver || goal == WaitGoal.Chains
+            || (goal == WaitGoal.PeersTried && !lists.Any(list => list.Contains(signer.Key)));
         var isSuspended = isPartial && !circumstances.IsResumed && await FindStop(_tip) is not null;
         _state = _state with { Wait = null, SuspendedWait = isSuspended ? wait : null };
     }
@@ -319,9 +322,18 @@ internal sealed class Decision(
         _state.Prepares.Append(_state.Commits).Any(stored => stored?.Keys.Contains(key) == true)
         || (_schedule.FirstHeight is { } first && await tree.HasBlockOf(key, Math.Max(first, _state.Final.Height - SealerHistory.Length)));
 
+    /// <summary>
+    /// Returns whether a key has just become a sealer, and has signed nothing. The next final block may need the key, whose store is
+    /// no worse than an empty one.
+    /// </summary>
+    private async Task<bool> IsFirstTerm(Hash256 key, IReadOnlyList<SealerList> lists) =>
+        lists.Any(list => list.Contains(key)) && _state.FinalList?.Contains(key) != true
+        && _state is { OwnPrepare: null, OwnCommit: null } && !await WasKeyUsed(key);
+
+    /// <remarks>A stop block has its commits in the amendment's proof.</remarks>
     private async Task<bool> IsFinalWithout(Hash256 key, DateTimeOffset datedAfter) =>
-        _state is { Commits: { } commits, FinalList: { } list }
-        && list.IsQuorum(commits.Keys.Where(other => other != key))
+        (_state.Commits ?? network.Amendments.LastOrDefault(proof => proof.Block == _state.Final.Hash)?.Commits) is { } commits
+        && (_state.FinalList ?? _schedule.At(_state.Final.Height))!.IsQuorum(commits.Keys.Where(other => other != key))
         && DateTimeOffset.FromUnixTimeSeconds((await tree.Find(_state.Final.Hash))!.Timestamp) > datedAfter;
 
     /// <summary>Returns the block of the sealer's own commit, if that is above the anchor.</summary>

@@ -66,6 +66,11 @@ internal sealed record FinalityState(BlockId Final, BlockId Anchor)
 
     public VoteScope ScopeAt(BlockId tip) => new(Final.Height, Final.Hash, FinalList, tip.Height);
 
+    /// <summary>Returns whether a key is in charge, or will be. The wait of any other key holds nothing up.</summary>
+    public bool IsSealer(NetworkDefinition network, Hash256 key) =>
+        FinalList?.Contains(key) == true || network.SealersAt(Final.Height + 1).Contains(key)
+        || network.Changes.Any(entry => entry.Height > Final.Height && entry.Sealers.Contains(key));
+
     /// <summary>Returns the block that the newest <c>parent</c> of a definition names, unless the node has obeyed it already.</summary>
     public BlockId? FindNewParent(NetworkDefinition network) =>
         SealerSchedule.Of(network).Restarts is [.., var newest] && !Restarts.Contains(TermId.Of(newest))

@@ -28,8 +28,4 @@ internal sealed record KnownNode(string Name, DateTimeOffset Seen)
             .Take(Limit).ToList();
         return after.SequenceEqual(before) ? known : after;
     }
-
-    /// <summary>Returns whether all nodes that have been connected are connected now.</summary>
-    public static bool AreAllAmong(IReadOnlyList<KnownNode>? known, IReadOnlyList<string> connected) =>
-        known is null || (known.Count < Limit && known.All(node => connected.Contains(node.Name)));
 }

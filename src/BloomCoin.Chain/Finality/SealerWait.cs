@@ -11,6 +11,9 @@ internal sealed record SealerWait(WaitCause Cause, DateTimeOffset Since)
     /// <summary>How far ahead of its clock a node accepts a block (spec/networks 2, rule 5).</summary>
     public static readonly TimeSpan ClockMargin = TimeSpan.FromSeconds(15);
 
+    /// <summary>Whether the key came to the store when the wait began, as to the backup of another node.</summary>
+    public bool IsKeyNew { get; init; }
+
     /// <summary>
     /// A block that is dated after this time is new to the sealer. One that is dated only after <see cref="Since"/> can come from a clock
     /// that is ahead, and the sealer may have voted on top of it.

@@ -131,6 +131,9 @@ internal sealed record Circumstances(DateTimeOffset Now, PeerContact Peers)
     /// <summary>Why the sealer may have forgotten something since the last step; null if there is no reason.</summary>
     public WaitCause? Doubt { get; init; }
 
+    /// <summary>Whether the node has peers, and the chains of all that it dials. Those that its store records do not matter.</summary>
+    public bool HasChainsOfPeers { get; init; }
+
     /// <summary>Whether the operator has ended the wait.</summary>
     public bool IsResumed { get; init; }
 

@@ -26,11 +26,12 @@ internal sealed class SyncHeartbeat(
         {
             try
             {
-                var (isDialling, missesPeers) = context.Reach();   // first, so that a peer that it counts is in the list
+                var (isDialling, missesPeers, missesSeeds) = context.Reach();   // first, so that a peer that it counts is in the list
                 var peers = new GatewayPeers(context.Silo, [.. Candidates()])
                 {
                     IsDialling = isDialling,
-                    MissesPeers = missesPeers,
+                    MissesPeers = missesPeers || missesSeeds,
+                    HasConfiguredPeers = !missesPeers,
                     IsKeyShared = context.IsKeyShared,
                     IsClockAhead = context.IsClockAhead,
                     IsBlockRequested = context.IsBlockRequested(),

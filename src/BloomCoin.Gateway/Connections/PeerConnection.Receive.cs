@@ -264,6 +264,9 @@ internal interface IFrameSink
     /// <summary>While this task is not complete, no further frame is passed on and nothing is received. It must not fail.</summary>
     Task Ready { get; }
 
+    /// <summary>Returns whether a message is sent or dropped. Unlike the other members, it is called on any thread.</summary>
+    bool MaySend(MessageType type) => true;
+
     /// <summary>Decides whether to take a frame. Called when its header has arrived, and again while its payload arrives.</summary>
     /// <param name="type">A known type.</param>
     /// <param name="length">The length of the whole frame in bytes.</param>

@@ -46,6 +46,7 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     private readonly CancellationTokenSource _closing = new();
 
     private CloseCause? _cause, _finish;
+    private volatile IFrameSink? _sink;
 
     /// <summary>Timestamps; 0 means that no frame is arriving, or that no send waits.</summary>
     private long _lastReceived, _frameStarted, _sendStarted;
@@ -152,6 +153,7 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     /// <summary>Runs both loops until the connection ends, and returns why it ended.</summary>
     public async Task<CloseCause> Run(IFrameSink sink)
     {
+        _sink = sink;
         var sending = SendAll();
         try
         {
@@ -171,13 +173,15 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     public void Send<TMessage>(scoped TMessage message)
         where TMessage : IMessage, allows ref struct
     {
+        if (_sink?.MaySend(TMessage.Type) == false) return;
         if (!_queue.TryAdd(message)) Close(DisconnectReason.SlowReader, $"{_queue.Queued} bytes are unsent");
     }
 
     /// <inheritdoc cref="Send{TMessage}"/>
     public void Send(SharedFrame frame)
     {
-        if (!_queue.TryAdd(frame)) Close(DisconnectReason.SlowReader, $"{_queue.Queued} bytes are unsent");
+        if (_sink?.MaySend(frame.Header.Type) == false) frame.Return();
+        else if (!_queue.TryAdd(frame)) Close(DisconnectReason.SlowReader, $"{_queue.Queued} bytes are unsent");
     }
 
     /// <summary>Completes when the peer has read most of what is queued. Await it before each message of a long answer.</summary>

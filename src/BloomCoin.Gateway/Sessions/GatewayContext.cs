@@ -53,7 +53,7 @@ internal sealed class GatewayContext : IDisposable
     /// <summary>
     /// Returns how far the gateway has come with its configured peers and seeds. A sealer that may have forgotten waits for them.
     /// </summary>
-    public Func<(bool IsDialling, bool MissesPeers)> Reach { get; set; } = () => (true, true);
+    public Func<(bool IsDialling, bool MissesPeers, bool MissesSeeds)> Reach { get; set; } = () => (true, true, true);
 
     /// <inheritdoc cref="Abstractions.GatewayPeers.IsKeyShared"/>
     public bool IsKeyShared { get; set; }

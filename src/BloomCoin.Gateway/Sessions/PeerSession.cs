@@ -3,6 +3,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Sessions;
@@ -284,7 +285,7 @@ internal sealed class PeerSession : IFrameSink
 
     FrameAdmission IFrameSink.Admit(MessageType type, int length, ReadOnlySpan<byte> payload)
     {
-        if (Connection.IsFinishing) return FrameAdmission.Skip;
+        if (Connection.IsFinishing || !AccessRules.MayReceive(type, Trust.Access)) return FrameAdmission.Skip;
         if (!_handshake.Admits(type))
         {
             Violate(type, ViolationKind.BeforeHandshake, "before the handshake was complete");
@@ -295,6 +296,8 @@ internal sealed class PeerSession : IFrameSink
         if (IsEstablished && !IsTrusted && type != MessageType.Pong && !(Budget ??= Context.Budgets.Join(Account)).TryBegin()) return FrameAdmission.Wait;
         return _messages.Buffers(this, type, length, payload) ? FrameAdmission.Take : FrameAdmission.Skip;
     }
+
+    bool IFrameSink.MaySend(MessageType type) => Trust.MaySend(type);
 
     void IFrameSink.OnFrame(in Frame frame) => _messages.HandlerOf(frame.Type)(this, frame.Payload);
 

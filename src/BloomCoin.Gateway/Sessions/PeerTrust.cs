@@ -3,6 +3,7 @@ using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Keys;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Protocol;
 using Microsoft.Extensions.Logging;
 
@@ -29,6 +30,9 @@ internal sealed class PeerTrust(PeerConnection connection, GatewayContext contex
 
     /// <summary>What that key is in the network.</summary>
     public KeyRole Role { get; private set; }
+
+    /// <summary>What that key allowed at the handshake.</summary>
+    public PeerAccess Access { get; private set; }
 
     /// <summary>True if the operator trusts the peer's address, or the peer has proved a key of the network (spec/networks 4).</summary>
     public bool IsTrusted => _hasTrustedAddress || Role != KeyRole.Stranger;
@@ -66,8 +70,9 @@ internal sealed class PeerTrust(PeerConnection connection, GatewayContext contex
             else if (!NetworkKeys.IsPublic(shown.Key)) (_credential, Role) = (shown, keys.RoleOf(shown.Key));
         }
 
+        Access = AccessRules.Judge(keys, Key);
         _isChecked = true;
-        return keys.IsPrivate && Role == KeyRole.Stranger ? new CloseCause(DisconnectReason.NotAdmitted, ExplainRefusal(lack)) : null;
+        return Access == PeerAccess.None ? new CloseCause(DisconnectReason.NotAdmitted, ExplainRefusal(lack)) : null;
     }
 
     /// <summary>Returns why the connection must end if the keys of the network have changed for this peer; null otherwise.</summary>
@@ -75,11 +80,16 @@ internal sealed class PeerTrust(PeerConnection connection, GatewayContext contex
     {
         if (!_isChecked) return null;
         var keys = context.Membership.Keys;
-        var role = keys.RoleOf(Key);
-        return keys.IsPrivate && role == KeyRole.Stranger ? new(DisconnectReason.NotAdmitted, ExplainRefusal("it has shown no key"))
+        var (role, access) = (keys.RoleOf(Key), AccessRules.Judge(keys, Key));
+        return access == PeerAccess.None ? new(DisconnectReason.NotAdmitted, ExplainRefusal("it has shown no key"))
             : role != Role ? new(DisconnectReason.Reconnecting, $"its key {Key} is now that of a {role}, and was that of a {Role}")
+            : access != Access ? new(DisconnectReason.Reconnecting, $"the access of its key {Key} is now {access}")
             : null;
     }
+
+    /// <summary>Returns whether the peer may be sent a message now.</summary>
+    public bool MaySend(MessageType type) =>
+        context.Network.Definition?.Members is null || AccessRules.MaySend(type, Access, AccessRules.Judge(context.Membership.Keys, Key));
 
     private string ExplainRefusal(string lack) =>
         $"the network is private, and {(Key is { } key ? $"its key {key} is no member or sealer in this node's definition" : lack)}"

@@ -20,7 +20,7 @@ internal sealed class FinalityFeature : IPeerFeature
         _peers = new(session => new SessionPeer(session, _host!));
         _host = new RelayHost(context, sessions, _peers, () => _wake.TrySetResult());
         Relay = new FinalityRelay(_host);
-        context.IsBlockRequested = () => Relay.Votes.IsBlockRequested;
+        context.IsBlockRequested = () => Relay.Votes.Requests.IsBlockRequested;
     }
 
     public FinalityRelay Relay { get; }
@@ -33,6 +33,7 @@ internal sealed class FinalityFeature : IPeerFeature
         messages.Add(_peers);
         messages.OnRequest<VotesMessage>((peer, votes) => Relay.Votes.OnVotes(_peers[peer], votes));
         messages.OnRequest<GetVotesMessage>((peer, asked) => Relay.Votes.OnQuestion(_peers[peer], asked));
+        messages.OnRequest<NeedBlockMessage>((peer, request) => Relay.Votes.Requests.OnRequest(_peers[peer], request));
         messages.OnRequest<ApprovalsMessage>((peer, approvals) => Relay.Approvals.OnApprovals(_peers[peer], approvals));
         messages.OnRequest<AmendmentMessage>((peer, proof) => Relay.Proofs.OnProof(_peers[peer], proof));
         messages.OnRequest<GetAmendmentMessage>((peer, asked) => Relay.Proofs.OnQuestion(_peers[peer], asked));

@@ -41,7 +41,8 @@ internal sealed class RelayHost(GatewayContext context, SessionRegistry sessions
     {
         var view = await Votes.GetView();
         return new(
-            view.Scope, view.Greeting, view.IsTipFinal, view.NeedsBlock, view.NeedsProof, view.ProposalsVersion, view.KnowsAmendments);
+            view.Scope, view.Greeting, view.IsTipFinal, view.NeedsBlock, view.NeedsProof, view.ProposalsVersion, view.KnowsAmendments,
+            view.BlockRequest);
     }
 
     public async Task<Proposal[]> ReadProposals() => (await Amendments.GetAmendments()).Open;
@@ -49,6 +50,8 @@ internal sealed class RelayHost(GatewayContext context, SessionRegistry sessions
     public Task<bool> AddVotes(VoteSet votes, Guid source) => Votes.AddVotes(votes, source);
 
     public Task AddApprovals(Proposal proposal, Guid source) => Amendments.AddApprovals(proposal, source);
+
+    public Task AddBlockRequest(byte[] request) => context.Grains.GetGrain<IBlockRequestGrain>(0).AddBlockRequest(request);
 
     public Task AddProof(AmendmentProof proof) => Amendments.AddProof(proof);
 

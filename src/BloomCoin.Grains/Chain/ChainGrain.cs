@@ -26,7 +26,8 @@ namespace BloomCoin.Grains.Chain;
 /// verifies the signatures of one.
 /// </remarks>
 [OnCompute, KeepAlive, Reentrant]
-internal sealed class ChainGrain : Grain, IChainGrain, IFinalityGrain, IAmendmentGrain, IChainFeed, IChainView, IDisposable
+internal sealed class ChainGrain
+    : Grain, IChainGrain, IFinalityGrain, IAmendmentGrain, IBlockRequestGrain, IChainFeed, IChainView, IDisposable
 {
     /// <summary>The time between two attempts to complete the history of addresses.</summary>
     private static readonly TimeSpan HistoryPeriod = TimeSpan.FromSeconds(10);
@@ -84,6 +85,8 @@ internal sealed class ChainGrain : Grain, IChainGrain, IFinalityGrain, IAmendmen
 
     public async Task<bool> AddVotes(VoteSet votes, Guid? source) =>
         Voting is not null && SignatureCheck.Verifies(votes, _parameters.GenesisHash) && await Voting.AddVotes(votes, source);
+
+    public Task AddBlockRequest(byte[] request) => Voting?.AddBlockRequest(request) ?? Task.CompletedTask;
 
     public Task<FinalityView> GetView() => Task.FromResult(
         Voting?.GetView() ?? new FinalityView(new VoteScope(0, _parameters.GenesisHash, null, Writer.Tip.Height), [], true));

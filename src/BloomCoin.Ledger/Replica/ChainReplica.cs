@@ -46,7 +46,7 @@ internal sealed class ChainReplica : IChainLink, IDisposable
             PublishFinality = Publish,
         };
         if (votes is null) return;
-        Voting = new Voting(Writer, votes, setup.Chain, setup.Votes, parameters, time);
+        Voting = new Voting(Writer, votes, setup.Chain, setup.Votes, parameters, key, time);
         if (setup.KnowsAmendments) Amending = new Amending(Voting, setup.Votes, parameters, key, time, host.SendApprovals);
     }
 

@@ -19,14 +19,16 @@ internal sealed class PeerSurvey(Voting voting, IReplicaHost host, TimeProvider 
 
     public async Task Run()
     {
-        var wait = voting.Votes.State.Wait;
+        var (network, wait) = (voting.Network, voting.Votes.State.Wait);
         try
         {
             var sync = await host.ReadSync();
             _news = new PeerNews
             {
                 Contact = wait is null ? PeerContact.Trying : await JudgeContact(sync),
+                AskedUnder = (network, wait),
                 Examined = sync.Examined ?? [],
+                HasConfiguredPeers = sync.HasConfiguredPeers,
                 IsBehind = sync.IsBehind,
                 IsClockAhead = sync.IsClockAhead,
                 IsKeyShared = sync.IsKeyShared,

@@ -82,6 +82,7 @@ internal sealed class SyncCoordinator
         WaitsForPeers = _round is { Download.IsAppending: false },
         HasTriedPeers = _round is null && _candidates.AreTried,
         HasAllChains = _round is null && _candidates.AreTried && _candidates.AreExamined,
+        HasConfiguredPeers = _candidates.Reports.All(report => report.HasConfiguredPeers),
         Examined = _candidates.FindExamined(),
         IsBehind = _round is { IsCatchingUp: true } current && current.Source.Branch.Height > _height,
         MissingBlocks = _round?.CountMissing(_height) ?? (_height == 0 ? _candidates.HighestOpenClaim : 0),

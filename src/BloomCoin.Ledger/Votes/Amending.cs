@@ -27,6 +27,7 @@ internal sealed class Amending(
         Pool.Sweep(AmendmentRules.FindList(network), time.GetUtcNow());
         return new AmendmentView(file, [.. Pool.Open], [.. network.Amendments], key?.Address, FindObstacle(network))
         {
+            Voters = AmendmentRules.FindList(network) is { } list ? voting.Votes.Turnout.FindVoters(list, voting.Votes.State) : [],
             Voided = [.. Pool.Overtaken.Select(proposal => proposal.Amendment).Where(IsVoid).Select(amendment => amendment.Id)],
         };
 

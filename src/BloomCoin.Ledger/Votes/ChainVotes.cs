@@ -218,22 +218,32 @@ internal sealed class ChainVotes(
     public async Task<IPendingStep?> Decide(StoredTip tip)
     {
         var (network, news, now, tree) = (Network, _reported, time.GetUtcNow(), TreeOf(tip));
+        news = news.Under(network, State.Wait);
         if (!ReferenceEquals(Interlocked.Exchange(ref _ignoredUnder, network), network)) _ignored.Clear();
         await Amendments.LoadApprovals(network);
-        var hasChains = KnownNode.AreAllAmong(State.KnownNodes, news.Examined) && tree.Tip.Height >= Amendments.RefusedHeight;
+        var witnesses = State.Wait is null || tree.Tip.Height < Amendments.RefusedHeight ? null : new Witnesses(network, State);
+        var hasDialled = witnesses?.HaveDialledAnswered(news) == true;
+        var contact = hasDialled && witnesses!.HaveKnownAnswered(news) ? PeerContact.Complete
+            : news.Contact == PeerContact.Trying ? PeerContact.Trying : PeerContact.Partial;
 
         // Only the beginning counts, so that the operator can end the wait before the news have followed the other node's stop.
         var isShared = news.IsKeyShared && !_news.IsKeyShared && network.HasVotes;
-        var circumstances = new Circumstances(now, news.Contact == PeerContact.Complete && !hasChains ? PeerContact.Partial : news.Contact)
+        var circumstances = new Circumstances(now, contact)
         {
             Doubt = isShared ? WaitCause.SharedKey : _doubt,
             IsResumed = _isResumed,
             AwaitsChain = AwaitsChain(tree.Tip.Height),
+            HasChainsOfPeers = hasDialled && news.Examined.Count > 0,
         };
         var adopted = await Amendments.FindOffered(network, State, tree);
         var step = adopted is null ? await Voter.Decide(network, tree, circumstances) : null;
         adopted ??= step!.Adopts;
-        if (adopted is not null) step = await Voter.Decide(network = AmendmentRules.Apply(network, adopted)!, tree, circumstances);
+        if (adopted is not null)
+        {
+            network = AmendmentRules.Apply(network, adopted)!;
+            step = await Voter.Decide(network, tree, circumstances with { Peers = PeerContact.Trying, HasChainsOfPeers = false });
+        }
+
 
         step = step! with { State = Annotate(step.State, network, step.Tip, news, now) };
         StepInvariants.Assert(State, step);
@@ -263,7 +273,6 @@ internal sealed class ChainVotes(
         var (before, step, tip, network) = (_published, pending.Step, pending.Stored, pending.Network);
         var (wanted, sealing) = (Voter.Wanted, (IsSealingHeld, _news.IsBlockRequested, _next));
         Amendments.NoteStored(pending.Proofs);
-        if (step.State.Wait is null && _reported.Contact != PeerContact.Trying) _reported = _reported with { Contact = PeerContact.Trying };
         foreach (var proof in Voter.Apply(network, step)) Evidence.Add(proof);
         (_published, _settledUnder, _doubt, _isResumed, _news, Amendments.Offered) = (step.State, network, null, false, pending.News, null);
         _next = Amendments.FindNext(network, step, tip.Best.Timestamp, time.GetUtcNow());

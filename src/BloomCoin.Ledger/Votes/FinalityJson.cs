@@ -37,13 +37,15 @@ internal static class FinalityJson
     {
         public override SealerWait Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
         {
-            var (cause, since, exactCause) = JsonSerializer.Deserialize(ref reader, FinalityJsonContext.Default.WaitFields)!;
-            return new SealerWait(exactCause ?? cause, since);
+            var (cause, since, exactCause, isKeyNew) = JsonSerializer.Deserialize(ref reader, FinalityJsonContext.Default.WaitFields)!;
+            return new SealerWait(exactCause ?? cause, since) { IsKeyNew = isKeyNew };
         }
 
         public override void Write(Utf8JsonWriter writer, SealerWait value, JsonSerializerOptions options) => JsonSerializer.Serialize(
             writer,
-            value.Cause <= WaitCause.LostWrites ? new(value.Cause, value.Since, null) : new(WaitCause.Restored, value.Since, value.Cause),
+            value.Cause <= WaitCause.LostWrites
+                ? new(value.Cause, value.Since, null, value.IsKeyNew)
+                : new(WaitCause.Restored, value.Since, value.Cause, value.IsKeyNew),
             FinalityJsonContext.Default.WaitFields);
     }
 
@@ -65,7 +67,7 @@ internal static class FinalityJson
 internal sealed record ListFields(int Quorum, IReadOnlyList<Hash256> Sealers, Hash256? Parent);
 
 /// <summary>The stored form of a <see cref="SealerWait"/>.</summary>
-internal sealed record WaitFields(WaitCause Cause, DateTimeOffset Since, WaitCause? ExactCause);
+internal sealed record WaitFields(WaitCause Cause, DateTimeOffset Since, WaitCause? ExactCause, bool IsKeyNew);
 
 [JsonSourceGenerationOptions(
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, UseStringEnumConverter = true,

@@ -32,7 +32,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     /// <summary>Says why the sealer neither seals nor votes, and what ends that.</summary>
     public string? DescribeWait(DateTimeOffset now)
     {
-        if (own is not { } key || state.Wait is not { } wait || !network.MaySeal(key)) return null;
+        if (own is not { } key || state.Wait is not { } wait || !state.IsSealer(network, key)) return null;
         var goal = wait.GetGoal(key, InCharge(tip.Height + 1));
         if (AwaitsChain && goal != WaitGoal.Operator)
         {
@@ -176,7 +176,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
             + "or replace the key if it was stolen. Until then it counts among the sealers that lie";
     }
 
-    private string NameKnownNodes() => state.KnownNodes is not { Count: > 0 } known ? ""
+    private string NameKnownNodes() => new Witnesses(network, state).Known is not { Count: > 0 } known ? ""
         : $" (connected before: {string.Join(", ", known.Take(MostNamed).Select(node => node.Name))}"
             + (known.Count > MostNamed ? $" and {known.Count - MostNamed} more)" : ")");
 

@@ -1,3 +1,4 @@
+using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 
 namespace BloomCoin.Ledger.Votes;
@@ -7,11 +8,17 @@ internal sealed record PeerNews
 {
     public static readonly PeerNews None = new();
 
-    /// <summary>How far the node has come with its peers. It counts only for the present wait.</summary>
+    /// <summary>How far the node has come with its peers.</summary>
     public PeerContact Contact { get; init; }
+
+    /// <summary>The node's definition and its sealer's wait before the sync was asked.</summary>
+    public (NetworkDefinition? Network, SealerWait? Wait) AskedUnder { get; init; }
 
     /// <summary>The names of the connected nodes whose chains this node has.</summary>
     public IReadOnlyList<string> Examined { get; init; } = [];
+
+    /// <inheritdoc cref="Abstractions.GatewayPeers.HasConfiguredPeers"/>
+    public bool HasConfiguredPeers { get; init; }
 
     /// <summary>Whether this node is downloading blocks that a peer has. A block of its own would be for an old height.</summary>
     public bool IsBehind { get; init; }
@@ -24,4 +31,10 @@ internal sealed record PeerNews
 
     /// <summary>Whether another sealer asks for a new block, which ends its wait.</summary>
     public bool IsBlockRequested { get; init; }
+
+    /// <summary>Returns the news without a contact that is outdated. A new definition may admit more of the peers' blocks.</summary>
+    public PeerNews Under(NetworkDefinition network, SealerWait? wait) =>
+        Contact == PeerContact.Trying || (ReferenceEquals(AskedUnder.Network, network) && AskedUnder.Wait == wait)
+            ? this
+            : this with { Contact = PeerContact.Trying };
 }

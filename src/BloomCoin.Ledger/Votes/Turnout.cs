@@ -47,6 +47,10 @@ internal sealed class Turnout
         return [.. list.Sealers.Where(key => _finals - _last[key].Finals >= Math.Max(LeastMissed, 2 * list.Sealers.Count))];
     }
 
+    /// <summary>Returns the sealers that have voted within one round of turns. After a start only the stored commits show them.</summary>
+    public Hash256[] FindVoters(SealerList list, FinalityState state) =>
+        [.. list.Sealers.Except(FindAbsent(list, Math.Max(1, state.Final.Height - list.Sealers.Count)).Except(state.Commits?.Keys ?? []))];
+
     /// <summary>Returns the sealers without a vote at or above a height.</summary>
     public IReadOnlyList<Hash256> FindAbsent(SealerList list, int height)
     {

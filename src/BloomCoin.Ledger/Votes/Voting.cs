@@ -1,8 +1,11 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Keys;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Relay;
 
 namespace BloomCoin.Ledger.Votes;
 
@@ -10,10 +13,14 @@ namespace BloomCoin.Ledger.Votes;
 /// Answers what gateways and operators ask of finality. Takes the writer's lock only where a step must follow. Thread-safe.
 /// </summary>
 internal sealed class Voting(
-    ChainWriter writer, ChainVotes votes, IChainStore chain, IVoteStore store, ChainParameters parameters, TimeProvider time)
+    ChainWriter writer, ChainVotes votes, IChainStore chain, IVoteStore store, ChainParameters parameters, PrivateKey? key,
+    TimeProvider time)
 {
     /// <summary>A node that joins asks for one quorum of commits in this many heights, so that every old payment has a receipt.</summary>
     public const int QuorumDistance = 2_000;
+
+    /// <summary>The last request of another sealer for a new block; null before the first.</summary>
+    private volatile ReceivedRequest? _request;
 
     public ChainWriter Writer => writer;
 
@@ -21,7 +28,7 @@ internal sealed class Voting(
 
     public VoteScope Scope => votes.State.ScopeAt(writer.Stored.Best.Id);
 
-    private NetworkDefinition Network => parameters.Definition!;
+    public NetworkDefinition Network => parameters.Definition!;
 
     /// <inheritdoc cref="IFinalityGrain.AddVotes"/>
     /// <remarks>Counts and relays at once. Only a vote that completes a quorum waits for a write in progress.</remarks>
@@ -35,15 +42,25 @@ internal sealed class Voting(
         return count.Relay.Count > 0;
     }
 
+    /// <inheritdoc cref="Abstractions.Gateways.IBlockRequestGrain.AddBlockRequest"/>
+    public Task AddBlockRequest(byte[] request)
+    {
+        if (request.Length == NeedBlockMessage.MaxLength) _request = new(request, time.GetTimestamp());
+        return Task.CompletedTask;
+    }
+
     /// <inheritdoc cref="IFinalityGrain.GetView"/>
     public FinalityView GetView()
     {
         var scope = Scope;
+        var needsBlock = votes is { Key: { } own, State.Wait: { } wait } && votes.State.IsSealer(Network, own)
+            && wait.GetGoal(own, scope.InCharge(Network, scope.TipHeight + 1)) == WaitGoal.FinalBlock
+            && time.GetUtcNow() > wait.NewAfter + TimeSpan.FromSeconds(1);   // blocks are dated in whole seconds
         return new(scope, [.. votes.Voter.GetGreeting()], DueBlocks.CountOpen(Network, scope.FinalHeight, scope.TipHeight) == 0)
         {
-            NeedsBlock = votes is { Key: { } own, State.Wait: { } wait } && Network.MaySeal(own)
-                && wait.GetGoal(own, scope.InCharge(Network, scope.TipHeight + 1)) == WaitGoal.FinalBlock
-                && time.GetUtcNow() > wait.NewAfter + TimeSpan.FromSeconds(1),   // blocks are dated in whole seconds
+            NeedsBlock = needsBlock,
+            BlockRequest = needsBlock ? SignBlockRequest()
+                : _request is { } other && time.GetElapsedTime(other.At) < BlockRequestRelay.Lifetime ? other.Payload : null,
             KnowsAmendments = true,
             NeedsProof = votes.Stop is not null,
             ProposalsVersion = votes.Amendments.Pool.Version,
@@ -82,4 +99,12 @@ internal sealed class Voting(
 
     /// <inheritdoc cref="ChainVotes.Ignore"/>
     public Task Ignore(Hash256 descendant, Hash256 refused) => writer.Settle(() => votes.Ignore(descendant, refused));
+
+    private byte[] SignBlockRequest()
+    {
+        var now = (uint)time.GetUtcNow().ToUnixTimeSeconds();
+        return NeedBlockMessage.Encode(now, key!.RequestBlock(parameters.GenesisHash, now));
+    }
+
+    private sealed record ReceivedRequest(byte[] Payload, long At);
 }

@@ -121,6 +121,7 @@ public sealed class MessageRates
         [MessageType.Approvals] = 600,
         [MessageType.Amendment] = 600,
         [MessageType.GetAmendment] = 600,
+        [MessageType.NeedBlock] = 600,
     });
 
     /// <summary>

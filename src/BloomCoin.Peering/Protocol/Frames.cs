@@ -256,6 +256,7 @@ public static class MessageCaps
         MessageType.Approvals => ApprovalsMessage.MaxLength,
         MessageType.Amendment => AmendmentMessage.MaxLength,
         MessageType.GetAmendment => GetAmendmentMessage.MaxLength,
+        MessageType.NeedBlock => NeedBlockMessage.MaxLength,
         MessageType.Tx => TxMessage.MaxLength,
         MessageType.GetTx => GetTxMessage.MaxLength,
         MessageType.Mempool => MempoolMessage.MaxLength,

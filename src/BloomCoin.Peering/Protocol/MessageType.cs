@@ -66,6 +66,9 @@ public enum MessageType : byte
     /// <summary>Requests the next proof; see <see cref="GetAmendmentMessage"/>.</summary>
     GetAmendment = 0x19,
 
+    /// <summary>A waiting sealer asks for a new block; see <see cref="NeedBlockMessage"/>.</summary>
+    NeedBlock = 0x1a,
+
     /// <summary>One transaction; see <see cref="TxMessage"/>.</summary>
     Tx = 0x20,
 

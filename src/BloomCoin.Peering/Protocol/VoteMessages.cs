@@ -65,3 +65,45 @@ public readonly ref struct GetVotesMessage(uint height) : IMessage<GetVotesMessa
     /// <inheritdoc/>
     public void Write(Span<byte> payload) => BinaryPrimitives.WriteUInt32BigEndian(payload, Height);
 }
+
+/// <summary>NEED_BLOCK (0x1a): a sealer's <see cref="NewBlockRequest"/>.</summary>
+/// <remarks>spec/wire-protocol 2. 0 u32 time; 4 key; 36 signature.</remarks>
+public readonly ref struct NeedBlockMessage(ReadOnlySpan<byte> payload) : IMessage<NeedBlockMessage>
+{
+    /// <summary>The exact length of the payload, in bytes.</summary>
+    public const int MaxLength = sizeof(uint) + Vote.Length;
+
+    /// <inheritdoc/>
+    public static MessageType Type => MessageType.NeedBlock;
+
+    public ReadOnlySpan<byte> Payload { get; } = payload;
+
+    /// <summary>The time of the signature, in Unix seconds.</summary>
+    public uint Time => BinaryPrimitives.ReadUInt32BigEndian(Payload);
+
+    public Hash256 Key => new(Payload.Slice(sizeof(uint), Hash256.Length));
+
+    public ReadOnlySpan<byte> Signature => Payload[^Vote.SignatureLength..];
+
+    /// <inheritdoc/>
+    public int Length => MaxLength;
+
+    /// <summary>Returns the payload of a request.</summary>
+    public static byte[] Encode(uint time, Vote signer)
+    {
+        Span<byte> seconds = stackalloc byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32BigEndian(seconds, time);
+        return [.. seconds, .. signer.Key.ToArray(), .. signer.Signature.Span];
+    }
+
+    /// <inheritdoc/>
+    public static bool TryRead(ReadOnlySpan<byte> payload, out NeedBlockMessage message, out ProtocolViolation violation)
+    {
+        violation = payload.Exactly(MaxLength);
+        message = violation == ProtocolViolation.None ? new NeedBlockMessage(payload) : default;
+        return violation == ProtocolViolation.None;
+    }
+
+    /// <inheritdoc/>
+    public void Write(Span<byte> payload) => Payload.CopyTo(payload);
+}

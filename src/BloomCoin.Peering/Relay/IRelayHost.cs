@@ -33,6 +33,8 @@ public interface IRelayHost : IRelayContext
 
     Task AddApprovals(Proposal proposal, Guid source);
 
+    Task AddBlockRequest(byte[] request);
+
     Task AddProof(AmendmentProof proof);
 
     Task<bool> IsFinal(int height, Hash256 block);
@@ -52,5 +54,7 @@ public interface IRelayHost : IRelayContext
 /// <param name="NeedsProof">Whether the node has a stop block that is not final.</param>
 /// <param name="ProposalsVersion">Changes with the open proposals; 0 while there are none.</param>
 /// <param name="KnowsAmendments">False for a replica of version 0.3.0.</param>
+/// <param name="BlockRequest">The payload of a NEED_BLOCK to send; null if there is none.</param>
 public sealed record RelayView(
-    VoteScope Scope, VoteSet[] Greeting, bool IsTipFinal, bool NeedsBlock, bool NeedsProof, int ProposalsVersion, bool KnowsAmendments);
+    VoteScope Scope, VoteSet[] Greeting, bool IsTipFinal, bool NeedsBlock, bool NeedsProof, int ProposalsVersion, bool KnowsAmendments,
+    byte[]? BlockRequest);

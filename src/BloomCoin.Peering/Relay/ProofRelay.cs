@@ -14,6 +14,9 @@ public sealed class ProofRelay(IRelayHost host, VoteRelay votes)
     /// <summary>The time after which a proof that the chain has not adopted is passed to it again.</summary>
     public static readonly TimeSpan OfferAgainAfter = TimeSpan.FromSeconds(1);
 
+    /// <summary>The seconds between two questions for the proof of an entry that the node has only from its file.</summary>
+    public const int SearchPeriod = 10;
+
     /// <summary>The most proofs that are remembered as valid. Only one fits a definition, unless a quorum lies.</summary>
     private const int MaxVerified = 4;
 
@@ -23,7 +26,7 @@ public sealed class ProofRelay(IRelayHost host, VoteRelay votes)
     /// <summary>The height of the last stop block whose proof peers were sent, or that the node had at its start.</summary>
     private int _pushed = host.Network.Definition?.Amendments is [.., var last] ? last.Height : 0;
 
-    private int _turn;
+    private int _turn, _beats;
 
     private IReadOnlyList<AmendmentProof> Adopted => host.Network.Definition?.Amendments ?? [];
 
@@ -47,10 +50,12 @@ public sealed class ProofRelay(IRelayHost host, VoteRelay votes)
         peer.Proofs.AskIfDue();
     }
 
-    /// <summary>Asks one peer after the other while the chain has a stop block that is not final.</summary>
+    /// <summary>Asks one peer after the other while the chain has a stop block that is not final, or a proof may have been lost.</summary>
     public void Beat()
     {
-        if (votes.View?.NeedsProof == true && votes.Close.Where(peer => peer.KnowsAmendments).ToList() is { Count: > 0 } peers)
+        var isDue = votes.View?.NeedsProof == true
+            || (++_beats % SearchPeriod == 0 && host.Network.Definition?.Changes.Count(entry => entry.Parent is not null) > Adopted.Count);
+        if (isDue && votes.Close.Where(peer => peer.KnowsAmendments).ToList() is { Count: > 0 } peers)
             peers[_turn = (_turn + 1) % peers.Count].Proofs.Ask();
     }
 

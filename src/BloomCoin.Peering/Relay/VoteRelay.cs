@@ -15,9 +15,6 @@ public sealed class VoteRelay
 {
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
-    /// <summary>The height in the GET_VOTES with which a sealer that waits asks for a new block (spec/finality 4).</summary>
-    private const uint NewBlock = uint.MaxValue;
-
     private readonly IRelayHost _host;
     private readonly VoteInbox _inbox;
     private readonly VoteAudience _audience;
@@ -33,19 +30,15 @@ public sealed class VoteRelay
     /// <summary>The number of pushed news. An answer to a heartbeat is outdated if one arrived while it was under way.</summary>
     private long _pushed;
 
-    /// <summary>The timestamp at which a sealer last asked for a new block; 0 if none has.</summary>
-    private long _blockRequested;
-
     public VoteRelay(IRelayHost host)
     {
-        _host = host;
+        (_host, Requests) = (host, new BlockRequestRelay(host));
         _audience = new VoteAudience(host);
         _inbox = new VoteInbox(host, _audience.Promote);
         _missing = new MissingCommits(host, _audience);
     }
 
-    /// <summary>Whether another sealer asks for a new block. It repeats that with each heartbeat.</summary>
-    public bool IsBlockRequested => Interlocked.Read(ref _blockRequested) is var at and not 0 && _host.Time.GetElapsedTime(at) < 1.5 * Period;
+    public BlockRequestRelay Requests { get; }
 
     /// <inheritdoc cref="_view"/>
     public RelayView? View => _view;
@@ -60,7 +53,7 @@ public sealed class VoteRelay
     /// <summary>Answers with the commits of the lowest block at or above a height, else with those of the final block, else not.</summary>
     public void OnQuestion(RelayPeer peer, GetVotesMessage asked)
     {
-        if (asked.Height == NewBlock && peer.Role == KeyRole.Sealer) Interlocked.Exchange(ref _blockRequested, _host.Time.GetTimestamp());
+        Requests.OnQuestion(peer, asked);
         if (!HasVotes) return;
         var (height, final) = ((int)Math.Min(asked.Height, int.MaxValue), _final);
         peer.Answer(MessageType.Votes, async () =>
@@ -122,12 +115,7 @@ public sealed class VoteRelay
         }
 
         if (!view.IsTipFinal) _audience.SendToClose(view.Greeting, source: null);
-        if (view.NeedsBlock)
-        {
-            foreach (var peer in _audience.Close.Where(peer => peer.Session.Role == KeyRole.Sealer))
-                peer.Session.Send(new GetVotesMessage(NewBlock));
-        }
-
+        BlockRequestRelay.Send(view, Close);
         await _missing.Request(view);
     }
 

@@ -217,6 +217,17 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_node_with_an_exported_file_asks_again_for_a_proof_that_has_not_come()
+    {
+        Prove(5);
+        _network.Redefine(_theirs);
+        var peer = await Connect();
+        _gateway.Time.Advance(TimeSpan.FromSeconds(ProofRelay.SearchPeriod));
+        for (var beat = 0; beat < ProofRelay.SearchPeriod; beat++) _gateway.Proofs.Beat();
+        Assert.Equal(0, await ExpectQuestion(peer));
+    }
+
+    [Fact]
     public async Task A_chain_on_a_silo_of_0_3_0_gets_neither_approvals_nor_proofs()
     {
         Chain.View = Chain.View with { KnowsAmendments = false };

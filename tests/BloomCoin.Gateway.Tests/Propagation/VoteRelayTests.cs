@@ -176,6 +176,28 @@ public sealed class VoteRelayTests : IAsyncDisposable
         await GatewayCluster.Until(() => Task.FromResult(Counted.Count == 1), "the answer is not counted");
     }
 
+    [Fact]
+    public async Task A_request_for_a_block_counts_once_and_only_with_a_recent_signature_of_a_sealer()
+    {
+        await Reach(Votes(VoteKind.Commit, 1, 0, 1));
+        var (hub, now) = (await Connect(), (uint)_gateway.Time.GetUtcNow().ToUnixTimeSeconds());
+        await Deliver(hub, Request(key: 3, now, now), Request(key: 0, now - 61, now - 61), Request(key: 0, now + 61, now + 61));
+        Assert.False(_gateway.Context.IsBlockRequested());
+
+        await Deliver(hub, Request(key: 0, now, now));
+        Assert.True(_gateway.Context.IsBlockRequested());
+        _gateway.Time.Advance(BlockRequestRelay.Lifetime);
+        await Deliver(hub, Request(key: 0, now, now));
+        Assert.False(_gateway.Context.IsBlockRequested());
+
+        await hub.Peer.Send(Request(key: 0, now + 1, signed: now));
+        await GatewayCluster.Until(() => Task.FromResult(!hub.Connection.IsOpen), "the forger is still connected");
+        Assert.False(_gateway.Context.IsBlockRequested());
+
+        byte[] Request(int key, uint time, uint signed) =>
+            Wire.Frame(MessageType.NeedBlock, NeedBlockMessage.Encode(time, Keys[key].RequestBlock(_network.GenesisHash, signed)));
+    }
+
     private static Hash256 Block(int height) => DoubleSha256.Of(BitConverter.GetBytes(height));
 
     private static byte[] Frame(VoteSet votes) => Wire.Frame(MessageType.Votes, votes.ToArray());

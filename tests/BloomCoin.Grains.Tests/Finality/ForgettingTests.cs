@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Votes;
@@ -197,6 +198,43 @@ public sealed class ForgettingTests
         Assert.False(node.Writer.End.IsSealingHeld);
     }
 
+    [Theory]
+    [InlineData("ab", "b", false, false), InlineData("ab", "", true, true)]
+    [InlineData("a", "", true, false), InlineData("a", "", false, true)]
+    public async Task After_a_removal_a_restored_sealer_waits_for_the_keys_that_remain_and_the_only_one_for_its_configured_peers(
+        string sealers, string examined, bool hasConfiguredPeers, bool waits)
+    {
+        await using var node = await VotingScene.Start("abc", quorum: 3);
+        await Hear(node, new PeerNews { Examined = ["a keyless reader", $"{node.Keys("c")[0]}"] });
+        var parent = (await node.Add(node.Genesis, "b"))[0];
+        node.Network.Redefine(node.Network.Definition! with { Members = [] });
+        await node.Redefine(new SealerChange(2, node.Keys(sealers)) { Quorum = sealers.Length, Parent = parent.Hash });
+        await node.Open(await node.BackUp());
+        await node.Restart();
+
+        var news = new PeerNews { Examined = [.. node.Keys(examined).Select(key => $"{key}")], HasConfiguredPeers = hasConfiguredPeers };
+        await node.Meet(PeerContact.Partial, news);
+
+        Assert.Equal(waits, node.Writer.End.IsSealingHeld);
+    }
+
+    [Theory, InlineData('b', "c", false), InlineData('b', "cb", true), InlineData('a', "c", true)]
+    public async Task Only_an_unused_key_on_the_backup_of_another_one_goes_on_without_a_final_block(char key, string sealers, bool waits)
+    {
+        await using var node = await VotingScene.Start();
+        await node.Open(await node.BackUp());
+        await node.Restart(key);
+        await node.Add(node.Genesis, sealers);
+        await node.Meet(PeerContact.Complete);   // it is alone
+        await node.Meet(PeerContact.Partial, new PeerNews { Examined = ["hub"] });
+        Assert.Empty(node.OwnVotes);
+
+        await node.Restart(key);
+        await Hear(node, new PeerNews { Examined = ["hub"] });
+
+        Assert.Equal(waits, !node.OwnVotes.Any());
+    }
+
     [Fact]
     public async Task A_sealer_that_is_behind_its_peers_does_not_seal()
     {
@@ -287,5 +325,5 @@ public sealed class ForgettingTests
         Assert.Contains("These keys are retired", await node.Read(ConditionKind.FinalityContradicted));
     }
 
-    private static Task Hear(VotingScene node, PeerNews news) => node.Voting.ReportPeers(news with { Contact = PeerContact.Complete });
+    private static Task Hear(VotingScene node, PeerNews news) => node.Meet(PeerContact.Complete, news);
 }

@@ -160,7 +160,8 @@ internal sealed class VotingScene : IReplicaHost, IStorage<ChainIncidents>, IAsy
 
     public Task<bool> Commit(Block block, string keys) => Voting.AddVotes(Sign(VoteKind.Commit, block, keys), Guid.NewGuid());
 
-    public Task Meet(PeerContact peers) => Voting.ReportPeers(new PeerNews { Contact = peers });
+    public Task Meet(PeerContact peers, PeerNews? news = null) =>
+        Voting.ReportPeers((news ?? PeerNews.None) with { Contact = peers, AskedUnder = (Network.Definition, State.Wait) });
 
     public Task Redefine(params SealerChange[] changes)
     {

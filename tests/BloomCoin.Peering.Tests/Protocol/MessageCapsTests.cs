@@ -18,6 +18,7 @@ public sealed class MessageCapsTests
         [0x17] = 44_890,
         [0x18] = 1_048_576,
         [0x19] = 4,
+        [0x1a] = 100,
         [0x20] = 100_000,
         [0x21] = 32_002,
         [0x22] = 160_002,
@@ -41,7 +42,7 @@ public sealed class MessageCapsTests
         }
     }
 
-    [Fact]   // spec/wire-protocol 2: 22 types
+    [Fact]   // spec/wire-protocol 2: 23 types
     public void The_enum_names_the_pages_types() => Assert.Equal(
         Page.Keys.Order(), Enum.GetValues<MessageType>().Where(type => type != MessageType.None).Select(type => (byte)type).Order());
 

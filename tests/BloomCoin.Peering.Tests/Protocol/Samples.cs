@@ -25,6 +25,7 @@ internal static class Samples
         MessageType.NotFound => "10" + "0002" + HashA + HashB,
         MessageType.Votes => "02" + "0000002a" + HashA + HashB + "01" + HashA + HashB + HashB,
         MessageType.GetVotes or MessageType.GetAmendment => "00000029",
+        MessageType.NeedBlock => "67748580" + HashA + HashB + HashB,
         MessageType.Approvals or MessageType.Amendment => HashA + HashB,
         MessageType.Tx => "01000000 00000000 00000000 00000000",
         MessageType.GetTx => "0002" + HashA + HashB,

@@ -115,6 +115,7 @@ public static class Wire
         MessageType.NotFound => NotFound(ReferenceChain.Hash(1)),
         MessageType.Votes => Frame(type, [1, .. new byte[68], 1, .. new byte[96]]),
         MessageType.GetVotes or MessageType.GetAmendment => Frame(type, 0, 0, 0, 1),
+        MessageType.NeedBlock => Frame(type, new byte[100]),
         MessageType.Approvals or MessageType.Amendment => Frame(type, new byte[100]),
         MessageType.Tx => Frame(type, new byte[100]),
         MessageType.GetTx => Frame(new GetTxMessage(new HashList(new byte[32]))),

@@ -168,12 +168,20 @@ internal sealed class ProposalSession(
         });
     }
 
-    /// <summary>Says that too few of some sealers are this node or its peers; null if they are a quorum.</summary>
+    /// <summary>Says that too few of some sealers are known to run; null if they are a quorum.</summary>
     private async Task<string?> DescribeAbsence(SealerList list)
     {
         var peers = await node.Get("peers?sort=Age&descending=true&limit=1000", ApiJson.Default.PeersFacts, cancellation);
-        var present = peers.Peers.Select(peer => peer.Key).Append(open.Key).OfType<string>().Select(key => Hash256.Parse(key))
-            .Distinct().Count(list.Contains);
+        var keys = peers.Peers.Select(peer => peer.Key).Append(open.Key).OfType<string>().Select(key => Hash256.Parse(key)).ToHashSet();
+        var present = keys.Count(list.Contains);
+        if (peers.Peers.Count > 0 && !Present.IsQuorum(keys))
+        {
+            // The node reaches the sealers through others. Their votes show that they run, and so will the approvals of a quorum.
+            keys.UnionWith(open.Voters?.Select(key => Hash256.Parse(key)) ?? []);
+            var approvers = Present.Quorum - Present.Sealers.Except(list.Sealers).Count();
+            present = Math.Max(keys.Count(list.Contains), approvers + keys.Except(Present.Sealers).Count(list.Contains));
+        }
+
         return present >= list.Quorum ? null
             : Invariant($"{present} of the new sealers are connected to this node, and {list.Quorum} must run: after the change, ")
                 + "payments will wait until they do";
