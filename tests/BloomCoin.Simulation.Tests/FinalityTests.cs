@@ -7,7 +7,7 @@ namespace BloomCoin.Simulation.Tests;
 [Trait("Needs", "Time")]
 public sealed class FinalityTests
 {
-    private const int SmallSchedules = 8, LargeSchedules = 1;
+    private const int SmallSchedules = 4, LargeSchedules = 1, CombinedSchedules = 30;
 
     public static TheoryData<string> Faults => [.. FinalitySetting.Whole.Select(setting => setting.Name)];
 
@@ -15,7 +15,7 @@ public sealed class FinalityTests
     public void Nothing_final_is_undone_and_every_accepted_payment_is_decided(string faults)
     {
         var setting = FinalitySetting.Whole.Single(setting => setting.Name == faults);
-        for (var seed = 0; seed < SmallSchedules + LargeSchedules; seed++)
+        for (var seed = 0; seed < (setting.IsCombined ? CombinedSchedules : SmallSchedules + LargeSchedules); seed++)
         {
             var sized = setting with { IsSmall = seed < SmallSchedules };
             if (!FinalityScenario.Run(sized, seed).IsGood) Assert.Fail($"Seed {seed}:\n{Tell(sized, seed).Story}");

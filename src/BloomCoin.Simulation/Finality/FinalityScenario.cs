@@ -22,7 +22,7 @@ public sealed class FinalityScenario : IScenario
     public string Name => "finality";
 
     public string Description => """
-        Runs the node's own writer, votes, mempool and miner through random schedules of faults, and a model of them with each rule left
+        Runs the node's own replica, relay, sync, mempool and miner through random schedules of faults, and a model with each rule left
         out. Measures the time until a block is final. Exits with 1, and tells the story, if a schedule of the node fails.
         """;
 

@@ -60,8 +60,28 @@ internal enum Faults
     /// <summary>Some nodes do not know amendments. They get the exported file, or are upgraded.</summary>
     OldNodes = 131_072,
 
+    /// <summary>Gateways lose messages of live connections, and pushes of their silo.</summary>
+    Drops = 262_144,
+
+    /// <summary>A second node starts with a sealer's key, if one sealer may lie.</summary>
+    Twins = 524_288,
+
+    /// <summary>Nodes that are no sealers yet are filled from a sealer's backup.</summary>
+    Clones = 1_048_576,
+
+    /// <summary>The network is private at some time, and amendments change its members.</summary>
+    Members = 2_097_152,
+
     /// <summary>The faults by which a sealer forgets what it has signed.</summary>
     Forgetting = Restores | Failovers | Copies,
+}
+
+/// <summary>Who dials whom.</summary>
+internal enum Shape
+{
+    Mesh,
+    Star,
+    Line,
 }
 
 /// <summary>A rule that the nodes of a schedule leave out. Those that are in <c>Safeguards</c> too have the same name there.</summary>
@@ -119,6 +139,7 @@ internal sealed record FinalitySetting(string Name, Faults Faults, RuleOfFinalit
         new("amend-files", Amended | Faults.Entries),
         new("amend-parent", Amended | Faults.LostSealers),
         new("amend-old", Amended | Faults.Liars | Faults.OldNodes),
+        new("combined", Faults.None) { IsCombined = true },
     ];
 
     /// <summary>For each rule, schedules without it.</summary>
@@ -143,11 +164,34 @@ internal sealed record FinalitySetting(string Name, Faults Faults, RuleOfFinalit
     /// <summary>Whether databases go back without any sign of it, as with the snapshot of a whole disk. No rule survives that.</summary>
     public bool KeepsPlace { get; init; }
 
+    /// <summary>Whether each seed draws its own faults, shape and kinds of nodes.</summary>
+    public bool IsCombined { get; init; }
+
+    public Shape Shape { get; init; }
+
     /// <summary>Whether nothing goes wrong, so that no node may ever report a condition.</summary>
-    public bool IsCalm => Faults is Faults.None or Faults.Amendments;
+    public bool IsCalm => !IsCombined && Faults is Faults.None or Faults.Amendments;
 
     /// <summary>Returns whether it has one of some faults.</summary>
     public bool Has(Faults faults) => (Faults & faults) != Faults.None;
+
+    /// <summary>Draws each dimension of a combined schedule, and leaves out the pairs that the node does not promise to survive.</summary>
+    public FinalitySetting Draw(World world)
+    {
+        if (!IsCombined) return this;
+        Faults[] independent =
+        [
+            Faults.Links, Faults.Drops, Faults.Crashes, Faults.Pauses, Faults.Stores, Faults.Restores, Faults.Failovers, Faults.Copies,
+            Faults.Clones,
+        ];
+        var density = world.Pick([0.15, 0.3, 0.5]);
+        var faults = independent.Where(_ => world.Chance(density)).Aggregate(Faults.None, (all, one) => all | one)
+            | world.Pick([Faults.None, Faults.Members])
+            | world.Pick([Faults.None, Faults.Changes, Faults.Amendments, Faults.Amendments, Faults.Amendments])
+            | world.Pick([Faults.None, Faults.None, Faults.Liars, Faults.Twins]);
+        if ((faults & (Faults.Forgetting | Faults.Clones | Faults.Twins)) == Faults.None && world.Chance(density)) faults |= Faults.Clocks;
+        return this with { Faults = faults, Shape = world.Pick(Enum.GetValues<Shape>()), IsSmall = world.Chance(0.8) };
+    }
 }
 
 /// <summary>The result of one schedule.</summary>

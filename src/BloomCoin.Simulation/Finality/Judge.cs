@@ -22,6 +22,7 @@ internal sealed class Judge
 
     private readonly Dictionary<(Hash256 Key, VoteKind Kind, int Height, Hash256 List), Hash256> _votes = [];
     private readonly HashSet<Hash256> _blocks = [];
+    private readonly List<AmendmentProof> _proofs = [];
 
     /// <summary>The stop blocks of the adopted amendments, by the list that each replaces.</summary>
     private readonly Dictionary<Hash256, BlockId> _adopted = [];
@@ -49,7 +50,7 @@ internal sealed class Judge
     /// <summary>Checks a vote that leaves an honest node. One whose database has gone back may have forgotten another.</summary>
     public void CheckVote(Machine node, NetworkDefinition network, VoteSet vote)
     {
-        if (node.IsLiar || node.Database.Setbacks > 0) return;
+        if (node.IsFaulty || node.Database.Setbacks > 0) return;
         var (kind, height, block, list) = vote.Ballot;
         var slot = (node.Key.Address, kind, height, list);
         if (!_votes.TryAdd(slot, block) && _votes[slot] != block) _world.Fail($"{node.Name} has voted twice at height {height}");
@@ -60,8 +61,9 @@ internal sealed class Judge
 
         // Whoever collects a quorum of commits has a receipt or a proof, even if no node calls the block final.
         if (kind != VoteKind.Commit || Emergency is not null || _setting.Has(Faults.Forgetting)) return;
-        var signers = _nodes.Where(one => one.IsLiar || _votes.GetValueOrDefault(slot with { Address = one.Key.Address }) == block);
-        if (SealerList.At(network, height) is not { } sealers || !sealers.IsQuorum(signers.Select(one => one.Key.Address))) return;
+        var signers = _nodes.Where(one => one.IsFaulty || _votes.GetValueOrDefault(slot with { Address = one.Key.Address }) == block);
+        if (SealerList.At(network, height) is not { } sealers || !sealers.IsQuorum(signers.Select(one => one.Key.Address).Distinct()))
+            return;
         if (sealers.Hash != list || node.Database.State.Blocks.GetValueOrDefault(block) is not { } committed) return;
         var final = WithoutAttempts(committed, list);
         CheckFinal("a quorum", final, isRestarted: false);
@@ -113,7 +115,10 @@ internal sealed class Judge
         foreach (var proof in state.Amendments.Skip(before.Amendments.Count))
             CheckAdopted(node.Name, proof.Amendment.Replaces, new BlockId(proof.Height, proof.Block));
 
+        foreach (var proof in state.Amendments.Skip(before.Amendments.Count)) FollowMembers(proof);
         if (state.Tip is not { Height: > 0 } tip) return;
+        if (tip.Height > node.ShutOutAt && (state.FinalHeight > node.ShutOutAt || IsSecret(tip, node.ShutOutAt.Value)))
+            _world.Fail($"{node.Name} has block {tip.Height}, although block {node.ShutOutAt} has shut it out");
         _blocks.Add(tip.Hash);
         if (before.Tip == tip && before.FinalHeight == state.FinalHeight) return;
         var stored = node.Stored;
@@ -132,6 +137,21 @@ internal sealed class Judge
             ? WithoutAttempts(one.Best[one.FinalHeight], FinalityJson.Read(one.Finality, node.Genesis).FinalList?.Hash)
             : one.Best[one.FinalHeight];
     }
+
+    /// <summary>Marks the nodes that a new amendment shuts out or admits.</summary>
+    private void FollowMembers(AmendmentProof proof)
+    {
+        if (_proofs.Exists(known => known.Block == proof.Block)) return;
+        _proofs.Add(proof);
+        var network = AmendmentRules.Complete(_nodes[0].Files[0], _proofs);
+        var admitted = network.Members?.Concat(network.SealersAt(int.MaxValue));
+        foreach (var node in _nodes) node.ShutOutAt = admitted?.Contains(node.Key.Address) == false ? node.ShutOutAt ?? proof.Height : null;
+    }
+
+    /// <summary>Returns whether an honest sealer has made a block with payments after the amendment at a height.</summary>
+    private bool IsSecret(LinkedBlock block, int stop) =>
+        block.Stored.Transactions.Count > 1 && _proofs.Exists(proof => proof.Block == block.Chain[stop].Hash)
+        && !_nodes.Exists(node => node.IsLiar && node.Key.Address == block.Stored.Block.Sealer);
 
     private void CheckAdopted(string who, Hash256 list, BlockId stop)
     {

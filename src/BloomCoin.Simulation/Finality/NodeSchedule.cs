@@ -31,10 +31,12 @@ internal sealed class NodeSchedule : IDisposable
     private readonly Troubles _troubles;
     private readonly Liars _liars;
     private readonly Operators _operators;
+    private readonly Remedies _remedies;
 
     public NodeSchedule(FinalitySetting setting, int seed, bool tellsStory)
     {
-        (_setting, _seed, _world) = (setting, seed, new World(seed, tellsStory));
+        (_seed, _world) = (seed, new World(seed, tellsStory));
+        _setting = setting = setting.Draw(_world);
         var payer = NewKey();
         _files = new SealerFiles(setting, _world.Random, () => NewKey().Address, file => file with
         {
@@ -43,25 +45,33 @@ internal sealed class NodeSchedule : IDisposable
             Reward = setting.Has(Faults.Amendments) ? _world.Pick([0ul, 50ul]) : 0,
             Allocations = [.. Enumerable.Repeat(new TransactionOutput(Payers.Coin, payer.Address), Payers.Coins)],
         });
-        NewKey();   // the last node only reads
+        var readers = setting.IsCombined ? _world.Pick([1, 2]) : 1;   // the last nodes only read
+        for (var i = 0; i < readers; i++) NewKey();
+        var keys = _keys[1..];
+        if (setting.Has(Faults.Members)) _files.AddMembers(_world, [.. keys.Select(key => key.Address)]);
+        if (setting.Has(Faults.Twins) && _files.Tolerate([keys[0].Address], list => list.MayLie))
+            keys.Insert(keys.Count - readers, keys[0]);
         var first = _files[setting.Has(Faults.Changes) && !setting.Has(Faults.LateFiles) ? 1 : 0];
-        var links = new Links(_keys.Count - 1);
-        _nodes = [.. _keys.Skip(1).Select((key, number) => new Machine(_world, links, number, key, first))];
+        var links = new Links();
+        _nodes = [.. keys.Select((key, number) => new Machine(_world, links, number, key, first))];
+        if (setting.IsCombined) DrawNodes(readers);
+        Topology.Connect(setting.Shape, _world, _nodes);
         _judge = new Judge(setting, _world, _nodes);
-        links.OnVote = (gateway, vote) =>
+        links.OnVote = (silo, vote) =>
         {
-            _world.Story?.Tell(gateway.Silo.Process.Name, $"votes: {vote.Ballot.Kind} {vote.Ballot.Height}, {vote.Ballot.Block}");
-            _judge.CheckVote(_nodes[gateway.Node], gateway.Silo.Parameters.Definition!, vote);
+            _world.Story?.Tell(silo.Process.Name, $"votes: {vote.Ballot.Kind} {vote.Ballot.Height}, {vote.Ballot.Block}");
+            _judge.CheckVote(silo.Machine, silo.Parameters.Definition!, vote);
         };
         _payers = new Payers(_world, payer, first.CreateGenesisTransaction()!);
         _troubles = new Troubles(setting, _world, links, _files, _nodes);
         _liars = new Liars(_world, links, _files, _nodes, _troubles, _payers);
         _operators = new Operators(setting, _world, _files, _nodes, _troubles);
+        _remedies = new Remedies(_world, _nodes, _operators, _troubles);
     }
 
     public string? Story => _world.Story?.ToString();
 
-    private List<Machine> Left => _nodes.FindAll(node => !node.IsGone);
+    private List<Machine> Left => _nodes.FindAll(node => node.IsLeft);
 
     public FinalityResult Run()
     {
@@ -70,6 +80,7 @@ internal sealed class NodeSchedule : IDisposable
         if (_setting.Has(Faults.Liars)) _liars.Begin();
         _troubles.Begin();
         if (_setting.Has(Faults.Amendments)) _operators.Begin();
+        if (_setting.IsCombined) _remedies.Begin();
         _troubles.Often(0.1, _world.Pick([2, 5]), () => _payers.Pay(_world.Pick(_nodes)));
         Await(() => "the faults last", Troubled);
         _troubles.End();
@@ -83,6 +94,11 @@ internal sealed class NodeSchedule : IDisposable
         if (stuck is null && _setting.Has(Faults.Amendments) && !_setting.Has(Faults.Entries)
             && _world.Pick(Left) is { IsOld: false } asked)
             _judge.CheckOldReceipts(asked);
+        foreach (var node in Left.Where(_ => stuck is not null))
+        {
+            foreach (var condition in node.Running?.Conditions.Active ?? []) node.Tell($"REPORTS {condition.Kind}: {condition.Text}");
+        }
+
         if (stuck is not null) _world.Story?.Tell("FAILED", stuck);
         return new FinalityResult(_seed, _world.Fault, _judge.Blocks, stuck is null ? recovery : null, needsParent)
         {
@@ -94,6 +110,18 @@ internal sealed class NodeSchedule : IDisposable
     }
 
     public void Dispose() => _keys.ForEach(key => key.Dispose());
+
+    private void DrawNodes(int readers)
+    {
+        _world.Story?.Tell("", $"THE SCHEDULE is a {_setting.Shape}{(_files[0].Members is null ? "" : ", private")}: {_setting.Faults}");
+        foreach (var node in _nodes)
+        {
+            (node.Gateways, node.Seals) = (_world.Pick([1, 1, 2]), node.Number < _nodes.Count - readers);
+            node.HasTwin = _nodes.Exists(other => other != node && other.Key == node.Key);
+            if (!node.Seals && !_setting.Has(Faults.Members) && _world.Chance(0.7)) node.NodeKey = null;
+            node.Tell($"HAS {node.Gateways} gateways, and {(node.NodeKey is { } key ? $"the key {key}" : "no key")}");
+        }
+    }
 
     private PrivateKey NewKey()
     {
@@ -115,9 +143,10 @@ internal sealed class NodeSchedule : IDisposable
         }
     }
 
-    private string? FindOpen() => _payers.FindOpen(Left) ?? _operators.FindOpen() ?? Left.Select(node =>
-        node.Running?.Silo is not { Process.IsPaused: false } silo ? $"{node.Name} does not run"
-        : silo.Writer.End.IsSealingHeld && silo.Parameters.Definition!.MaySeal(node.Key.Address) ? $"{node.Name} may not seal"
+    private string? FindOpen() => _payers.FindOpen(Left) ?? _operators.FindOpen() ?? _remedies.FindOpen() ?? Left.Select(node =>
+        node.Running is not { Process.IsPaused: false } silo ? $"{node.Name} does not run"
+        : silo.Writer.End.IsSealingHeld && silo.Parameters.Definition!.SealersAt(int.MaxValue).Contains(node.Key.Address)
+            ? $"{node.Name} may not seal"
         : null).FirstOrDefault(open => open is not null);
 
     /// <summary>
@@ -142,11 +171,11 @@ internal sealed class NodeSchedule : IDisposable
     /// <summary>Returns a condition that a node reports although it is not true.</summary>
     private string? FindComplaint() => (
         from node in Left
-        from complaint in node.Running?.Silo.Conditions.Active ?? []
+        from complaint in node.Running?.Conditions.Active ?? []
         where complaint.Kind switch
         {
             ConditionKind.SealerNotVoting => _setting.IsCalm,   // it lasts until the sealer's next turn
-            ConditionKind.SealerKeyTwice => !_nodes.Exists(one => one.IsLiar || one.Database.Setbacks > 0),
+            ConditionKind.SealerKeyTwice => !_nodes.Exists(one => one.IsFaulty || one.Database.Setbacks > 0),
             _ => true,
         }
         select $"{node.Name} reports {complaint.Kind}").FirstOrDefault();
@@ -161,7 +190,7 @@ internal sealed class NodeSchedule : IDisposable
             Await(() => "they watch", Watch);
         }
 
-        var asks = Left.Select(node => node.Running?.Silo).OfType<Silo>().Any(silo =>
+        var asks = Left.Select(node => node.Running).OfType<Silo>().Any(silo =>
             silo.Votes.State.Misfit is not null   // a real node may report DefinitionTooLate
             || silo.Conditions.Active.Any(one => one.Kind is ConditionKind.ParentNeeded or ConditionKind.DefinitionRefused));
         if (!asks && !_setting.Has(Faults.LostSealers)) return false;

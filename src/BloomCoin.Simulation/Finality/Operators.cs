@@ -18,10 +18,10 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
     /// <summary>The approvals that nodes have acknowledged.</summary>
     private readonly List<(Amendment Amendment, Machine Node, int Setbacks)> _approvals = [];
 
-    private List<Machine> Left => nodes.FindAll(node => !node.IsGone);
+    private List<Machine> Left => nodes.FindAll(node => node.IsLeft);
 
     /// <summary>The running silo with the highest final block.</summary>
-    private Silo Foremost => Left.Select(node => node.Running?.Silo).OfType<Silo>().MaxBy(silo => silo.Database.State.FinalHeight)!;
+    private Silo Foremost => Left.Select(node => node.Running).OfType<Silo>().MaxBy(silo => silo.Database.State.FinalHeight)!;
 
     /// <summary>
     /// Proposes the planned changes, some of them at the same time, and approves all proposals as long as the faults last.
@@ -38,12 +38,20 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
 
         foreach (var node in nodes) troubles.Often(0, haste, () => ApproveNext(node));
         if (setting.Has(Faults.OldNodes)) KeepOldNodes();
+        if (setting.IsCombined) troubles.Often(0, 8, () => GiveExport(world.Pick(Left)));
+    }
+
+    /// <summary>Gives a node the export of the running node with the most amendments, if that has more than its file.</summary>
+    public void GiveExport(Machine node)
+    {
+        var newest = nodes.Select(one => one.Running?.Parameters.Definition).MaxBy(network => network?.Changes.Count);
+        if (newest?.Changes.Count > node.File.Changes.Count) node.Redefine(Export(newest));
     }
 
     /// <summary>Describes nodes that differ by their amendments, or an approved one that still waits; null if there is neither.</summary>
     public string? FindOpen()
     {
-        var running = Left.Select(node => node.Running?.Silo).OfType<Silo>().ToList();
+        var running = Left.Select(node => node.Running).OfType<Silo>().ToList();
         if (!setting.Has(Faults.Amendments) || running is not [var first, ..]) return null;
         if (running.DistinctBy(silo => silo.Parameters.Definition!.ToJson()).Count() > 1) return "the nodes have different definitions";
         if (running.Where(silo => silo.Amending is not null).DistinctBy(silo => silo.Parameters.Definition!.Amendments.Count).Count() > 1)
@@ -54,7 +62,7 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
         return (
             from one in _approvals
             where one.Amendment.Replaces == list.Hash && one.Amendment.End > World.Start.ToUnixTimeSeconds() + (Day / 2)
-            where !one.Node.IsGone && one.Node.Database.Setbacks == one.Setbacks
+            where one.Node.IsLeft && one.Node.Database.Setbacks == one.Setbacks
             group one.Node.Key.Address by one.Amendment.Id into keys
             where list.IsQuorum(keys.Distinct())
             select $"{keys.Key} has the approvals of a quorum, and is not adopted").FirstOrDefault();
@@ -103,30 +111,31 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
 
     private void Propose(NetworkChange change)
     {
-        if (nodes.FindAll(node => node.Running?.Silo.Amending?.GetView() is { Obstacle: null }) is not { Count: > 0 } able)
+        if (nodes.FindAll(node => node.Running?.Amending?.GetView() is { Obstacle: null }) is not { Count: > 0 } able)
         {
             troubles.Later(TimeSpan.FromSeconds(1), () => Propose(change));
             return;
         }
 
         var node = world.Pick(able);
-        var list = AmendmentRules.FindList(node.Running!.Silo.Parameters.Definition)!;
+        var list = AmendmentRules.FindList(node.Running!.Parameters.Definition)!;
         var end = world.Time.GetUtcNow().ToUnixTimeSeconds() + (world.Chance(0.2) ? world.Random.Next(1, 8) : Day);
         var amendment = new Amendment(node.Genesis, list.Hash, (uint)end, change);
-        node.Tell($"PROPOSES {amendment.Id}: {change.Quorum} of {string.Join(" ", change.Sealers ?? [])}, reward {change.Reward}");
+        node.Tell($"PROPOSES {amendment.Id}: {change.Quorum} of {string.Join(" ", change.Sealers ?? [])}, reward {change.Reward}"
+            + (change.MakesPublic ? ", public" : change.Members is { } members ? $", members {string.Join(" ", members)}" : ""));
         Approve(node, amendment);
     }
 
     private void ApproveNext(Machine node)
     {
-        if (node.Running?.Silo.Amending?.GetView() is not { Obstacle: null } view) return;
+        if (node.Running?.Amending?.GetView() is not { Obstacle: null } view) return;
         if (view.Open.Where(open => !open.Keys.Contains(node.Key.Address)).ToList() is { Count: > 0 } waiting)
             Approve(node, world.Pick(waiting).Amendment);
     }
 
     private void Approve(Machine node, Amendment amendment)
     {
-        var (silo, setbacks) = (node.Running!.Silo, node.Database.Setbacks);
+        var (silo, setbacks) = (node.Running!, node.Database.Setbacks);
         silo.Begin(async () =>
         {
             var report = await silo.Amending!.Approve(amendment);
@@ -168,7 +177,7 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
         void Attend(Machine node) => world.Time.Schedule(world.Between(1, 12), () =>
         {
             // An old sealer does not help to make a stop block final, so it must be upgraded if others have failed.
-            if (world.Chance(0.15) || (troubles.IsOver && Left.Exists(one => one.Running?.Silo.Votes.Stop is not null)))
+            if (world.Chance(0.15) || (troubles.IsOver && Left.Exists(one => one.Running?.Votes.Stop is not null)))
             {
                 node.IsOld = false;
                 node.Tell("IS UPGRADED");
@@ -177,7 +186,7 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
             }
 
             Attend(node);
-            var newer = Left.Select(one => one.Running?.Silo.Parameters.Definition)
+            var newer = Left.Select(one => one.Running?.Parameters.Definition)
                 .FirstOrDefault(network => network?.Changes.Count > node.File.Changes.Count);
             if (newer is not null) node.Redefine(Export(newer));
         });

@@ -42,12 +42,12 @@ internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
     public Transaction CreateSecret() => Create(new OutPoint(genesis.Id, (uint)(Coins - world.Random.Next(1, 4))));
 
     /// <summary>
-    /// Describes an accepted payment that is neither final nor lost at one of the nodes; null if there is none. A node that is gone, or
-    /// whose database has gone back since, is not held to its word.
+    /// Describes an accepted payment that is neither final nor lost at one of the nodes; null if there is none. A node that is gone or
+    /// shut out, or whose database has gone back since, is not held to its word.
     /// </summary>
     public string? FindOpen(IReadOnlyList<Machine> nodes) => (
         from one in _accepted
-        where !one.Node.IsGone && one.Node.Database.Setbacks == one.Setbacks
+        where one.Node.IsLeft && one.Node.Database.Setbacks == one.Setbacks
         from node in nodes
         where !IsFinal(one.Payment, node) && !HasLost(one.Payment, FinalOf(node))
         select $"{one.Payment.Id}, which {one.Node.Name} has accepted, is neither final nor lost at {node.Name}").FirstOrDefault();
@@ -78,7 +78,7 @@ internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
 
     private Transaction Submit(Machine node, Transaction payment)
     {
-        var (silo, setbacks) = (node.Running?.Silo, node.Database.Setbacks);
+        var (silo, setbacks) = (node.Running, node.Database.Setbacks);
         silo?.Begin(async () =>
         {
             var verdict = (await silo.Pool.Submit(TransactionBatch.Of([payment.Bytes]), source: null)).Verdicts[0];

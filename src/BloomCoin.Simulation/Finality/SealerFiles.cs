@@ -64,7 +64,26 @@ internal sealed class SealerFiles : List<NetworkDefinition>
     public IEnumerable<Hash256> Keys =>
         this.SelectMany(file => file.Changes.SelectMany(change => change.Sealers).Concat(file.Sealers)).Distinct();
 
+    /// <summary>Makes the network private, at once or by a planned change, and lets the planned changes admit and remove members.</summary>
+    /// <param name="world">Draws the members.</param>
+    /// <param name="keys">The keys of all nodes. The last one is always a member, because its node can be the hub.</param>
+    public void AddMembers(World world, Hash256[] keys)
+    {
+        var members = Planned.Count > 0 ? keys.Except(this[0].Sealers).ToArray() : keys;
+        for (var i = Planned.Count > 0 && world.Chance(0.2) ? Count : 0; i < Count; i++) this[i] = this[i] with { Members = members };
+        for (var i = 0; i < Planned.Count; i++)
+        {
+            if (world.Chance(0.5)) Planned[i] = Planned[i] with { Members = [.. keys[..^1].Where(_ => world.Chance(0.5)), keys[^1]] };
+            else if (world.Chance(0.15)) Planned[i] = Planned[i] with { MakesPublic = true };
+        }
+
+        // A handover to new keys alone shuts out all nodes that must have the stop block.
+        var successors = Lists.SelectMany(list => list.Sealers).Except(this[0].Sealers).ToList();
+        if (Planned.Count > 0 && successors.Count >= Lists.Min(list => Math.Min(2, list.Sealers.Count)) && world.Chance(0.5))
+            Planned[0] = new NetworkChange { Sealers = successors, Quorum = successors.Count };
+    }
+
     /// <summary>Returns whether no list has more of the keys than a limit.</summary>
     public bool Tolerate(IEnumerable<Hash256> keys, Func<SealerList, int> limit) =>
-        Lists.All(list => keys.Count(list.Contains) <= limit(list));
+        Lists.All(list => keys.Distinct().Count(list.Contains) <= limit(list));
 }

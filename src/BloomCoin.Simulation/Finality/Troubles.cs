@@ -1,6 +1,7 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Ledger.Votes;
 using BloomCoin.Simulation.Finality.Nodes;
 using static System.FormattableString;
 
@@ -25,6 +26,9 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
         if (setting.Has(Faults.Forgetting)) SetStoresBack();
         if (setting.Has(Faults.Clocks)) SetClocks();
         if (setting.Has(Faults.Amendments) && !setting.IsCalm) DisturbAmendments();
+        if (setting.Has(Faults.Drops)) Often(0, 6, () => links.DropRate = world.Pick([0, 0.05, 0.3, 0.8]));
+        if (setting.Has(Faults.Clones)) Clone();
+        nodes.FindLast(node => node.HasTwin)?.Crash(world.Between(0, 20));
         foreach (var node in nodes)
         {
             var arrival = TimeSpan.Zero;
@@ -37,8 +41,9 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
     public void End()
     {
         world.Story?.Tell("", "THE FAULTS END");
-        (IsOver, links.Delay) = (true, (_, _, kind) => GetDelay(kind));
-        var (gone, isBare) = (new List<Hash256>(), !setting.Has(Faults.Forgetting) && !setting.IsCalm && world.Chance(0.5));
+        (IsOver, links.DropRate, links.Delay) = (true, 0, (_, _, kind) => GetDelay(kind));
+        var gone = new List<Hash256>();
+        var isBare = !setting.Has(Faults.Forgetting | Faults.Twins) && !setting.IsCalm && world.Chance(0.5);
         foreach (var node in nodes[..^1].OrderBy(node => !node.IsLiar).ThenBy(_ => world.Random.Next()))
         {
             var mayFail = isBare && files.Tolerate(gone.Append(node.Key.Address), list => list.MayFail)
@@ -113,11 +118,29 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
     {
         foreach (var node in nodes.Where(node => !files[0].MaySeal(node.Key.Address) && world.Chance(0.3)))
             node.Crash(world.Between(10, 35));
-        links.OnTip += gateway =>
+        links.OnTip += silo =>
         {
-            if (IsOver || gateway.Silo.Database.State.Tip?.Stored.Block.Header.Nonce != Proposal.CarrierNonce) return;
-            if (world.Chance(0.3)) gateway.Silo.Process.Trap(world.Random.Next(100), () => nodes[gateway.Node].Crash(world.Between(0, 3)));
+            if (IsOver || silo.Database.State.Tip?.Stored.Block.Header.Nonce != Proposal.CarrierNonce) return;
+            if (world.Chance(0.3)) silo.Process.Trap(world.Random.Next(100), () => silo.Machine.Crash(world.Between(0, 3)));
         };
+    }
+
+    /// <summary>Lets the nodes that are no sealers yet start late, each on the newest backup of the first sealer.</summary>
+    private void Clone()
+    {
+        foreach (var node in nodes[..^1].Where(node => !files[0].MaySeal(node.Key.Address)))
+        {
+            var start = world.Between(1, 15);
+            node.Crash(start);
+            Later(start, () =>
+            {
+                if (node.Database.Writes > 0 || nodes[0].Database.State.Finality is null || !node.IsLeft) return;
+                node.Tell($"IS FILLED from a backup of {nodes[0].Name}");
+                node.Crash(TimeSpan.Zero);
+                node.Database.FillFrom(nodes[0].Database);
+                node.Redefine(nodes[0].File);
+            });
+        }
     }
 
     private void DisturbStores() => Often(0, 4, () =>
@@ -130,10 +153,10 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
     /// <summary>Lets clocks jump. Only one is ever ahead: a quorum with wrong clocks makes a block of their date final.</summary>
     private void SetClocks()
     {
-        var fast = world.Pick(nodes[..^1]);
+        var fast = setting.IsCombined && files.Lists.Any(list => list.Quorum == 1) ? null : world.Pick(nodes[..^1]);
         Often(1, 10, () =>
         {
-            var node = world.Chance(0.6) ? fast : world.Pick(nodes);
+            var node = fast is not null && world.Chance(0.6) ? fast : world.Pick(nodes);
             var seconds = world.Pick([20, 300, 3_600]) * (node == fast && world.Chance(0.7) ? 1 : -1);
             node.ClockError = TimeSpan.FromSeconds(seconds);
             node.Tell($"ITS CLOCK is wrong by {seconds} s");
@@ -161,7 +184,7 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
             if (!files.Tolerate(forgetful.Select(one => one.Key.Address), list => Math.Max(1, list.MayFail))) return;
 
             // If only liars remember a final block, no rule can bring it back (spec/finality 4).
-            var honest = nodes.FindAll(one => one != node && !one.IsLiar);
+            var honest = nodes.FindAll(one => one != node && !one.IsFaulty);
             if (files.Lists.Any(list => list.Contains(node.Key.Address) && !honest.Exists(one => list.Contains(one.Key.Address)))) return;
             since[node] = nodes.Max(one => one.Database.State.Tip?.Height ?? 0);
             SetBack(node);
@@ -173,10 +196,14 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
     private void SetBack(Machine node)
     {
         var (database, fault) = (node.Database, world.Pick([.. Enum.GetValues<Faults>().Where(IsChosen)]));
-        var (lowest, most) = (nodes[..^1].Min(one => one.Database.State.FinalHeight), database.Writes - 1);   // the genesis block stays
+        var lowest = nodes[..^1].Min(one => one.Database.State.FinalHeight);
+
+        // The genesis block stays, and a sealer's database does not become that of another key again.
+        var most = database.CountWritesSince(state => state.Tip is not null
+            && (!node.Seals || (FinalityJson.Read(state.Finality, node.Genesis).Key ?? node.NodeKey) == node.NodeKey));
         var isWorst = lowest < database.State.FinalHeight && world.Chance(0.7);
         if (most < 1) return;
-        var writes = isWorst ? database.CountWritesAbove(lowest)
+        var writes = isWorst ? Math.Min(most, database.CountWritesAbove(lowest))
             : world.Random.Next(1, 1 + (fault == Faults.Failovers ? Math.Min(most, world.Pick([3, 20])) : most));
         var (what, crashes) = fault switch
         {
@@ -186,6 +213,7 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
         };
         node.Tell($"ITS DATABASE {what}, and lacks {writes} writes");
         database.GoBack(writes, isMarked: fault == Faults.Restores);
+        if (setting.IsCombined && fault != Faults.Failovers) node.Redefine(world.Pick(node.Files));
         if (!setting.KeepsPlace) database.Place++;
         database.DownUntil = world.Time.Elapsed + world.Between(0, world.Pick([0.01, 3]));
         if (crashes) node.Crash(world.Between(0, 3));

@@ -10,13 +10,13 @@ namespace BloomCoin.Simulation.Finality.Nodes;
 internal sealed class Machine
 {
     private readonly World _world;
-    private readonly Links _links;
     private TimeSpan _downUntil;
     private int _starts;
 
     public Machine(World world, Links links, int number, PrivateKey key, NetworkDefinition file)
     {
-        (_world, _links, Number, Key, Files, Genesis) = (world, links, number, key, [file], ChainParameters.Sealed(file).GenesisHash);
+        (_world, Links, Number, Key, Files, Genesis) = (world, links, number, key, [file], ChainParameters.Sealed(file).GenesisHash);
+        NodeKey = key.Address;
         world.Story?.Name(key.Address, Name);
         world.Time.Schedule(world.Between(0, 0.5), Supervise);
     }
@@ -26,6 +26,22 @@ internal sealed class Machine
     public string Name => ((char)('A' + Number)).ToString();
 
     public PrivateKey Key { get; }
+
+    /// <summary>The key that it shows to its peers; null if it has none.</summary>
+    public Hash256? NodeKey { get; set; }
+
+    /// <summary>Whether it has its key for sealing too.</summary>
+    public bool Seals { get; set; } = true;
+
+    public Links Links { get; }
+
+    /// <summary>Its configured peers.</summary>
+    public List<Machine> Dials { get; } = [];
+
+    public int Gateways { get; set; } = 1;
+
+    /// <summary>When a handshake last failed because of a key; null if none has.</summary>
+    public TimeSpan? LastRefusal { get; set; }
 
     public Hash256 Genesis { get; }
 
@@ -45,35 +61,47 @@ internal sealed class Machine
 
     public bool IsLiar { get; set; }
 
+    /// <summary>Whether another node has its key.</summary>
+    public bool HasTwin { get; set; }
+
+    /// <summary>Whether its key may sign contradicting votes.</summary>
+    public bool IsFaulty => IsLiar || HasTwin;
+
+    /// <summary>The height of the stop block that has removed its key from a private network; null while it is admitted.</summary>
+    public int? ShutOutAt { get; set; }
+
+    /// <summary>Whether it still takes part in the network.</summary>
+    public bool IsLeft => !IsGone && ShutOutAt is null;
+
     /// <summary>Whether it is down for good.</summary>
     public bool IsGone => _downUntil == TimeSpan.MaxValue;
 
-    /// <summary>The gateway of its newest silo; null while that does not run.</summary>
-    public Gateway? Running => Newest is { Silo.IsUp: true } ? Newest : null;
+    /// <summary>Its newest silo; null while that does not run.</summary>
+    public Silo? Running => Newest is { IsUp: true } ? Newest : null;
 
     /// <summary>The state of finality in its database.</summary>
     public FinalityState Stored => FinalityJson.Read(Database.State.Finality, Genesis);
 
-    private Gateway? Newest { get; set; }
+    private Silo? Newest { get; set; }
 
     public void Tell(string what) => _world.Story?.Tell(Name, what);
 
     /// <summary>Lets a fault strike at one of the next awaits of its silo.</summary>
-    public void Trap(Action fault) => Newest?.Silo.Process.Trap(_world.Random.Next(_world.Pick([5, 40])), fault);
+    public void Trap(Action fault) => Newest?.Process.Trap(_world.Random.Next(_world.Pick([5, 40])), fault);
 
     /// <summary>Kills its silos. The next one starts after a time.</summary>
     public void Crash(TimeSpan down)
     {
         if (IsGone) return;
         Tell(down == TimeSpan.MaxValue ? "STOPS for good" : "CRASHES");
-        foreach (var gateway in _links.Gateways.Where(gateway => gateway.Node == Number)) gateway.Silo.Process.Kill();
+        foreach (var silo in Links.Silos.Where(silo => silo.Machine == this)) silo.Process.Kill();
         _downUntil = down == TimeSpan.MaxValue ? down : _world.Time.Elapsed + down;
     }
 
     /// <summary>Pauses its silo. If the cluster declares it dead, another one starts, and both run for up to five seconds.</summary>
     public void Pause(TimeSpan duration, bool isDeclaredDead)
     {
-        if (Newest?.Silo.Process is not { IsAlive: true } process) return;
+        if (Newest?.Process is not { IsAlive: true } process) return;
         Tell(FormattableString.Invariant($"PAUSES for {duration.TotalSeconds:0.0} s{(isDeclaredDead ? ", and is declared dead" : "")}"));
         process.Pause(duration);
         if (!isDeclaredDead) return;
@@ -92,8 +120,10 @@ internal sealed class Machine
     {
         if (IsGone) return;
         _world.Time.Schedule(_world.Between(0.2, 1), Supervise);
-        if (Newest?.Silo.Process.IsAlive == true || _world.Time.Elapsed < _downUntil) return;
+        if (Newest?.Process.IsAlive == true || _world.Time.Elapsed < _downUntil) return;
         var process = new VirtualProcess(_world, $"{Name}{++_starts}", () => ClockError);
-        Newest = new Gateway(this, _links, process);
+        Links.Silos.RemoveAll(silo => !silo.Process.IsAlive);
+        Links.Silos.Add(Newest = new Silo(process, this));
+        Newest.Start();
     }
 }

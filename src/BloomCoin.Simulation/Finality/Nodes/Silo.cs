@@ -10,6 +10,7 @@ using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Replica;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Sync;
 using BloomCoin.Ledger.Votes;
 using BloomCoin.Peering;
 using BloomCoin.Phases.Kuramoto;
@@ -17,37 +18,48 @@ using BloomCoin.Simulation.Finality.Stores;
 
 namespace BloomCoin.Simulation.Finality.Nodes;
 
-/// <summary>The node's own replica, mempool and miner in one process.</summary>
+/// <summary>The node's own replica, sync, mempool and miner in one process, with their gateways.</summary>
 internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFence, IDisposable
 {
     private const double RoundsPerSecond = 200;
 
-    private readonly Machine _machine;
     private readonly PrivateKey _key;
     private readonly StoreConnection _store;
     private readonly StoryLog _log;
     private readonly ChainReplica _replica;
+    private readonly SyncCoordinator _sync;
     private readonly MinerSettings _miner;
 
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task _syncing = Task.CompletedTask;
     private MiningWork? _work;
     private bool _hasPayments, _hasPoolFailed;
 
-    public Silo(VirtualProcess process, Machine machine, ISiloPeers peers)
+    public Silo(VirtualProcess process, Machine machine)
     {
         var (database, parameters, key) = (machine.Database, ChainParameters.Sealed(machine.File), machine.Key);
-        (Process, _machine, Database, Parameters, _key, Peers) = (process, machine, database, parameters, key, peers);
+        (Process, Machine, Database, Parameters, _key) = (process, machine, database, parameters, key);
         (_store, _log, Conditions) = (new StoreConnection(database, process), new StoryLog(process, database), new SiloConditions(Time));
         var (cores, verified, meters) = (new VirtualCores(process), new VerifiedTransactions(), NoMeters.Instance);
-        _miner = new MinerSettings(key, KuramotoProfile.Standard, RoundsPerSecond, GossipInterval: TimeSpan.FromSeconds(1));
+        _miner = new(machine.Seals ? key : null, KuramotoProfile.Standard, RoundsPerSecond, GossipInterval: TimeSpan.FromSeconds(1));
         var setup = new ReplicaSetup(_store, _store, _store, parameters, Time, verified, new(meters, Time), Conditions, _log, _miner);
         _replica = new ChainReplica(setup with { Cores = cores, KnowsAmendments = !machine.IsOld }, this, _log);
+        _sync = new SyncCoordinator(FindPeer, _replica, _store, parameters, Time, _log);
+        Nonce = ((ulong)Time.GetUtcNow().ToUnixTimeSeconds() << 32) | (uint)process.World.Random.Next();
         Pool = new Mempool(
             this, _store, this, _store, _store, cores, verified, parameters, new MempoolLimits(), new MempoolMetrics(meters), Time,
             process.World.Random, _log);
     }
 
     public VirtualProcess Process { get; }
+
+    public Machine Machine { get; }
+
+    public ulong Nonce { get; }
+
+    public List<Gateway> Gateways { get; } = [];
+
+    public List<Connection> Connections => [.. Gateways.SelectMany(gateway => gateway.Connections)];
 
     public Database Database { get; }
 
@@ -72,8 +84,6 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
 
     public WriterEpoch Epoch { get; private set; } = new("mempool", 0);
 
-    private ISiloPeers Peers { get; }
-
     private TimeProvider Time => Process.Time;
 
     private Story? Story => Process.World.Story;
@@ -83,6 +93,7 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
     {
         try
         {
+            await GenesisBlock.Plant(_store, Parameters, CancellationToken.None);   // first, because no database loses its first write
             Epoch = await _store.TakeOver(Epoch.Name);
             await _replica.Start(CancellationToken.None);
             IsUp = true;
@@ -93,6 +104,8 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         }
 
         Story?.Tell(Process.Name, $"runs; its final block is {Votes.State.Final.Height}");
+        while (Gateways.Count < Machine.Gateways) Gateways.Add(new Gateway(this, Gateways.Count));
+        if (Machine.IsLiar) Every(TimeSpan.FromSeconds(1), Voting.Resume);
         Every(TimeSpan.FromSeconds(2), CheckPoolFence);
         Every(TimeSpan.FromSeconds(1), FollowFile);
         Every(new MempoolLimits().Upkeep, Pool.Upkeep);
@@ -118,7 +131,7 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         }
     });
 
-    /// <summary>Makes a call, and returns whether it has succeeded. The process ends when another one has taken over.</summary>
+    /// <summary>Makes a call, and returns whether it has succeeded.</summary>
     public async Task<bool> Try(Func<Task> call)
     {
         try
@@ -128,10 +141,22 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         }
         catch (Exception exception)
         {
-            _log.Note(exception);
-            if (exception is SupersededException) Process.Kill();
+            Note(exception);
             return false;
         }
+    }
+
+    /// <summary>Handles the failure of a call. The process ends when another one has taken over.</summary>
+    public void Note(Exception failure)
+    {
+        _log.Note(failure);
+        if (failure is SupersededException) Process.Kill();
+    }
+
+    public void Report(GatewayPeers peers)
+    {
+        _sync.Update(peers);
+        StartSync();
     }
 
     public void Dispose()
@@ -142,7 +167,8 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
 
     ValueTask<ChainTip> IMempoolHost.ReadTip() => new(Writer.Tip);
 
-    void IMempoolHost.Announce(TransactionNews news) => Peers.Send(news);
+    void IMempoolHost.Announce(TransactionNews news) =>
+        Push(gateway => gateway.Connections.FindAll(peer => peer.Id != news.Source).ForEach(peer => peer.Announce(news)));
 
     void IMempoolHost.Publish(NodeEvent[] events)
     {
@@ -185,7 +211,8 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         Pool.Enqueue(change);
         await Process.Delay(Process.World.Between(0, 0.001));
         OnTip();
-        Peers.Send(change);
+        Machine.Links.OnTip?.Invoke(this);
+        foreach (var gateway in Gateways) gateway.OnTip(change);
     }
 
     void IReplicaHost.PublishFinality(FinalityChange change)
@@ -193,15 +220,30 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         if (change.ConcernsMiners) OnTip();
     }
 
-    void IReplicaHost.SendVotes(VoteNews news) => Peers.Send(news);
+    void IReplicaHost.SendVotes(VoteNews news)
+    {
+        foreach (var own in news.Source is null ? news.Votes : []) Machine.Links.OnVote?.Invoke(this, own);
+        Push(gateway => gateway.Relay.Votes.OnNews(news.Scope, news.Votes, news.Final, news.Source));
+    }
 
-    void IReplicaHost.SendApprovals(Proposal proposal, Guid? source) => Peers.Send(proposal, source);
+    void IReplicaHost.SendApprovals(Proposal proposal, Guid? source) => Push(gateway => gateway.Relay.Approvals.OnNews(proposal, source));
 
-    void IReplicaHost.Fetch(BlockId block) => Peers.Fetch(block);
+    void IReplicaHost.Fetch(BlockId block) => Process.After(TimeSpan.Zero, () =>
+    {
+        if (_sync.Want(block)) StartSync();
+    });
 
-    void IReplicaHost.ExaminePeers() => Peers.Reconsider();
+    void IReplicaHost.ExaminePeers() => Process.After(TimeSpan.Zero, () =>
+    {
+        _sync.Reconsider();
+        StartSync();
+    });
 
-    Task<SyncStatus> IReplicaHost.ReadSync() => Task.FromResult(Peers.Status);
+    async Task<SyncStatus> IReplicaHost.ReadSync()
+    {
+        await Process.Delay(TimeSpan.Zero);
+        return _sync.Status(isRunning: !_syncing.IsCompleted);
+    }
 
     Task<bool> IReplicaHost.HasAddresses() => Task.FromResult(false);
 
@@ -213,6 +255,15 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
     });
 
     void IReplicaHost.End(SupersededException reason) => Process.Kill();
+
+    private Connection FindPeer(string key) => Connections.First(peer => peer.Address == key);
+
+    private void Push(Action<Gateway> news) => Gateways.FindAll(gateway => !gateway.Drops()).ForEach(news);
+
+    private void StartSync()
+    {
+        if (_syncing.IsCompleted) _syncing = Try(() => _sync.Run(CancellationToken.None));
+    }
 
     private void OnTip() => Begin(() =>
     {
@@ -228,7 +279,7 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
 
     private async Task FollowFile()
     {
-        var file = _machine.File;
+        var file = Machine.File;
         var isNew = !ReferenceEquals(file, Parameters.FileDefinition);
         var refusal = isNew ? await DefinitionCheck.FindFault(_store, file, Parameters, CancellationToken.None) : null;
         Conditions.Report(ConditionKind.DefinitionRefused, refusal);
@@ -242,22 +293,4 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         await _store.Confirm(Epoch);
         if (_hasPoolFailed) await Pool.CompareWithStore();
     });
-}
-
-/// <summary>The other nodes, as a silo sees them.</summary>
-internal interface ISiloPeers
-{
-    SyncStatus Status { get; }
-
-    void Fetch(BlockId block);
-
-    void Reconsider();
-
-    void Send(Proposal proposal, Guid? source);
-
-    void Send(TipChange change);
-
-    void Send(VoteNews news);
-
-    void Send(TransactionNews news);
 }

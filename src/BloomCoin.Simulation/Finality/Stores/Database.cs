@@ -29,12 +29,18 @@ internal sealed class Database
     /// <summary>Returns the number of writes since its tip was last at or below a height.</summary>
     public int CountWritesAbove(int height) => Writes - _history.FindLastIndex(state => (state.Tip?.Height ?? 0) <= height);
 
+    /// <summary>Returns the number of writes since it was first in a certain state; 0 if it never was.</summary>
+    public int CountWritesSince(Predicate<StoreState> holds) => _history.FindIndex(holds) is >= 0 and var first ? Writes - first : 0;
+
     public void Commit(StoreState next)
     {
         var before = State;
         _history.Add(next);
         Written?.Invoke(before);
     }
+
+    /// <summary>Fills this empty database from a backup of another one.</summary>
+    public void FillFrom(Database other) => (_history[0], Place) = (other.State with { IsRestored = true }, other.Place + 1);
 
     /// <summary>Loses the last writes.</summary>
     /// <param name="writes">Their number.</param>

@@ -162,7 +162,8 @@ internal class MemoryStore(Database database) : IChainStore, ICoinStore, IVoteSt
 
     public Task Confirm(WriterEpoch writer, CancellationToken cancellation = default) => Call(() => Require(writer));
 
-    Task<int[]> IChainStore.Locate(IReadOnlyList<Hash256> hashes, CancellationToken cancellation) => throw Unused();
+    public Task<int[]> Locate(IReadOnlyList<Hash256> hashes, CancellationToken cancellation = default) =>
+        Call(() => hashes.Select(hash => Find(hash) is { } block && State.Tip!.Contains(block) ? block.Height : -1).ToArray());
 
     Task<string?> IChainStore.ProbeWrite(CancellationToken cancellation) => throw Unused();
 

@@ -1,0 +1,266 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Chain.Finality;
+using BloomCoin.Ledger.Sync;
+using BloomCoin.Peering;
+using BloomCoin.Peering.Admission;
+using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Relay;
+
+namespace BloomCoin.Simulation.Finality.Nodes;
+
+/// <summary>One end of a connection. It carries the messages of the relay and the sync, and pushes every block and txid.</summary>
+/// <remarks>A message that the link loses ends the connection, as with TCP. Unlike with TCP, votes overtake each other.</remarks>
+internal sealed class Connection : RelayPeer, IPeerLink
+{
+    private readonly Gateway _own, _other;
+    private readonly PeerAccess _access;
+    private readonly bool _isOutbound;
+
+    /// <summary>The transactions that are not announced to the peer again.</summary>
+    private readonly HashSet<Hash256> _known = [];
+
+    /// <summary>Each ends one request that has no answer yet.</summary>
+    private readonly List<Action> _requests = [];
+
+    private Connection _back = null!;
+    private TimeSpan _lastArrival;
+    private object? _otherDefinition;
+    private Hash256? _announced;
+    private int _height;
+
+    private Connection(Gateway own, Gateway other, bool isEncrypted)
+        : base(own)
+    {
+        (_own, _other, _height) = (own, other, other.TipHeight);
+        (Id, EstablishedAt, Clock) = (Node.Links.NewConnectionId(), own.Time.GetTimestamp(), new PeerClock(own.Time));
+        Key = isEncrypted ? Remote.NodeKey : null;
+        (Role, _access, _isOutbound) = (own.Keys.RoleOf(Key), AccessRules.Judge(own.Keys, Key), Node.Dials.Contains(Remote));
+        Clock.Told((ulong)other.Time.GetUtcNow().ToUnixTimeSeconds());
+    }
+
+    public Machine Remote => _other.Silo.Machine;
+
+    public Hash256? Key { get; }
+
+    /// <summary>Identifies it in the sync, and in the story.</summary>
+    public string Address => field ??= $"{Remote.Name}:{Id.ToString()[4..8]}";
+
+    public ulong Nonce => _other.Silo.Nonce;
+
+    public PeerClock Clock { get; }
+
+    public override Guid Id { get; }
+
+    public override long EstablishedAt { get; }
+
+    public override KeyRole Role { get; }
+
+    public override bool IsOpen => _own.Connections.Contains(this);
+
+    public override bool IsChosen => _isOutbound || Role != KeyRole.Stranger;
+
+    public override bool KnowsVotes => true;
+
+    public override bool KnowsAmendments =>
+        Silo.Amending is not null && _other.Silo.Amending is not null && _own.Network.Definition!.HasVotes;
+
+    public override object? OtherDefinition => _otherDefinition;
+
+    private string Name => field ??= Key?.ToString() ?? Remote.Name;
+
+    private Silo Silo => _own.Silo;
+
+    private Machine Node => Silo.Machine;
+
+    private World World => Silo.Process.World;
+
+    /// <summary>Connects two gateways, unless one of them refuses the other's key.</summary>
+    public static void Open(Gateway from, Gateway to)
+    {
+        var isEncrypted = from.Silo.Machine.NodeKey is not null;
+        Connection[] ends = [new(from, to, isEncrypted), new(to, from, isEncrypted)];
+        (ends[0]._back, ends[1]._back) = (ends[1], ends[0]);
+        foreach (var end in ends)
+        {
+            if (end._access == PeerAccess.None || end._back._access == PeerAccess.None)
+            {
+                end.Node.LastRefusal = end.World.Time.Elapsed;
+                continue;
+            }
+
+            end._own.Connections.Add(end);
+            end.Silo.Begin(end.Greet);
+        }
+    }
+
+    public SyncPeer ToSyncPeer() => new(Address, Id, (uint)_height, _announced, IsTrusted: Role != KeyRole.Stranger)
+    {
+        Name = Name,
+        IsChosen = IsChosen,
+        OffersFastSync = true,
+    };
+
+    public void CheckDeadlines()
+    {
+        _own.Relay.Proofs.CheckDeadlines(this);
+        if (!_other.Silo.IsUp || _own.Keys.RoleOf(Key) != Role || AccessRules.Judge(_own.Keys, Key) != _access) Close();
+    }
+
+    public void Push(Block block) => Send(MessageType.Block, to => to.OnBlock(block));
+
+    /// <summary>Sends the header of the tip.</summary>
+    public void Announce()
+    {
+        var tip = Silo.Writer.Tip;
+        Send(MessageType.Headers, to => to.OnAnnounced(tip.Hash, tip.Height));
+    }
+
+    public void Announce(TransactionNews news)
+    {
+        var txids = Hash256.Split(news.Txids).Where(txid => _known.Add(txid) || news.Again).ToArray();
+        if (txids.Length > 0) Send(MessageType.Mempool, to => to.OnInventory(txids, news.Rivals));
+    }
+
+    public override void Send<TMessage>(scoped TMessage message)
+    {
+        var payload = new byte[message.Length];
+        message.Write(payload);
+        Send(TMessage.Type, payload);
+    }
+
+    public override void Send(SharedMessage message) => Send(message.Type, message.Payload);
+
+    public override double GetQueueLoad(int moreBytes) => 0;
+
+    public override void Answer(MessageType type, Func<Task> answer) => Silo.Begin(answer);
+
+    public override void Violate(MessageType type, string rule) => World.Fail($"{Node.Name} punishes {Remote.Name} for {type}: {rule}");
+
+    public override void NoteOtherDefinition() => _otherDefinition = new object();
+
+    Task<HeaderRange> IPeerLink.RequestHeaders(PeerSocket socket, int start, int count) => Ask(
+        MessageType.GetHeaders, MessageType.Headers,
+        () => new HeaderRange(start, Remote.Database.State.Best.Skip(start).Take(count).SelectMany(block => block.Header).ToArray()));
+
+    Task<BlockBatch> IPeerLink.RequestBlocks(PeerSocket socket, BlockRequest request) => Ask(
+        MessageType.GetBlocks, MessageType.Block,
+        () => BatchOf(Hash256.Split(request.Hashes).TakeWhile(Remote.Database.State.Blocks.ContainsKey)
+            .Select(hash => Remote.Database.State.Blocks[hash].Stored.Block)));
+
+    Task IPeerLink.Note(PeerEvent what, int count) => Task.CompletedTask;
+
+    Task IPeerLink.Disconnect(PeerSocket socket, PeerFault fault, string detail)
+    {
+        World.Story?.Tell(Silo.Process.Name, $"disconnects {Remote.Name}: {detail}");
+        Close();
+        return Task.CompletedTask;
+    }
+
+    bool IPeerLink.IsLostCall(Exception exception) => false;
+
+    private static BlockBatch BatchOf(IEnumerable<Block> blocks)
+    {
+        var batch = new BlockBatchBuilder();
+        foreach (var block in blocks) batch.Add(block.Bytes.Span);
+        return batch.Build();
+    }
+
+    private static TMessage Read<TMessage>(ReadOnlySpan<byte> payload)
+        where TMessage : IMessage<TMessage>, allows ref struct =>
+        TMessage.TryRead(payload, out var message, out var violation) ? message : throw new FormatException($"{violation}");
+
+    private async Task Greet()
+    {
+        _own.ReportSoon();
+        _own.Relay.OnEstablished(this);
+        Announce();
+        Announce(new TransactionNews(await Silo.Pool.GetInventory(int.MaxValue), Source: null, Again: true));
+    }
+
+    private void Close()
+    {
+        foreach (var end in (Connection[])[this, _back])
+        {
+            if (!end._own.Connections.Remove(end)) continue;
+            end._own.Relay.Votes.OnEnded(end);
+            end._own.ReportSoon();
+            foreach (var fail in end._requests) end.Silo.Process.After(TimeSpan.Zero, fail);
+        }
+    }
+
+    private void Send(MessageType type, ReadOnlyMemory<byte> payload) =>
+        Send(type, to => to.Receive(type, payload.Span), type == MessageType.Votes ? (VoteKind)payload.Span[0] : null);
+
+    /// <summary>Sends a message. Its handler gets the other end.</summary>
+    private void Send(MessageType type, Func<Connection, Task> arrives, VoteKind? kind = null)
+    {
+        if (!IsOpen || !AccessRules.MaySend(type, _access, AccessRules.Judge(_own.Keys, Key))) return;
+        if (!_other.Silo.IsUp || Node.Links.Delay(Node.Number, Remote.Number, kind) is not { } delay)
+        {
+            Close();
+            return;
+        }
+
+        var arrival = World.Time.Elapsed + delay;
+        if (kind is null) arrival = _lastArrival = arrival > _lastArrival ? arrival : _lastArrival;
+        if (AccessRules.MayReceive(type, _back._access))
+            _other.Silo.Process.After(arrival - World.Time.Elapsed, () => _ = _other.Silo.Try(() => arrives(_back)));
+    }
+
+    private Task<T> Ask<T>(MessageType request, MessageType reply, Func<T> read)
+    {
+        var answer = new TaskCompletionSource<T>();
+        _requests.Add(Fail);
+        if (!IsOpen) Fail();
+        Send(request, asked =>
+        {
+            var found = read();
+            asked.Send(reply, _ => Task.FromResult(_requests.Remove(Fail) && answer.TrySetResult(found)));
+            return Task.CompletedTask;
+        });
+        return answer.Task;
+
+        void Fail() => answer.TrySetException(new PeerUnavailableException("the connection has ended"));
+    }
+
+    private Task Receive(MessageType type, ReadOnlySpan<byte> payload)
+    {
+        var relay = _own.Relay;
+        if (_own.Drops()) return Task.CompletedTask;
+        if (type == MessageType.Votes) relay.Votes.OnVotes(this, Read<VotesMessage>(payload));
+        if (type == MessageType.GetVotes) relay.Votes.OnQuestion(this, Read<GetVotesMessage>(payload));
+        if (type == MessageType.NeedBlock) relay.Votes.Requests.OnRequest(this, Read<NeedBlockMessage>(payload));
+        if (type == MessageType.Approvals) relay.Approvals.OnApprovals(this, Read<ApprovalsMessage>(payload));
+        if (type == MessageType.Amendment) relay.Proofs.OnProof(this, Read<AmendmentMessage>(payload));
+        if (type == MessageType.GetAmendment) relay.Proofs.OnQuestion(this, Read<GetAmendmentMessage>(payload));
+        return Task.CompletedTask;
+    }
+
+    private async Task OnInventory(Hash256[] txids, TransactionBatch? rivals)
+    {
+        _known.UnionWith(txids);
+        if (_own.Drops() || await Silo.Pool.FindUnknown(Hash256.Join(txids)) is not { Length: > 0 } unknown) return;
+        Send(MessageType.GetTx, async asked =>
+        {
+            var found = rivals ?? (await asked.Silo.Pool.Find(unknown, int.MaxValue)).Found;
+            if (found.Blob.Length > 0) asked.Send(MessageType.Tx, _ => Silo.Pool.Submit(found, Id));
+        });
+    }
+
+    private async Task OnBlock(Block block)
+    {
+        AppendReport? report = null;
+        Clock.Announced(block.Header.Timestamp);
+        if (!_own.Drops()) await Silo.Try(async () => report = await Silo.Writer.Offer(BatchOf([block]), Id));
+        if (report?.Refusal?.Kind == RefusalKind.UnknownSealer) NoteOtherDefinition();
+        if (report is not { Refusal: null }) await OnAnnounced(block.Hash, _height);
+    }
+
+    private Task OnAnnounced(Hash256 block, int height)
+    {
+        (_announced, _height) = (block, Math.Max(_height, height));
+        _own.ReportSoon();
+        return Task.CompletedTask;
+    }
+}
