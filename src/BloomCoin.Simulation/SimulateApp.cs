@@ -25,8 +25,8 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
 
     private static readonly IScenario[] Scenarios =
     [
-        new CooperationScenario(), new MiningScenario(), new SealingScenario(), new FinalityScenario(), new PropagationScenario(),
-        new AttackScenario(),
+        new GossipScenario(), new CooperationScenario(), new MiningScenario(), new SealingScenario(), new FinalityScenario(),
+        new PropagationScenario(), new AttackScenario(),
     ];
 
     public async Task<int> Run(IReadOnlyList<string> arguments, CancellationToken cancellation = default)

@@ -8,6 +8,18 @@ public sealed class SealingTests
 {
     private const int Seed = 1;
 
+    [Fact]   // docs/simulation.md
+    public void Sharing_phases_saves_rounds_but_keeps_the_mean_block_time()
+    {
+        const int FirstRunOfThePage = 1_000_003;
+        var sharing = new GossipSetting(Sealers: 3, IsSharing: true).Run(FirstRunOfThePage);
+        var alone = new GossipSetting(Sealers: 3, IsSharing: false).Run(FirstRunOfThePage);
+        Assert.InRange(sharing.Rounds / (double)sharing.Blooms, 950, 1_170);
+        Assert.InRange(alone.Rounds / (double)alone.Blooms, 1_180, 1_400);
+        Assert.InRange(sharing.Intervals.Average(), 4.8, 5.2);
+        Assert.InRange(alone.Intervals.Average(), 4.8, 5.2);
+    }
+
     [Fact]
     public void The_same_seed_gives_the_same_blocks()
     {

@@ -21,12 +21,15 @@ internal sealed class NodeMiner(SimulatedNode node, NetworkContext network, Priv
     /// <summary>The largest number of blocks that the node has undone at once.</summary>
     public int DeepestReorganisation { get; private set; }
 
+    /// <summary>The counters that a real node reports as metrics.</summary>
+    public MinerFigures Figures { get; } = new();
+
     public void Start()
     {
         _stopping = new CancellationTokenSource();
         var settings = new MinerSettings(key, KuramotoProfile.Standard, RoundsPerSecond: 100, network.Settings.GossipInterval);
         _loop = new MinerLoop(
-            "miner:0", settings, this, end => new BlockTemplate(end, network.Rules, key), new MinerFigures(), network.Time, network.Log)
+            "miner:0", settings, this, end => new BlockTemplate(end, network.Rules, key), Figures, network.Time, network.Log)
         {
             FirstAttempt = network.Random.Next(MiningRun.MaxFirst),
         };

@@ -20,6 +20,9 @@ internal sealed class NodePhases(SimulatedNode node, NetworkContext network)
     /// <summary>The bytes that this node has sent for the gossip.</summary>
     public long BytesSent { get; set; }
 
+    /// <summary>Whether the node sends phases to its peers. Real nodes always do.</summary>
+    public bool IsSharing { get; set; } = true;
+
     private VirtualTime Time => network.Time;
 
     private uint WorkingHeight => (uint)node.Tip.Height + 1;
@@ -85,6 +88,7 @@ internal sealed class NodePhases(SimulatedNode node, NetworkContext network)
     /// </summary>
     private void Share(MergedPhases phases, bool isOwn, bool isCrossing)
     {
+        if (!IsSharing) return;
         _shared.Put(new HeldMerge((uint)phases.Height, phases.Contributors, phases.Coherence, phases.Phases) { IsOwn = isOwn });
         if (isOwn || isCrossing) Time.Schedule(TimeSpan.Zero, RunRound);
         else if (node.Miner is null) _timer ??= Time.CreateTimer(_ => RunRound(), null, network.Random.NextDouble() * network.Settings.GossipInterval, network.Settings.GossipInterval);
