@@ -52,7 +52,9 @@ internal sealed class KeyConditions(
         }
 
         var isRefused = host.LastRefused > _connected && context.Time.GetElapsedTime(host.LastRefused) < RefusalCounts;
-        return isRefused ? $"the other nodes of the private network refuse this one: {remedy}. If they have it, compare the clocks" : null;
+        return isRefused
+            ? $"the other nodes of the private network refuse this one: {remedy}. If the key is already a member, compare the clocks"
+            : null;
     }
 
     private static string Describe(DuplicateKey duplicate) => duplicate.IsOwn

@@ -30,8 +30,9 @@ internal sealed class MissedTurns(ChainParameters network, Hash256 own)
         var back = last.BlocksSince(own);
         _from = Math.Max(_from ?? height, back == int.MaxValue ? 0 : height - back);
         return height - _from >= Turns * sealers.Count
-            ? $"This node's key {Stall.Short(own)} has sealed no block since height {_from}, although it should seal one of {sealers.Count}. Events 2042 and 2043 in the log say why. "
-                + "Check its clock too, and whether bloom peers shows the keys of the other sealers"
+            ? $"This node's key {Stall.Short(own)} has sealed no block since height {_from}, although it should seal one block in "
+                + $"{sealers.Count}. Events 2042 and 2043 in the log say why. "
+                + "Check this machine's clock too, and whether bloom peers shows the keys of the other sealers"
             : null;
     }
 }

@@ -15,8 +15,8 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
 {
     private const int MostNamed = 5;
 
-    private const string WriteParent = "Compare the final blocks of all nodes (bloom tip), name the highest that counts with bloom network "
-        + "change --parent, and give the file to all nodes. It undoes payments that are final in other or later blocks";
+    private const string WriteParent = "Stop the payments. Compare the final blocks of all nodes (bloom tip), name the highest with "
+        + "bloom network change --parent, and give the file to all nodes. This repair undoes final payments in conflicting or later blocks";
 
     /// <inheritdoc cref="ChainVotes.Stop"/>
     public BlockId? Stop { get; init; }
@@ -51,7 +51,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         if (goal == WaitGoal.Operator)
         {
             return $"The sealer {Stall.Short(key)} neither seals nor votes, because a node that had started earlier was connected with the "
-                + "same key. Stop this node. If it replaces the other one, stop that for good, and then run bloom resume here";
+                + "same key. Stop this node. To keep this node instead, stop the other node permanently, and then run bloom resume here";
         }
 
         var cause = wait.Cause switch
@@ -69,7 +69,8 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
             _ => "it has the chain of all other nodes that it knows, for at most a minute",
         };
         return $"The sealer {Stall.Short(key)} may have forgotten what it has signed, because {cause}. It neither seals nor votes, and "
-            + $"waits until {until}. Start {others}. If they are lost, or were restored too, run bloom resume";
+            + $"waits until {until}. Start {others}. If they are lost, or were restored too, run bloom resume, which can revert final "
+            + "payments that exist only on unreachable nodes";
     }
 
     /// <summary>Names the sealers without which blocks become final.</summary>
@@ -87,7 +88,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         if (InCharge(tip.Height) is not [.., var current] lists || state.Contradiction is { IsInCharge: true }) return null;
         if (Stop is { } stop && network.Changes.FirstOrDefault(entry => entry.Height > stop.Height) is { } planned)
         {
-            return $"No block becomes final, because the amendment in block {stop.Height} does not go with the entry for height "
+            return $"No block becomes final, because the amendment in block {stop.Height} conflicts with the entry for height "
                 + $"{planned.Height} in this node's file. Remove the entry, or take the file of another node (bloom network export)";
         }
 
@@ -126,7 +127,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
             var lost = Proofs.Except(network.Amendments).LastOrDefault(proof => state.Used.Any(term => term.From == proof.Height + 1));
             return lost is not null
                 ? $"The node neither seals nor votes, because its file contradicts the amendment in block {lost.Height}. Put the earlier "
-                    + "file back, or take that of another node (bloom network export)"
+                    + "file back, or take the file of another node (bloom network export)"
                 : $"The node neither seals nor votes under its definition, because {fault}. Put the earlier file back. Or: {WriteParent}";
         }
 
@@ -158,7 +159,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         var start = $"A quorum has committed block {seen.Theirs.Ballot.Height}, {seen.Theirs.Ballot.Block}, which contradicts this node's "
             + $"final block. {keys}. ";
         return start + (seen.IsInCharge
-            ? "Finality is broken, and this node calls nothing new final. Stop delivering. Not each of these keys is at fault: look for a "
+            ? "Finality is broken, and this node calls nothing new final. Stop delivering. Some of these keys may be honest: look for a "
                 + $"sealer that was restored or ran twice, and replace only a key that may be stolen. {WriteParent}"
             : "These keys are retired, so this node goes on. They can deceive nodes that join, and forge old receipts: destroy all copies "
                 + "of them");
@@ -173,7 +174,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         var others = proofs.Where(proof => proof != first).Select(proof => proof.Key).ToList();
         var more = others.Count > 0 ? $" The same holds for {Name(others)}." : "";
         return $"The key {Name([first.Key])} is in two places: it has {what} at height {first.Height}.{more} Stop one of the two nodes, "
-            + "or replace the key if it was stolen. Until then it counts among the sealers that lie";
+            + "or replace the key if it was stolen. Until then the key counts among the sealers that lie";
     }
 
     private string NameKnownNodes() => new Witnesses(network, state).Known is not { Count: > 0 } known ? ""

@@ -16,7 +16,7 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
     /// </summary>
     private const int MaxConflicts = 100;
 
-    private const string TooManyPending = "the money is in pending payments, of which too many depend on each other";
+    private const string TooManyPending = "too many unconfirmed payments in a row";
 
     private readonly Dictionary<Hash256, ulong> _fees = [];
 

@@ -293,7 +293,7 @@ public sealed class PayCommandTests : IDisposable
         using var app = new TestApp(_node);
         var paying = app.Run("pay", KeyPath, TestBlocks.Bob.ToString(), "1");
         await Advance(app, () => app.Error.Length > 0);
-        Assert.Equal("bloom: the money is in pending payments, of which too many depend on each other: waiting for the next block", app.Error.TrimEnd());
+        Assert.Equal("bloom: too many unconfirmed payments in a row: waiting for the next block", app.Error.TrimEnd());
         Assert.Single(_node.Waiting);
 
         _node.IsChainFull = false;

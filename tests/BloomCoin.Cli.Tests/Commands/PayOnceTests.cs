@@ -133,7 +133,7 @@ public sealed class PayOnceTests : IDisposable
         var begun = _app.Time.GetUtcNow();
         Assert.Equal((1, 1), (await Pay("1"), Payments));
         Assert.InRange((_app.Time.GetUtcNow() - begun).TotalSeconds, 60, 62);
-        Assert.Contains("bloom: nothing was sent within 60 s: the money is in pending payments", _app.Error, StringComparison.Ordinal);
+        Assert.Contains("bloom: nothing was sent within 60 s: too many unconfirmed payments in a row", _app.Error, StringComparison.Ordinal);
 
         using var stop = new CancellationTokenSource();
         var waiting = _app.Run(stop.Token, "pay", KeyPath, $"{TestBlocks.Bob}", "1", "--wait");

@@ -182,7 +182,7 @@ public sealed class AmendingTests
         await node.Reboot();
 
         Assert.True(node.Writer.End.IsSealingHeld);
-        Assert.EndsWith("block 1. Put the earlier file back, or take that of another node (bloom network export)",
+        Assert.EndsWith("block 1. Put the earlier file back, or take the file of another node (bloom network export)",
             await node.Read(ConditionKind.ParentNeeded));
     }
 

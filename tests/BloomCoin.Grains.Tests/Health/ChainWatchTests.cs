@@ -258,7 +258,7 @@ public sealed class ChainWatchTests
         await chain.Append(blocks[..^1]);
         Assert.Null(await chain.Read(ConditionKind.NotSealing));
         await chain.Append(blocks[^1]);
-        Assert.StartsWith($"This node's key {chain.Key('c')} has sealed no block since height 5, although it should seal one of 3.", await chain.Read(ConditionKind.NotSealing), StringComparison.Ordinal);
+        Assert.StartsWith($"This node's key {chain.Key('c')} has sealed no block since height 5, although it should seal one block in 3.", await chain.Read(ConditionKind.NotSealing), StringComparison.Ordinal);
         await chain.Append(chain.Make(end, "c").Blocks);
         Assert.Null(await chain.Read(ConditionKind.NotSealing));
     }
