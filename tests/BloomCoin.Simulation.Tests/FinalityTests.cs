@@ -22,6 +22,15 @@ public sealed class FinalityTests
         }
     }
 
+    [Theory]
+    [InlineData(32)]   // a block follows before the connection of a removed key is closed
+    [InlineData(40)]   // the only sealer hands over to a node that has its backup, and that goes on dialling it
+    public void A_rare_combination_ends_well(int seed)
+    {
+        var (result, story) = Tell(FinalitySetting.Whole.Single(setting => setting.IsCombined), seed);
+        Assert.True(result.IsGood, story);
+    }
+
     [Fact]
     public void A_seed_repeats_its_schedule_whether_or_not_the_story_is_told()
     {

@@ -27,12 +27,14 @@ internal sealed class Witnesses(NetworkDefinition network, FinalityState state)
     /// <summary>Returns whether the node has the chains of its configured peers and seeds.</summary>
     /// <remarks>
     /// An address does not tell whose it is. So after a removal, the keys that remain stand for the addresses: the other sealers, or else
-    /// the members. The only sealer still needs its configured peers, which may be sealers that its definition lacks.
+    /// the members. The only sealer still needs its configured peers, which may be sealers that its definition lacks, unless it has
+    /// just taken over on the backup of its predecessor.
     /// </remarks>
     public bool HaveDialledAnswered(PeerNews news)
     {
         if (news.Contact != PeerContact.Partial || !HasRemovedKeys) return news.Contact == PeerContact.Complete;
-        var remaining = OtherSealers.Count > 0 ? OtherSealers : news.HasConfiguredPeers ? network.Members : null;
+        var mayCountMembers = news.HasConfiguredPeers || state.Wait is { IsKeyNew: true };
+        var remaining = OtherSealers.Count > 0 ? OtherSealers : mayCountMembers ? network.Members : null;
         return remaining?.All(key => key == state.Key || news.Examined.Contains(key.ToString())) == true;
     }
 

@@ -94,6 +94,7 @@ internal sealed class StoryLog(VirtualProcess process, Database database) : ILog
     private void Judge(Exception exception)
     {
         if (exception is StorageException or StoreUnavailableException or LimitExceededException or TimeoutException) return;
+        if (exception is PeerUnavailableException) return;
         if (database.Setbacks == _setbacks) process.World.Fail($"{process.Name} has thrown {exception}");
     }
 }
