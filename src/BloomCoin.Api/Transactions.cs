@@ -88,7 +88,8 @@ public sealed record SignedTransactions([property: JsonPropertyName("hex")] IRea
 
 /// <summary>The results of a request with several transactions.</summary>
 /// <param name="Transactions">A result for each, in the same order.</param>
-public sealed record SubmittedListFacts([property: JsonPropertyName("transactions")] IReadOnlyList<SubmissionFacts> Transactions) : ApiRecord;
+public sealed record SubmittedListFacts([property: JsonPropertyName("transactions")] IReadOnlyList<SubmissionFacts> Transactions)
+    : ApiRecord;
 
 /// <summary>What has become of one of several submitted transactions.</summary>
 /// <param name="Txid">The transaction id; null if the digits are no transaction.</param>

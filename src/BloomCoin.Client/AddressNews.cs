@@ -86,5 +86,6 @@ internal sealed class AddressNews(IBloomClient node, TimeProvider time)
     /// <param name="Started">Completes when the reader has its first position, so that it misses nothing that happens afterwards.</param>
     /// <param name="End">Ends the reader.</param>
     /// <param name="Turns">Limits the queries of the followers.</param>
-    private sealed record Reading(FollowedAddresses Followed, TaskCompletionSource Started, CancellationTokenSource End, SemaphoreSlim Turns);
+    private sealed record Reading(
+        FollowedAddresses Followed, TaskCompletionSource Started, CancellationTokenSource End, SemaphoreSlim Turns);
 }

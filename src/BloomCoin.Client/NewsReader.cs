@@ -32,7 +32,9 @@ internal sealed class NewsReader(IBloomClient node, FollowedAddresses followed, 
     private long _reviewed = time.GetTimestamp(), _changes;
     private int _reviewsLeft, _searchesLeft;
 
-    /// <summary>The payments of the last undone blocks. They return to the mempool without an event, so the next reviews look for them.</summary>
+    /// <summary>
+    /// The payments of the last undone blocks. They return to the mempool without an event, so the next reviews look for them.
+    /// </summary>
     private Hash256[] _undone = [];
 
     /// <summary>Reads until it is ended, or fails.</summary>
@@ -99,7 +101,8 @@ internal sealed class NewsReader(IBloomClient node, FollowedAddresses followed, 
         var fork = tip;
         while (!followed.CanContinueAt(fork))
         {
-            var isNear = blocks.Count < MaxNewBlocks && tip.Height - followed.Tip.Height <= MaxNewBlocks && fork.Height >= followed.FirstOpen;
+            var isNear = blocks.Count < MaxNewBlocks && tip.Height - followed.Tip.Height <= MaxNewBlocks
+                && fork.Height >= followed.FirstOpen;
             var block = isNear ? (await node.Chain.FindBlock(fork.Hash, end))?.Parse() : null;
             if (block is null || (inputs += block.Transactions.Sum(transaction => transaction.Inputs.Count)) > MaxInputs)
             {

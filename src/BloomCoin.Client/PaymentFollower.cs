@@ -54,7 +54,9 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     /// <summary>The height that must be final before every payment that was reported as in a block is.</summary>
     private int _awaited;
 
-    /// <summary>The height up to which blocks may have reported payments that <see cref="_unsettled"/> lacks, or has without a height.</summary>
+    /// <summary>
+    /// The height up to which blocks may have reported payments that <see cref="_unsettled"/> lacks, or has without a height.
+    /// </summary>
     private int _forgotten;
 
     /// <summary>Whether the last read could not finish, or found something that the mempool may not have followed yet.</summary>
@@ -244,8 +246,8 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     }
 
     /// <summary>
-    /// Reports undone payments, and goes back to earlier blocks. Only the last news moves the position, so that a reader who stops before it
-    /// gets the others again.
+    /// Reports undone payments, and goes back to earlier blocks. Only the last news moves the position, so that a reader who stops before
+    /// it gets the others again.
     /// </summary>
     private IEnumerable<PaymentNews> ReportLost(List<PaymentNews> lost, NamedBlock final, NamedBlock last)
     {

@@ -16,7 +16,8 @@ internal sealed record ResolvedTransaction(Transaction Transaction, TransactionO
     public IEnumerable<Hash256> Payers => Spent.Where(output => output is not null).Select(output => output!.Value.Address);
 
     /// <summary>The address that pays; null if several do, or if an output is unknown.</summary>
-    public Hash256? Payer => Spent is [{ } first, ..] && Array.TrueForAll(Spent, one => one?.Address == first.Address) ? first.Address : null;
+    public Hash256? Payer =>
+        Spent is [{ } first, ..] && Array.TrueForAll(Spent, one => one?.Address == first.Address) ? first.Address : null;
 
     /// <summary>Returns the payments among the outputs of a transaction, without a height and a payer.</summary>
     public static IEnumerable<PaymentNews> PaymentsAmong(

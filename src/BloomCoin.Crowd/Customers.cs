@@ -73,7 +73,8 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
     private async Task Withdraw(PrivateKey treasury, int coins, CancellationToken stop)
     {
         using var wallet = new BloomWallet(Node, treasury, new MemoryJournal());
-        Payee[] payees = [.. Enumerable.Range(0, coins).Select(coin => new Payee(_keys[coin % _keys.Length].Address, Funds / (ulong)coins))];
+        Payee[] payees =
+            [.. Enumerable.Range(0, coins).Select(coin => new Payee(_keys[coin % _keys.Length].Address, Funds / (ulong)coins))];
         await wallet.Pay("customers", new WalletOrder(payees), stop);
         foreach (var transaction in await wallet.ListTransactions("customers", stop))
         {
@@ -144,7 +145,8 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
         var batch = new SignedTransactions([.. _unsent.Take(count).Select(payment => Convert.ToHexString(payment.Bytes.Span))]);
         var answer = await Node.Post(
             "transactions/batch", batch, ApiJson.Default.SignedTransactions, ApiJson.Default.SubmittedListFacts, CancellationToken.None);
-        if (answer.Transactions.FirstOrDefault(one => one.Detail is not null) is { } refused) throw new InvalidDataException(refused.Detail);
+        if (answer.Transactions.FirstOrDefault(one => one.Detail is not null) is { } refused)
+            throw new InvalidDataException(refused.Detail);
         _unsent.RemoveRange(0, count);
     }
 

@@ -11,7 +11,9 @@ internal sealed class SaturationWatch(GatewayContext context, TransactionRelay t
     /// <summary>The bytes that wait for bandwidth when at least 64 peers do, because each asks for one piece at a time.</summary>
     private const int CrowdedBytes = 4 << 20;
 
-    /// <summary>The condition begins when the saturated seconds outnumber the others by this many, and ends when they have evened out.</summary>
+    /// <summary>
+    /// The condition begins when the saturated seconds outnumber the others by this many, and ends when they have evened out.
+    /// </summary>
     private const int Seconds = 3;
 
     private int _level;

@@ -149,7 +149,8 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
 }
 
 /// <summary>
-/// Announces a new tip: sends the block to a few peers and its header to the others, by rank and otherwise at random (spec/wire-protocol 5.4).
+/// Announces a new tip: sends the block to a few peers and its header to the others, by rank and otherwise at random (spec/wire-protocol
+/// 5.4).
 /// </summary>
 /// <param name="sessions">The gateway's sessions.</param>
 /// <param name="blocks">The state of each peer.</param>

@@ -8,8 +8,8 @@ namespace BloomCoin.Gateway.Blocks;
 
 /// <summary>The answer to GET_BLOCKS: one BLOCK for each known hash, in order, then NOT_FOUND for the rest (spec/wire-protocol 5.3).</summary>
 /// <remarks>
-/// Blocks are read in pieces of up to 1 MiB as the peer takes them, so that 500 blocks never wait in memory at once. A longer block is sent from a
-/// copy that all peers share.
+/// Blocks are read in pieces of up to 1 MiB as the peer takes them, so that 500 blocks never wait in memory at once. A longer block is sent
+/// from a copy that all peers share.
 /// </remarks>
 /// <param name="Peer">The peer.</param>
 /// <param name="Lent">The shared copies.</param>

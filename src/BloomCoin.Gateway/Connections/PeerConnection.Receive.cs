@@ -96,7 +96,9 @@ internal sealed partial class PeerConnection
         }
     }
 
-    /// <summary>Counts the buffer while the loop waits for the rest of a frame. The bytes of long blocks have a bound of their own.</summary>
+    /// <summary>
+    /// Counts the buffer while the loop waits for the rest of a frame. The bytes of long blocks have a bound of their own.
+    /// </summary>
     private MemoryLease LeasePartialFrame(ReceiveBuffer buffer)
     {
         buffer.ShrinkTo(buffer.Received.Length + ReceiveBuffer.Ahead);

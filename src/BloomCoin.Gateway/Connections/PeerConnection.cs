@@ -105,7 +105,8 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     public bool IsCongested => _queue.BulkMemory > BacklogBytes || _capacity.IsShortFor(Rank);
 
     /// <summary>True if the peer does not read its backlog, while others wait for that memory.</summary>
-    public bool HoldsOthersUp => _capacity.IsShortFor(Rank) && UnsentMemory.Bytes >= BacklogBytes / 2 && Waited >= SharedCapacity.ReadTimeout;
+    public bool HoldsOthersUp =>
+        _capacity.IsShortFor(Rank) && UnsentMemory.Bytes >= BacklogBytes / 2 && Waited >= SharedCapacity.ReadTimeout;
 
     /// <summary>The timestamp at which the connection was opened.</summary>
     public long Opened { get; }

@@ -17,7 +17,9 @@ internal sealed class PeerMerits(TimeProvider time)
     /// <summary>The timestamp of the last block that the peer announced or pushed, valid or not; 0 before the first.</summary>
     public long LastAnnouncement => Interlocked.Read(ref _lastAnnouncement);
 
-    /// <summary>Records a block that was requested, or a pushed one that became the tip. An old block that is pushed again does not count.</summary>
+    /// <summary>
+    /// Records a block that was requested, or a pushed one that became the tip. An old block that is pushed again does not count.
+    /// </summary>
     public void BroughtBlock() => Interlocked.Exchange(ref _lastBlock, time.GetTimestamp());
 
     /// <summary>Records a transaction that was new and valid.</summary>

@@ -161,7 +161,8 @@ internal sealed class PeerSession : IFrameSink
     /// <summary>The role of the key that this node has proved to the peer.</summary>
     public KeyRole OwnRole => Context.Membership.Keys.RoleOf(_shown?.Key);
 
-    public bool IsBetweenSealers => Trust.Role == KeyRole.Sealer && OwnRole == KeyRole.Sealer && Context.Network.Definition?.HasVotes == true;
+    public bool IsBetweenSealers =>
+        Trust.Role == KeyRole.Sealer && OwnRole == KeyRole.Sealer && Context.Network.Definition?.HasVotes == true;
 
     private bool OffersTls => Peer?.Services.HasFlag(NodeServices.Tls) == true;
 

@@ -77,9 +77,10 @@ internal sealed class TransactionAnnouncer(GatewayContext context) : IDisposable
     }
 
     /// <summary>Sends each peer the announcements that it has not received. Must not run concurrently.</summary>
-    public void Announce() => Spread.Announce(Interlocked.Exchange(ref _block, null) is { } bytes && Block.TryParse(bytes, out var block, out _)
-        ? block.Transactions.Select(transaction => transaction.Id).ToHashSet()
-        : null);
+    public void Announce() => Spread.Announce(
+        Interlocked.Exchange(ref _block, null) is { } bytes && Block.TryParse(bytes, out var block, out _)
+            ? block.Transactions.Select(transaction => transaction.Id).ToHashSet()
+            : null);
 
     public void Dispose()
     {

@@ -7,8 +7,8 @@ using BloomCoin.Peering.Transactions;
 namespace BloomCoin.Gateway.Transactions;
 
 /// <summary>
-/// The answer to GET_TX: one TX for each txid in the mempool or among the rivals of its transactions, then NOT_FOUND for the rest (spec/wire-protocol 5).
-/// Transactions are read in pieces as the peer takes them.
+/// The answer to GET_TX: one TX for each txid in the mempool or among the rivals of its transactions, then NOT_FOUND for the rest
+/// (spec/wire-protocol 5). Transactions are read in pieces as the peer takes them.
 /// </summary>
 /// <param name="Peer">The peer.</param>
 /// <param name="Rivals">The rivals of pending transactions.</param>
@@ -38,7 +38,8 @@ internal sealed record TransactionsAnswer(PeerTransactions Peer, RivalTransactio
             {
                 var txid = Txids.AsMemory(offset + (asked * Hash256.Length), Hash256.Length);
                 var id = new Hash256(txid.Span);
-                if ((absent.Contains(id) ? Rivals.Find(id) : found[next++]) is not { } transaction || !await TrySend(txid, transaction)) missing.AddRange(txid.Span);
+                if ((absent.Contains(id) ? Rivals.Find(id) : found[next++]) is not { } transaction || !await TrySend(txid, transaction))
+                    missing.AddRange(txid.Span);
             }
 
             offset += answer.Answered * Hash256.Length;
@@ -47,7 +48,9 @@ internal sealed record TransactionsAnswer(PeerTransactions Peer, RivalTransactio
         if (missing.Count > 0) session.Send(new NotFoundMessage(MessageType.Tx, new HashList(missing.ToArray())));
     }
 
-    /// <summary>Sends a transaction. Returns false if it is too long for TX, which can happen when a reorganisation returns it from a block.</summary>
+    /// <summary>
+    /// Sends a transaction. Returns false if it is too long for TX, which can happen when a reorganisation returns it from a block.
+    /// </summary>
     private async Task<bool> TrySend(ReadOnlyMemory<byte> txid, ReadOnlyMemory<byte> transaction)
     {
         if (transaction.Length > TxMessage.MaxLength) return false;
@@ -75,8 +78,8 @@ internal sealed record InventoryAnswer(PeerTransactions Peer, TransactionAnnounc
 }
 
 /// <summary>
-/// The newest transactions that this node refused because a pending one spends the same output. Peers request them, and learn in this way that the pending
-/// one can be lost.
+/// The newest transactions that this node refused because a pending one spends the same output. Peers request them, and learn in this way
+/// that the pending one can be lost.
 /// </summary>
 internal sealed class RivalTransactions
 {

@@ -31,7 +31,8 @@ internal sealed class SessionPeer(PeerSession session, IRelayContext context) : 
 
     public override void Send(SharedMessage message) => session.Connection.Send(new ConstantFrame(message.Header, message.Payload));
 
-    public override void Answer(MessageType type, Func<Task> answer) => session.Answers.Add(new QueuedAnswer(session.Connection, type, answer));
+    public override void Answer(MessageType type, Func<Task> answer) =>
+        session.Answers.Add(new QueuedAnswer(session.Connection, type, answer));
 
     public override void Violate(MessageType type, string rule) => session.Violate(
         type, type is MessageType.Approvals or MessageType.Amendment ? ViolationKind.InvalidAmendment : ViolationKind.InvalidVotes, rule);

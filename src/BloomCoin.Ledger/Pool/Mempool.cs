@@ -100,7 +100,8 @@ internal sealed partial class Mempool : IDisposable
 
     /// <summary>Returns the text of <see cref="Peering.ConditionKind.MempoolSaturated"/>; null if the pool keeps up.</summary>
     public string? DescribeSaturation() =>
-        _waiting.IsSaturated ? "the mempool is saturated: payments arrive faster than the processor and the database can check and store them"
+        _waiting.IsSaturated
+            ? "the mempool is saturated: payments arrive faster than the processor and the database can check and store them"
         : _network.Definition is { } network && _pool.Length > 2L * BlockTemplate.CapacityOf(network)
             ? "the mempool is saturated: more payments wait than two blocks can take, and the highest fee rates go first"
             : null;

@@ -45,7 +45,9 @@ internal sealed class SubmitQueue(TimeProvider time)
 
     public bool IsEmpty => Clients.IsEmpty && Peers.IsEmpty;
 
-    /// <summary>Whether calls have waited without a break for <see cref="Patience"/>, so that they come faster than they are judged.</summary>
+    /// <summary>
+    /// Whether calls have waited without a break for <see cref="Patience"/>, so that they come faster than they are judged.
+    /// </summary>
     public bool IsSaturated => !IsEmpty && time.GetElapsedTime(_busySince) >= Patience;
 
     /// <summary>Adds a call and returns its report when it was judged.</summary>

@@ -1,6 +1,8 @@
 namespace BloomCoin.Peering.Limits;
 
-/// <summary>A gateway's outbound bandwidth, of which each <see cref="PeerRank"/> gets what the ranks before it leave. Thread-safe.</summary>
+/// <summary>
+/// A gateway's outbound bandwidth, of which each <see cref="PeerRank"/> gets what the ranks before it leave. Thread-safe.
+/// </summary>
 /// <remarks>
 /// Each rank has its own pacer, so a sealer never waits behind a stranger. Sent bytes are also charged to the pacers of the later ranks.
 /// Each pacer allows a twentieth less than the next one, so no rank starves.

@@ -10,8 +10,8 @@ namespace BloomCoin.Peering.Transactions;
 public abstract class TransactionPeer(MessageRates rates, TimeProvider time)
 {
     /// <summary>
-    /// The invalid transactions that a peer may deliver on request in a minute. An honest peer delivers some when a new tip conflicts with them.
-    /// Beyond the limit its announcements are ignored for a minute, because each costs a database read and a signature check.
+    /// The invalid transactions that a peer may deliver on request in a minute. An honest peer delivers some when a new tip conflicts with
+    /// them. Beyond the limit its announcements are ignored for a minute, because each costs a database read and a signature check.
     /// </summary>
     public const int InvalidPerMinute = 100;
 

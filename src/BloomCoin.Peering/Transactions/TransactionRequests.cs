@@ -108,7 +108,9 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
         }
     }
 
-    /// <summary>Requests a delivered transaction from the next peer that announced it, because the mempool did not accept this copy.</summary>
+    /// <summary>
+    /// Requests a delivered transaction from the next peer that announced it, because the mempool did not accept this copy.
+    /// </summary>
     /// <param name="txid">The txid.</param>
     /// <param name="isInvalid">Whether the copy is invalid, which counts against the peer that delivered it.</param>
     public void Retry(ReadOnlySpan<byte> txid, bool isInvalid)

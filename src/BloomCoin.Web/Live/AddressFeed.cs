@@ -42,7 +42,9 @@ internal sealed class AddressFeed(IBloomClient node, PendingTransactions mempool
     }
 
     /// <summary>Stands for everything that a page shows of an address.</summary>
-    /// <param name="Pending">The pending transactions that pay it, and whether they are contested; null for some that are not known.</param>
+    /// <param name="Pending">
+    /// The pending transactions that pay it, and whether they are contested; null for some that are not known.
+    /// </param>
     /// <param name="Newest">The place of its newest transaction in a block.</param>
     /// <param name="Row">That transaction with the balance after it, if a query has read it.</param>
     /// <param name="Final">The height up to which its transactions are final.</param>

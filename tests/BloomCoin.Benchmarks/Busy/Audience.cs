@@ -55,13 +55,16 @@ internal sealed class Audience : IAsyncDisposable
 
     public void CountFetched() => Interlocked.Increment(ref _fetched);
 
-    /// <summary>Returns what has happened since the last call, as cells of a table. Fails unless the streams have each payment once.</summary>
+    /// <summary>
+    /// Returns what has happened since the last call, as cells of a table. Fails unless the streams have each payment once.
+    /// </summary>
     public async Task<string> TakeReport(int payments)
     {
         await Eventually.True("the streams have all payments", () => _streamed.Count >= payments, TimeSpan.FromSeconds(30))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_running.Find(task => task.IsCompleted) is { } ended) await ended;
-        if (_streamed.Count != payments) throw new InvalidOperationException($"{_streamed.Count} of {payments} payments were streamed as final");
+        if (_streamed.Count != payments)
+            throw new InvalidOperationException($"{_streamed.Count} of {payments} payments were streamed as final");
         var (headers, streams) = (new Latencies(_lastHeard.Count), new Latencies(_streamed.Count));
         foreach (var (block, heard) in _lastHeard) headers.Add(_stored.GetValueOrDefault(block, heard), heard);
         while (_streamed.TryDequeue(out var one)) streams.Add(_final.GetValueOrDefault(one.Height, one.Time), one.Time);

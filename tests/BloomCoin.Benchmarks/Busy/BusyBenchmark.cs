@@ -8,8 +8,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace BloomCoin.Benchmarks.Busy;
 
 /// <summary>
-/// Measures payments, peers and streams together, at one of three sealers, and then two overloads. The baseline is the same load of payments
-/// without peers and streams. All nodes have the heap of a container with 1 GiB.
+/// Measures payments, peers and streams together, at one of three sealers, and then two overloads. The baseline is the same load of
+/// payments without peers and streams. All nodes have the heap of a container with 1 GiB.
 /// </summary>
 /// <remarks>BLOOM_BENCH_STORE selects SQLite or PostgreSQL, and BLOOM_BENCH_SECONDS shortens the ten minutes.</remarks>
 internal sealed class BusyBenchmark(string store, Deployment network)
@@ -95,7 +95,8 @@ internal sealed class BusyBenchmark(string store, Deployment network)
         var (median, p99) = (final.Quantile(0.5) / 1000, final.Quantile(0.99) / 1000);
         var pause = load.Steps.Zip(load.Steps.Skip(1), (last, next) => Stopwatch.GetElapsedTime(last.Time, next.Time)).Max();
         Console.WriteLine($"| {store} | {title} | {count / took:0} | {median:0.00} | {p99:0.00} | {pause.TotalSeconds:0.0} | {cores:0.00} "
-            + $"| {memory[memory.Count / 5] / 1e6:0} | {memory.Max() / 1e6:0} | {heard} | {string.Join("; ", status.DefaultIfEmpty("healthy"))} |");
+            + $"| {memory[memory.Count / 5] / 1e6:0} | {memory.Max() / 1e6:0} | {heard} "
+            + $"| {string.Join("; ", status.DefaultIfEmpty("healthy"))} |");
         return (median, p99, cores);
     }
 

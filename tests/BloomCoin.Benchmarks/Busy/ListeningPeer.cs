@@ -45,7 +45,8 @@ internal sealed class ListeningPeer(int number, int port, Audience audience) : L
                 audience.Heard(BlockHeader.HashOf(frame.Payload[..BlockHeader.Length]));
                 break;
             case MessageType.Block:
-            case MessageType.NotFound when NotFoundMessage.TryRead(frame.Payload, out var missing, out _) && missing.Asked == MessageType.Block:
+            case MessageType.NotFound
+                when NotFoundMessage.TryRead(frame.Payload, out var missing, out _) && missing.Asked == MessageType.Block:
                 _unanswered = Math.Max(0, _unanswered - 1);
                 break;
             case MessageType.Headers when HeadersMessage.TryRead(frame.Payload, out var news, out _) && news.Headers.Count > 0:

@@ -29,7 +29,8 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
     public IReadOnlyList<FinalStep> Steps => _steps;
 
     /// <summary>The seconds for which a lasting load runs, unless BLOOM_BENCH_SECONDS has another number.</summary>
-    public static int SecondsOr(int usual) => int.TryParse(Environment.GetEnvironmentVariable("BLOOM_BENCH_SECONDS"), out var set) ? set : usual;
+    public static int SecondsOr(int usual) =>
+        int.TryParse(Environment.GetEnvironmentVariable("BLOOM_BENCH_SECONDS"), out var set) ? set : usual;
 
     /// <summary>Sends all payments, and waits until they are final.</summary>
     /// <param name="connections">The most requests at a time.</param>

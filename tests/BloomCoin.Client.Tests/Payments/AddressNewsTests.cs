@@ -228,7 +228,8 @@ public sealed class AddressNewsTests
 
         async Task Copy(ChannelWriter<PaymentNews> to)
         {
-            await foreach (var news in new PaymentFollower(_chain.Node, Shop, _time).Read(PaymentPosition.At(2), Cancellation)) to.TryWrite(news);
+            await foreach (var news in new PaymentFollower(_chain.Node, Shop, _time).Read(PaymentPosition.At(2), Cancellation))
+                to.TryWrite(news);
         }
     }
 

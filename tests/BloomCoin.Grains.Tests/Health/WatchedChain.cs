@@ -137,7 +137,8 @@ internal sealed class WatchedChain : IStorage<ChainIncidents>, IAsyncDisposable
     /// <summary>Returns the text of a condition now; null if it does not hold.</summary>
     public async Task<string?> Read(ConditionKind kind)
     {
-        await _watch.Look(Writer, null, () => Task.FromResult(new SyncStatus(IsSyncing, IsSyncing ? "peer" : null, 0, 0, 1)), () => Task.FromResult(HasPayments));
+        await _watch.Look(
+            Writer, null, () => Task.FromResult(new SyncStatus(IsSyncing, IsSyncing ? "peer" : null, 0, 0, 1)), () => Task.FromResult(HasPayments));
         await _incidents.Report(Writer, this);
         return Conditions.Active.FirstOrDefault(condition => condition.Kind == kind)?.Text;
     }

@@ -9,7 +9,9 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Relay;
 
-/// <summary>Payments that enter at nodes without a key. Their peer trusts nobody, and makes no blocks, so that only the relay counts.</summary>
+/// <summary>
+/// Payments that enter at nodes without a key. Their peer trusts nobody, and makes no blocks, so that only the relay counts.
+/// </summary>
 [UnsupportedOSPlatform("windows")]
 public sealed class KeylessEntryTests : IAsyncDisposable
 {
@@ -58,7 +60,8 @@ public sealed class KeylessEntryTests : IAsyncDisposable
             await Task.WhenAll(readers.Select((reader, number) => Submit(reader, Spend((round * readers.Length) + number).Take(1))));
 
         await using var client = await Bloom.Connect(sealer);
-        await Eventually.True("all payments have arrived", async () => (await client.Node.Mempool.List(1)).Count == Rounds * readers.Length);
+        await Eventually.True("all payments have arrived", async () =>
+            (await client.Node.Mempool.List(1)).Count == Rounds * readers.Length);
         using var http = new HttpClient();
         var metrics = new Samples(await http.GetStringAsync(new Uri($"http://{IPAddress.Loopback}:{sealer.Ports.Http}/metrics")));
         Assert.Equal(0, metrics.Sum("bloom_gateway_dropped_messages"));
@@ -74,7 +77,8 @@ public sealed class KeylessEntryTests : IAsyncDisposable
     /// <summary>Returns payments of which each spends the one before it.</summary>
     private IEnumerable<Transaction> Spend(int coin)
     {
-        var (key, output) = (_network.Keys[0], new OutPoint(ChainParameters.Sealed(_network.Definition).GenesisTransaction!.Id, (uint)coin));
+        var (key, output) =
+            (_network.Keys[0], new OutPoint(ChainParameters.Sealed(_network.Definition).GenesisTransaction!.Id, (uint)coin));
         for (var left = Amount - Fee; ; left -= Fee)
         {
             var payment = key.Sign(Transaction.Create([new(output, default)], [new(left, key.Address)]));

@@ -30,7 +30,8 @@ public sealed class TransactionSpreadTests
     public void Beyond_the_budget_only_listeners_hear_less_and_in_turn()
     {
         const int Seconds = 30;
-        var (listeners, fetchers, sealers) = (Connect(3000, PeerRank.Stranger), Connect(20, PeerRank.Stranger), Connect(2, PeerRank.Backbone));
+        var (listeners, fetchers, sealers) =
+            (Connect(3000, PeerRank.Stranger), Connect(20, PeerRank.Stranger), Connect(2, PeerRank.Backbone));
         fetchers.ForEach(_spread.Promote);
         for (var block = 0; block < Seconds / 2; block++)
         {
