@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Text.RegularExpressions;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Testing;
@@ -73,6 +74,8 @@ public sealed class DemoClusterTests : IDisposable
 
             await Start(host, "peers");
             await Eventually.True("the peers have connected", async () => await Metric("bloom_gateway_connections") >= Peers);
+            await Start(host, "payments");
+            await AwaitOutput(host, "payments", @"payments: \d+ made, [1-9]\d* final", deadline.Token);
             Assert.True(Runs("SiloName=compute-2"));
             await host.StopAsync(deadline.Token);
         }
@@ -91,6 +94,13 @@ public sealed class DemoClusterTests : IDisposable
 
     private static async Task Start(DistributedApplication host, string resource) =>
         Assert.True((await host.ResourceCommands.ExecuteCommandAsync(resource, KnownResourceCommands.StartCommand)).Success, resource);
+
+    private static async Task AwaitOutput(DistributedApplication host, string resource, string pattern, CancellationToken deadline)
+    {
+        Assert.True(host.ResourceNotifications.TryGetCurrentState(resource, out var state));
+        var lines = host.Services.GetRequiredService<ResourceLoggerService>().WatchAsync(state.ResourceId).SelectMany(batch => batch);
+        Assert.True(await lines.AnyAsync(line => Regex.IsMatch(line.Content, pattern, RegexOptions.None, Eventually.Limit), deadline));
+    }
 
     private async Task Pay()
     {

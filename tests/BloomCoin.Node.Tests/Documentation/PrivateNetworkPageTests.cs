@@ -52,7 +52,8 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
 
         await Approve(second, await Follow(first, "bloom network propose --add-member"));
         await Eventually.True("the auditor sees the payment", async () =>
-            (await Follow(auditor, "BLOOM_TOKEN=SECRET bloom balance")).Contains("1.50000000", StringComparison.Ordinal));
+            await Try(auditor, "BLOOM_TOKEN=SECRET bloom balance") is (0, var balance)
+            && balance.Contains("1.50000000", StringComparison.Ordinal));
         var (code, refusal) = await Run(auditor, ["bans"], [("BLOOM_TOKEN", _values["SECRET"])]);
         Assert.Equal((2, true), (code, refusal.Contains("lacks the right to operate", StringComparison.Ordinal)));
 
@@ -172,16 +173,20 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
         Assert.Contains("adopted, from height", await Follow(server, "bloom network approve", Section, more));
     }
 
-    /// <summary>Runs the command of a section that begins with a text.</summary>
     private async Task<string> Follow(Server server, string start, string? section = null, params string[] more)
+    {
+        var (code, output) = await Try(server, start, section, more);
+        Assert.True(code == 0, output);
+        return output;
+    }
+
+    /// <summary>Runs the command of a section that begins with a text.</summary>
+    private Task<(int Code, string Lines)> Try(Server server, string start, string? section = null, params string[] more)
     {
         var command = (section ?? Section).Split('\n').Single(line => line.StartsWith(start, StringComparison.Ordinal)).Split(" #")[0];
         string[] words = [.. CommandTests.WordsOf(Fill(command)), .. more];
         var program = Array.IndexOf(words, "bloom");
-        var (code, output) =
-            await Run(server, words[(program + 1)..], [.. words[..program].Select(word => (word.Split('=')[0], word.Split('=')[1]))]);
-        Assert.True(code == 0, output);
-        return output;
+        return Run(server, words[(program + 1)..], [.. words[..program].Select(word => (word.Split('=')[0], word.Split('=')[1]))]);
     }
 
     private string Fill(string text) =>
