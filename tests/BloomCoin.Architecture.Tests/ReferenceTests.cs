@@ -44,7 +44,8 @@ public sealed class ReferenceTests
         }
 
         Assert.DoesNotContain(Repository.Projects[project].PackageReferences, package => package.Contains("Orleans", StringComparison.Ordinal));
-        if (ReachesOrleans(project)) Assert.Empty(FindOrleans(project));
+        var startsItsReferences = project == "BloomCoin.AppHost";   // as processes, so it cannot use their types
+        if (!startsItsReferences && ReachesOrleans(project)) Assert.Empty(FindOrleans(project));
 
         static bool ReachesOrleans(string one) =>
             KnowOrleans.Contains(one) || Repository.Projects[one].ProjectReferences.Any(ReachesOrleans);

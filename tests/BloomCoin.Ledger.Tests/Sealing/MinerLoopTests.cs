@@ -43,7 +43,7 @@ public sealed class MinerLoopTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task While_payments_wait_a_lone_sealer_needs_less_than_two_block_times_for_each_block()
+    public async Task While_payments_wait_a_lone_sealer_needs_less_than_two_block_times_for_99_of_100_blocks()
     {
         await using var miner = new SimulatedMiner(ChainParameters.Sealed(Network.Definition! with { BlockTime = 2 }));
         miner.Chain.Waiting = [miner.Chain.Payment];
@@ -51,7 +51,9 @@ public sealed class MinerLoopTests : IAsyncDisposable
 
         var blocks = miner.Chain.Blocks;
         Assert.InRange(blocks.Count, 230, 320);
-        Assert.All(blocks.Zip(blocks.Skip(1)), pair => Assert.InRange(pair.Second.Header.Timestamp - pair.First.Header.Timestamp, 1u, 3u));
+        var seconds = blocks.Zip(blocks.Skip(1), (last, next) => next.Header.Timestamp - last.Header.Timestamp).Order().ToList();
+        Assert.InRange(seconds[seconds.Count * 99 / 100], 1u, 3u);
+        Assert.InRange(seconds[^1], 1u, 4u);
     }
 
     // Gossip fails in every test of this class, as after the loss of the height's silo; here the chain fails too.

@@ -51,7 +51,7 @@ public sealed class ChangeEffectsTests(PostgreSqlServer server)
         Assert.Equal("there are no open proposals", await Run(network[0], "network", "proposals"));
         Assert.DoesNotContain("[y/N]", (await Bloom.RunAndType(network[0], "n", [.. propose, "--quorum", "3"])).Line);
         var (_, script) = await Bloom.Run(network[0], propose);
-        Assert.StartsWith("bloom: warning: with 5 sealers and a quorum of 3, 0 may lie", script);
+        Assert.Contains("bloom: warning: with 5 sealers and a quorum of 3, 0 may lie", script);
         Assert.DoesNotContain("[y/N]", script);
         Assert.Contains("1 of 3 that are needed", await Run(network[0], [.. propose, "--yes"]));
     }

@@ -31,7 +31,10 @@ internal static class LabelSets
         ["state"] = Of(["Headers", "Blocks", .. Enum.GetNames<PaceState>()]),
         ["half"] = Of(["New", "Tried"]),
         ["miner"] = Of([.. Enumerable.Range(0, 64).Select(number => $"{number}"), "other"]),
-        ["queue"] = Of(["Transactions", "TransactionBytes", "PhaseBatches", "UnaskedBlockBytes", "LentBlockBytes", "Announcements"]),
+        ["queue"] = Of([
+            "Transactions", "TransactionBytes", "PhaseBatches", "UnaskedBlockBytes", "LentBlockBytes", "Announcements", "UnsentBytes",
+            "ReceivedBytes",
+        ]),
         ["sender"] = Of(["Client", "Peer"]),
         ["rank"] = Of<BandwidthRank>(),
         ["roles"] = Of<SiloRoles>(),
