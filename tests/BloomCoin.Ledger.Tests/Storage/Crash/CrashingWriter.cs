@@ -13,6 +13,19 @@ internal static class CrashingWriter
 
     public static async Task<int> Run(string provider, string location)
     {
+        try
+        {
+            return await Write(provider, location);
+        }
+        catch (ChainStoreException) when (provider != "sqlite")
+        {
+            // PostgreSQL ends a transaction that pauses for 10 s, as the first one can while a busy machine compiles its code.
+            return await Write(provider, location);
+        }
+    }
+
+    private static async Task<int> Write(string provider, string location)
+    {
         await using var storage = await Open(provider, location);
         var tip = await storage.Chain.ReadTip();
         for (var step = 1; ; step++)
