@@ -47,6 +47,12 @@ internal sealed class SharedCapacity(long bandwidth, TimeProvider time) : IDispo
     public bool IsShortFor(PeerRank rank) =>
         rank != PeerRank.Backbone && Unsent.Bytes >= (rank == PeerRank.Trusted ? ShortForTrusted : ShortForStrangers);
 
+    /// <summary>Returns whether a peer is a stranger that would wait longer than <see cref="TurnTimeout"/> behind queued bytes.</summary>
+    /// <remarks>Bytes for peers that do not read take no bandwidth, so they count only while peers wait for bandwidth.</remarks>
+    public bool IsOverbookedFor(PeerRank rank, long queued) =>
+        rank == PeerRank.Stranger && queued > Math.Max(ShortForStrangers, Bandwidth.Limit * TurnTimeout.TotalSeconds)
+        && Enum.GetValues<BandwidthRank>().Any(line => Bandwidth.Waiting(line) > 0);
+
     /// <summary>Reads a part of an answer when its rank has a turn and memory. Returns null after <see cref="TurnTimeout"/>.</summary>
     public async Task<T?> ReadInTurn<T>(PeerRank rank, Func<Task<T>> read, CancellationToken closing)
         where T : class

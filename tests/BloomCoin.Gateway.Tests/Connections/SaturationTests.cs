@@ -1,3 +1,5 @@
+using BloomCoin.Chain;
+using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Tests.Relay;
 using BloomCoin.Gateway.Tests.Scripted;
@@ -44,6 +46,29 @@ public sealed class SaturationTests : IAsyncDisposable
         await Task.WhenAll(strangers.Select(stranger => stranger.Ended));
         for (var second = 0; second < 3; second++) watch.Beat();
         Assert.Empty(conditions.Active);
+    }
+
+    [Fact]
+    public async Task A_stranger_is_sent_elsewhere_for_a_long_block_that_is_queued_for_more_than_five_seconds()
+    {
+        var (outbound, late) = (await Connect(_limited, outbound: true), await Connect(_limited));
+        var (hash, block) = (new byte[Hash256.Length], new byte[8_000_000]);
+        var (lent, bandwidth) = (_limited.Blocks.Lent, _limited.Context.Capacity.Bandwidth);
+        foreach (var stranger in await ConnectStrangers(_limited, 100)) stranger.Connection.Send(lent.Borrow(new(hash), block)!);
+        await Eventually.True("strangers wait", () => Enum.GetValues<Peering.Limits.BandwidthRank>().Sum(bandwidth.Waiting) > 0);
+
+        await new BlocksAnswer(late.Session, lent, Newest: null, hash).Send();
+
+        Assert.Equal(100L * block.Length, lent.CountQueuedBytes(new(hash)));
+        await new BlocksAnswer(outbound.Session, lent, Newest: null, hash).Send();
+        Assert.Equal(101L * block.Length, lent.CountQueuedBytes(new(hash)));
+        var refusal = late.Peer.Expect(MessageType.NotFound);
+        await Eventually.True("the stranger has its answer", () =>
+        {
+            _limited.Time.Advance(TimeSpan.FromMilliseconds(100));
+            return refusal.IsCompleted;
+        });
+        await refusal;
     }
 
     [Fact]
