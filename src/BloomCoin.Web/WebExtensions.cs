@@ -85,7 +85,8 @@ public static class WebExtensions
         application.UseStatusCodePages();
         application.Use(NodeProblems.RefuseForeignCharset);
         application.UseRouting();   // after the method of HEAD was changed
-        application.UseRequestTimeouts();
+        // The API page has a script of over 1 MB, which takes longer than the time limit on a slow link or a busy machine.
+        application.UseWhen(context => !ApiDescription.IsPage(context), limited => limited.UseRequestTimeouts());
         application.UseAuthentication();
         application.UseMiddleware<ApiRate>();   // before the policies, so that it also limits guesses of tokens
         application.UseAuthorization();

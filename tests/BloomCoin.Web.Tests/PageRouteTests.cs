@@ -1,8 +1,11 @@
 using System.Net;
 using BloomCoin.Chain;
+using BloomCoin.Client;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http.Timeouts;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Web.Tests;
@@ -46,15 +49,25 @@ public sealed class PageRouteTests
     public async Task Without_an_open_page_no_service_of_the_web_calls_the_node()
     {
         var (node, time) = (SilentNode.Make(), new FakeTimeProvider());
-        var builder = WebApplication.CreateEmptyBuilder(new());
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
-        builder.Services.AddSingleton<TimeProvider>(time).AddSingleton(ChainParameters.Devnet).AddSingleton(node.Client).AddRouting();
-        builder.Services.AddBloomCoinWeb(new WebSettings(IsLoopback: true, Token: null, [], HasDashboard: false, RequestsPerSecond: 1));
-        await using var application = builder.Build();
+        await using var application = Build(node.Client, time);
         await application.StartAsync(TestContext.Current.CancellationToken);
         for (var second = 0; second < 600; second++, await Task.Yield()) time.Advance(TimeSpan.FromSeconds(1));
         await application.StopAsync(TestContext.Current.CancellationToken);
         Assert.Equal(0, node.Calls);
+    }
+
+    [Fact]
+    public async Task The_script_of_the_API_page_arrives_whole_when_that_takes_longer_than_a_request_may()
+    {
+        await using var application = Build(SilentNode.Make().Client, TimeProvider.System);
+        application.Services.GetRequiredService<IOptionsMonitor<RequestTimeoutOptions>>().CurrentValue.DefaultPolicy =
+            new RequestTimeoutPolicy { Timeout = TimeSpan.FromTicks(1) };
+        application.MapBloomCoinWeb();
+        await application.StartAsync(TestContext.Current.CancellationToken);
+        using var http = new HttpClient();
+
+        var script = new Uri($"{application.Urls.Single()}/api/swagger-ui-bundle.js");
+        Assert.InRange((await http.GetByteArrayAsync(script, TestContext.Current.CancellationToken)).Length, 1_000_000, int.MaxValue);
     }
 
     [Theory]
@@ -77,5 +90,14 @@ public sealed class PageRouteTests
         var answer = await web.Get("/dashboard/", headers: ("Accept", "text/html,*/*;q=0.8"));
         Assert.Equal((HttpStatusCode.Unauthorized, "text/html"), (answer.StatusCode, answer.Content.Headers.ContentType?.MediaType));
         Assert.Equal("application/problem+json", (await web.Get("/dashboard/")).Content.Headers.ContentType?.MediaType);
+    }
+
+    private static WebApplication Build(IBloomClient node, TimeProvider time)
+    {
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        builder.Services.AddSingleton(time).AddSingleton(ChainParameters.Devnet).AddSingleton(node).AddRouting();
+        builder.Services.AddBloomCoinWeb(new WebSettings(IsLoopback: true, Token: null, [], HasDashboard: false, RequestsPerSecond: 1));
+        return builder.Build();
     }
 }

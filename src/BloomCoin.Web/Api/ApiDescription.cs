@@ -51,8 +51,13 @@ internal static class ApiDescription
         });
     }
 
+    /// <summary>Returns whether a request is for the page or one of its files.</summary>
+    public static bool IsPage(HttpContext context) =>
+        context.Request.Path.StartsWithSegments($"/{Page}", StringComparison.Ordinal, out var rest)
+        && !rest.StartsWithSegments($"/{ApiPath.Version}", StringComparison.Ordinal);
+
     public static void UseApiPage(this IApplicationBuilder application) => application.UseWhen(
-        context => context.Request.Path.StartsWithSegments($"/{Page}", StringComparison.Ordinal, out var rest) && !rest.StartsWithSegments($"/{ApiPath.Version}", StringComparison.Ordinal),
+        IsPage,
         branch =>
         {
             branch.Use((context, next) =>

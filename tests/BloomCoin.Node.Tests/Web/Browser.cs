@@ -108,7 +108,12 @@ internal sealed class Browser : IAsyncDisposable
         await Page.EmulateMediaAsync(new() { ColorScheme = ColorScheme.Light });
     }
 
-    public async ValueTask DisposeAsync() => await Page.CloseAsync();
+    /// <summary>Closes the page. The output of a failed test then says where the page was, and what it could not load.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        TestContext.Current.TestOutputHelper?.WriteLine(string.Join('\n', _complaints.Prepend(Page.Url)));
+        await Page.CloseAsync();
+    }
 
     private static async Task<IBrowser> Launch()
     {
