@@ -26,7 +26,7 @@ public sealed class GatewayBalance(TimeProvider time)
     /// <summary>The most time that one decision makes up for, so that no burst follows a silence of the directory.</summary>
     private static readonly TimeSpan LongestStep = TimeSpan.FromSeconds(4);
 
-    private int _gateways;
+    private int _gateways, _ownBefore = int.MaxValue;
     private long _joined, _decided;
     private double _due;
     private bool _isEven;
@@ -43,6 +43,8 @@ public sealed class GatewayBalance(TimeProvider time)
         var step = Math.Min(time.GetElapsedTime(_decided, now).TotalSeconds, LongestStep.TotalSeconds);
         (_gateways, _decided) = (gateways, now);
 
+        // The counts of the others are seconds old. While a crowd arrives at all gateways, each would take itself for the fullest.
+        (own, _ownBefore) = (Math.Min(own, _ownBefore), own);
         var isAboveMean = (long)own * gateways > (long)own + others;
         _isEven |= own > Few && own <= fewest * Tolerance;
         if (_isEven || own <= Few || !isAboveMean || time.GetElapsedTime(_joined, now) > Longest) return 0;

@@ -33,6 +33,17 @@ public sealed class GatewayBalanceTests
     }
 
     [Fact]
+    public void A_crowd_that_arrives_at_all_gateways_is_not_shed_although_the_counts_of_the_others_are_old()
+    {
+        var gateway = new GatewayBalance(_time);
+        for (var (own, reported) = (0, 0); own < 5000; (own, reported) = (own + 500, own))
+        {
+            Assert.Equal(0, gateway.CountToShed(2, own, reported, reported));
+            _time.Advance(TimeSpan.FromSeconds(2));
+        }
+    }
+
+    [Fact]
     public void Shedding_ends_when_the_new_gateway_is_not_reached()
     {
         Add(2, 1000);
