@@ -36,9 +36,6 @@ internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(se
         }
     }
 
-    /// <summary>True once the peer has requested transactions or the inventory.</summary>
-    public bool Fetches { get; set; }
-
     public override int MaxWanted => session.IsTrusted ? TransactionRequests.MaxPerTrusted : TransactionRequests.MaxPerPeer;
 
     /// <summary>True once the peer's inventory was requested, which happens once in a connection.</summary>

@@ -66,7 +66,7 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
     {
         using var span = Instrumentation.Source.StartActivity("bloom.transactions.announce", ActivityKind.Producer);
         span?.SetTag("bloom.transactions", news.Txids.Length / Hash256.Length);
-        if (news.Rivals is { } rivals) Rivals.Add(rivals);
+        if (news.Rivals is { } rivals) Rivals.Add(rivals.Split());
         Announcer.Add(news);
     }
 
@@ -117,8 +117,7 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
     /// <summary>Queues the answer to a request, which shows that the peer has use for announcements.</summary>
     private void Serve(PeerTransactions peer, IAnswer answer)
     {
-        if (peer is { Rank: PeerRank.Stranger, Fetches: false }) Announcer.Spread.Promote(peer);
-        peer.Fetches = true;
+        if (peer.Rank == PeerRank.Stranger) Announcer.Spread.Promote(peer);
         peer.Session.Answers.Add(answer);
     }
 

@@ -17,20 +17,24 @@ namespace BloomCoin.Peering.Transactions;
 /// <param name="time">The clock.</param>
 public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, TimeProvider time)
 {
-    /// <summary>How long an announcement is kept for strangers that have never requested a transaction.</summary>
+    /// <summary>How long an announcement is kept for strangers that request no transactions.</summary>
     public static readonly TimeSpan KeptForListeners = TimeSpan.FromSeconds(30);
+
+    /// <summary>The time in which a stranger must follow an announcement with a request, or it becomes a listener again.</summary>
+    public static readonly TimeSpan RequestWithin = TimeSpan.FromSeconds(2);
 
     // Other threads leave their changes here, and so never wait for a round over thousands of peers.
     private readonly Lock _lock = new();
     private readonly Queue<Announcement> _added = new();
     private readonly Queue<(TransactionPeer Peer, LinkedList<TransactionPeer>? Line)> _moved = new();
+    private readonly HashSet<TransactionPeer> _requesters = [];
     private readonly RecentSet<Hash256> _newest = new(TransactionPeer.MaxKnown);
     private long _end, _dropped;
 
     private readonly List<Announcement> _list = [];
     private readonly List<Hash256> _inventory = [];
 
-    /// <summary>The peers of each rank in the order of their turns. Strangers are listeners until they request a transaction.</summary>
+    /// <summary>The peers of each rank in the order of their turns. Strangers are listeners unless they request transactions.</summary>
     private readonly LinkedList<TransactionPeer> _backbone = [], _trusted = [], _fetchers = [], _listeners = [];
 
     /// <summary>The number of announcements that at least one peer may not have received.</summary>
@@ -80,7 +84,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     /// <summary>Serves a stranger before those that only listen, because it has requested transactions.</summary>
     public void Promote(TransactionPeer stranger)
     {
-        lock (_lock) _moved.Enqueue((stranger, _fetchers));
+        lock (_lock) _requesters.Add(stranger);
     }
 
     /// <summary>Forgets a peer in the next round.</summary>
@@ -116,13 +120,25 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
             var excess = Math.Max(0, _list.Count - maxBehind);
             _list.RemoveRange(0, excess);
             _dropped += excess;
-            while (_moved.TryDequeue(out var move))
+            while (_moved.TryDequeue(out var move)) Move(move.Peer, move.Line);
+            foreach (var peer in _requesters)
             {
-                move.Peer.Place.List?.Remove(move.Peer.Place);
-                move.Line?.AddLast(move.Peer.Place);
+                peer.UnansweredSince = null;
+                if (peer.Place.List == _listeners) Move(peer, _fetchers);
             }
+
+            _requesters.Clear();
         }
     }
+
+    private static void Move(TransactionPeer peer, LinkedList<TransactionPeer>? line)
+    {
+        peer.Place.List?.Remove(peer.Place);
+        line?.AddLast(peer.Place);
+    }
+
+    private bool HasStoppedFetching(TransactionPeer peer) =>
+        peer.UnansweredSince is { } since && time.GetElapsedTime(since) >= RequestWithin;
 
     /// <summary>Gives the peers of a line a turn each. Returns the index of the first announcement that one of them may lack.</summary>
     /// <param name="line">The peers. Those that were sent something go to its end.</param>
@@ -132,8 +148,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
         var (slowest, next) = (_list.Count, line.First);
         for (var turns = line.Count; turns > 0; turns--)
         {
-            var (place, peer) = (next!, next!.Value);
-            next = place.Next;
+            (var peer, next) = (next!.Value, next.Next);
             if (IsOverBudget(peer)) return first;
 
             var start = Math.Max(first, IndexOf(peer.AnnouncedUpTo));
@@ -141,8 +156,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
             slowest = Math.Min(slowest, end);
             if (end == start) continue;
             peer.AnnouncedUpTo = _list[end - 1].Number + 1;
-            line.Remove(place);
-            line.AddLast(place);
+            Move(peer, line == _fetchers && HasStoppedFetching(peer) ? _listeners : line);
         }
 
         return slowest;
@@ -163,6 +177,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
 
             if (_inventory.Count == 0) break;
             peer.AnnounceInPace(Hash256.Join(CollectionsMarshal.AsSpan(_inventory)));
+            peer.UnansweredSince ??= time.GetTimestamp();
             if (peer.Rank == PeerRank.Stranger) budget.Spend(_inventory.Count * Hash256.Length);
         }
 

@@ -5,6 +5,7 @@ using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Gateway.Transactions;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Transactions;
 
 namespace BloomCoin.Gateway.Tests.Relay;
 

@@ -32,7 +32,7 @@ public sealed class TransactionSpreadTests
         const int Seconds = 30;
         var (listeners, fetchers, sealers) =
             (Connect(3000, PeerRank.Stranger), Connect(20, PeerRank.Stranger), Connect(2, PeerRank.Backbone));
-        fetchers.ForEach(_spread.Promote);
+        fetchers.ForEach(LetFetch);
         for (var block = 0; block < Seconds / 2; block++)
         {
             var payments = Enumerable.Range(0, 20).SelectMany(_ => Pay(50)).ToHashSet();
@@ -45,6 +45,27 @@ public sealed class TransactionSpreadTests
         Assert.All(listeners, listener => Assert.InRange(listener.Heard.Count, 1, _made / 2));
         var bytes = listeners.Concat(fetchers).Sum(peer => (long)peer.Heard.Count * Hash256.Length);
         Assert.InRange(bytes, 0, (Seconds + 2L) * Bandwidth * AnnouncementBudget.Percent / 100);
+    }
+
+    [Fact]
+    public void Strangers_that_stop_fetching_leave_the_budget_to_those_that_go_on()
+    {
+        var (crowd, fullNodes) = (Connect(300, PeerRank.Stranger), Connect(20, PeerRank.Stranger));
+        crowd.ForEach(LetFetch);
+        fullNodes.ForEach(LetFetch);
+        PayForBlocks(3);
+        Assert.Contains(fullNodes, peer => peer.Heard.Count < _made);
+
+        crowd.ForEach(peer => peer.OnInventory = null);
+        PayForBlocks(3);
+        fullNodes.ForEach(peer => peer.Heard.Clear());
+        PayForBlocks(2);
+        Assert.All(fullNodes, peer => Assert.Equal(2000, peer.Heard.Count));
+
+        void PayForBlocks(int count)
+        {
+            for (var block = 0; block < count; block++) _spread.Announce(Enumerable.Range(0, 20).SelectMany(_ => Pay(50)).ToHashSet());
+        }
     }
 
     [Fact]
@@ -98,6 +119,12 @@ public sealed class TransactionSpreadTests
         Pay(0);
 
         Assert.All(peers, peer => Assert.Equal(_made, peer.Heard.Count));
+    }
+
+    private void LetFetch(Peer stranger)
+    {
+        _spread.Promote(stranger);
+        stranger.OnInventory = _ => _spread.Promote(stranger);
     }
 
     private List<Peer> Connect(int count, PeerRank rank)
