@@ -1,7 +1,6 @@
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Gateway.Transactions;
 using BloomCoin.Peering;
-using BloomCoin.Peering.Limits;
 
 namespace BloomCoin.Gateway;
 
@@ -30,7 +29,7 @@ internal sealed class SaturationWatch(GatewayContext context, TransactionRelay t
     {
         const string Remedy = "Sealers and outbound peers go first. Add a gateway, or raise Bloom:Gateway:BandwidthLimit";
         var bandwidth = context.Capacity.Bandwidth;
-        var waiting = Enum.GetValues<BandwidthRank>().Sum(bandwidth.Waiting);
+        var waiting = bandwidth.AllWaiting;
         var isShort = context.Capacity.IsShortFor(PeerRank.Stranger);
         if (waiting >= CrowdedBytes || (isShort && waiting > 0))
             return $"the gateway's bandwidth of {bandwidth.Limit / 1e6:0.###} MB/s is saturated, so strangers wait. {Remedy}";

@@ -193,13 +193,8 @@ internal sealed class TipAnnouncement(SessionRegistry sessions, PeerState<PeerBl
     /// <summary>Sends a block. Returns false if it is a long one and there is no memory for another shared copy.</summary>
     private bool TryPush(PeerSession peer, Hash256 hash, byte[] block)
     {
-        if (block.Length <= LentBlocks.Least)
-        {
-            peer.Send(new BlockMessage(block));
-            return true;
-        }
-
-        if (lent.Borrow(hash, block, peer.Connection.Rank) is not { } shared) return false;
+        var shared = Newest is { } newest && newest.Hash == hash ? newest.Frame : lent.Borrow(hash, block, peer.Connection.Rank);
+        if (shared is null) return false;
         peer.Connection.Send(shared);
         return true;
     }
@@ -212,15 +207,11 @@ internal sealed class TipAnnouncement(SessionRegistry sessions, PeerState<PeerBl
         connection.Unsent < SendQueue.LowWater || connection.Unsent + length < SendQueue.MaxBytes / 2;
 }
 
-/// <summary>A block that was just announced.</summary>
-internal sealed record NewestBlock(Hash256 Hash, BlockBatch Block)
+/// <summary>A block that was just announced, as the one frame that all its receivers share.</summary>
+internal sealed record NewestBlock(Hash256 Hash, SharedFrame Frame)
 {
-    public static NewestBlock Of(Hash256 hash, byte[] block)
-    {
-        var batch = new BlockBatchBuilder();
-        batch.Add(block);
-        return new NewestBlock(hash, batch.Build());
-    }
+    public static NewestBlock Of(Hash256 hash, byte[] block) =>
+        new(hash, new ConstantFrame(FrameHeader.For(MessageType.Block, block), block));
 }
 
 /// <summary>

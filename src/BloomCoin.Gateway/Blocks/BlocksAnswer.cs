@@ -35,7 +35,7 @@ internal sealed record BlocksAnswer(PeerSession Peer, LentBlocks Lent, NewestBlo
             }
 
             using var held = connection.UnsentMemory.Lease(piece.Found.Blob.Length);
-            if (piece.Long is { } block) connection.Send(block);
+            if (piece.Shared is { } block) connection.Send(block);
             else if (piece.Awaited > 0) await Lent.WaitForRoom(piece.Awaited, connection.Closing);
             foreach (var found in piece.Found.Split())
             {
@@ -57,13 +57,10 @@ internal sealed record BlocksAnswer(PeerSession Peer, LentBlocks Lent, NewestBlo
     private async Task<Piece> ReadNext(int offset)
     {
         var first = new Hash256(Hashes.AsSpan(offset));
-        if (first == Newest?.Hash) return new Piece(Newest.Block, 1, []);
+        if (first == Newest?.Hash) return new Piece(BlockBatch.Empty, 1, [], Newest.Frame);
         await Lent.Reads.WaitAsync(Peer.Connection.Closing);
         try
         {
-            // A shared copy costs no memory, but its peer hears of no later block until the copy is sent.
-            if (Peer.Context.Capacity.IsOverbookedFor(Peer.Connection.Rank, Lent.CountQueuedBytes(first)))
-                return new Piece(BlockBatch.Empty, 1, first.ToArray());
             if (Lent.Borrow(first) is { } held) return new Piece(BlockBatch.Empty, 1, [], held);
             var request = new BlockRequest(Hashes[offset..], Peer.Context.Capacity.PieceBytes);
             var answer = await Peer.Context.Grains.GetGrain<IBlockReaderGrain>(0).Read(request);
@@ -86,10 +83,10 @@ internal sealed record BlocksAnswer(PeerSession Peer, LentBlocks Lent, NewestBlo
 
     /// <param name="Found">Blocks of up to 1 MiB.</param>
     /// <param name="Answered">The number of hashes that this piece answers.</param>
-    /// <param name="Missing">The hashes among them that are unknown here, or that the peer should ask others for.</param>
-    /// <param name="Long">A longer block.</param>
+    /// <param name="Missing">The hashes among them that are unknown here.</param>
+    /// <param name="Shared">A longer block, or the newest one.</param>
     /// <param name="Awaited">The length of a longer block that cannot be lent yet; otherwise 0.</param>
-    private sealed record Piece(BlockBatch Found, int Answered, byte[] Missing, LentBlock? Long = null, int Awaited = 0);
+    private sealed record Piece(BlockBatch Found, int Answered, byte[] Missing, SharedFrame? Shared = null, int Awaited = 0);
 }
 
 /// <summary>The shared copy of a long block.</summary>

@@ -36,12 +36,6 @@ internal sealed class LentBlocks : IDisposable
     /// <summary>True while a peer waits for its long block until others have read theirs.</summary>
     public bool AreAwaited => Volatile.Read(ref _waiting) > 0;
 
-    /// <summary>Returns the bytes that sending a block to all its present borrowers takes.</summary>
-    public long CountQueuedBytes(Hash256 hash)
-    {
-        lock (_lock) return _blocks.TryGetValue(hash, out var block) ? (long)block.Borrowers * block.Payload.Count : 0;
-    }
-
     /// <summary>Borrows a block that is already being sent to another peer; returns null if there is none. The borrower must return the block.</summary>
     public LentBlock? Borrow(Hash256 hash)
     {

@@ -7,7 +7,7 @@ namespace BloomCoin.Gateway.Connections;
 /// thread-safe; <see cref="SendQueue"/> locks.
 /// </summary>
 /// <remarks>A frame is contiguous and never crosses blocks. A shared frame is the exception: its header ends one block, and its payload is the next.</remarks>
-/// <param name="memory">Counts the pooled blocks; null to count nothing.</param>
+/// <param name="memory">Counts the pooled blocks and the weights of shared frames; null to count nothing.</param>
 internal sealed class FrameLane(MemoryAccount? memory)
 {
     /// <summary>
@@ -45,6 +45,7 @@ internal sealed class FrameLane(MemoryAccount? memory)
     {
         frame.Header.Write(Room(FrameHeader.Size));
         Added(FrameHeader.Size);
+        memory?.Add(frame.Weight);
         var payload = frame.Payload;
         Append(new Block { Bytes = payload.Array!, Start = payload.Offset, End = payload.Offset + payload.Count, Shared = frame });
     }
@@ -135,6 +136,7 @@ internal sealed class FrameLane(MemoryAccount? memory)
 
     private void Release(Block block)
     {
+        memory?.Add(-block.Shared?.Weight ?? 0);
         if (block.Shared is { } shared) shared.Return();
         else Return(block.Bytes);
         _first = block.Next;

@@ -348,6 +348,10 @@ internal abstract class SharedFrame
     /// <summary>The length of the whole frame in bytes.</summary>
     public int Length => FrameHeader.Size + Payload.Count;
 
+    /// <summary>The bytes that the frame adds to <see cref="SharedCapacity.Unsent"/> for each receiver.</summary>
+    /// <remarks>A shared block costs no memory, but bandwidth, and its receiver hears of no later block until it is sent.</remarks>
+    public int Weight => Header.Type == MessageType.Block ? Math.Min(Length, SharedCapacity.LargePiece) : 0;
+
     /// <summary>Ends a connection's use of the payload, sent or not.</summary>
     public abstract void Return();
 }

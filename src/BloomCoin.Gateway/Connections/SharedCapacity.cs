@@ -26,7 +26,9 @@ internal sealed class SharedCapacity(long bandwidth, TimeProvider time) : IDispo
     /// <summary>The time in which a peer must read 1 MiB of its backlog while memory is short.</summary>
     public static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(3);
 
-    private const int LargePiece = 1 << 20, SmallPiece = 64 << 10;
+    /// <summary>The values of <see cref="PieceBytes"/>.</summary>
+    public const int LargePiece = 1 << 20, SmallPiece = 64 << 10;
+
     private static readonly TimeSpan MemoryCheck = TimeSpan.FromMilliseconds(20);
 
     /// <summary>The turns of each rank. Never disposed of, because answers can outlive the gateway.</summary>
@@ -47,14 +49,12 @@ internal sealed class SharedCapacity(long bandwidth, TimeProvider time) : IDispo
     public bool IsShortFor(PeerRank rank) =>
         rank != PeerRank.Backbone && Unsent.Bytes >= (rank == PeerRank.Trusted ? ShortForTrusted : ShortForStrangers);
 
-    /// <summary>Returns whether a peer is a stranger that would wait longer than <see cref="TurnTimeout"/> behind queued bytes.</summary>
-    /// <remarks>Bytes for peers that do not read take no bandwidth, so they count only while peers wait for bandwidth.</remarks>
-    public bool IsOverbookedFor(PeerRank rank, long queued) =>
-        rank == PeerRank.Stranger && queued > Math.Max(ShortForStrangers, Bandwidth.Limit * TurnTimeout.TotalSeconds)
-        && Enum.GetValues<BandwidthRank>().Any(line => Bandwidth.Waiting(line) > 0);
-
     /// <summary>Reads a part of an answer when its rank has a turn and memory. Returns null after <see cref="TurnTimeout"/>.</summary>
-    public async Task<T?> ReadInTurn<T>(PeerRank rank, Func<Task<T>> read, CancellationToken closing)
+    /// <param name="rank">The peer's rank.</param>
+    /// <param name="unservedSince">When the peer began to wait. Its requests share one timeout, so no backlog outlasts a load.</param>
+    /// <param name="read">Reads the part.</param>
+    /// <param name="closing">Cancelled when the connection ends.</param>
+    public async Task<T?> ReadInTurn<T>(PeerRank rank, long unservedSince, Func<Task<T>> read, CancellationToken closing)
         where T : class
     {
         var (turns, start) = (_reads[(int)rank], time.GetTimestamp());
@@ -64,6 +64,7 @@ internal sealed class SharedCapacity(long bandwidth, TimeProvider time) : IDispo
             while (time.GetElapsedTime(start) < TurnTimeout)
             {
                 if (!IsShortFor(rank)) return await read();
+                if (time.GetElapsedTime(unservedSince) >= TurnTimeout) break;
                 await Task.Delay(MemoryCheck, time, closing);
             }
 

@@ -30,6 +30,9 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
 
     private int _waiting, _unfinished;
 
+    /// <summary>The timestamp of the last read for the peer, or of its first request after a pause.</summary>
+    private long _unservedSince;
+
     /// <summary>True when all answers are queued for sending.</summary>
     public bool IsIdle => Volatile.Read(ref _unfinished) == 0;
 
@@ -45,7 +48,7 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
             {
                 _waiting++;
                 connection.ReceivedMemory.Add(answer.RequestBytes);
-                Interlocked.Increment(ref _unfinished);
+                if (Interlocked.Increment(ref _unfinished) == 1) _unservedSince = context.Time.GetTimestamp();
                 LineFor(answer.Lane).Enqueue(answer);
                 return;
             }
@@ -74,7 +77,10 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
         {
             try
             {
-                return isShort ? await call() : await context.Capacity.ReadInTurn(connection.Rank, call, connection.Closing);
+                if (isShort) return await call();
+                var part = await context.Capacity.ReadInTurn(connection.Rank, _unservedSince, call, connection.Closing);
+                if (part is not null) _unservedSince = context.Time.GetTimestamp();
+                return part;
             }
             catch (Exception exception) when (connection.IsOpen)
             {

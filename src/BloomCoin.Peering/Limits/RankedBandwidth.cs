@@ -16,6 +16,9 @@ public sealed class RankedBandwidth(long limit, TimeProvider time) : IDisposable
     /// <summary>The bytes a second; 0 means unlimited.</summary>
     public long Limit => limit;
 
+    /// <summary>The bytes that all waiting connections have requested.</summary>
+    public long AllWaiting => Enum.GetValues<BandwidthRank>().Sum(Waiting);
+
     public BandwidthPacer PacerOf(PeerRank rank) => _pacers[(int)rank];
 
     /// <summary>Charges the bytes that a rank has sent to the later ranks.</summary>

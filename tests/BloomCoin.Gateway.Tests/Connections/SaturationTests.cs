@@ -49,26 +49,26 @@ public sealed class SaturationTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_stranger_is_sent_elsewhere_for_a_long_block_that_is_queued_for_more_than_five_seconds()
+    public async Task While_shared_blocks_wait_for_bandwidth_all_requests_of_a_stranger_are_refused_after_one_timeout()
     {
         var (outbound, late) = (await Connect(_limited, outbound: true), await Connect(_limited));
-        var (hash, block) = (new byte[Hash256.Length], new byte[8_000_000]);
-        var (lent, bandwidth) = (_limited.Blocks.Lent, _limited.Context.Capacity.Bandwidth);
+        var (hash, block, lent) = (new byte[Hash256.Length], new byte[8_000_000], _limited.Blocks.Lent);
         foreach (var stranger in await ConnectStrangers(_limited, 100)) stranger.Connection.Send(lent.Borrow(new(hash), block)!);
-        await Eventually.True("strangers wait", () => Enum.GetValues<Peering.Limits.BandwidthRank>().Sum(bandwidth.Waiting) > 0);
 
-        await new BlocksAnswer(late.Session, lent, Newest: null, hash).Send();
-
-        Assert.Equal(100L * block.Length, lent.CountQueuedBytes(new(hash)));
+        for (var count = 0; count < 20; count++) late.Session.Answers.Add(new BlocksAnswer(late.Session, lent, Newest: null, hash));
         await new BlocksAnswer(outbound.Session, lent, Newest: null, hash).Send();
-        Assert.Equal(101L * block.Length, lent.CountQueuedBytes(new(hash)));
-        var refusal = late.Peer.Expect(MessageType.NotFound);
-        await Eventually.True("the stranger has its answer", () =>
+        Assert.InRange(outbound.Connection.Unsent, 1_000_000, int.MaxValue);
+        Assert.False(late.Session.Answers.IsIdle);
+
+        var start = _limited.Time.GetTimestamp();
+        _limited.Time.Advance(SharedCapacity.TurnTimeout);
+        await Eventually.True("the stranger's requests have ended", () =>
         {
-            _limited.Time.Advance(TimeSpan.FromMilliseconds(100));
-            return refusal.IsCompleted;
+            _limited.Time.Advance(TimeSpan.FromMilliseconds(5));
+            return late.Session.Answers.IsIdle && late.Connection.Unsent == 0;
         });
-        await refusal;
+        Assert.InRange(_limited.Time.GetElapsedTime(start), SharedCapacity.TurnTimeout, 10 * SharedCapacity.TurnTimeout);
+        for (var count = 0; count < 20; count++) await late.Peer.Expect(MessageType.NotFound);
     }
 
     [Fact]
