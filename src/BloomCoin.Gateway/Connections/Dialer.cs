@@ -1,12 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
+using BloomCoin.Peering.Outbound;
 
 namespace BloomCoin.Gateway.Connections;
 
 /// <summary>Opens TCP connections with a timeout of 10 s.</summary>
 internal static class Dialer
 {
-    public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan Timeout = RedialPolicy.DialTimeout;
 
     /// <summary>Connects to an address or name.</summary>
     /// <exception cref="SocketException">The target refuses the connection or does not answer in time.</exception>

@@ -72,50 +72,40 @@ internal sealed class ConfiguredPeers(GatewayContext context, SessionHost host, 
 internal sealed class OutboundConnector(DnsEndPoint target, SessionHost host, GatewayContext context)
 {
     private volatile MissingPeer? _missing;
+    private volatile RedialPolicy? _policy;
 
     /// <summary>Why the peer is not connected; null while it is, and before the first attempt has failed.</summary>
     public MissingPeer? Missing => _missing;
 
-    /// <summary>
-    /// Whether the peer has been connected, or several attempts have failed over the time of one dial. A sealer with an empty store must
-    /// not take one lost packet, or a peer that starts a moment later, for a new network (spec/finality 4).
-    /// </summary>
-    public bool WasTried
-    {
-        get => field || (_missing is { IsRepeated: true } missing && context.Time.GetElapsedTime(missing.Since) >= Dialer.Timeout);
-        private set;
-    }
+    /// <inheritdoc cref="RedialPolicy.WasTried"/>
+    public bool WasTried => _policy?.WasTried == true;
 
     public async Task Run(CancellationToken stopping)
     {
         try
         {
-            var backoff = NewBackoff();
+            _policy = new RedialPolicy(context.Random, context.Time);
             while (true)
             {
                 var redefined = context.Network.Redefined;
                 if (await DialAndHold(stopping) is not { } established)
                 {
-                    (_missing, WasTried) = (null, true);
+                    NoteReached();
                     context.Log.DialsItself(target.Host, target.Port);
                     return;
                 }
 
-                var wait = backoff.Next(established);
+                var wait = _policy.EndAttempt(established);
                 context.Log.DialAgain(target.Host, target.Port, wait);
-
-                // A new definition ends connections whose role it changes, and may admit this node or its peer.
                 await redefined.WaitAsync(wait, context.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 stopping.ThrowIfCancellationRequested();
-                if (redefined.IsCompleted) backoff = NewBackoff();
+                if (redefined.IsCompleted) _policy.OnRedefined();
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)
         {
             context.Log.DiallingEnded(target.Host, target.Port);
         }
-
-        ReconnectBackoff NewBackoff() => new(context.Random, ReconnectBackoff.LongestForConfigured);
     }
 
     /// <returns>How long the connection was established; zero if it never was; null if the target is this node itself.</returns>
@@ -125,7 +115,7 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionHost host, Ga
         try
         {
             if (await Dial(stopping) is not { } socket) return null;
-            var held = await host.HoldOutbound(socket, onEstablished: _ => (_missing, WasTried) = (null, true), stopping: stopping);
+            var held = await host.HoldOutbound(socket, onEstablished: _ => NoteReached(), stopping: stopping);
             Miss(held.Established is null ? begun : context.Time.GetTimestamp(), held.Cause);
             return held.Established ?? TimeSpan.Zero;
         }
@@ -140,6 +130,12 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionHost host, Ga
         }
 
         return TimeSpan.Zero;
+    }
+
+    private void NoteReached()
+    {
+        _missing = null;
+        _policy!.NoteReached();
     }
 
     private void Miss(long since, CloseCause cause) =>

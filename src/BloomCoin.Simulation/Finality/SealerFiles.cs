@@ -39,7 +39,9 @@ internal sealed class SealerFiles : List<NetworkDefinition>
                 var (sealers, votes) = PickSize();
                 if (sealers > keys.Length) continue;
                 random.Shuffle(keys);
-                var coins = new NetworkChange { Reward = Pick<ulong?>([null, 0, 50]), FeeRate = Pick<ulong?>([null, 0, 2]) };
+
+                // A payment with the change of the last one is below the highest fee rate.
+                var coins = new NetworkChange { Reward = Pick<ulong?>([null, 0, 50]), FeeRate = Pick<ulong?>([null, 0, 10]) };
                 Planned.Add(random.Next(4) == 0 ? coins with { Reward = 7 } : coins with { Sealers = keys[..sealers], Quorum = votes });
             }
         }

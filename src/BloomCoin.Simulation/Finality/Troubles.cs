@@ -116,7 +116,9 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
     /// <summary>Lets nodes that are no sealers yet join late, and others crash soon after they have got a stop block.</summary>
     private void DisturbAmendments()
     {
-        foreach (var node in nodes.Where(node => !files[0].MaySeal(node.Key.Address) && world.Chance(0.3)))
+        // If all of them are late, only the first sealers have the stop block.
+        var share = setting.IsCombined ? world.Pick([0.3, 1]) : 0.3;
+        foreach (var node in nodes.Where(node => !files[0].MaySeal(node.Key.Address) && world.Chance(share)))
             node.Crash(world.Between(10, 35));
         links.OnTip += silo =>
         {

@@ -4,21 +4,19 @@ using BloomCoin.Chain.Finality;
 using BloomCoin.Ledger.Sync;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
+using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Relay;
 
 namespace BloomCoin.Simulation.Finality.Nodes;
 
-/// <summary>One end of a connection. It carries the messages of the relay and the sync, and pushes every block and txid.</summary>
+/// <summary>One end of a connection. It carries the messages of the relays and the sync.</summary>
 /// <remarks>A message that the link loses ends the connection, as with TCP. Unlike with TCP, votes overtake each other.</remarks>
 internal sealed class Connection : RelayPeer, IPeerLink
 {
     private readonly Gateway _own, _other;
     private readonly PeerAccess _access;
     private readonly bool _isOutbound;
-
-    /// <summary>The transactions that are not announced to the peer again.</summary>
-    private readonly HashSet<Hash256> _known = [];
 
     /// <summary>Each ends one request that has no answer yet.</summary>
     private readonly List<Action> _requests = [];
@@ -49,6 +47,10 @@ internal sealed class Connection : RelayPeer, IPeerLink
     public ulong Nonce => _other.Silo.Nonce;
 
     public PeerClock Clock { get; }
+
+    public PaymentLink Payments => field ??= new(this, _own);
+
+    public KnownHashes KnownBlocks { get; } = new(BlockSpread.MaxKnown);
 
     public override Guid Id { get; }
 
@@ -90,6 +92,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
             }
 
             end._own.Connections.Add(end);
+            end._own.Payments.Spread.Begin(end.Payments);
             end.Silo.Begin(end.Greet);
         }
     }
@@ -107,19 +110,18 @@ internal sealed class Connection : RelayPeer, IPeerLink
         if (!_other.Silo.IsUp || _own.Keys.RoleOf(Key) != Role || AccessRules.Judge(_own.Keys, Key) != _access) Close();
     }
 
-    public void Push(Block block) => Send(MessageType.Block, to => to.OnBlock(block));
+    /// <summary>Sends a block, and returns whether the link has held.</summary>
+    public bool Push(Block block)
+    {
+        Send(MessageType.Block, to => to.OnBlock(block));
+        return IsOpen;
+    }
 
     /// <summary>Sends the header of the tip.</summary>
     public void Announce()
     {
         var tip = Silo.Writer.Tip;
         Send(MessageType.Headers, to => to.OnAnnounced(tip.Hash, tip.Height));
-    }
-
-    public void Announce(TransactionNews news)
-    {
-        var txids = Hash256.Split(news.Txids).Where(txid => _known.Add(txid) || news.Again).ToArray();
-        if (txids.Length > 0) Send(MessageType.Mempool, to => to.OnInventory(txids, news.Rivals));
     }
 
     public override void Send<TMessage>(scoped TMessage message)
@@ -130,6 +132,22 @@ internal sealed class Connection : RelayPeer, IPeerLink
     }
 
     public override void Send(SharedMessage message) => Send(message.Type, message.Payload);
+
+    /// <summary>Sends a message. Its handler gets the other end.</summary>
+    public void Send(MessageType type, Func<Connection, Task> arrives, VoteKind? kind = null)
+    {
+        if (!IsOpen || !AccessRules.MaySend(type, _access, AccessRules.Judge(_own.Keys, Key))) return;
+        if (!_other.Silo.IsUp || Node.Links.Delay(Node.Number, Remote.Number, kind) is not { } delay)
+        {
+            Close();
+            return;
+        }
+
+        var arrival = World.Time.Elapsed + delay;
+        if (kind is null) arrival = _lastArrival = arrival > _lastArrival ? arrival : _lastArrival;
+        if (AccessRules.MayReceive(type, _back._access))
+            _other.Silo.Process.After(arrival - World.Time.Elapsed, () => _ = _other.Silo.Try(() => arrives(_back)));
+    }
 
     public override double GetQueueLoad(int moreBytes) => 0;
 
@@ -175,7 +193,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
         _own.ReportSoon();
         _own.Relay.OnEstablished(this);
         Announce();
-        Announce(new TransactionNews(await Silo.Pool.GetInventory(int.MaxValue), Source: null, Again: true));
+        Payments.SendInventory(await Silo.Pool.GetInventory(int.MaxValue));
     }
 
     private void Close()
@@ -184,6 +202,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
         {
             if (!end._own.Connections.Remove(end)) continue;
             end._own.Relay.Votes.OnEnded(end);
+            end._own.Payments.Spread.End(end.Payments);
             end._own.ReportSoon();
             foreach (var fail in end._requests) end.Silo.Process.After(TimeSpan.Zero, fail);
         }
@@ -191,22 +210,6 @@ internal sealed class Connection : RelayPeer, IPeerLink
 
     private void Send(MessageType type, ReadOnlyMemory<byte> payload) =>
         Send(type, to => to.Receive(type, payload.Span), type == MessageType.Votes ? (VoteKind)payload.Span[0] : null);
-
-    /// <summary>Sends a message. Its handler gets the other end.</summary>
-    private void Send(MessageType type, Func<Connection, Task> arrives, VoteKind? kind = null)
-    {
-        if (!IsOpen || !AccessRules.MaySend(type, _access, AccessRules.Judge(_own.Keys, Key))) return;
-        if (!_other.Silo.IsUp || Node.Links.Delay(Node.Number, Remote.Number, kind) is not { } delay)
-        {
-            Close();
-            return;
-        }
-
-        var arrival = World.Time.Elapsed + delay;
-        if (kind is null) arrival = _lastArrival = arrival > _lastArrival ? arrival : _lastArrival;
-        if (AccessRules.MayReceive(type, _back._access))
-            _other.Silo.Process.After(arrival - World.Time.Elapsed, () => _ = _other.Silo.Try(() => arrives(_back)));
-    }
 
     private Task<T> Ask<T>(MessageType request, MessageType reply, Func<T> read)
     {
@@ -237,20 +240,10 @@ internal sealed class Connection : RelayPeer, IPeerLink
         return Task.CompletedTask;
     }
 
-    private async Task OnInventory(Hash256[] txids, TransactionBatch? rivals)
-    {
-        _known.UnionWith(txids);
-        if (_own.Drops() || await Silo.Pool.FindUnknown(Hash256.Join(txids)) is not { Length: > 0 } unknown) return;
-        Send(MessageType.GetTx, async asked =>
-        {
-            var found = rivals ?? (await asked.Silo.Pool.Find(unknown, int.MaxValue)).Found;
-            if (found.Blob.Length > 0) asked.Send(MessageType.Tx, _ => Silo.Pool.Submit(found, Id));
-        });
-    }
-
     private async Task OnBlock(Block block)
     {
         AppendReport? report = null;
+        KnownBlocks.Add(block.Hash);
         Clock.Announced(block.Header.Timestamp);
         if (!_own.Drops()) await Silo.Try(async () => report = await Silo.Writer.Offer(BatchOf([block]), Id));
         if (report?.Refusal?.Kind == RefusalKind.UnknownSealer) NoteOtherDefinition();
@@ -259,6 +252,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
 
     private Task OnAnnounced(Hash256 block, int height)
     {
+        KnownBlocks.Add(block);
         (_announced, _height) = (block, Math.Max(_height, height));
         _own.ReportSoon();
         return Task.CompletedTask;

@@ -6,6 +6,7 @@ using BloomCoin.Chain.Finality;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
+using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Relay;
 
@@ -34,20 +35,20 @@ internal sealed class Links
     public Guid NewConnectionId() => new(++_connections, 0, 0, new byte[8]);
 }
 
-/// <summary>A gateway without sockets. It dials, hosts the node's own relay, and reports its peers to the node's own sync.</summary>
+/// <summary>A gateway without sockets. It hosts the node's own relays, and reports its peers to the node's own sync.</summary>
 internal sealed class Gateway : IRelayHost
 {
-    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1), DialTimeout = 10 * Second;
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     private readonly SiloAddress _address;
-    private readonly long _started;
+    private readonly Dictionary<Machine, Dialler> _diallers = [];
     private NetworkKeys _keys = new(null, 0);
     private bool _isReportDue, _hasMissedTip;
 
     public Gateway(Silo silo, int number)
     {
         (Silo, _address) = (silo, SiloAddress.New(IPAddress.Loopback, number, generation: 0));
-        (_started, PeerRates, Relay) = (Time.GetTimestamp(), MessageRates.Of(Network), new FinalityRelay(this));
+        (Payments, PeerRates, Relay) = (new PaymentRelay(silo), MessageRates.Of(Network), new FinalityRelay(this));
         silo.Every(VoteRelay.Period, Relay.Votes.Refresh);
         silo.Every(Second, Beat);
         silo.Every(2 * Second, Report);
@@ -57,6 +58,8 @@ internal sealed class Gateway : IRelayHost
     public Silo Silo { get; }
 
     public FinalityRelay Relay { get; }
+
+    public PaymentRelay Payments { get; }
 
     public List<Connection> Connections { get; } = [];
 
@@ -81,18 +84,19 @@ internal sealed class Gateway : IRelayHost
 
     private World World => Silo.Process.World;
 
-    private List<Machine> Missing => Node.Dials.FindAll(other => !Connections.Exists(one => one.Remote == other));
+    private List<Dialler> Diallers =>
+        Node.Dials.ConvertAll(peer => _diallers.GetValueOrDefault(peer) ?? (_diallers[peer] = new Dialler(this, peer)));
 
     public bool Drops() => World.Chance(Node.Links.DropRate);
 
     public void OnTip(TipChange change)
     {
         _hasMissedTip = Drops();
-        foreach (var peer in Connections.FindAll(peer => !_hasMissedTip && peer.Id != change.Source))
-        {
-            if (change.Blocks is [var block] && !change.IsByVotes) peer.Push(block.Block);
-            else peer.Announce();
-        }
+        if (_hasMissedTip) return;
+        var tip = change.Blocks[^1].Hash;
+        var peers = Connections.Where(peer => peer.Id != change.Source && (peer.KnownBlocks.Add(tip) || change.IsByVotes));
+        new BlockSpread(GossipStrategies.DefaultFanout, World.Random).Send(
+            [.. peers], peer => change is { Blocks: [var block], IsByVotes: false } && peer.Push(block.Block), peer => peer.Announce());
     }
 
     /// <summary>Reports the peers to the sync without waiting for the next heartbeat.</summary>
@@ -143,16 +147,11 @@ internal sealed class Gateway : IRelayHost
     private Task Beat()
     {
         foreach (var peer in Connections.ToList()) peer.CheckDeadlines();
-        foreach (var other in Missing)
-        {
-            var running = Node.Links.Silos.FindAll(silo => silo.Machine == other && silo is { IsUp: true, Process.IsPaused: false });
-            if (running.Count > 0 && Node.Links.Delay(Node.Number, other.Number, null) is not null)
-                Connection.Open(this, World.Pick(World.Pick(running).Gateways));
-        }
-
+        foreach (var dialler in Diallers) dialler.DialIfDue();
         foreach (var peer in Connections.FindAll(_ => _hasMissedTip)) peer.Announce();
         _hasMissedTip = false;
         Relay.Beat();
+        Payments.SendDue();
         return Task.CompletedTask;
     }
 
@@ -163,10 +162,10 @@ internal sealed class Gateway : IRelayHost
             .Select(one => (one.Key!.Value, one.Nonce));
         var leads = Connections.Where(one => one.Role != KeyRole.Stranger).DistinctBy(one => one.Remote)
             .Select(one => one.Clock.CertainLead!.Value);
-        var missesPeers = Missing.Count > 0;
+        var missesPeers = Diallers.Exists(dialler => !dialler.IsConnected);
         Silo.Report(new GatewayPeers(_address, [.. Connections.Select(peer => peer.ToSyncPeer())])
         {
-            IsDialling = missesPeers && Time.GetElapsedTime(_started) < DialTimeout,
+            IsDialling = Diallers.Exists(dialler => !dialler.Policy.WasTried),
             MissesPeers = missesPeers,
             HasConfiguredPeers = !missesPeers,
             IsKeyShared = DuplicateKey.Find(sealers, Node.NodeKey, Silo.Nonce, Time.GetUtcNow()).Any(key => key.MustYield),
@@ -182,6 +181,7 @@ internal sealed class Gateway : IRelayHost
         {
             await Network.Redefined;
             Relay.OnRedefined();
+            foreach (var dialler in Diallers) dialler.OnRedefined();
             ReportSoon();
         }
     }

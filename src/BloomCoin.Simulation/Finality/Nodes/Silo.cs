@@ -167,8 +167,7 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
 
     ValueTask<ChainTip> IMempoolHost.ReadTip() => new(Writer.Tip);
 
-    void IMempoolHost.Announce(TransactionNews news) =>
-        Push(gateway => gateway.Connections.FindAll(peer => peer.Id != news.Source).ForEach(peer => peer.Announce(news)));
+    void IMempoolHost.Announce(TransactionNews news) => Push(gateway => gateway.Payments.OnNews(news));
 
     void IMempoolHost.Publish(NodeEvent[] events)
     {
