@@ -72,8 +72,8 @@ public abstract class TransactionPeer(MessageRates rates, TimeProvider time)
     /// <summary>The sequence number of the peer's next announcement. Maintained by <see cref="TransactionSpread"/>.</summary>
     internal long AnnouncedUpTo { get; set; }
 
-    /// <summary>The timestamp of the first announcement since the peer's last request; null if there was none.</summary>
-    internal long? UnansweredSince { get; set; }
+    /// <summary>When the peer last requested transactions. Maintained by <see cref="TransactionSpread"/>.</summary>
+    internal long LastRequest { get; set; }
 
     /// <summary>The peer's place in a line of <see cref="TransactionSpread"/>.</summary>
     internal LinkedListNode<TransactionPeer> Place => field ??= new(this);

@@ -20,8 +20,14 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     /// <summary>How long an announcement is kept for strangers that request no transactions.</summary>
     public static readonly TimeSpan KeptForListeners = TimeSpan.FromSeconds(30);
 
-    /// <summary>The time in which a stranger must follow an announcement with a request, or it becomes a listener again.</summary>
-    public static readonly TimeSpan RequestWithin = TimeSpan.FromSeconds(2);
+    /// <summary>How long a stranger goes before the listeners after its last request.</summary>
+    public static readonly TimeSpan PreferredFor = TimeSpan.FromSeconds(2);
+
+    /// <summary>
+    /// The txids that such a stranger still gets first when that time is over. A full node requests them and so keeps its place, while
+    /// thousands that have stopped fetching cost little.
+    /// </summary>
+    public const int ProbeLength = 16;
 
     // Other threads leave their changes here, and so never wait for a round over thousands of peers.
     private readonly Lock _lock = new();
@@ -41,7 +47,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     public int Waiting => _list.Count + _added.Count;
 
     /// <summary>Whether a round has announcements to send, or peers that have come or gone.</summary>
-    public bool HasWork => Waiting + _moved.Count > 0;
+    public bool HasWork => Waiting + _moved.Count + _requesters.Count > 0;
 
     /// <summary>Whether the last round has left announcements for later.</summary>
     public bool IsAnyPeerBehind => _list.Count > 0;
@@ -123,7 +129,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
             while (_moved.TryDequeue(out var move)) Move(move.Peer, move.Line);
             foreach (var peer in _requesters)
             {
-                peer.UnansweredSince = null;
+                peer.LastRequest = time.GetTimestamp();
                 if (peer.Place.List == _listeners) Move(peer, _fetchers);
             }
 
@@ -137,9 +143,6 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
         line?.AddLast(peer.Place);
     }
 
-    private bool HasStoppedFetching(TransactionPeer peer) =>
-        peer.UnansweredSince is { } since && time.GetElapsedTime(since) >= RequestWithin;
-
     /// <summary>Gives the peers of a line a turn each. Returns the index of the first announcement that one of them may lack.</summary>
     /// <param name="line">The peers. Those that were sent something go to its end.</param>
     /// <param name="first">The index of the oldest announcement that they get.</param>
@@ -152,22 +155,24 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
             if (IsOverBudget(peer)) return first;
 
             var start = Math.Max(first, IndexOf(peer.AnnouncedUpTo));
-            var end = !peer.IsOpen ? _list.Count : peer.IsCongested ? start : Send(peer, start);
+            var isProbed = line == _fetchers && time.GetElapsedTime(peer.LastRequest) >= PreferredFor;
+            var (end, hasSent) = !peer.IsOpen ? (_list.Count, false) : peer.IsCongested ? (start, false) : Send(peer, start, isProbed);
             slowest = Math.Min(slowest, end);
             if (end == start) continue;
             peer.AnnouncedUpTo = _list[end - 1].Number + 1;
-            Move(peer, line == _fetchers && HasStoppedFetching(peer) ? _listeners : line);
+            Move(peer, isProbed && hasSent ? _listeners : line);
         }
 
         return slowest;
     }
 
     /// <summary>Sends a peer the announcements from an index on, and returns the index of the first one that must wait.</summary>
-    private int Send(TransactionPeer peer, int index)
+    private (int End, bool HasSent) Send(TransactionPeer peer, int index, bool isProbed)
     {
-        var connection = peer.Connection;
+        var (connection, hasSent) = (peer.Connection, false);
         while (index < _list.Count && !IsOverBudget(peer) && peer.CountAcceptable() is > 0 and var most)
         {
+            if (isProbed) most = Math.Min(most, ProbeLength);
             _inventory.Clear();
             for (; index < _list.Count && _inventory.Count < most; index++)
             {
@@ -177,11 +182,12 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
 
             if (_inventory.Count == 0) break;
             peer.AnnounceInPace(Hash256.Join(CollectionsMarshal.AsSpan(_inventory)));
-            peer.UnansweredSince ??= time.GetTimestamp();
             if (peer.Rank == PeerRank.Stranger) budget.Spend(_inventory.Count * Hash256.Length);
+            hasSent = true;
+            if (isProbed) break;
         }
 
-        return index;
+        return (index, hasSent);
     }
 
     private bool IsOverBudget(TransactionPeer peer) =>

@@ -50,14 +50,15 @@ public sealed class TransactionSpreadTests
     [Fact]
     public void Strangers_that_stop_fetching_leave_the_budget_to_those_that_go_on()
     {
-        var (crowd, fullNodes) = (Connect(300, PeerRank.Stranger), Connect(20, PeerRank.Stranger));
+        var (crowd, fullNodes) = (Connect(3000, PeerRank.Stranger), Connect(20, PeerRank.Stranger));
         crowd.ForEach(LetFetch);
         fullNodes.ForEach(LetFetch);
         PayForBlocks(3);
         Assert.Contains(fullNodes, peer => peer.Heard.Count < _made);
 
         crowd.ForEach(peer => peer.OnInventory = null);
-        PayForBlocks(3);
+        Pay(0);
+        _time.Advance(TimeSpan.FromSeconds(10));
         fullNodes.ForEach(peer => peer.Heard.Clear());
         PayForBlocks(2);
         Assert.All(fullNodes, peer => Assert.Equal(2000, peer.Heard.Count));
