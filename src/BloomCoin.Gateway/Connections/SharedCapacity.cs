@@ -51,10 +51,10 @@ internal sealed class SharedCapacity(long bandwidth, TimeProvider time) : IDispo
 
     /// <summary>Reads a part of an answer when its rank has a turn and memory. Returns null after <see cref="TurnTimeout"/>.</summary>
     /// <param name="rank">The peer's rank.</param>
-    /// <param name="unservedSince">When the peer began to wait. Its requests share one timeout, so no backlog outlasts a load.</param>
+    /// <param name="waitsSince">When the peer began to wait. Its requests share one timeout, so no backlog outlasts a load.</param>
     /// <param name="read">Reads the part.</param>
     /// <param name="closing">Cancelled when the connection ends.</param>
-    public async Task<T?> ReadInTurn<T>(PeerRank rank, long unservedSince, Func<Task<T>> read, CancellationToken closing)
+    public async Task<T?> ReadInTurn<T>(PeerRank rank, long waitsSince, Func<Task<T>> read, CancellationToken closing)
         where T : class
     {
         var (turns, start) = (_reads[(int)rank], time.GetTimestamp());
@@ -64,7 +64,7 @@ internal sealed class SharedCapacity(long bandwidth, TimeProvider time) : IDispo
             while (time.GetElapsedTime(start) < TurnTimeout)
             {
                 if (!IsShortFor(rank)) return await read();
-                if (time.GetElapsedTime(unservedSince) >= TurnTimeout) break;
+                if (time.GetElapsedTime(waitsSince) >= TurnTimeout) break;
                 await Task.Delay(MemoryCheck, time, closing);
             }
 

@@ -30,8 +30,8 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
 
     private int _waiting, _unfinished;
 
-    /// <summary>The timestamp of the last read for the peer, or of its first request after a pause.</summary>
-    private long _unservedSince;
+    /// <summary>The timestamp from which all pending requests count <see cref="SharedCapacity.TurnTimeout"/>.</summary>
+    private long _waitsSince;
 
     /// <summary>True when all answers are queued for sending.</summary>
     public bool IsIdle => Volatile.Read(ref _unfinished) == 0;
@@ -48,7 +48,8 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
             {
                 _waiting++;
                 connection.ReceivedMemory.Add(answer.RequestBytes);
-                if (Interlocked.Increment(ref _unfinished) == 1) _unservedSince = context.Time.GetTimestamp();
+                Interlocked.Increment(ref _unfinished);
+                RestartTimeout();
                 LineFor(answer.Lane).Enqueue(answer);
                 return;
             }
@@ -56,6 +57,9 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
 
         context.Log.RequestDropped(peer, MaxOwed);
     }
+
+    /// <summary>Notes that the peer still has use for its answers.</summary>
+    public void RestartTimeout() => _waitsSince = context.Time.GetTimestamp();
 
     /// <summary>Completes when no answer is in progress any more. Call it after the connection has ended.</summary>
     public Task End()
@@ -77,10 +81,7 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
         {
             try
             {
-                if (isShort) return await call();
-                var part = await context.Capacity.ReadInTurn(connection.Rank, _unservedSince, call, connection.Closing);
-                if (part is not null) _unservedSince = context.Time.GetTimestamp();
-                return part;
+                return isShort ? await call() : await context.Capacity.ReadInTurn(connection.Rank, _waitsSince, call, connection.Closing);
             }
             catch (Exception exception) when (connection.IsOpen)
             {
