@@ -90,11 +90,15 @@ internal sealed class BodyCache : IDisposable
     /// <summary>The size of the cache in bytes: room for about 90 000 blocks of the usual size.</summary>
     public const long MaxBytes = 64L * 1024 * 1024;
 
-    private readonly MemoryCache _bodies = new(new MemoryCacheOptions { SizeLimit = MaxBytes });
+    /// <summary>How long an unused block stays. New blocks are read only in their first seconds, and would fill the cache.</summary>
+    private static readonly TimeSpan Unused = TimeSpan.FromSeconds(30);
+
+    private readonly MemoryCache _bodies = new(new MemoryCacheOptions { SizeLimit = MaxBytes, ExpirationScanFrequency = Unused / 3 });
 
     public byte[]? Find(Hash256 hash) => _bodies.Get<byte[]>(hash);
 
-    public void Add(Hash256 hash, byte[] body) => _bodies.Set(hash, body, new MemoryCacheEntryOptions { Size = body.Length });
+    public void Add(Hash256 hash, byte[] body) =>
+        _bodies.Set(hash, body, new MemoryCacheEntryOptions { Size = body.Length, SlidingExpiration = Unused });
 
     public void Dispose() => _bodies.Dispose();
 }
