@@ -123,7 +123,11 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
         links.OnTip += silo =>
         {
             if (IsOver || silo.Database.State.Tip?.Stored.Block.Header.Nonce != Proposal.CarrierNonce) return;
-            if (world.Chance(0.3)) silo.Process.Trap(world.Random.Next(100), () => silo.Machine.Crash(world.Between(0, 3)));
+            if (!world.Chance(0.3)) return;
+            silo.Process.Trap(world.Random.Next(100), () =>
+            {
+                if (!IsOver) silo.Machine.Crash(world.Between(0, 3));
+            });
         };
     }
 
