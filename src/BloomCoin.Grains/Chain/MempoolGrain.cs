@@ -120,6 +120,8 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
 
     async ValueTask<ChainTip> IMempoolHost.ReadTip() => _local.Writer.Value?.Tip ?? await Chain.GetTip();
 
+    Task IMempoolHost.WaitForSlowBlocks() => _local.Writer.Value?.WaitForSlowBlocks() ?? Task.CompletedTask;
+
     void IMempoolHost.Announce(TransactionNews news) => _gateways.PushTransactions(news);
 
     void IMempoolHost.Publish(NodeEvent[] events) => _events.Publish(events);

@@ -117,10 +117,12 @@ internal sealed class ChainWriter : IDisposable
     /// <inheritdoc cref="IChainGrain.Append"/>
     public async Task<AppendReport> Append(BlockBatch blocks)
     {
-        if (!blocks.IsSealedHere) return await _arrivals.Track(blocks, () => AppendInOrder(blocks));
-        await _arrivals.WaitForRivals(blocks, longest: _parameters.BlockTime);
-        return await AppendInOrder(blocks);
+        if (blocks.IsSealedHere) await _arrivals.WaitForRivals(blocks, longest: _parameters.BlockTime);
+        return await _arrivals.Track(blocks, () => AppendInOrder(blocks));
     }
+
+    /// <inheritdoc cref="Arrivals.WaitForSlow"/>
+    public Task WaitForSlowBlocks() => _arrivals.WaitForSlow();
 
     /// <summary>Compares the tip with the store's, and publishes the store's if it differs.</summary>
     public Task CheckTip() => WithLock(async () =>

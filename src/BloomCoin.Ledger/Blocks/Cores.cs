@@ -6,12 +6,15 @@ namespace BloomCoin.Ledger.Blocks;
 /// <summary>Runs the writer's computations on the thread pool. The simulation overrides it to run them on its only thread.</summary>
 internal class Cores
 {
+    /// <summary>One thread for each core. By default a loop takes all threads of the pool, which blocks and votes then wait for.</summary>
+    public static readonly ParallelOptions OnePerCore = new() { MaxDegreeOfParallelism = Environment.ProcessorCount };
+
     public virtual Task<T> Run<T>(Func<T> work) => Task.Run(work);
 
     public virtual Task<T> Run<T>(Func<Task<T>> work) => Task.Run(work);
 
     /// <summary>Calls <paramref name="work"/> for each index below <paramref name="count"/>, in any order, and waits.</summary>
-    public virtual void For(int count, Action<int> work) => Parallel.For(0, count, work);
+    public virtual void For(int count, Action<int> work) => Parallel.For(0, count, OnePerCore, work);
 
     /// <inheritdoc cref="SignatureCheck.FindInvalid"/>
     public virtual Task<int> FindInvalid(IReadOnlyList<SignatureClaim> claims) => SignatureCheck.FindInvalid(claims);

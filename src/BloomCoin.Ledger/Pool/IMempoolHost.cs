@@ -9,6 +9,9 @@ internal interface IMempoolHost
     /// <summary>Returns the tip of the chain's writer.</summary>
     ValueTask<ChainTip> ReadTip();
 
+    /// <summary>Waits briefly while a block is slow in this process. New payments would take the processor from that block.</summary>
+    Task WaitForSlowBlocks();
+
     /// <summary>Announces transactions to peers.</summary>
     void Announce(TransactionNews news);
 

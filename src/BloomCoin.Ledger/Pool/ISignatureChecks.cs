@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Keys;
+using BloomCoin.Ledger.Blocks;
 using BloomCoin.Peering;
 
 namespace BloomCoin.Ledger.Pool;
@@ -24,7 +25,7 @@ internal sealed class LocalSignatureChecks : ISignatureChecks
     public Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions) => Task.Run(() =>
     {
         var invalid = new int[transactions.Count];
-        Parallel.For(0, invalid.Length, index => invalid[index] = FindInvalid(transactions[index]));
+        Parallel.For(0, invalid.Length, Cores.OnePerCore, index => invalid[index] = FindInvalid(transactions[index]));
         Interlocked.Add(ref _verified, invalid.Length);
         return invalid;
     });

@@ -224,7 +224,12 @@ internal sealed partial class Mempool : IDisposable
     private async Task JudgeWaiting()
     {
         _isJudging = true;
-        while (!_waiting.IsEmpty) await InBackground(JudgeNext);
+        while (!_waiting.IsEmpty)
+        {
+            if (_waiting.IsBackedUp) await _host.WaitForSlowBlocks();
+            await InBackground(JudgeNext);
+        }
+
         _isJudging = false;
     }
 

@@ -26,7 +26,7 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     private const int BytesPerSecond = 1 << 20;
 
     /// <summary>The bytes of transactions for which a sealer waits once more, about 1 000 payments, and the most waits (spec/networks 2.9).</summary>
-    private const int BytesPerWait = 200_000, MaxWaits = 8;
+    private const int BytesPerWait = 200_000, MaxWaits = 16;
 
     /// <summary>The same for the milliseconds that the mempool takes to answer, by which a sealer knows that it is overloaded.</summary>
     private const int DelayPerWait = 50;
@@ -54,7 +54,7 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// <param name="bytes">The size of the transactions.</param>
     /// <param name="delay">How long it took to select them. The older sealer has the same load.</param>
     public TimeSpan? WaitFor(int bytes, TimeSpan delay) =>
-        Wait * Math.Min(Math.Max(1 + (bytes / BytesPerWait), delay.TotalMilliseconds / DelayPerWait), MaxWaits);
+        Wait * Math.Min((bytes / BytesPerWait) + Math.Max(1, delay.TotalMilliseconds / DelayPerWait), MaxWaits);
 
     /// <summary>Whether it is one of the first two blocks of the sealers that an amendment has put in charge.</summary>
     public bool FollowsAmendment => _network.Amendments is [.., var last] && Parent.Tip.Height <= last.Commits.Ballot.Height + 1;

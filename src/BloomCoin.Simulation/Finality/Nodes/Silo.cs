@@ -167,6 +167,8 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
 
     ValueTask<ChainTip> IMempoolHost.ReadTip() => new(Writer.Tip);
 
+    Task IMempoolHost.WaitForSlowBlocks() => Writer.WaitForSlowBlocks();
+
     void IMempoolHost.Announce(TransactionNews news) => Push(gateway => gateway.Payments.OnNews(news));
 
     void IMempoolHost.Publish(NodeEvent[] events)
