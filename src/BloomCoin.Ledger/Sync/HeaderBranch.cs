@@ -112,6 +112,10 @@ internal sealed class HeaderBranch(
         : _commitments.Count > 0 && IsProven ? FetchAgain()
         : FollowOn(before);
 
+    /// <summary>Returns the step after the block that proves the headers has not come. A chosen peer may be a saturated gateway.</summary>
+    public HeaderStep JudgeUndelivered(string detail) =>
+        source.IsChosen ? HeaderStep.Pause(detail, HeaderSource.RetryAfter) : HeaderStep.Fault(detail);
+
     /// <summary>Requests headers after our tip, or further back after each answer that follows no known block.</summary>
     private async Task<HeaderStep> FindFork()
     {
@@ -212,7 +216,7 @@ internal sealed class HeaderBranch(
         var height = Hashes.Start;
         var answer = await peer.RequestBlocks(BlockRequest.For(Hashes.Slice(height, 1), Constants.MaxBlockLength));
         IsVouching = false;
-        if (answer.Blob.Length == 0) return HeaderStep.Fault($"it does not deliver block {height}, whose header it sent");
+        if (answer.Blob.Length == 0) return JudgeUndelivered($"it does not deliver block {height}, whose header it sent");
         var report = await chain.Append(answer);
         if (report.Refusal is { } refusal)
         {

@@ -55,7 +55,7 @@ internal sealed class HeaderSource(SyncCandidate candidate, HeaderBranch branch,
             candidate.HeaderDeadline.Missed();
             Request = null;
             return branch.IsVouching
-                ? HeaderStep.Fault("it does not deliver the first block of its branch in time")
+                ? branch.JudgeUndelivered("it does not deliver the first block of its branch in time")
                 : HeaderStep.Pause("the peer does not answer", RetryAfter);
         }
 
