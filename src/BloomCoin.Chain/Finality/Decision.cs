@@ -26,6 +26,9 @@ internal sealed class Decision(
 
     private VoteScope Scope => _state.ScopeAt(_tip);
 
+    /// <summary>The list that has committed the final block. The state lacks it after an amendment.</summary>
+    private SealerList? FinalList => _state.FinalList ?? _schedule.At(_state.Final.Height);
+
     private bool IsHalted => _state.Contradiction is { IsInCharge: true };
 
     /// <param name="circumstances">The time, and what ends or begins a wait.</param>
@@ -327,13 +330,13 @@ internal sealed class Decision(
     /// no worse than an empty one.
     /// </summary>
     private async Task<bool> IsFirstTerm(Hash256 key, IReadOnlyList<SealerList> lists) =>
-        lists.Any(list => list.Contains(key)) && _state.FinalList?.Contains(key) != true
+        lists.Any(list => list.Contains(key)) && FinalList?.Contains(key) != true
         && _state is { OwnPrepare: null, OwnCommit: null } && !await WasKeyUsed(key);
 
     /// <remarks>A stop block has its commits in the amendment's proof.</remarks>
     private async Task<bool> IsFinalWithout(Hash256 key, DateTimeOffset datedAfter) =>
         (_state.Commits ?? network.Amendments.LastOrDefault(proof => proof.Block == _state.Final.Hash)?.Commits) is { } commits
-        && (_state.FinalList ?? _schedule.At(_state.Final.Height))!.IsQuorum(commits.Keys.Where(other => other != key))
+        && FinalList!.IsQuorum(commits.Keys.Where(other => other != key))
         && DateTimeOffset.FromUnixTimeSeconds((await tree.Find(_state.Final.Hash))!.Timestamp) > datedAfter;
 
     /// <summary>Returns the block of the sealer's own commit, if that is above the anchor.</summary>

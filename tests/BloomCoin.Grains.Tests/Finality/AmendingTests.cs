@@ -220,6 +220,22 @@ public sealed class AmendingTests
         Assert.False(node.Writer.End.IsSealingHeld);
     }
 
+    [Theory, InlineData('b', true), InlineData('d', false)]
+    public async Task On_the_backup_of_another_node_only_a_key_that_the_amendment_has_added_goes_on_at_once(char key, bool waits)
+    {
+        await using var node = await VotingScene.Start();
+        var stop = node.MakeBare(node.Genesis, 'c', Replace(node, "bc"));
+        await node.Append(stop);
+        await node.Commit(stop, "bc");
+        await node.Open(await node.BackUp());
+        await node.Restart(key);
+        await node.Meet(PeerContact.Trying);
+
+        await node.Meet(PeerContact.Complete, new PeerNews { Examined = ["hub"] });
+
+        Assert.Equal(waits, node.Writer.End.IsSealingHeld);
+    }
+
     [Fact]
     public async Task An_edit_of_members_that_an_amendment_overrides_is_named_and_the_first_file_is_not()
     {
