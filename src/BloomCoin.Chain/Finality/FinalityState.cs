@@ -86,7 +86,7 @@ internal sealed record FinalityState(BlockId Final, BlockId Anchor)
         var terms = SealerSchedule.Of(network).Terms;
         return Used.FirstOrDefault(used => !terms.Any(term => TermId.Of(term) == used)) is { } dropped
             ? $"it moves, changes or removes the sealers and the quorum from height {dropped.From} on, under which votes were cast "
-                + "already. That needs an entry with parent"
+                + "already. That needs an entry with parent (bloom network change --parent)"
             : null;
     }
 }

@@ -86,11 +86,8 @@ internal sealed class DefinitionWatch(
         if (_fault is not null) return $"The node keeps its earlier definition, and could not start with {path}: {_fault}";
         if (_refusal is not null)
         {
-            // A parent would void the amendment, which is no remedy for a file that has merely missed it.
-            var remedy = _refusal.Contains("amendment", StringComparison.Ordinal)
-                ? "and propose changes with bloom network propose"
-                : "or add such an entry (bloom network change --parent)";
-            return $"The node keeps its earlier definition and refuses {path}, because {_refusal}. Put the earlier file back, {remedy}";
+            return $"The node keeps its earlier definition and refuses {path}, because {_refusal}. Put the earlier file back, "
+                + "and propose changes with bloom network propose";
         }
 
         return _overridden.Fields is not { } fields ? null
