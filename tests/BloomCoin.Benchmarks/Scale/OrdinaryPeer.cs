@@ -23,7 +23,7 @@ internal sealed class OrdinaryPeer(int number, SealedHeaders chain, Func<int> ch
 
     protected override VersionMessage Greet()
     {
-        (Height, _knowsTip, _phaseSent) = (chain.Height, false, 0);
+        (Height, _knowsTip, _phaseSent) = (chain.Announced, false, 0);
         return base.Greet() with
         {
             Services = NodeServices.Blocks | NodeServices.Phases,
@@ -51,7 +51,8 @@ internal sealed class OrdinaryPeer(int number, SealedHeaders chain, Func<int> ch
         switch (frame.Type)
         {
             case MessageType.GetHeaders when GetHeadersMessage.TryRead(frame.Payload, out var asked, out _):
-                return Encode(new HeadersMessage(asked.StartHeight, new(chain.From(asked.StartHeight, asked.Count))));
+                var count = (uint)Math.Clamp(Height + 1L - asked.StartHeight, 0, asked.Count);
+                return Encode(new HeadersMessage(asked.StartHeight, new(chain.From(asked.StartHeight, count))));
             case MessageType.Block when BlockMessage.TryRead(frame.Payload, out var block, out _):
                 Height = Math.Max(Height, chain.HeightOf(block.Header));
                 break;
@@ -65,6 +66,7 @@ internal sealed class OrdinaryPeer(int number, SealedHeaders chain, Func<int> ch
         }
 
         var answer = base.AnswerTo(frame);
+        chain.Announced = Math.Max(chain.Announced, Height);
         for (var height = known + 1; _knowsTip && height <= Height; height++) log?.Heard(height);
         _knowsTip |= frame.Type == MessageType.Headers;
         return Height > known ? Encode(new GetHeadersMessage(known + 1, 2000)) : answer;

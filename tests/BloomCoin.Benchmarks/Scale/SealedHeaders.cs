@@ -19,6 +19,9 @@ internal sealed class SealedHeaders(Hash256 genesis)
 
     public uint Height => (uint)Math.Max(0, (_all.Length / BlockHeader.Length) - 1);
 
+    /// <summary>A height that a gateway has announced. Peers show no later header, because they could not deliver its block.</summary>
+    public uint Announced { get; set; }
+
     public ReadOnlySpan<byte> From(uint start, uint count)
     {
         var all = _all;
