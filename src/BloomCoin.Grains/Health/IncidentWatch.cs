@@ -85,7 +85,8 @@ internal sealed class IncidentWatch(
         if (final == 0) return null;
         var sealers = network.SealersAt(change.From + final - 1).Count;
         var payments = blocks.Take(final).Sum(block => block.Transactions - 1);
-        return new ChainIncidents { Undone = new Incident(change.From, change.From + final - 1, time.GetUtcNow()) { Payments = payments, Sealers = sealers } };
+        var incident = new Incident(change.From, change.From + final - 1, time.GetUtcNow()) { Payments = payments, Sealers = sealers };
+        return new ChainIncidents { Undone = incident };
     }
 
     private async Task Store(IStorage<ChainIncidents> storage)
