@@ -23,8 +23,12 @@ public sealed class FinalityTests
     }
 
     [Theory]
-    [InlineData(32)]   // a block follows before the connection of a removed key is closed
-    [InlineData(40)]   // the only sealer hands over to a node that has its backup, and that goes on dialling it
+    [InlineData(302000941)]   // only a retired sealer has the stop block
+    [InlineData(302000954)]   // a restored sealer knows a node that is shut out
+    [InlineData(302001137)]   // the next final block needs new sealers on the backup of another node
+    [InlineData(302000921)]   // a restored sealer reaches the others only through a hub
+    [InlineData(302001087)]   // the fee rate rises above an accepted payment
+    [InlineData(310001189)]   // only a retired sealer has the proof
     public void A_rare_combination_ends_well(int seed)
     {
         var (result, story) = Tell(FinalitySetting.Whole.Single(setting => setting.IsCombined), seed);

@@ -92,7 +92,7 @@ internal sealed class NodeSchedule : IDisposable
         var (recovery, seconds) = (_judge.Blocks - blocks, (_world.Time.Elapsed - healed).TotalSeconds);
         stuck ??= CheckHealth();
         if (stuck is null && _setting.Has(Faults.Amendments) && !_setting.Has(Faults.Entries)
-            && _world.Pick(Left) is { IsOld: false } asked)
+            && !(_setting.IsCombined && _operators.IsProofLost) && _world.Pick(Left) is { IsOld: false } asked)
             _judge.CheckOldReceipts(asked);
         foreach (var node in Left.Where(_ => stuck is not null))
         {

@@ -18,6 +18,10 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
     /// <summary>The approvals that nodes have acknowledged.</summary>
     private readonly List<(Amendment Amendment, Machine Node, int Setbacks)> _approvals = [];
 
+    /// <summary>Whether only nodes that are gone or shut out have an amendment's proof, so that others need the export.</summary>
+    public bool IsProofLost => nodes.SelectMany(node => node.Database.State.Amendments)
+        .Any(proof => !Left.Exists(node => node.Database.State.Amendments.Any(own => own.Block == proof.Block)));
+
     private List<Machine> Left => nodes.FindAll(node => node.IsLeft);
 
     /// <summary>The running silo with the highest final block.</summary>

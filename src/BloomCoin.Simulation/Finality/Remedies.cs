@@ -35,7 +35,8 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
     {
         var status = silo.Conditions.Active;
         if (world.Time.Elapsed - node.LastRefusal < Period
-            || status.Any(one => one.Kind is ConditionKind.ParentNeeded or ConditionKind.DefinitionRefused))
+            || status.Any(one => one.Kind is ConditionKind.ParentNeeded or ConditionKind.DefinitionRefused)
+            || (status.Any(one => one.Kind == ConditionKind.FinalityStalled) && operators.IsProofLost))
             operators.GiveExport(node);
         if (!status.Any(one => one.Kind == ConditionKind.SealerWaits)) return;
         if (silo.Votes.State.Wait?.Cause == WaitCause.SharedKey)

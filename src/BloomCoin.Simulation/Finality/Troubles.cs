@@ -204,9 +204,9 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
         var (database, fault) = (node.Database, world.Pick([.. Enum.GetValues<Faults>().Where(IsChosen)]));
         var lowest = nodes[..^1].Min(one => one.Database.State.FinalHeight);
 
-        // The genesis block stays, and a sealer's database does not become that of another key again.
+        // The genesis block stays. A sealer's database keeps its key, without which it is no better than an empty one.
         var most = database.CountWritesSince(state => state.Tip is not null
-            && (!node.Seals || (FinalityJson.Read(state.Finality, node.Genesis).Key ?? node.NodeKey) == node.NodeKey));
+            && (!node.Seals || FinalityJson.Read(state.Finality, node.Genesis).Key == node.NodeKey));
         var isWorst = lowest < database.State.FinalHeight && world.Chance(0.7);
         if (most < 1) return;
         var writes = isWorst ? Math.Min(most, database.CountWritesAbove(lowest))
