@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Ledger.Blocks;
+using BloomCoin.Testing;
 using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Ledger.Tests.Blocks;
