@@ -141,21 +141,25 @@ internal sealed class SqliteWriter(SqliteDataSource source, Func<StoreSession, T
 {
     private readonly SemaphoreSlim _turn = new(1, 1);
     private SqliteConnection? _connection;
+    private WriterThread? _thread;
     private bool _isConfigured, _isDisposed;
 
-    /// <summary>Runs work on the thread pool, after all earlier work.</summary>
+    /// <summary>Runs work on the writer's own thread, after all earlier work.</summary>
     /// <exception cref="ChainStoreException">SQLite failed, or the earlier work took longer than <paramref name="patience"/>.</exception>
     public async Task<T> InTurn<T>(Func<StoreSession, Task<T>> work, CancellationToken cancellation, TimeSpan? patience = null)
     {
-        if (!await _turn.WaitAsync(patience ?? Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(ConfigureAwaitOptions.ForceYielding))
+        if (!await _turn.WaitAsync(patience ?? Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(false))
             throw new ChainStoreException("the node writes to the database", isTransient: true, null);
         try
         {
-            source.RequireFile();
-            var db = new StoreSession(_connection ??= source.OpenAgain(), cancellation);
-            if (!_isConfigured) await configure(db);
-            _isConfigured = true;
-            return await work(db);
+            return await (_thread ??= new WriterThread()).Run(async () =>
+            {
+                source.RequireFile();
+                var db = new StoreSession(_connection ??= source.OpenAgain(), cancellation);
+                if (!_isConfigured) await configure(db);
+                _isConfigured = true;
+                return await work(db);
+            }).ConfigureAwait(false);
         }
         catch (SqliteException e)
         {
@@ -173,6 +177,7 @@ internal sealed class SqliteWriter(SqliteDataSource source, Func<StoreSession, T
         _isDisposed = true;
         _turn.Wait();   // for the end of the last write
         _connection?.Dispose();
+        _thread?.Dispose();
         _turn.Dispose();
     }
 }
