@@ -254,7 +254,7 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
 
                 int sent;
                 if (_tls is not null) sent = await SendEncrypted(_tls, piece.Bytes);
-                else if (!TrySend(piece.Bytes.Span, out sent)) sent = await WaitForReader(_socket.SendAsync(piece.Bytes, Closing));
+                else if (!TrySend(piece.Bytes.Span, out sent)) sent = await WaitForReader(SendAndRelease(piece.Bytes));
                 Interlocked.Add(ref _bytesSent, sent);
                 _traffic.BytesWent(sent);
                 _capacity.Bandwidth.ChargeLaterRanks(Rank, sent);
@@ -284,6 +284,14 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
         sent = _socket.Send(bytes, SocketFlags.None, out var error);
         if (error is not (SocketError.Success or SocketError.WouldBlock)) throw new SocketException((int)error);
         return sent > 0;
+    }
+
+    /// <summary>Sends asynchronously. The empty send ends the socket's reference to the bytes, which can be part of a block.</summary>
+    private async ValueTask<int> SendAndRelease(ReadOnlyMemory<byte> bytes)
+    {
+        var sent = await _socket.SendAsync(bytes, Closing);
+        await _socket.SendAsync(ReadOnlyMemory<byte>.Empty, Closing);
+        return sent;
     }
 
     /// <summary>Awaits a send that the kernel could not accept at once, and measures how long the peer takes to read.</summary>

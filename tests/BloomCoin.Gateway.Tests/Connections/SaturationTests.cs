@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Connections;
@@ -112,6 +113,21 @@ public sealed class SaturationTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_connection_does_not_keep_a_block_in_memory_that_its_peer_has_read_late()
+    {
+        var stranger = await Connect(_unlimited);
+        var block = SendBlock(stranger);
+        await Eventually.True("the kernel's buffer is full", () => stranger.Connection.SendAge is not null);
+        await stranger.Peer.Expect(MessageType.Block);
+
+        await Eventually.True("the block is collected", () =>
+        {
+            GC.Collect();
+            return !block.IsAlive;
+        });
+    }
+
+    [Fact]
     public async Task Frames_that_never_end_stay_within_one_bound()
     {
         var (reader, memory) = (await Connect(_unlimited), _unlimited.Context.Capacity.Received);
@@ -120,6 +136,14 @@ public sealed class SaturationTests : IAsyncDisposable
 
         await Eventually.True("the bound holds", () => memory is { Evicted: > 0, Bytes: <= SharedCapacity.MaxReceived });
         await reader.Peer.ExpectAnswerToPing();
+    }
+
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static WeakReference SendBlock(SessionPair pair)
+    {
+        var block = new byte[1_000_000];
+        pair.Connection.Send(NewestBlock.Of(default, block).Frame);
+        return new WeakReference(block);
     }
 
     private static void Queue(SessionPair pair, int megabytes)
