@@ -61,7 +61,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
             WaitCause.Moved => "its database is a copy, or has failed over while the node did not run",
             _ => "the network has blocks or votes of its key that its database does not record",
         };
-        var others = goal == WaitGoal.FinalBlock ? "the other sealers" : "these nodes";
+        var others = goal == WaitGoal.FinalBlock ? "the other sealers" : "these nodes, and connect this node to them";
         var until = goal switch
         {
             WaitGoal.FinalBlock => $"a block that is dated after {Stall.Format(wait.NewAfter)} has become final without it",

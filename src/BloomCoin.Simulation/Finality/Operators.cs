@@ -18,9 +18,9 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
     /// <summary>The approvals that nodes have acknowledged.</summary>
     private readonly List<(Amendment Amendment, Machine Node, int Setbacks)> _approvals = [];
 
-    /// <summary>Whether only nodes that are gone or shut out have an amendment's proof, so that others need the export.</summary>
-    public bool IsProofLost => nodes.SelectMany(node => node.Database.State.Amendments)
-        .Any(proof => !Left.Exists(node => node.Database.State.Amendments.Any(own => own.Block == proof.Block)));
+    /// <summary>Whether a file or a node has an amendment whose proof no remaining node has, so that all need the export.</summary>
+    public bool IsProofLost => nodes.SelectMany(node => AmendmentRules.Complete(node.File, node.Database.State.Amendments).Changes)
+        .Any(entry => entry.Parent is { } stop && !Left.Exists(node => node.Database.State.Amendments.Any(proof => proof.Block == stop)));
 
     private List<Machine> Left => nodes.FindAll(node => node.IsLeft);
 

@@ -43,11 +43,11 @@ internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
 
     /// <summary>
     /// Describes an accepted payment that is neither final nor lost at one of the nodes; null if there is none. A node that is gone or
-    /// shut out, or whose database has gone back since, is not held to its word.
+    /// shut out, or whose database has gone back since, is not held to its word, nor for what depends on a payment that it has lost.
     /// </summary>
     public string? FindOpen(IReadOnlyList<Machine> nodes) => (
         from one in _accepted
-        where one.Node.IsLeft && one.Node.Database.Setbacks == one.Setbacks
+        where one.Node.IsLeft && one.Node.Database.Setbacks == one.Setbacks && !HasLostAncestor(one.Payment, one.Node)
         from node in nodes
         where !IsFinal(one.Payment, node) && !HasLost(one.Payment, FinalOf(node))
         select $"{one.Payment.Id}, which {one.Node.Name} has accepted, is neither final nor lost at {node.Name}").FirstOrDefault();
@@ -63,6 +63,10 @@ internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
         input => final.Coins.TryGetValue(input.Spends, out var coin)
             ? coin.SpentHeight is not null
             : HasLost(_payments.Find(parent => parent.Id == input.Spends.TxId)!, final));
+
+    private bool HasLostAncestor(Transaction payment, Machine node) => _accepted.Exists(parent =>
+        parent.Node == node && payment.Inputs.Any(input => input.Spends.TxId == parent.Payment.Id) && !IsFinal(parent.Payment, node)
+        && (parent.Setbacks != node.Database.Setbacks || HasLostAncestor(parent.Payment, node)));
 
     private OutPoint NextCoin() => new(genesis.Id, (uint)_spent++);
 

@@ -50,6 +50,21 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
         {
             Resume(silo);
         }
+        else if (_calm >= ResumeAfter)
+        {
+            ConnectToAwaited(silo);
+        }
+    }
+
+    /// <summary>Runs <c>bloom connect</c>. The backup of another node names the neighbours of that node.</summary>
+    private void ConnectToAwaited(Silo silo)
+    {
+        var awaited = silo.Votes.State.KnownNodes?.Select(known => known.Name).ToList() ?? [];
+        foreach (var other in nodes.Where(other => awaited.Contains(other.Name) || awaited.Contains($"{other.NodeKey}")))
+        {
+            if (other is { IsLeft: true, Running: { } peer } && peer != silo && !silo.Connections.Exists(one => one.Remote == other))
+                Connection.Open(silo.Gateways[0], peer.Gateways[0]);
+        }
     }
 
     /// <remarks>
