@@ -93,6 +93,9 @@ internal sealed partial class Mempool : IDisposable
     /// <summary>True while transactions wait for a block. May be read on any thread.</summary>
     public bool HasPayments => _pool.Count > 0;
 
+    /// <summary>The number of blocks that the waiting transactions would fill; 0 on mainnet, for which the node seals none.</summary>
+    private double Backlog => _network.Definition is { } network ? (double)_pool.Length / BlockTemplate.CapacityOf(network) : 0;
+
     /// <inheritdoc cref="HeldHere{T}.Show"/>
     public IDisposable ShowMetrics() => _metrics.Show(() => (_pool, _waiting));
 
@@ -102,7 +105,7 @@ internal sealed partial class Mempool : IDisposable
     public string? DescribeSaturation() =>
         _waiting.IsSaturated
             ? "the mempool is saturated: payments arrive faster than the processor and the database can check and store them"
-        : _network.Definition is { } network && _pool.Length > 2L * BlockTemplate.CapacityOf(network)
+        : Backlog > 2
             ? "the mempool is saturated: more payments wait than two blocks can take, and the highest fee rates go first"
             : null;
 
@@ -226,7 +229,7 @@ internal sealed partial class Mempool : IDisposable
         _isJudging = true;
         while (!_waiting.IsEmpty)
         {
-            if (_waiting.IsBackedUp) await _host.WaitForSlowBlocks();
+            if (Backlog >= 0.5) await _host.WaitForSlowBlocks();
             await InBackground(JudgeNext);
         }
 

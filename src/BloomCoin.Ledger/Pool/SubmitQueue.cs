@@ -45,9 +45,6 @@ internal sealed class SubmitQueue(TimeProvider time)
 
     public bool IsEmpty => Clients.IsEmpty && Peers.IsEmpty;
 
-    /// <summary>Whether so many transactions wait that judging them takes a noticeable part of the processor.</summary>
-    public bool IsBackedUp => Clients.Transactions + Peers.Transactions >= MaxTogether / 10;
-
     /// <summary>
     /// Whether calls have waited without a break for <see cref="Patience"/>, so that they come faster than they are judged.
     /// </summary>
