@@ -8,7 +8,10 @@ using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Limits;
+using BloomCoin.Peering.Outbound;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Relay;
+using BloomCoin.Peering.Transactions;
 
 namespace BloomCoin.Simulation.Finality.Nodes;
 
@@ -184,5 +187,82 @@ internal sealed class Gateway : IRelayHost
             foreach (var dialler in Diallers) dialler.OnRedefined();
             ReportSoon();
         }
+    }
+}
+
+/// <summary>Opens a link to one configured peer whenever the node's own <see cref="RedialPolicy"/> says so.</summary>
+internal sealed class Dialler(Gateway gateway, Machine peer)
+{
+    private TimeSpan _due;
+    private Connection? _held;
+
+    public RedialPolicy Policy { get; } = new(gateway.Silo.Process.World.Random, gateway.Time);
+
+    public bool IsConnected => _held?.IsOpen == true;
+
+    private World World => gateway.Silo.Process.World;
+
+    public void DialIfDue()
+    {
+        if (IsConnected) return;
+        if (_held is not null) Pause(gateway.Time.GetElapsedTime(_held.EstablishedAt));
+        var isDue = World.Time.Elapsed >= _due;
+        if (isDue && FindConnection() is null) Dial();
+        _held = FindConnection();
+        if (_held is not null) Policy.NoteReached();
+        else if (isDue) Pause(connected: TimeSpan.Zero);
+    }
+
+    public void OnRedefined()
+    {
+        Policy.OnRedefined();
+        _due = TimeSpan.Zero;
+    }
+
+    /// <remarks>Two nodes that dial each other share one link, which halves the cost of a mesh.</remarks>
+    private Connection? FindConnection() => gateway.Connections.Find(connection => connection.Remote == peer);
+
+    private void Pause(TimeSpan connected) => _due = World.Time.Elapsed + Policy.EndAttempt(connected);
+
+    private void Dial()
+    {
+        var running = peer.Links.Silos.FindAll(silo => silo.Machine == peer && silo is { IsUp: true, Process.IsPaused: false });
+        if (running.Count > 0 && peer.Links.Delay(gateway.Silo.Machine.Number, peer.Number, null) is not null)
+            Connection.Open(gateway, World.Pick(World.Pick(running).Gateways));
+    }
+}
+
+/// <summary>Connects the node's own announcing and requesting of transactions to a silo's mempool.</summary>
+internal sealed class PaymentRelay
+{
+    private readonly Silo _silo;
+    private Task _asking = Task.CompletedTask;
+
+    public PaymentRelay(Silo silo)
+    {
+        var time = silo.Process.Time;
+        (_silo, Requests) = (silo, new TransactionRequests(async txids => await silo.Pool.FindUnknown(txids), time));
+        Spread = new TransactionSpread(MempoolMessage.MaxCount, new AnnouncementBudget(bandwidth: 0, time), time);
+    }
+
+    public TransactionSpread Spread { get; }
+
+    public TransactionRequests Requests { get; }
+
+    public RivalTransactions Rivals { get; } = new();
+
+    public void OnNews(TransactionNews news)
+    {
+        if (news.Rivals is { } rivals) Rivals.Add(rivals.Split());
+        Spread.Add(news.Txids, news.Source, news.Again);
+        Spread.Announce();
+    }
+
+    /// <summary>Sends the announcements and requests that are due.</summary>
+    public void SendDue()
+    {
+        Requests.Expire();
+        Spread.Announce();
+        if (_asking.IsCompleted) _asking = _silo.Try(Requests.AskForNew);
     }
 }
