@@ -151,7 +151,7 @@ public sealed class MinerLoopTests : IAsyncDisposable
         await miner.Chain.AwaitOffered(1);   // the clock stands still
     }
 
-    [Theory, InlineData(1, 1), InlineData(1_000, 1), InlineData(3_000, 3), InlineData(20_000, 8)]   // spec/networks 2.9
+    [Theory, InlineData(1, 1), InlineData(1_000, 1), InlineData(3_000, 3), InlineData(25_000, 16)]   // spec/networks 2.9
     public async Task It_waits_longer_for_an_older_sealer_when_many_payments_wait(int payments, int seconds)
     {
         await using var miner = new SimulatedMiner(WithOneOlderSealer());
@@ -163,7 +163,7 @@ public sealed class MinerLoopTests : IAsyncDisposable
         Assert.Equal(payments + 1, Assert.Single(miner.Chain.Blocks).Transactions.Count);
     }
 
-    [Theory, InlineData(200, 4), InlineData(1_500, 8)]   // spec/networks 2.9
+    [Theory, InlineData(200, 4), InlineData(1_500, 16)]   // spec/networks 2.9
     public async Task It_waits_longer_for_an_older_sealer_when_its_mempool_answers_late(int milliseconds, int seconds)
     {
         await using var miner = new SimulatedMiner(WithOneOlderSealer());
