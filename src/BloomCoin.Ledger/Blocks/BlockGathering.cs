@@ -91,7 +91,7 @@ internal sealed class BodyCache : IDisposable
     public const long MaxBytes = 64L * 1024 * 1024;
 
     /// <summary>How long an unused block stays. New blocks are read only in their first seconds, and would fill the cache.</summary>
-    private static readonly TimeSpan Unused = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan Unused = TimeSpan.FromSeconds(30);
 
     private readonly MemoryCache _bodies = new(new MemoryCacheOptions { SizeLimit = MaxBytes, ExpirationScanFrequency = Unused / 3 });
 
