@@ -141,6 +141,48 @@ public sealed class WalletTests : IDisposable
         Assert.Equal<ulong>([1, 2, 3], _chain.PaidTo(TestBlocks.Bob).Order());
     }
 
+    [Theory, InlineData(1), InlineData(2)]   // the parent, or the grandparent
+    public async Task A_payment_whose_ancestor_vanishes_while_it_is_signed_is_completed_after_a_crash(int depth)
+    {
+        for (var moment = 0; moment < 12; moment++)
+        {
+            var (chain, journal, calls) = (new ModelChain(), new MemoryJournal(), 0);
+            chain.Fund(_key.Address, 50 * Coin);
+            var node = new ModelNode(chain);
+            using var wallet = Open(node, journal);
+            for (var i = 0; i < depth; i++) await wallet.Send($"{i}", new WalletOrder(new Payee(TestBlocks.Alice, Coin)), TimeSpan.Zero);
+            node.Disturb = () =>
+            {
+                if (calls++ == moment) node.Pool.Clear();
+                if (journal.Read("x", default) is { Result.Count: > 0 }) throw new OperationCanceledException("killed");
+            };
+            await Assert.ThrowsAsync<OperationCanceledException>(() => wallet.Pay("x", new Payee(TestBlocks.Bob, Coin)));
+
+            (node.Disturb, node.Seals) = (null, true);
+            await wallet.Pay("x", new Payee(TestBlocks.Bob, Coin));
+            Assert.Equal([Coin], chain.PaidTo(TestBlocks.Bob));
+        }
+    }
+
+    [Fact]   // equal coins and payees give equal bytes
+    public async Task A_refused_transaction_that_is_signed_again_does_not_make_its_children_lost()
+    {
+        _chain.Fund(_key.Address, 5000 * Coin);
+        var payees = Enumerable.Range(1, 600).Select(i => new Payee(TestBlocks.Bob, (ulong)i, new string('x', 128)));
+        var order = new WalletOrder(payees) { Fee = PaymentFee.PerByte(1) };
+        var cutOff = new ModelNode(_chain);
+        using var wallet = Open(cutOff, _journal);
+        _chain.FeeRate = 2;
+        await Assert.ThrowsAsync<PaymentException>(() => wallet.Send("payroll", order, TimeSpan.Zero));
+        _chain.FeeRate = 1;
+        Assert.Equal(2, (await wallet.Send("payroll", order, TimeSpan.Zero)).Parts.Count);
+
+        _chain.Fund(_key.Address, Coin);
+        await _wallet.Pay("payroll", order);
+        cutOff.Seal();
+        Assert.Equal(order.Payees.Select(payee => payee.Amount), _chain.PaidTo(TestBlocks.Bob).Order());
+    }
+
     [Fact]
     public async Task Under_random_faults_at_three_nodes_that_know_nothing_of_each_other_everybody_is_paid_exactly_once()
     {

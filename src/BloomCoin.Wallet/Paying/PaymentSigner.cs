@@ -16,6 +16,11 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
     /// </summary>
     private const int MaxConflicts = 100;
 
+    /// <summary>
+    /// How often in a row the coins are chosen again because an ancestor is missing. A node that lacks it every time cannot show any.
+    /// </summary>
+    private const int MaxMisses = 5;
+
     private const string TooManyPending = "too many unconfirmed payments in a row";
 
     private readonly Dictionary<Hash256, ulong> _fees = [];
@@ -23,6 +28,8 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
     /// <summary>Whether the coins were seen to suffice for all payees. Who has too little for everybody pays nobody.</summary>
     private bool _isAffordable;
 
+
+    private int _misses;
     /// <summary>The fees of the transactions that this call has signed, in units.</summary>
     public IReadOnlyDictionary<Hash256, ulong> Fees => _fees;
 
@@ -61,7 +68,7 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
             return await SubmitNew(signed, first: null, cancellation);
         }
 
-        var parents = await ReadAncestors(funds, signed, cancellation);
+        if (await ReadAncestors(funds, signed, cancellation) is not { } parents) return false;
         if (!await record.TryAdd(new JournalItem.Signed(first, step.Payees, signed), parents, cancellation)) return false;
         _fees[signed.Id] = step.Payment.Fee;
         return await SubmitNew(signed, first, cancellation);
@@ -73,7 +80,7 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
         var funds = new Funds(await node.GetAvailable(key.Address, cancellation), key.Address, order);
         if (funds.RaiseFee(refused, [.. order.Payees.Skip(part.First).Take(part.Count)]) is not { } payment) return false;
         var signed = key.Sign(payment.Transaction);
-        var parents = await ReadAncestors(funds, signed, cancellation);
+        if (await ReadAncestors(funds, signed, cancellation) is not { } parents) return true;   // look again
         if (!await record.TryAdd(new JournalItem.Replacement(part.First, signed), parents, cancellation)) return true;   // look again
         _fees[signed.Id] = payment.Fee;
         note($"the fee of {refused.Id} is too low now: paying with the same coins and a fee of {Amount.Format(payment.Fee)}");
@@ -100,7 +107,10 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
     }
 
     /// <summary>Reads the pending parents of a transaction and their ancestors that are not final, except those in the record.</summary>
-    private async Task<List<Transaction>> ReadAncestors(Funds funds, Transaction child, CancellationToken cancellation)
+    /// <returns>
+    /// Null if the node has dropped one meanwhile. Stored without it, the transaction could neither be completed nor be proven lost.
+    /// </returns>
+    private async Task<List<Transaction>?> ReadAncestors(Funds funds, Transaction child, CancellationToken cancellation)
     {
         var ancestors = new List<Transaction>();
         var seen = funds.PendingParentsOf(child).ToHashSet();
@@ -109,7 +119,9 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
         {
             if (record.Knows(next.Txid)) continue;
             if (!next.IsPending && (await node.Find(next.Txid, cancellation))?.Block?.IsFinal() == true) continue;
-            if (await node.Read(next.Txid, cancellation) is not { CreatesCoins: false } ancestor) continue;
+            var ancestor = await node.Read(next.Txid, cancellation);
+            if (ancestor is null && ++_misses <= MaxMisses) return null;
+            if (ancestor is not { CreatesCoins: false }) continue;
             ancestors.Add(ancestor);
             foreach (var txid in ancestor.Inputs.Select(input => input.Spends.TxId))
             {
@@ -117,6 +129,7 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
             }
         }
 
+        _misses = 0;
         return ancestors;
     }
 
