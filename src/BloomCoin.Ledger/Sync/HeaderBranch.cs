@@ -64,6 +64,9 @@ internal sealed class HeaderBranch(
     /// <summary>True if the peer has announced a block that is not stored here.</summary>
     private bool _announcedIsNews;
 
+    /// <summary>The announced block while it is neither stored here nor among the peer's headers; otherwise null.</summary>
+    private Hash256? _unseen;
+
     /// <summary>The highest hash in <see cref="Hashes"/>.</summary>
     private Hash256 _lastHash;
 
@@ -91,6 +94,9 @@ internal sealed class HeaderBranch(
     /// <summary>Our tip at the last comparison; null before the first.</summary>
     public ChainTip? Tip => _tip;
 
+
+    /// <summary>On a sealed network, our height if the peer's headers lack the block that it has announced; otherwise null.</summary>
+    public int? AnnouncedMissedAt => _unseen is null || parameters.Definition is null ? null : _tip!.Height;
     /// <summary>
     /// How many headers after the fork a branch may have without more work than our tip: four times our own number, and a margin. Both branches have
     /// grown for the same time, and the difficulty keeps the time per block near the target, so an honest branch stays far below this.
@@ -141,7 +147,8 @@ internal sealed class HeaderBranch(
     private async Task<HeaderStep?> Begin()
     {
         _tip = await chain.GetTip();
-        _announcedIsNews = Wanted is not null || (source.Announced is { } announced && await store.FindHeader(announced) is null);
+        _unseen = source.Announced is { } announced && await store.FindHeader(announced) is null ? announced : null;
+        _announcedIsNews = Wanted is not null || _unseen is not null;
         var announcedIsStored = source.Announced is not null && !_announcedIsNews;
         if (source.ClaimedHeight <= _tip.Height && announcedIsStored) return HeaderStep.Done("the peer has nothing new");
         _start = (int)Math.Clamp(source.ClaimedHeight, 1, (uint)_tip.Height + 1);
@@ -184,6 +191,7 @@ internal sealed class HeaderBranch(
         if (ParentOf(headers) != window.Hash) return Contradicted(window.Height + 1);
 
         var hashes = HashesOf(headers);
+        if (_unseen is { } announced && hashes.Contains(announced)) _unseen = null;
         if (await chain.FindCondemned(BlockRequest.For(hashes, 0).Hashes) is >= 0 and var condemned)
             return HeaderStep.Fault($"its block {headers.Start + condemned}, {hashes[condemned]}, is known to be invalid");
 
@@ -216,7 +224,12 @@ internal sealed class HeaderBranch(
         var height = Hashes.Start;
         var answer = await peer.RequestBlocks(BlockRequest.For(Hashes.Slice(height, 1), Constants.MaxBlockLength));
         IsVouching = false;
-        if (answer.Blob.Length == 0) return JudgeUndelivered($"it does not deliver block {height}, whose header it sent");
+        if (answer.Blob.Length == 0)
+        {
+            if (source.IsChosen) await peer.Note(PeerEvent.SlowResponse, 1);
+            return JudgeUndelivered($"it does not deliver block {height}, whose header it sent");
+        }
+
         var report = await chain.Append(answer);
         if (report.Refusal is { } refusal)
         {

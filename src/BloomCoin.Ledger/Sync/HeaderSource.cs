@@ -198,7 +198,7 @@ internal sealed class HeaderScouts(SyncCandidates candidates, Func<SyncCandidate
     private void Drop(HeaderSource scout, HeaderStep step)
     {
         _scouts.Remove(scout);
-        scout.Candidate.Tried(scout.Peer, step);
+        scout.Candidate.Tried(scout.Peer, step, scout.Branch.AnnouncedMissedAt);
         log.NothingToFollow(scout.Candidate.Remote.Address, step.Detail);
     }
 }

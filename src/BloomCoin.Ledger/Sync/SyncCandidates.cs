@@ -149,6 +149,15 @@ internal sealed class SyncCandidate(SyncPeer peer, RemotePeer remote, long arriv
 
     private bool _isExamined;
 
+
+    /// <summary>
+    /// The height up to which the peer is asked again for an announced block that its headers lacked; null if there is no such block.
+    /// </summary>
+    /// <remarks>
+    /// A peer whose database has failed over shows the block a few seconds later. If the block is a rival of our tip, neither side has a
+    /// longer chain to announce, and each would wait for the other's sealer for ever.
+    /// </remarks>
+    private long? _awaitedUpTo;
     /// <summary>Whether the definition has changed since the last examination began.</summary>
     private bool _isRedefined;
 
@@ -202,7 +211,7 @@ internal sealed class SyncCandidate(SyncPeer peer, RemotePeer remote, long arriv
     /// A chain that is not longer than ours can have more work, and a peer does not announce blocks that it mined before it connected. So every peer
     /// is asked at least once.
     /// </remarks>
-    public bool IsWorthAsking(int height) => HasNews(height) || !_isExamined;
+    public bool IsWorthAsking(int height) => HasNews(height) || !_isExamined || height <= _awaitedUpTo;
 
     /// <summary>Returns whether it claims more than our height, or has announced a block since its headers were last examined.</summary>
     public bool HasNews(int height) => Peer.ClaimedHeight > height || (Peer.Announced is { } announced && announced != _examined);
@@ -210,12 +219,18 @@ internal sealed class SyncCandidate(SyncPeer peer, RemotePeer remote, long arriv
     /// <summary>Records the end of an examination of its headers. It is asked again when it has news, or after the step's retry time.</summary>
     /// <param name="asked">The peer as reported when the examination began.</param>
     /// <param name="step">The last step.</param>
-    public void Tried(SyncPeer asked, HeaderStep step)
+    /// <param name="missedAt">Our height if its headers lacked the block that it has announced.</param>
+    public void Tried(SyncPeer asked, HeaderStep step, int? missedAt = null)
     {
         WasTried = true;
         if (_isRedefined) return;
         _attempt = new Attempt(asked.ClaimedHeight, asked.Announced, time.GetTimestamp(), step.Retry, step.Kind == HeaderStepKind.Pause);
-        if (step.Kind == HeaderStepKind.Done) (_examined, _isExamined) = (asked.Announced, true);
+        if (step.Kind != HeaderStepKind.Done) return;
+        if (missedAt is null || asked.Announced != _examined) _awaitedUpTo = null;
+        (_examined, _isExamined) = (asked.Announced, true);
+        if (missedAt is not { } height) return;
+        _awaitedUpTo ??= Math.Max(asked.ClaimedHeight, height + 1L);
+        _attempt = _attempt with { Retry = HeaderSource.RetryAfter };
     }
 
     /// <summary>Forgets that its headers were examined. A pause stays.</summary>

@@ -176,7 +176,7 @@ internal sealed class SyncCoordinator
     private void End(SyncRound round, RoundEnd end)
     {
         round.Download.Abandon();
-        round.Source.Candidate.Tried(round.Source.Peer, end.Step);
+        round.Source.Candidate.Tried(round.Source.Peer, end.Step, round.Source.Branch.AnnouncedMissedAt);
         round.Source.Candidate.RoundEnded(end.IsFailure);
         if (end.IsStuck) _candidates.Avoid(round.Download.Used);
         _log.SyncEnded(round.Source.Candidate.Remote.Address, _height, end.Step.Detail);

@@ -49,6 +49,25 @@ public sealed class SyncCandidatesTests
     }
 
     [Fact]
+    public void A_peer_whose_headers_lack_its_announced_block_is_asked_again_until_our_chain_has_passed_that_block()
+    {
+        var peer = Peer(10) with { Announced = Block };
+        Report(peer);
+        foreach (var height in (int[])[10, 11, 11])
+        {
+            _candidates.Next(height, [])!.Tried(peer, HeaderStep.Done("no more"), missedAt: height);
+            Assert.Null(Next(height));
+            _time.Advance(HeaderSource.RetryAfter);
+            Assert.Equal(peer, Next(11));
+            Assert.Null(Next(12));
+        }
+
+        Tried(peer, HeaderStep.Done("no more"));
+        _time.Advance(TimeSpan.FromDays(1));
+        Assert.Null(Next(11));
+    }
+
+    [Fact]
     public void A_trusted_node_with_two_connections_is_one_peer()
     {
         Report(Peer(10) with { Node = "node:1" }, Peer(10) with { Node = "node:1" }, Peer(10) with { Node = "node:2" }, Peer(10));
