@@ -1,4 +1,5 @@
 using BloomCoin.Chain.Finality;
+using BloomCoin.Ledger.Votes;
 using BloomCoin.Peering;
 using BloomCoin.Simulation.Finality.Nodes;
 
@@ -33,12 +34,15 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
 
     private void Attend(Machine node, Silo silo)
     {
-        var status = silo.Conditions.Active;
         if (world.Time.Elapsed - node.LastRefusal < Period
-            || status.Any(one => one.Kind is ConditionKind.ParentNeeded or ConditionKind.DefinitionRefused)
-            || (status.Any(one => one.Kind == ConditionKind.FinalityStalled) && operators.IsProofLost))
+            || Reports(silo, ConditionKind.ParentNeeded) || Reports(silo, ConditionKind.DefinitionRefused)
+            || (Reports(silo, ConditionKind.FinalityStalled) && operators.IsProofLost))
             operators.GiveExport(node);
-        if (!status.Any(one => one.Kind == ConditionKind.SealerWaits)) return;
+
+        // A liar may be the only link between honest sealers. Without a liar, new links would hide faults of the relay.
+        if (_calm >= ResumeAfter && Reports(silo, ConditionKind.SealerKeyTwice) && Reports(silo, ConditionKind.TooFewSealers))
+            Connect(silo, other => other.Seals);
+        if (!Reports(silo, ConditionKind.SealerWaits)) return;
         if (silo.Votes.State.Wait?.Cause == WaitCause.SharedKey)
         {
             var twin = nodes.FindLast(one => one.HasTwin)!;
@@ -52,15 +56,16 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
         }
         else if (_calm >= ResumeAfter)
         {
-            ConnectToAwaited(silo);
+            // The backup of another node names the neighbours of that node.
+            var awaited = new Witnesses(silo.Parameters.Definition!, silo.Votes.State).Known;
+            Connect(silo, other => awaited.Any(known => known.Name == other.Name || known.Name == $"{other.NodeKey}"));
         }
     }
 
-    /// <summary>Runs <c>bloom connect</c>. The backup of another node names the neighbours of that node.</summary>
-    private void ConnectToAwaited(Silo silo)
+    /// <summary>Runs <c>bloom connect</c>.</summary>
+    private void Connect(Silo silo, Func<Machine, bool> isWanted)
     {
-        var awaited = silo.Votes.State.KnownNodes?.Select(known => known.Name).ToList() ?? [];
-        foreach (var other in nodes.Where(other => awaited.Contains(other.Name) || awaited.Contains($"{other.NodeKey}")))
+        foreach (var other in nodes.Where(isWanted))
         {
             if (other is { IsLeft: true, Running: { } peer } && peer != silo && !silo.Connections.Exists(one => one.Remote == other))
                 Connection.Open(silo.Gateways[0], peer.Gateways[0]);
@@ -72,8 +77,10 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
     /// </remarks>
     private static bool IsLostOrRestored(Machine other, Machine waiting) => other.ShutOutAt is null && (other.IsGone
         ? !other.HasTwin
-        : other.Running?.Conditions.Active.Any(one => one.Kind == ConditionKind.SealerWaits) == true
+        : other.Running is { } silo && Reports(silo, ConditionKind.SealerWaits)
             && other.Database.Setbacks + waiting.Database.Setbacks > 0);
+
+    private static bool Reports(Silo silo, ConditionKind kind) => silo.Conditions.Active.Any(one => one.Kind == kind);
 
     private static void Resume(Silo silo)
     {

@@ -304,7 +304,8 @@ internal sealed class PaymentLink(Connection connection, Gateway gateway) : Tran
         var isJudged = await gateway.Silo.Try(async () =>
         {
             var outcome = (await gateway.Silo.Pool.Submit(TransactionBatch.Of([transaction]), Connection)).Verdicts[0].Outcome;
-            if (outcome == SubmitOutcome.Accepted) Relay.Requests.Complete(txid);
+            if (outcome is SubmitOutcome.Accepted or SubmitOutcome.AlreadyHeld or SubmitOutcome.Confirmed)
+                Relay.Requests.Complete(txid, isNew: outcome == SubmitOutcome.Accepted);
             else Relay.Requests.Retry(txid, isInvalid: outcome == SubmitOutcome.Invalid);
         });
         if (!isJudged) Relay.Requests.Postpone(txid);
