@@ -28,8 +28,7 @@ internal sealed record BlocksAnswer(PeerSession Peer, LentBlocks Lent, NewestBlo
         for (var offset = 0; offset < Hashes.Length && connection.IsOpen;)
         {
             await connection.WaitForRoom();
-            if (offset > 0) Peer.Answers.RestartTimeout();   // a sync may take long, while the request of one new block becomes stale
-            if (await Peer.Answers.Fetch(() => ReadNext(offset)) is not { } piece)
+            if (await Peer.Answers.FetchPart(offset, () => ReadNext(offset)) is not { } piece)
             {
                 missing.AddRange(Hashes[offset..]);   // tells the peer at once to request them from others
                 break;

@@ -8,7 +8,7 @@ namespace BloomCoin.Gateway.Blocks;
 /// <remarks>Otherwise every peer that requests a block of 32 MiB and does not read it would hold 32 MiB. At the limit, the next long block waits.</remarks>
 internal sealed class LentBlocks : IDisposable
 {
-    /// <summary>Blocks of more bytes than this are lent; shorter ones are copied into the peer's send queue.</summary>
+    /// <summary>Blocks of more bytes than this are lent; shorter ones, except the newest, are copied into each send queue.</summary>
     public const int Least = 1024 * 1024;
 
     /// <summary>The maximum size of all copies, in bytes: two blocks of the maximum length.</summary>

@@ -138,8 +138,7 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionHost host, Ga
         _policy!.NoteReached();
     }
 
-    private void Miss(long since, CloseCause cause) =>
-        _missing = new MissingPeer(target, _missing?.Since ?? since, cause) { IsRepeated = _missing is not null };
+    private void Miss(long since, CloseCause cause) => _missing = new MissingPeer(target, _missing?.Since ?? since, cause);
 
     /// <summary>Connects to the first address of the target that answers; returns null if all of them are this node's own.</summary>
     private async Task<Socket?> Dial(CancellationToken stopping)

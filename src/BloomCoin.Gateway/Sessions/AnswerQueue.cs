@@ -49,7 +49,7 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
                 _waiting++;
                 connection.ReceivedMemory.Add(answer.RequestBytes);
                 Interlocked.Increment(ref _unfinished);
-                RestartTimeout();
+                _waitsSince = context.Time.GetTimestamp();
                 LineFor(answer.Lane).Enqueue(answer);
                 return;
             }
@@ -57,9 +57,6 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
 
         context.Log.RequestDropped(peer, MaxOwed);
     }
-
-    /// <summary>Notes that the peer still has use for its answers.</summary>
-    public void RestartTimeout() => _waitsSince = context.Time.GetTimestamp();
 
     /// <summary>Completes when no answer is in progress any more. Call it after the connection has ended.</summary>
     public Task End()
@@ -94,6 +91,14 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
 
             await Task.Delay(pause, context.Time, connection.Closing);
         }
+    }
+
+    /// <summary>Fetches a part of a long answer. A peer that has read the earlier parts still has use for it, however late.</summary>
+    public Task<T?> FetchPart<T>(int offset, Func<Task<T>> call)
+        where T : class
+    {
+        if (offset > 0) _waitsSince = context.Time.GetTimestamp();
+        return Fetch(call);
     }
 
     /// <summary>Returns the requests of a lane, and starts to answer them if there were none.</summary>

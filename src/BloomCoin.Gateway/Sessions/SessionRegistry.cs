@@ -138,6 +138,6 @@ internal sealed class SessionRegistry : IDisposable
 /// <param name="Cause">Why the last attempt failed.</param>
 internal sealed record MissingPeer(DnsEndPoint Name, long Since, CloseCause Cause)
 {
-    /// <summary>Whether more than one attempt has failed.</summary>
+    /// <summary>For a seed, whether more than one attempt has failed.</summary>
     public bool IsRepeated { get; init; }
 }

@@ -25,7 +25,8 @@ internal sealed record TransactionsAnswer(PeerTransactions Peer, RivalTransactio
         for (var offset = 0; offset < Txids.Length && session.Connection.IsOpen;)
         {
             await session.Connection.WaitForRoom();
-            if (await session.Answers.Fetch(() => mempool.Find(Txids[offset..], session.Context.Capacity.PieceBytes)) is not { } answer)
+            var answer = await session.Answers.FetchPart(offset, () => mempool.Find(Txids[offset..], session.Context.Capacity.PieceBytes));
+            if (answer is null)
             {
                 missing.AddRange(Txids[offset..]);   // tells the peer at once to request them from others
                 break;
