@@ -226,10 +226,11 @@ internal sealed partial class Mempool : IDisposable
     /// <summary>Judges the waiting calls until there are none.</summary>
     private async Task JudgeWaiting()
     {
+        const double HalfBlock = 0.5;   // with a smaller backlog, a pause would only make payments miss the next block
         _isJudging = true;
         while (!_waiting.IsEmpty)
         {
-            if (Backlog >= 0.5) await _host.WaitForSlowBlocks();
+            if (Backlog >= HalfBlock) await _host.WaitForSlowBlocks();
             await InBackground(JudgeNext);
         }
 
