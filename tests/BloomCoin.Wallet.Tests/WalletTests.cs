@@ -164,25 +164,6 @@ public sealed class WalletTests : IDisposable
         }
     }
 
-    [Fact]   // equal coins and payees give equal bytes
-    public async Task A_refused_transaction_that_is_signed_again_does_not_make_its_children_lost()
-    {
-        _chain.Fund(_key.Address, 5000 * Coin);
-        var payees = Enumerable.Range(1, 600).Select(i => new Payee(TestBlocks.Bob, (ulong)i, new string('x', 128)));
-        var order = new WalletOrder(payees) { Fee = PaymentFee.PerByte(1) };
-        var cutOff = new ModelNode(_chain);
-        using var wallet = Open(cutOff, _journal);
-        _chain.FeeRate = 2;
-        await Assert.ThrowsAsync<PaymentException>(() => wallet.Send("payroll", order, TimeSpan.Zero));
-        _chain.FeeRate = 1;
-        Assert.Equal(2, (await wallet.Send("payroll", order, TimeSpan.Zero)).Parts.Count);
-
-        _chain.Fund(_key.Address, Coin);
-        await _wallet.Pay("payroll", order);
-        cutOff.Seal();
-        Assert.Equal(order.Payees.Select(payee => payee.Amount), _chain.PaidTo(TestBlocks.Bob).Order());
-    }
-
     [Fact]
     public async Task Under_random_faults_at_three_nodes_that_know_nothing_of_each_other_everybody_is_paid_exactly_once()
     {

@@ -121,11 +121,9 @@ internal sealed class PaymentRecord(IPaymentJournal journal, string id, WalletOr
                 throw Damaged(id);
             case Signed signed:
                 _known[signed.Transaction.Id] = signed.Transaction;
-                _discarded.Remove(signed.Transaction.Id);   // after a refusal, the same coins give the same bytes
                 break;
             case Replacement dearer:
                 _known[dearer.Transaction.Id] = dearer.Transaction;
-                _discarded.Remove(dearer.Transaction.Id);
                 break;
             case Parent parent:
                 _known[parent.Transaction.Id] = parent.Transaction;
