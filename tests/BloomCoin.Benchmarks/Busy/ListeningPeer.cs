@@ -1,5 +1,7 @@
 using BloomCoin.Chain;
 using BloomCoin.Crowd;
+using BloomCoin.Peering;
+using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Benchmarks.Busy;
@@ -13,6 +15,11 @@ internal sealed class ListeningPeer(int number, int port, Audience audience) : L
     /// <summary>The most blocks that it waits for, as a node does.</summary>
     private const int MaxUnanswered = 2;
 
+    /// <summary>The txids that a full node remembers. Payments that wait, and tips that return, are announced again.</summary>
+    private const int MaxFetched = 10_000;
+
+    private readonly RecentSet<Hash256>? _fetched = number < Audience.FullNodes ? new(MaxFetched) : null;
+    private readonly KnownHashes _blocks = new(BlockSpread.MaxKnown);
     private int _unanswered;
 
     /// <summary>False until the first HEADERS of a connection, which announce an old block.</summary>
@@ -36,13 +43,14 @@ internal sealed class ListeningPeer(int number, int port, Audience audience) : L
             case MessageType.Verack when Fetches:
                 return [.. answer!, .. Encode(MempoolMessage.Request)];
             case MessageType.Mempool when Fetches && MempoolMessage.TryRead(frame.Payload, out var inventory, out _):
-                return [.. inventory.Txids.Bytes.ToArray().Chunk(GetTxMessage.MaxCount * Hash256.Length)
+                return [.. SelectNew(inventory.Txids.Bytes.ToArray()).Chunk(GetTxMessage.MaxCount * Hash256.Length)
                     .SelectMany(txids => Encode(new GetTxMessage(new(txids))))];
             case MessageType.Tx:
                 audience.CountFetched();
                 break;
             case MessageType.Block when _unanswered == 0:
-                audience.Heard(BlockHeader.HashOf(frame.Payload[..BlockHeader.Length]));
+                var pushed = BlockHeader.HashOf(frame.Payload[..BlockHeader.Length]);
+                if (_blocks.Add(pushed)) audience.Heard(pushed);
                 break;
             case MessageType.Block:
             case MessageType.NotFound
@@ -56,11 +64,20 @@ internal sealed class ListeningPeer(int number, int port, Audience audience) : L
         return answer;
     }
 
+    private byte[] SelectNew(byte[] txids)
+    {
+        if (_fetched is null) return txids;
+        var unknown = Hash256.Split(txids).Where(txid => !_fetched.Contains(txid)).ToList();
+        unknown.ForEach(_fetched.Add);
+        return Hash256.Join([.. unknown]);
+    }
+
     private byte[]? OnHeader(Hash256 block)
     {
-        if (_knowsTip) audience.Heard(block);
+        var isNew = _blocks.Add(block);
+        if (_knowsTip && isNew) audience.Heard(block);
         _knowsTip = true;
-        if (!Fetches || _unanswered == MaxUnanswered) return null;
+        if (!isNew || !Fetches || _unanswered == MaxUnanswered) return null;
         _unanswered++;
         return Encode(new GetBlocksMessage(new(block.ToArray())));
     }
