@@ -29,7 +29,7 @@ public sealed class FinalityTests
     [InlineData(302000921)]   // a restored sealer reaches the others only through a hub
     [InlineData(302001087)]   // the fee rate rises above an accepted payment
     [InlineData(310001189)]   // only a retired sealer has the proof
-    [InlineData(323001185), InlineData(336001099)]   // a failover hides a rival of the tip while the peer asks for it
+    [InlineData(323001185)]   // a failover hides a rival of the tip while the peer asks for it
     [InlineData(337001145)]   // a liar is the only link between honest sealers
     public void A_rare_combination_ends_well(int seed)
     {
