@@ -25,8 +25,8 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// <summary>The bytes for each second of the block time: about 5 000 payments, which two cores can verify and store in that time.</summary>
     private const int BytesPerSecond = 1 << 20;
 
-    /// <summary>The bytes of transactions for which a sealer waits once more, about 1 000 payments, and the most waits (spec/networks 2.9).</summary>
-    private const int BytesPerWait = 200_000, MaxWaits = 16;
+    /// <summary>The bytes for which a sealer waits once more, about 500 payments, and the most waits (spec/networks 2.9).</summary>
+    private const int BytesPerWait = 100_000, MaxWaits = 16;
 
     /// <summary>The same for the milliseconds that the mempool takes to answer, by which a sealer knows that it is overloaded.</summary>
     private const int DelayPerWait = 50;

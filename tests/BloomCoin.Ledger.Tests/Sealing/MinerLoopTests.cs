@@ -151,7 +151,7 @@ public sealed class MinerLoopTests : IAsyncDisposable
         await miner.Chain.AwaitOffered(1);   // the clock stands still
     }
 
-    [Theory, InlineData(1, 1), InlineData(1_000, 1), InlineData(3_000, 3), InlineData(25_000, 16)]   // spec/networks 2.9
+    [Theory, InlineData(1, 1), InlineData(500, 1), InlineData(1_500, 3), InlineData(25_000, 16)]   // spec/networks 2.9
     public async Task It_waits_longer_for_an_older_sealer_when_many_payments_wait(int payments, int seconds)
     {
         await using var miner = new SimulatedMiner(WithOneOlderSealer());

@@ -36,7 +36,7 @@ public sealed class MiningRunTests
     }
 
     [Theory]
-    [InlineData(0, 5, 1), InlineData(2_000_000, 5, 11), InlineData(2_000_000, 200, 14), InlineData(8_000_000, 2000, 16)]
+    [InlineData(0, 5, 1), InlineData(1_000_000, 5, 11), InlineData(1_000_000, 200, 14), InlineData(8_000_000, 2000, 16)]
     public void The_second_sealer_waits_longer_for_a_long_block_and_under_overload(int bytes, int selectionMilliseconds, int waits)
     {
         var second = new[] { Template(), Template(Other) }.Single(template => template.Wait > TimeSpan.Zero);
