@@ -24,8 +24,8 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     public static readonly TimeSpan PreferredFor = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// The txids that such a stranger still gets first when that time is over. A full node requests them and so keeps its place, while
-    /// thousands that have stopped fetching cost little.
+    /// The new txids that such a stranger still gets first when that time is over. A full node requests them and so keeps its place, while
+    /// thousands that have stopped fetching cost little. Repeated txids do not count, because a full node has no reason to request them.
     /// </summary>
     public const int ProbeLength = 16;
 
@@ -156,38 +156,39 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
 
             var start = Math.Max(first, IndexOf(peer.AnnouncedUpTo));
             var isProbed = line == _fetchers && time.GetElapsedTime(peer.LastRequest) >= PreferredFor;
-            var (end, hasSent) = !peer.IsOpen ? (_list.Count, false) : peer.IsCongested ? (start, false) : Send(peer, start, isProbed);
+            var (end, fresh) = !peer.IsOpen ? (_list.Count, 0) : peer.IsCongested ? (start, 0) : Send(peer, start, isProbed);
             slowest = Math.Min(slowest, end);
             if (end == start) continue;
             peer.AnnouncedUpTo = _list[end - 1].Number + 1;
-            Move(peer, isProbed && hasSent ? _listeners : line);
+            Move(peer, isProbed && fresh > 0 ? _listeners : line);
         }
 
         return slowest;
     }
 
-    /// <summary>Sends a peer the announcements from an index on, and returns the index of the first one that must wait.</summary>
-    private (int End, bool HasSent) Send(TransactionPeer peer, int index, bool isProbed)
+    /// <summary>Sends a peer the announcements from an index on.</summary>
+    /// <returns>The index of the first announcement that must wait, and how many of the sent ones were no repetitions.</returns>
+    private (int End, int Fresh) Send(TransactionPeer peer, int index, bool isProbed)
     {
-        var (connection, hasSent) = (peer.Connection, false);
+        var (connection, fresh) = (peer.Connection, 0);
         while (index < _list.Count && !IsOverBudget(peer) && peer.CountAcceptable() is > 0 and var most)
         {
-            if (isProbed) most = Math.Min(most, ProbeLength);
             _inventory.Clear();
-            for (; index < _list.Count && _inventory.Count < most; index++)
+            for (; index < _list.Count && _inventory.Count < most && !(isProbed && fresh == ProbeLength); index++)
             {
                 var (_, id, batch) = _list[index];
-                if (batch.Source != connection && (batch.Again || !peer.Known.Contains(id))) _inventory.Add(id);
+                if (batch.Source == connection || (!batch.Again && peer.Known.Contains(id))) continue;
+                _inventory.Add(id);
+                if (!batch.Again) fresh++;
             }
 
             if (_inventory.Count == 0) break;
             peer.AnnounceInPace(Hash256.Join(CollectionsMarshal.AsSpan(_inventory)));
             if (peer.Rank == PeerRank.Stranger) budget.Spend(_inventory.Count * Hash256.Length);
-            hasSent = true;
             if (isProbed) break;
         }
 
-        return (index, hasSent);
+        return (index, fresh);
     }
 
     private bool IsOverBudget(TransactionPeer peer) =>

@@ -128,6 +128,19 @@ public sealed class TransactionSpreadTests
         stranger.OnInventory = _ => _spread.Promote(stranger);
     }
 
+    [Fact]
+    public void A_full_node_keeps_its_place_although_it_does_not_request_repeated_announcements()
+    {
+        var node = Connect(3000, PeerRank.Stranger)[^1];
+        _spread.Promote(node);
+        var waiting = Pay(500);
+        _time.Advance(TransactionSpread.PreferredFor);
+        _spread.Add(Hash256.Join(waiting), source: null, again: true);
+        _spread.Announce();
+
+        Assert.Contains(Pay(1)[0], node.Heard);
+    }
+
     private List<Peer> Connect(int count, PeerRank rank)
     {
         List<Peer> peers = [.. Enumerable.Range(0, count).Select(_ => new Peer(rank, _time))];
