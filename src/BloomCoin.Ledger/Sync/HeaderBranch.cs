@@ -94,9 +94,9 @@ internal sealed class HeaderBranch(
     /// <summary>Our tip at the last comparison; null before the first.</summary>
     public ChainTip? Tip => _tip;
 
-
     /// <summary>On a sealed network, our height if the peer's headers lack the block that it has announced; otherwise null.</summary>
     public int? AnnouncedMissedAt => _unseen is null || parameters.Definition is null ? null : _tip!.Height;
+
     /// <summary>
     /// How many headers after the fork a branch may have without more work than our tip: four times our own number, and a margin. Both branches have
     /// grown for the same time, and the difficulty keeps the time per block near the target, so an honest branch stays far below this.

@@ -149,7 +149,6 @@ internal sealed class SyncCandidate(SyncPeer peer, RemotePeer remote, long arriv
 
     private bool _isExamined;
 
-
     /// <summary>
     /// The height up to which the peer is asked again for an announced block that its headers lacked; null if there is no such block.
     /// </summary>
@@ -158,6 +157,7 @@ internal sealed class SyncCandidate(SyncPeer peer, RemotePeer remote, long arriv
     /// longer chain to announce, and each would wait for the other's sealer for ever.
     /// </remarks>
     private long? _awaitedUpTo;
+
     /// <summary>Whether the definition has changed since the last examination began.</summary>
     private bool _isRedefined;
 

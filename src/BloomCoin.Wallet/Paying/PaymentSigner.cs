@@ -28,8 +28,8 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
     /// <summary>Whether the coins were seen to suffice for all payees. Who has too little for everybody pays nobody.</summary>
     private bool _isAffordable;
 
-
     private int _misses;
+
     /// <summary>The fees of the transactions that this call has signed, in units.</summary>
     public IReadOnlyDictionary<Hash256, ulong> Fees => _fees;
 
