@@ -18,14 +18,15 @@ public sealed class KeylessEntryTests : IAsyncDisposable
     private const int Coins = 300;
     private const ulong Amount = 1_000_000, Fee = 1000;
 
-    private readonly OwnNetwork _network = new(sealers: 1, change: network => network with
-    {
-        Reward = 0,
-        Allocations = [.. Enumerable.Repeat(new TransactionOutput(Amount, network.Sealers[0]), Coins)],
-    });
+    /// <summary>
+    /// The messages that version 0.4.0 may drop although they keep to its limits. Its leases of an address's budget are short, and
+    /// connections can race for the last token of each. Senders without a pace would exceed the budget by about 70.
+    /// </summary>
+    private const int LostInRaces = 12;
 
     private readonly List<NodeStore> _stores = [];
     private readonly List<TestNode> _nodes = [];
+    private OwnNetwork _network = CreateNetwork(idleTime: null);
 
     public async ValueTask DisposeAsync()
     {
@@ -47,11 +48,16 @@ public sealed class KeylessEntryTests : IAsyncDisposable
     }
 
     [Theory, InlineData(false), InlineData(true), Trait("Needs", "Time")]
-    public async Task Three_nodes_behind_one_address_lose_neither_payments_nor_score(bool isPreviousRelease)
+    public async Task Three_nodes_behind_one_address_keep_to_its_budget_and_lose_no_payment(bool isPreviousRelease)
     {
         const int Rounds = 60;
         if (isPreviousRelease)
+        {
+            _network.Dispose();
+            _network = CreateNetwork(idleTime: 600);   // nodes then repeat their announcements after a block time
             _nodes.Add(await NodeProcess.Start(Settings() with { Program = await ReleasedBuild.ProgramOf(UpgradeTests.PreviousRelease) }));
+        }
+
         var sealer = isPreviousRelease ? _nodes[0] : await Start();
         HostedNode[] readers = [await Start(sealer), await Start(sealer), await Start(sealer)];
 
@@ -64,9 +70,16 @@ public sealed class KeylessEntryTests : IAsyncDisposable
             (await client.Node.Mempool.List(1)).Count == Rounds * readers.Length);
         using var http = new HttpClient();
         var metrics = new Samples(await http.GetStringAsync(new Uri($"http://{IPAddress.Loopback}:{sealer.Ports.Http}/metrics")));
-        Assert.Equal(0, metrics.Sum("bloom_gateway_dropped_messages"));
+        Assert.InRange(metrics.Sum("bloom_gateway_dropped_messages"), 0, isPreviousRelease ? LostInRaces : 0);
         Assert.True(metrics.Sum("bloom_gateway_received_messages") > Rounds);
     }
+
+    private static OwnNetwork CreateNetwork(uint? idleTime) => new(sealers: 1, change: network => network with
+    {
+        IdleTime = idleTime,
+        Reward = 0,
+        Allocations = [.. Enumerable.Repeat(new TransactionOutput(Amount, network.Sealers[0]), Coins)],
+    });
 
     private static IBloomClient ClientOf(HostedNode node) => node.Services.GetRequiredService<IBloomClient>();
 
