@@ -50,7 +50,7 @@ internal sealed class AddressBudget(string account, AddressBudgets all)
     /// <summary>The address's grain. Orleans takes as long to create a reference as to send a call.</summary>
     public IReputationGrain Grain => field ??= all.GrainOf(account);
 
-    /// <summary>The number of connections that use the budget. Guarded by the lock of <see cref="AddressBudgets"/>.</summary>
+    /// <summary>The number of connections that use the budget. Changed under the lock of <see cref="AddressBudgets"/>.</summary>
     public int Connections { get; set; }
 
     /// <summary>Completed unless messages must wait for a lease. It then completes with the lease, or after 250 ms. Does not fail.</summary>
@@ -90,7 +90,7 @@ internal sealed class AddressBudget(string account, AddressBudgets all)
 
             if (_lease[MessageRates.IndexOf(type)] is not { } budget) return true;
             if (!budget.TryTake()) return false;
-            if (budget.IsEmpty) RenewAndWait(_lease);
+            if (IsUsedUp(budget)) RenewAndWait(_lease);
             return true;
         }
     }
@@ -130,6 +130,12 @@ internal sealed class AddressBudget(string account, AddressBudgets all)
     {
         lock (_lock) return _lease is null ? null : Report(_lease);
     }
+
+    /// <summary>
+    /// Returns whether a lease must be renewed. Each other connection may have a message that has passed <see cref="TryBegin"/>, cannot
+    /// wait any more, and still needs a token.
+    /// </summary>
+    private bool IsUsedUp(LeasedBudget budget) => budget.IsDownTo(Math.Max(0, Connections - 1));
 
     private void Begin()
     {
@@ -205,7 +211,7 @@ internal sealed class AddressBudget(string account, AddressBudgets all)
             if (!_isAsking) return;
             foreach (var budget in _lease!)
             {
-                if (budget is { IsEmpty: true }) budget.GoOnAlone();
+                if (budget is not null && IsUsedUp(budget)) budget.GoOnAlone();
             }
         }
     }

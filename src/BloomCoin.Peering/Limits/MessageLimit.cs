@@ -262,7 +262,7 @@ public sealed class LeasedBudget(int perMinute, TimeProvider time)
     /// <summary>This gateway's share of the limit; null before the first time that the grain could not be reached.</summary>
     private TokenBucket? _share;
 
-    private int _left, _spent, _reported;
+    private int _count, _left, _spent, _reported;
     private bool _usesShare;
     private long _leased = time.GetTimestamp();
 
@@ -273,6 +273,9 @@ public sealed class LeasedBudget(int perMinute, TimeProvider time)
 
     /// <summary>Whether the lease is used up.</summary>
     public bool IsEmpty => _left == 0 && !_usesShare;
+
+    /// <summary>Returns whether only a reserve is left. At most half of a lease counts as its reserve.</summary>
+    public bool IsDownTo(int reserve) => _left <= Math.Min(reserve, _count / 2) && !_usesShare;
 
     /// <summary>Accepts one message if it is within the lease.</summary>
     public bool TryTake()
@@ -295,7 +298,7 @@ public sealed class LeasedBudget(int perMinute, TimeProvider time)
     /// <summary>Starts a new lease of <paramref name="count"/> messages, less those accepted since the last report.</summary>
     public void Renew(int count)
     {
-        (_reported, _usesShare) = (0, false);
+        (_count, _reported, _usesShare) = (count, 0, false);
         _left = Math.Max(count - _spent, 0);
         _leased = time.GetTimestamp();
     }

@@ -89,6 +89,21 @@ public sealed class AddressBudgetTests : IDisposable
         Assert.Equal(3, Taken());
     }
 
+    [Theory, InlineData(2, 7), InlineData(3, 7), InlineData(3, 8), InlineData(4, 25)]
+    public void Messages_that_all_connections_begin_at_once_get_tokens_also_at_the_end_of_a_lease(int connections, int lease)
+    {
+        while (_budget.Connections < connections) _gateway.Context.Budgets.Join(_budget.Account);
+        Answer(lease);
+
+        while (_budget.TryBegin())
+        {
+            for (var connection = 0; connection < connections; connection++) Assert.True(_budget.TryTake(MessageType.Ping));
+        }
+
+        Assert.Single(_asked);
+        Assert.InRange(_budget.TakenOf(MessageType.Ping), lease - connections + 1, lease);
+    }
+
     [Fact]   // a flood causes one grain call per second, not one per message
     public void After_an_empty_lease_messages_do_not_wait_and_the_grain_is_called_once_a_second()
     {
