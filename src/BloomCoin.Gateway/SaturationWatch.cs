@@ -11,25 +11,29 @@ internal sealed class SaturationWatch(GatewayContext context, TransactionRelay t
     private const int CrowdedBytes = 4 << 20;
 
     /// <summary>
-    /// The condition begins when the saturated seconds outnumber the others by this many, and ends when they have evened out.
+    /// The condition begins when the saturated seconds outnumber the others by this many, and ends when they have evened out, or
+    /// when the whole backlog is sent.
     /// </summary>
     private const int Seconds = 3;
 
     private int _level;
+    private bool _hadBacklog;
 
     /// <summary>Updates the condition. Called once a second.</summary>
     public void Beat()
     {
-        var cause = DescribeCause();
-        _level = Math.Clamp(_level + (cause is null ? -1 : 1), 0, Seconds);
+        var waiting = context.Capacity.Bandwidth.AllWaiting;
+        var cause = DescribeCause(waiting);
+        var hasDrained = cause is null && _hadBacklog && waiting == 0;
+        _hadBacklog = waiting > 0;
+        _level = hasDrained ? 0 : Math.Clamp(_level + (cause is null ? -1 : 1), 0, Seconds);
         if (_level is 0 or Seconds) conditions.Report(ConditionKind.GatewaySaturated, cause);
     }
 
-    private string? DescribeCause()
+    private string? DescribeCause(long waiting)
     {
         const string Remedy = "Sealers and outbound peers go first. Add a gateway, or raise Bloom:Gateway:BandwidthLimit";
         var bandwidth = context.Capacity.Bandwidth;
-        var waiting = bandwidth.AllWaiting;
         var isShort = context.Capacity.IsShortFor(PeerRank.Stranger);
         if (waiting >= CrowdedBytes || (isShort && waiting > 0))
             return $"the gateway's bandwidth of {bandwidth.Limit / 1e6:0.###} MB/s is saturated, so strangers wait. {Remedy}";

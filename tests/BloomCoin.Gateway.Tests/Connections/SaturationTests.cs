@@ -45,7 +45,8 @@ public sealed class SaturationTests : IAsyncDisposable
 
         strangers.ForEach(stranger => stranger.Connection.Dispose());
         await Task.WhenAll(strangers.Select(stranger => stranger.Ended));
-        for (var second = 0; second < 3; second++) watch.Beat();
+        await Eventually.True("nothing waits", () => _limited.Context.Capacity.Bandwidth.AllWaiting == 0);
+        watch.Beat();
         Assert.Empty(conditions.Active);
     }
 
