@@ -156,11 +156,11 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
 
             var start = Math.Max(first, IndexOf(peer.AnnouncedUpTo));
             var isProbed = line == _fetchers && time.GetElapsedTime(peer.LastRequest) >= PreferredFor;
-            var (end, fresh) = !peer.IsOpen ? (_list.Count, 0) : peer.IsCongested ? (start, 0) : Send(peer, start, isProbed);
+            var (end, sentNew) = !peer.IsOpen ? (_list.Count, 0) : peer.IsCongested ? (start, 0) : Send(peer, start, isProbed);
             slowest = Math.Min(slowest, end);
             if (end == start) continue;
             peer.AnnouncedUpTo = _list[end - 1].Number + 1;
-            Move(peer, isProbed && fresh > 0 ? _listeners : line);
+            Move(peer, isProbed && sentNew > 0 ? _listeners : line);
         }
 
         return slowest;
@@ -168,18 +168,18 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
 
     /// <summary>Sends a peer the announcements from an index on.</summary>
     /// <returns>The index of the first announcement that must wait, and how many of the sent ones were no repetitions.</returns>
-    private (int End, int Fresh) Send(TransactionPeer peer, int index, bool isProbed)
+    private (int End, int New) Send(TransactionPeer peer, int index, bool isProbed)
     {
-        var (connection, fresh) = (peer.Connection, 0);
+        var (connection, sentNew) = (peer.Connection, 0);
         while (index < _list.Count && !IsOverBudget(peer) && peer.CountAcceptable() is > 0 and var most)
         {
             _inventory.Clear();
-            for (; index < _list.Count && _inventory.Count < most && !(isProbed && fresh == ProbeLength); index++)
+            for (; index < _list.Count && _inventory.Count < most && !(isProbed && sentNew == ProbeLength); index++)
             {
                 var (_, id, batch) = _list[index];
                 if (batch.Source == connection || (!batch.Again && peer.Known.Contains(id))) continue;
                 _inventory.Add(id);
-                if (!batch.Again) fresh++;
+                if (!batch.Again) sentNew++;
             }
 
             if (_inventory.Count == 0) break;
@@ -188,7 +188,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
             if (isProbed) break;
         }
 
-        return (index, fresh);
+        return (index, sentNew);
     }
 
     private bool IsOverBudget(TransactionPeer peer) =>
