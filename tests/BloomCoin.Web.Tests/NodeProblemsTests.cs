@@ -51,6 +51,15 @@ public sealed class NodeProblemsTests
     }
 
     [Fact]
+    public async Task Requests_that_a_busy_node_refuses_are_logged_once_a_second()
+    {
+        using var web = await WebServer.Start();
+        var start = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
+        for (var count = 0; count < 30; count++) await web.Post("/api/v1/transactions", "application/json", """{ "hex": "00" }""");
+        Assert.InRange(web.Log.Count(), 1, TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() - start + 1);
+    }
+
+    [Fact]
     public async Task A_body_that_is_too_long_a_wrong_path_and_a_wrong_method_are_explained()
     {
         using var web = await WebServer.Start();

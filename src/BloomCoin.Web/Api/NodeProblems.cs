@@ -16,7 +16,7 @@ namespace BloomCoin.Web.Api;
 /// Converts exceptions to problem details (RFC 9457). Explains invalid requests in the terms of the API, answers 503 if a part of the node is
 /// unavailable, and 500 without details for a bug. Also logs 503 and 500, because the framework does not log handled exceptions.
 /// </summary>
-internal sealed partial class NodeProblems(ILogger<NodeProblems> log) : IExceptionHandler
+internal sealed partial class NodeProblems(TimeProvider time, ILogger<NodeProblems> log) : IExceptionHandler
 {
     /// <summary>The Retry-After header in seconds. A failed silo is replaced within seconds.</summary>
     public const string RetryAfter = "2";
@@ -24,6 +24,9 @@ internal sealed partial class NodeProblems(ILogger<NodeProblems> log) : IExcepti
     private const string TooLong = "the body is too long";
 
     private const string JsonRequired = "the body must be JSON in UTF-8: Content-Type: application/json";
+
+    /// <summary>The second in which the last 503 was logged. Under overload, thousands of requests fail for the same reason.</summary>
+    private long _loggedSecond;
 
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
@@ -33,7 +36,9 @@ internal sealed partial class NodeProblems(ILogger<NodeProblems> log) : IExcepti
         if (status == StatusCodes.Status500InternalServerError) LogFailed(log, exception, request);
         if (status == StatusCodes.Status503ServiceUnavailable)
         {
-            LogUnavailable(log, request, exception.GetType().Name, exception.Message);
+            var second = time.GetUtcNow().ToUnixTimeSeconds();
+            if (Interlocked.Exchange(ref _loggedSecond, second) != second)
+                LogUnavailable(log, request, exception.GetType().Name, exception.Message);
             httpContext.Response.Headers[HeaderNames.RetryAfter] = RetryAfter;
         }
 
