@@ -40,8 +40,10 @@ public sealed class SqliteDataSource : DbDataSource
     /// Blocks are indexed by hash, so each append changes random pages. They are copied from the write-ahead log into the database when the log has 32 MB
     /// instead of 4, and a page that many appends changed is then copied once. After a migration, the log shrinks to 256 MB.
     /// </remarks>
-    public static SqliteDataSource ForChain(string file) =>
-        new(file, "PRAGMA busy_timeout=5000; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=8000; PRAGMA journal_size_limit=268435456;");
+    public static SqliteDataSource ForChain(string file) => new(
+        file,
+        "PRAGMA busy_timeout=5000; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=8000; PRAGMA journal_size_limit=268435456; "
+            + "PRAGMA cache_size=-512;");   // for readers, of which there are many, and whose caches each commit empties
 
     /// <summary>Creates the data source of the waiting transactions. A commit is on the disk when it returns.</summary>
     public static SqliteDataSource ForMempool(string file) => new(file, "PRAGMA busy_timeout=5000; PRAGMA synchronous=FULL;");
