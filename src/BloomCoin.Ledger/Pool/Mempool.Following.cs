@@ -64,12 +64,12 @@ internal sealed partial class Mempool
     /// </summary>
     /// <remarks>
     /// A peer drops a transaction that arrives before the blocks of its inputs, or while it holds a rival. If only such peers may seal the
-    /// next block, nothing else would make one due. Networks whose blocks never pause and have no votes are left to <see cref="Upkeep"/>.
+    /// next block, nothing else would make one due. Mainnet is left to <see cref="Upkeep"/>.
     /// </remarks>
     public Task Retry()
     {
         (var earlier, _arrivals) = (_arrivals, _pool.Arrivals);
-        if (_network.Definition is { } network && (network.IdleTime is not null || network.HasVotes))
+        if (_network.Definition is not null)
             AnnounceAgain(_pool.ParentsFirst.Take(Resubmissions.Limit).Where(held => held.Arrival <= earlier));
         return _displaced.IsEmpty ? Task.CompletedTask : InBackground(ReturnDisplaced);
     }

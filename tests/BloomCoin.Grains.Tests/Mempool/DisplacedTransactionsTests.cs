@@ -36,10 +36,12 @@ public sealed class DisplacedTransactionsTests
             Eventually.True("the pool has these", async () => (await cluster.Held()).SequenceEqual(txids));
     }
 
-    [Fact]
-    public async Task A_payment_that_waits_for_a_block_time_is_announced_again()
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_payment_that_waits_for_a_block_time_is_announced_again(bool hasVotes)
     {
-        await using var cluster = await MempoolCluster.Start(network: Network);
+        await using var cluster = await MempoolCluster.Start(network: hasVotes ? Network : ChainParameters.Sealed(Sealed));
         var payment = cluster.Pay(1);
         await cluster.Submit(Guid.NewGuid(), payment);
         await cluster.AwaitNews(payment.Id, news => news.Again);

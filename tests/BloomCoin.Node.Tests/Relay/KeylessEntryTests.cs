@@ -26,7 +26,11 @@ public sealed class KeylessEntryTests : IAsyncDisposable
 
     private readonly List<NodeStore> _stores = [];
     private readonly List<TestNode> _nodes = [];
-    private OwnNetwork _network = CreateNetwork(idleTime: null);
+    private readonly OwnNetwork _network = new(sealers: 1, change: network => network with
+    {
+        Reward = 0,
+        Allocations = [.. Enumerable.Repeat(new TransactionOutput(Amount, network.Sealers[0]), Coins)],
+    });
 
     public async ValueTask DisposeAsync()
     {
@@ -52,11 +56,7 @@ public sealed class KeylessEntryTests : IAsyncDisposable
     {
         const int Rounds = 60;
         if (isPreviousRelease)
-        {
-            _network.Dispose();
-            _network = CreateNetwork(idleTime: 600);   // nodes then repeat their announcements after a block time
             _nodes.Add(await NodeProcess.Start(Settings() with { Program = await ReleasedBuild.ProgramOf(UpgradeTests.PreviousRelease) }));
-        }
 
         var sealer = isPreviousRelease ? _nodes[0] : await Start();
         HostedNode[] readers = [await Start(sealer), await Start(sealer), await Start(sealer)];
@@ -73,13 +73,6 @@ public sealed class KeylessEntryTests : IAsyncDisposable
         Assert.InRange(metrics.Sum("bloom_gateway_dropped_messages"), 0, isPreviousRelease ? LostInRaces : 0);
         Assert.True(metrics.Sum("bloom_gateway_received_messages") > Rounds);
     }
-
-    private static OwnNetwork CreateNetwork(uint? idleTime) => new(sealers: 1, change: network => network with
-    {
-        IdleTime = idleTime,
-        Reward = 0,
-        Allocations = [.. Enumerable.Repeat(new TransactionOutput(Amount, network.Sealers[0]), Coins)],
-    });
 
     private static IBloomClient ClientOf(HostedNode node) => node.Services.GetRequiredService<IBloomClient>();
 
