@@ -11,6 +11,9 @@ internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(se
 {
     private int _isInventoryPending;
 
+    /// <summary>Completes when the last delayed message is queued; null before the first.</summary>
+    private Task? _delayed;
+
     public PeerSession Session => session;
 
     public override Guid Connection => session.Connection.Id;
@@ -52,7 +55,23 @@ internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(se
     /// <summary>Returns true for the first inventory after a request.</summary>
     public bool TakeRequestedInventory() => Interlocked.Exchange(ref _isInventoryPending, 0) == 1;
 
-    public override void Request(byte[] txids) => session.Send(new GetTxMessage(new HashList(txids)));
+    public override void Request(byte[] txids) => Send(() => session.Send(new GetTxMessage(new HashList(txids))));
 
-    public override void Announce(byte[] txids) => session.Send(new MempoolMessage(new HashList(txids)));
+    public override void Announce(byte[] txids) => Send(() => session.Send(new MempoolMessage(new HashList(txids))));
+
+    private void Send(Action send)
+    {
+        if (Pace.Jitter is { Ticks: > 0 } jitter) _ = SendAfter(jitter * session.Context.Random.NextDouble(), send);
+        else send();
+    }
+
+    /// <summary>Delays a message. The messages keep their order, because parents are announced before their children.</summary>
+    private async Task SendAfter(TimeSpan delay, Action send)
+    {
+        var queued = new TaskCompletionSource();
+        var previous = Interlocked.Exchange(ref _delayed, queued.Task) ?? Task.CompletedTask;
+        await Task.WhenAll(previous, Task.Delay(delay, session.Context.Time));
+        send();
+        queued.SetResult();
+    }
 }

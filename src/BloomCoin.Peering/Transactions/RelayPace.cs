@@ -29,6 +29,9 @@ public readonly record struct RelayPace(SendRate Inventories, SendRate Requests)
     /// <summary>The rate of announced txids; null for any.</summary>
     public SendRate? Txids { get; init; }
 
+    /// <summary>The longest random delay of a message.</summary>
+    public TimeSpan Jitter { get; init; }
+
     /// <summary>Returns the pace that uses a connection's limits to the full.</summary>
     public static RelayPace Of(MessageRates rates) => new(
         new(rates.PerMinute(MessageType.Mempool), TimeSpan.FromMinutes(1)),
@@ -41,12 +44,16 @@ public readonly record struct RelayPace(SendRate Inventories, SendRate Requests)
     /// Returns the pace for a peer that allows this node's address no more than one connection. Such a peer also drops the transactions of
     /// strangers while 2 000 wait, and requests at most 1 667 a second.
     /// </summary>
+    /// <remarks>
+    /// The gateways of a cluster hear of a transaction at the same instant. Of two messages that arrive together from one address, such a
+    /// peer can drop one within its limits, so the messages get random delays.
+    /// </remarks>
     /// <param name="connections">The number of connections that share the address.</param>
     public static RelayPace Sharing(int connections)
     {
         var burst = Math.Max(1, Slow.Burst / connections);
         var share = new SendRate(burst, Slow.Period * burst * connections / Slow.Burst);
-        return new(share, share) { Txids = new(2000, TimeSpan.FromSeconds(1.25)) };
+        return new(share, share) { Txids = new(2000, TimeSpan.FromSeconds(1.25)), Jitter = TimeSpan.FromMilliseconds(200) };
     }
 }
 

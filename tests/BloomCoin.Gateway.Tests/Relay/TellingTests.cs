@@ -37,6 +37,22 @@ public sealed class TellingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Inventories_for_a_dialled_peer_without_flow_control_are_delayed_and_keep_their_order()
+    {
+        using var gateway = new SessionContext(ChainParameters.Devnet);
+        await using var older = await SessionPair.Establish(gateway, outbound: true);
+        Assert.Equivalent(
+            new[] { MessageType.GetAddr, MessageType.Headers }, new[] { (await older.Peer.Next()).Type, (await older.Peer.Next()).Type });
+        var (peer, news) = (gateway.Relay.Peers[older.Session], TestTransactions.Make(0..8));
+
+        foreach (var one in news) peer.Announce(one.Id());
+        await older.Peer.ExpectAnswerToPing();
+        gateway.Time.Advance(peer.Pace.Jitter);
+
+        foreach (var one in news) Assert.Equal(Payload(Wire.Inventory(one.Id())), await older.Peer.Expect(MessageType.Mempool));
+    }
+
+    [Fact]
     public async Task A_transaction_is_not_announced_to_a_peer_that_knows_it()
     {
         var some = TestTransactions.Make(1..5);
