@@ -45,6 +45,9 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
     /// <summary>Whether the outputs of pending transactions can be spent only after the next block.</summary>
     public bool IsChainFull { get; set; }
 
+    /// <summary>Whether the node returns the bytes of transactions.</summary>
+    public bool CanRead { get; init; } = true;
+
     /// <summary>Runs before and after each call has its effect, and may throw.</summary>
     public Action? Disturb { get; set; }
 
@@ -95,7 +98,7 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
         return Lookup(txid) is null ? null : new TransactionStatus(chain.Transactions.ContainsKey(txid) ? FinalBlock : null, false, null);
     });
 
-    public Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation) => Call(() => Lookup(txid));
+    public Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation) => Call(() => CanRead ? Lookup(txid) : null);
 
     public Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation) =>
         throw new NodeException("no answer about the receipt");

@@ -165,6 +165,21 @@ public sealed class WalletTests : IDisposable
     }
 
     [Fact]
+    public async Task Pending_change_is_spent_at_a_node_that_never_returns_its_transaction()
+    {
+        var chain = new ModelChain();
+        chain.Fund(_key.Address, 50 * Coin);
+        var node = new ModelNode(chain) { CanRead = false };
+        using var wallet = Open(node, new MemoryJournal());
+        await wallet.Send("first", new WalletOrder(new Payee(TestBlocks.Alice, Coin)), TimeSpan.Zero);
+        node.Disturb = () => node.Seals |= node.Pool.Count == 2;
+
+        await wallet.Pay("second", new Payee(TestBlocks.Bob, Coin));
+
+        Assert.Equal([Coin], chain.PaidTo(TestBlocks.Bob));
+    }
+
+    [Fact]
     public async Task Under_random_faults_at_three_nodes_that_know_nothing_of_each_other_everybody_is_paid_exactly_once()
     {
         for (var seed = 0; seed < 40; seed++)
