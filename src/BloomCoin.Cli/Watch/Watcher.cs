@@ -33,15 +33,18 @@ public sealed class Watcher(NodeApi node, TimeProvider time, TimeSpan interval)
 
                 var isLate = tick.IsCompleted;
                 if (isLate) tick = NextTick();
-                var state = model.Show(time.GetElapsedTime(start), time.GetUtcNow());
+
+                // Showing can block. The result must not be a late state from before that pause.
+                var elapsed = time.GetElapsedTime(start);
+                var state = model.Show(elapsed, time.GetUtcNow());
                 show(state);
                 if (!isLate)
                 {
                     await tick;
-                    tick = NextTick();
+                    (tick, elapsed) = (NextTick(), time.GetElapsedTime(start));
                 }
 
-                if (time.GetElapsedTime(start) >= limit) return state;
+                if (elapsed >= limit) return state;
             }
         }
         finally

@@ -45,6 +45,18 @@ public sealed class WatcherTests : IDisposable
     }
 
     [Fact]
+    public async Task A_silent_node_is_judged_at_the_limit_even_if_showing_blocks_until_then()
+    {
+        var limit = TimeSpan.FromSeconds(5);
+        _node.Silence = new TaskCompletionSource().Task;
+        using var node = await _app.Connect();
+        var end = _app.Time.GetUtcNow() + limit;
+        var watch = new Watcher(node, _app.Time, Interval).Run(_ => _app.Time.SetUtcNow(end), limit, CancellationToken.None);
+        _app.Time.Advance(Interval);
+        Assert.Equal("no answer for 5 s, retrying", (await watch).Loss);
+    }
+
+    [Fact]
     public async Task A_watch_continues_when_its_node_is_back()
     {
         var server = await NodeServer.Start(_node);
