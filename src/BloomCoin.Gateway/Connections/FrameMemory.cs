@@ -6,13 +6,14 @@ namespace BloomCoin.Gateway.Connections;
 /// <summary>Lends the arrays in which frames are received and sent. Thread-safe.</summary>
 /// <remarks>
 /// The shared pool keeps an array of each size for each thread, which comes to tens of megabytes once blocks are long. So long arrays have
-/// a pool of their own, and the longest ones none.
+/// pools of their own, and the longest ones none.
 /// </remarks>
 internal static class FrameMemory
 {
     private const int MaxShared = 256 * 1024, MaxPooled = 2 * 1024 * 1024;
 
-    private static readonly ArrayPool<byte> Long = ArrayPool<byte>.Create(MaxPooled, maxArraysPerBucket: 2);
+    /// <summary>A pool for each size. One pool for all would lend the next larger size when the arrays of a size are in use.</summary>
+    private static readonly ArrayPool<byte> Short = Create(MaxPooled / 4), Medium = Create(MaxPooled / 2), Long = Create(MaxPooled);
 
     /// <summary>Returns an array of at least this length. Its length is a power of two, so a buffer that grows is copied rarely.</summary>
     public static byte[] Rent(int length) => PoolOf(length).Rent((int)BitOperations.RoundUpToPowerOf2((uint)length));
@@ -20,5 +21,13 @@ internal static class FrameMemory
     /// <summary>Takes back an array of <see cref="Rent"/>, or an empty one.</summary>
     public static void Return(byte[] bytes) => PoolOf(bytes.Length).Return(bytes);
 
-    private static ArrayPool<byte> PoolOf(int length) => length <= MaxShared ? ArrayPool<byte>.Shared : Long;
+    private static ArrayPool<byte> Create(int length) => ArrayPool<byte>.Create(length, maxArraysPerBucket: 2);
+
+    private static ArrayPool<byte> PoolOf(int length) => length switch
+    {
+        <= MaxShared => ArrayPool<byte>.Shared,
+        <= MaxPooled / 4 => Short,
+        <= MaxPooled / 2 => Medium,
+        _ => Long,
+    };
 }

@@ -6,6 +6,14 @@ public sealed class FrameMemoryTests
 {
     private const int MiB = 1024 * 1024;
 
+    [Theory, InlineData(MiB / 2), InlineData(MiB), InlineData(2 * MiB)]
+    public void An_array_is_no_larger_because_others_of_its_size_are_in_use(int length)
+    {
+        var rented = Enumerable.Range(0, 5).Select(_ => FrameMemory.Rent(length)).ToList();
+        rented.ForEach(FrameMemory.Return);
+        Assert.All(rented, bytes => Assert.Equal(length, bytes.Length));
+    }
+
     [Fact]
     public void An_array_above_the_largest_pooled_size_is_rounded_up_and_not_kept()
     {
