@@ -77,7 +77,7 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
         Opened = _lastReceived = time.GetTimestamp();
         Closing = _closing.Token;
         (UnsentMemory, ReceivedMemory) = (_capacity.Unsent.Open(this), _capacity.Received.Open(this));
-        _queue = new SendQueue(time, _traffic, UnsentMemory);
+        _queue = new SendQueue(time, _traffic, UnsentMemory) { WakeQueue = _capacity.WakeQueueOf(Rank) };
     }
 
     /// <summary>Identifies this connection to grains. A peer that reconnects gets another one.</summary>
@@ -92,6 +92,7 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
         set
         {
             if (field != value) KernelQueue.Shorten(_socket, field = value);
+            _queue.WakeQueue = _capacity.WakeQueueOf(value);
         }
     } = PeerRank.Stranger;
 
@@ -175,14 +176,21 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
         where TMessage : IMessage, allows ref struct
     {
         if (_sink?.MaySend(TMessage.Type) == false) return;
-        if (!_queue.TryAdd(message)) Close(DisconnectReason.SlowReader, $"{_queue.Queued} bytes are unsent");
+        if (!_queue.TryAdd(message)) CloseAsSlowReader();
+    }
+
+    /// <summary>Queues a copy of a frame whose checksum is known.</summary>
+    public void Send(FrameHeader header, ReadOnlySpan<byte> payload)
+    {
+        if (_sink?.MaySend(header.Type) == false) return;
+        if (!_queue.TryAdd(header, payload)) CloseAsSlowReader();
     }
 
     /// <inheritdoc cref="Send{TMessage}"/>
     public void Send(SharedFrame frame)
     {
         if (_sink?.MaySend(frame.Header.Type) == false) frame.Return();
-        else if (!_queue.TryAdd(frame)) Close(DisconnectReason.SlowReader, $"{_queue.Queued} bytes are unsent");
+        else if (!_queue.TryAdd(frame)) CloseAsSlowReader();
     }
 
     /// <summary>Completes when the peer has read most of what is queued. Await it before each message of a long answer.</summary>
@@ -211,6 +219,8 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     /// </summary>
     private bool IsEndOfSocket(Exception exception) => exception is SocketException or ObjectDisposedException or OperationCanceledException
         || (IsEncrypted && exception is IOException or AuthenticationException);
+
+    private void CloseAsSlowReader() => Close(DisconnectReason.SlowReader, $"{_queue.Queued} bytes are unsent");
 
     private void Close(CloseCause cause)
     {

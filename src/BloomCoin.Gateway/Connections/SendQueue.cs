@@ -48,6 +48,9 @@ internal sealed class SendQueue(TimeProvider time, TrafficCounts? traffic = null
     private int _chainSent;
     private long _heldSince;
 
+    /// <summary>Where the woken loop waits for a thread; null for the thread pool itself.</summary>
+    public WakeQueue? WakeQueue { get; set; }
+
     /// <summary>The number of bytes that the socket has not accepted yet.</summary>
     public long Queued => Interlocked.Read(ref _queued);
 
@@ -70,14 +73,28 @@ internal sealed class SendQueue(TimeProvider time, TrafficCounts? traffic = null
     public bool TryAdd<TMessage>(scoped TMessage message)
         where TMessage : IMessage, allows ref struct
     {
-        var length = FrameWriter.LengthOf(message);
-        var lane = SendLanes.Of(message);
+        var (lane, length) = (SendLanes.Of(message), FrameWriter.LengthOf(message));
         lock (_writing)
         {
-            if (_closed || _isFinishing) return true;
-            if (!Fits(length)) return false;
-            var frames = _lanes[(int)lane] ??= new FrameLane(memory);
+            if (Admit(lane, length) is not { } frames) return IsOver;
             FrameWriter.Write(frames.Room(length), message);
+            frames.Added(length);
+            Added(lane, length);
+            return true;
+        }
+    }
+
+    /// <summary>Copies a frame into its lane.</summary>
+    /// <inheritdoc cref="TryAdd{TMessage}"/>
+    public bool TryAdd(FrameHeader header, ReadOnlySpan<byte> payload)
+    {
+        var (lane, length) = (SendLanes.Of(header.Type), FrameHeader.Size + payload.Length);
+        lock (_writing)
+        {
+            if (Admit(lane, length) is not { } frames) return IsOver;
+            var room = frames.Room(length);
+            header.Write(room);
+            payload.CopyTo(room[FrameHeader.Size..]);
             frames.Added(length);
             Added(lane, length);
             return true;
@@ -91,14 +108,13 @@ internal sealed class SendQueue(TimeProvider time, TrafficCounts? traffic = null
         var lane = SendLanes.Of(frame.Header.Type);
         lock (_writing)
         {
-            var isOver = _closed || _isFinishing;
-            if (isOver || !Fits(frame.Length))
+            if (Admit(lane, frame.Length) is not { } frames)
             {
                 frame.Return();
-                return isOver;
+                return IsOver;
             }
 
-            (_lanes[(int)lane] ??= new FrameLane(memory)).Add(frame);
+            frames.Add(frame);
             Added(lane, frame.Length);
             return true;
         }
@@ -159,6 +175,11 @@ internal sealed class SendQueue(TimeProvider time, TrafficCounts? traffic = null
             foreach (var lane in _lanes) lane?.Clear();
         }
     }
+
+    private bool IsOver => _closed || _isFinishing;
+
+    /// <summary>Returns the lane for a new frame; null if the queue accepts no more frames, or if the frame does not fit.</summary>
+    private FrameLane? Admit(SendLane lane, int length) => !IsOver && Fits(length) ? _lanes[(int)lane] ??= new FrameLane(memory) : null;
 
     private bool Fits(int length)
     {
@@ -230,7 +251,7 @@ internal sealed class SendQueue(TimeProvider time, TrafficCounts? traffic = null
     {
         lock (_writing)
         {
-            if (_isWaiting) _signal.Set();
+            if (_isWaiting) _signal.Set(WakeQueue);
             else _isWoken = true;
             _isWaiting = false;
         }
@@ -378,7 +399,11 @@ internal sealed class PoolSignal : IValueTaskSource, IThreadPoolWorkItem
 
     public ValueTask Wait() => new(this, _core.Version);
 
-    public void Set() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    public void Set(WakeQueue? queue = null)
+    {
+        if (queue is null) WakeQueue.ScheduleInPool(this);
+        else queue.Add(this);
+    }
 
     void IThreadPoolWorkItem.Execute() => _core.SetResult(true);
 

@@ -3,7 +3,7 @@ using BloomCoin.Peering.Limits;
 
 namespace BloomCoin.Gateway.Connections;
 
-/// <summary>The bandwidth, the memory and the calls of grains that all connections of a gateway share. Thread-safe.</summary>
+/// <summary>The bandwidth, the memory, the threads and the calls of grains that all connections of a gateway share. Thread-safe.</summary>
 /// <remarks>
 /// Back-pressure keeps the unsent bytes far below their bound: answers and announcements wait while memory is short for their peer's rank.
 /// </remarks>
@@ -34,6 +34,8 @@ internal sealed class SharedCapacity(long bandwidth, TimeProvider time) : IDispo
     /// <summary>The turns of each rank. Never disposed of, because answers can outlive the gateway.</summary>
     private readonly SemaphoreSlim[] _reads = [new(int.MaxValue), new(MaxReads), new(MaxReads)];
 
+    private readonly WakeQueue _strangers = new(WakeQueue.ScheduleInPool);
+
     public RankedBandwidth Bandwidth { get; } = new(bandwidth, time);
 
     /// <summary>The send queues, and the parts of answers that wait for room in them.</summary>
@@ -44,6 +46,9 @@ internal sealed class SharedCapacity(long bandwidth, TimeProvider time) : IDispo
 
     /// <summary>The bytes of a long answer to read at once. They are fewer while many peers are being served.</summary>
     public int PieceBytes => Unsent.Bytes < ShortForStrangers / 4 ? LargePiece : SmallPiece;
+
+    /// <summary>Returns where the send loops of a rank wait for a thread; null for the thread pool itself.</summary>
+    public WakeQueue? WakeQueueOf(PeerRank rank) => rank == PeerRank.Stranger ? _strangers : null;
 
     /// <summary>Returns whether answers and announcements for a rank must wait.</summary>
     public bool IsShortFor(PeerRank rank) =>

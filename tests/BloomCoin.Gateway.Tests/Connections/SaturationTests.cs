@@ -51,6 +51,15 @@ public sealed class SaturationTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Only_the_send_loops_of_strangers_wait_in_the_shared_queue_for_a_thread()
+    {
+        var (outbound, strangers) = (await Connect(_limited, outbound: true), await ConnectStrangers(_limited, 2));
+
+        Assert.Null(outbound.Connection.Queue.WakeQueue);
+        Assert.NotNull(Assert.Single(strangers.Select(stranger => stranger.Connection.Queue.WakeQueue).Distinct()));
+    }
+
+    [Fact]
     public async Task While_shared_blocks_wait_for_bandwidth_all_requests_of_a_stranger_are_refused_after_one_timeout()
     {
         var (outbound, late) = (await Connect(_limited, outbound: true), await Connect(_limited));
