@@ -40,6 +40,14 @@ internal sealed class MessageLimits(PeerSession session)
         return false;
     }
 
+    /// <summary>Returns whether to handle the answer to an expired request. One over a limit is dropped without a penalty.</summary>
+    public bool AdmitsLate(MessageType type)
+    {
+        if (LimitOf(type).TryTake() && session.Budget?.TryTake(type) != false) return true;
+        session.Context.Metrics.Dropped(type);
+        return false;
+    }
+
     private MessageLimit LimitOf(MessageType type)
     {
         _limits ??= new MessageLimit?[MessageRates.LimitedTypes.Count];

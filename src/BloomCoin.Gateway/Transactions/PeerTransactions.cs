@@ -41,6 +41,13 @@ internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(se
 
     public override int MaxWanted => session.IsTrusted ? TransactionRequests.MaxPerTrusted : TransactionRequests.MaxPerPeer;
 
+    /// <summary>
+    /// Whether the peer would take a late answer for a flood: it is of an earlier version, and can ask another gateway of this cluster
+    /// instead. False on mainnet, where a withheld transaction would not be announced again.
+    /// </summary>
+    public bool PenalisesLateAnswers => session is { Outbound: true, Context: { Cluster.Gateways: > 1, Network.Definition: not null } }
+        && !session.Peer!.Services.HasFlag(NodeServices.FlowControl);
+
     /// <summary>True once the peer's inventory was requested, which happens once in a connection.</summary>
     public bool IsAsked { get; private set; }
 

@@ -11,55 +11,63 @@ namespace BloomCoin.Gateway.Transactions;
 /// (spec/wire-protocol 5). Transactions are read in pieces as the peer takes them.
 /// </summary>
 /// <param name="Peer">The peer.</param>
+/// <param name="Reads">Reads the mempool.</param>
 /// <param name="Rivals">The rivals of pending transactions.</param>
 /// <param name="Txids">1 to 1000 txids of 32 bytes.</param>
-internal sealed record TransactionsAnswer(PeerTransactions Peer, RivalTransactions Rivals, byte[] Txids) : IAnswer
+internal sealed record TransactionsAnswer(PeerTransactions Peer, SharedReads Reads, RivalTransactions Rivals, byte[] Txids) : IAnswer
 {
+    /// <summary>How long the peer waits, less the time for a round trip.</summary>
+    public static readonly TimeSpan LateAfter = TransactionRequests.PatienceWithOthers - TimeSpan.FromMilliseconds(500);
+
+    private readonly long _requested = Peer.Session.Context.Time.GetTimestamp();
+
     public int RequestBytes => Txids.Length;
+
+    private bool IsTooLate => Peer.PenalisesLateAnswers && Peer.Session.Context.Time.GetElapsedTime(_requested) >= LateAfter;
 
     public async Task Send()
     {
         var session = Peer.Session;
-        var mempool = session.Context.Grains.GetGrain<IMempoolGrain>(0);
         var missing = new List<byte>();
         for (var offset = 0; offset < Txids.Length && session.Connection.IsOpen;)
         {
             await session.Connection.WaitForRoom();
-            var answer = await session.Answers.FetchPart(offset, () => mempool.Find(Txids[offset..], session.Context.Capacity.PieceBytes));
-            if (answer is null)
+            if (await ReadInTime(offset) is not { } part)
             {
                 missing.AddRange(Txids[offset..]);   // tells the peer at once to request them from others
                 break;
             }
 
-            using var held = session.Connection.UnsentMemory.Lease(answer.Found.Blob.Length);
-            var absent = Hash256.Split(answer.Missing).ToHashSet();
-            var found = answer.Found.Split();
-            for (var (asked, next) = (0, 0); asked < answer.Answered; asked++)
+            using var held = session.Connection.UnsentMemory.Lease(part.Bytes);
+            foreach (var found in part.Frames)
             {
-                var txid = Txids.AsMemory(offset + (asked * Hash256.Length), Hash256.Length);
-                var id = new Hash256(txid.Span);
-                if ((absent.Contains(id) ? Rivals.Find(id) : found[next++]) is not { } transaction || !await TrySend(txid, transaction))
+                var txid = Txids.AsMemory(offset, Hash256.Length);
+                offset += Hash256.Length;
+                if ((found ?? FindRival(txid.Span)) is not { } frame)
+                {
                     missing.AddRange(txid.Span);
-            }
+                    continue;
+                }
 
-            offset += answer.Answered * Hash256.Length;
+                await session.Connection.WaitForRoom();
+                session.Connection.Send(frame.Header, frame.Payload.Span);
+                Peer.Known.Add(txid.Span);
+            }
         }
 
         if (missing.Count > 0) session.Send(new NotFoundMessage(MessageType.Tx, new HashList(missing.ToArray())));
     }
 
-    /// <summary>
-    /// Sends a transaction. Returns false if it is too long for TX, which can happen when a reorganisation returns it from a block.
-    /// </summary>
-    private async Task<bool> TrySend(ReadOnlyMemory<byte> txid, ReadOnlyMemory<byte> transaction)
+    /// <summary>Returns the next piece; null if the mempool fails, or if it is too late to send the piece.</summary>
+    private async ValueTask<FoundTransactions?> ReadInTime(int offset)
     {
-        if (transaction.Length > TxMessage.MaxLength) return false;
-        await Peer.Session.Connection.WaitForRoom();
-        Peer.Session.Send(new TxMessage(transaction.Span));
-        Peer.Known.Add(txid.Span);
-        return true;
+        if (IsTooLate) return null;
+        var part = await Peer.Session.Answers.FetchPart(offset, () => Reads.Find(Txids.AsMemory(offset)));
+        return IsTooLate ? null : part;
     }
+
+    private TransactionFrame? FindRival(ReadOnlySpan<byte> txid) =>
+        Rivals.Find(new Hash256(txid)) is { } rival ? TransactionFrame.Of(rival) : null;
 }
 
 /// <summary>The answer to an empty MEMPOOL: the txids with the highest fee rates, at most 5000 (spec/wire-protocol 2).</summary>

@@ -19,11 +19,12 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
     public const int FarBehind = 100;
 
     private readonly GatewayContext _context;
+    private readonly SharedReads _reads;
     private readonly Signal _work = new();
 
     public TransactionRelay(GatewayContext context)
     {
-        _context = context;
+        (_context, _reads) = (context, new SharedReads(context));
         Requests = new TransactionRequests(FindUnknown, context.Time);
         Inbox = new TransactionInbox(context, Requests, _work.Set);
         Requests.HasRoomFor = Inbox.HasRoomFor;
@@ -46,7 +47,7 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
         messages.On<TxMessage>(OnTx);
         messages.On<MempoolMessage>(OnMempool);
         messages.OnRequest<GetTxMessage>(
-            (peer, asked) => Serve(Peers[peer], new TransactionsAnswer(Peers[peer], Rivals, asked.Txids.Bytes.ToArray())));
+            (peer, asked) => Serve(Peers[peer], new TransactionsAnswer(Peers[peer], _reads, Rivals, asked.Txids.Bytes.ToArray())));
         messages.OnNotFound(MessageType.Tx, OnNotFound);
     }
 
@@ -100,7 +101,7 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
     {
         var peer = Peers[session];
         var mayBeRequested = peer.Wanted > 0;
-        if (!mayBeRequested && !session.Limits.Admits(MessageType.Tx)) return;
+        if (!mayBeRequested && !AdmitsUnexpected(peer)) return;
         if (!Transaction.TryParse(message.Transaction.ToArray(), out var transaction, out _))
         {
             _ = mayBeRequested && session.Limits.Admits(MessageType.Tx);   // answers no request, so it counts: a peer could otherwise send any amount of garbage
@@ -110,9 +111,13 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
         var txid = transaction.Id.ToArray();
         peer.Known.Add(txid);
         var isRequested = mayBeRequested && Requests.Deliver(peer, txid);
-        if (mayBeRequested && !isRequested && !session.Limits.Admits(MessageType.Tx)) return;
+        if (mayBeRequested && !isRequested && !AdmitsUnexpected(peer)) return;
         if (!Inbox.TryAdd(session, transaction, isRequested) && isRequested) Requests.Postpone(txid);
     }
+
+    /// <summary>Counts a TX that fits no pending request. A slow peer's late answers are no flood.</summary>
+    private bool AdmitsUnexpected(PeerTransactions peer) =>
+        Requests.TakeOverdue(peer) ? peer.Session.Limits.AdmitsLate(MessageType.Tx) : peer.Session.Limits.Admits(MessageType.Tx);
 
     /// <summary>Queues the answer to a request, which shows that the peer has use for announcements.</summary>
     private void Serve(PeerTransactions peer, IAnswer answer)

@@ -27,6 +27,9 @@ public sealed class MessageLimit(int perMinute, TimeProvider time)
 
     public int PerMinute => perMinute;
 
+    /// <summary>Returns whether a message is within the limit, without counting it towards a penalty.</summary>
+    public bool TryTake() => perMinute == 0 || _bucket.TryTake();
+
     /// <summary>Counts a message and returns what to do with it.</summary>
     public LimitVerdict Judge()
     {

@@ -66,6 +66,9 @@ public abstract class TransactionPeer(MessageRates rates, TimeProvider time)
     /// </summary>
     internal bool IsSilent { get; set; }
 
+    /// <summary>The number of txids whose requests have expired, and that the peer may still answer. Guarded by the same lock.</summary>
+    internal int Overdue { get; set; }
+
     /// <summary>The txids that the peer has announced, and that this node has not acknowledged. Guarded by the same lock.</summary>
     internal int Unacknowledged { get; set; }
 

@@ -27,6 +27,9 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     /// </summary>
     public const int MaxInAll = 50_000;
 
+    /// <summary>The most expired requests that one peer may still answer without a penalty. A node queues fewer for a peer.</summary>
+    public const int MaxOverdue = 50_000;
+
     /// <summary>The maximum duration of a request.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
@@ -97,6 +100,18 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
         }
     }
 
+    /// <summary>Counts an answer that fits no pending request. Returns false unless an expired request can explain it.</summary>
+    /// <remarks>A peer is not told that a request has expired. Only their number is kept, which costs no memory.</remarks>
+    public bool TakeOverdue(TransactionPeer peer)
+    {
+        lock (_lock)
+        {
+            if (peer.Overdue == 0) return false;
+            peer.Overdue--;
+            return true;
+        }
+    }
+
     /// <summary>Ends the request of a delivered transaction that the mempool has accepted, or did not need.</summary>
     public void Complete(ReadOnlySpan<byte> txid, bool isNew = true)
     {
@@ -143,9 +158,9 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
         {
             foreach (var id in Hash256.Split(txids))
             {
-                if (FindAsked(peer, id) is not { } wanted) continue;
-                any = true;
-                MoveOn(wanted);
+                var wanted = FindAsked(peer, id);
+                any |= wanted is not null || TakeOverdue(peer);
+                if (wanted is not null) MoveOn(wanted);
             }
         }
 
@@ -159,7 +174,8 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
         {
             foreach (var overdue in _wanted.Values.Where(IsOverdue).ToList())
             {
-                overdue.From.IsSilent |= overdue.State == WantedState.Asked;
+                var peer = overdue.From;
+                if (overdue.State == WantedState.Asked) (peer.IsSilent, peer.Overdue) = (true, Math.Min(MaxOverdue, peer.Overdue + 1));
                 MoveOn(overdue);
             }
         }

@@ -38,7 +38,10 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     private long _end, _dropped;
 
     private readonly List<Announcement> _list = [];
-    private readonly List<Hash256> _inventory = [];
+
+    /// <summary>The inventory for the current peer, and the last one that was encoded.</summary>
+    private List<Hash256> _inventory = [], _previous = [];
+    private byte[] _encoded = [];
 
     /// <summary>The peers of each rank in the order of their turns. Strangers are listeners unless they request transactions.</summary>
     private readonly LinkedList<TransactionPeer> _backbone = [], _trusted = [], _fetchers = [], _listeners = [];
@@ -183,12 +186,22 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
             }
 
             if (_inventory.Count == 0) break;
-            peer.AnnounceInPace(Hash256.Join(CollectionsMarshal.AsSpan(_inventory)));
-            if (peer.Rank == PeerRank.Stranger) budget.Spend(_inventory.Count * Hash256.Length);
+            var txids = EncodeInventory();
+            peer.AnnounceInPace(txids);
+            if (peer.Rank == PeerRank.Stranger) budget.Spend(txids.Length);
             if (isProbed) break;
         }
 
         return (index, sentNew);
+    }
+
+    /// <summary>Returns the bytes of the current inventory. Peers that follow each other in a line mostly get the same.</summary>
+    private byte[] EncodeInventory()
+    {
+        var txids = CollectionsMarshal.AsSpan(_inventory);
+        if (txids.SequenceEqual(CollectionsMarshal.AsSpan(_previous))) return _encoded;
+        (_inventory, _previous) = (_previous, _inventory);
+        return _encoded = Hash256.Join(txids);
     }
 
     private bool IsOverBudget(TransactionPeer peer) =>

@@ -83,6 +83,39 @@ public sealed class FetchingTests : IAsyncLifetime
         Assert.Equal(0, _gateway.Relay.Requests.Count);
     }
 
+    [Theory]   // such as a gateway that stalls for 2 s, while another one of its cluster has announced the same payments
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Late_answers_are_no_flood_and_every_transaction_arrives(bool hasAnotherRequest)
+    {
+        var wanted = await LetExpire(1000);
+        if (hasAnotherRequest)
+        {
+            await Announce(_first, TestTransactions.Make(5000));
+            await _first.Peer.Expect(MessageType.GetTx);
+        }
+
+        await _first.Peer.Send([.. wanted[..400].Select(one => Wire.MissingTx(one.Id()))]);
+        await Deliver(_first, wanted[400..]);
+        Assert.Equal(100, _gateway.Mempool.Submitted.Sum(batch => batch.Transactions.Count));
+
+        await Deliver(_second, wanted);
+        Assert.Equal(1100, _gateway.Mempool.Submitted.Sum(batch => batch.Transactions.Count));
+        Assert.Empty(_gateway.Peers.Noted(_first.Session.Key, PeerEvent.RateLimited));
+        Assert.True(_first.Connection.IsOpen);
+    }
+
+    [Fact]
+    public async Task An_expired_request_excuses_only_as_many_transactions_as_it_had()
+    {
+        await LetExpire(500);
+        await Deliver(_first, TestTransactions.Make(1000..1800));
+        await _first.Peer.Send(Wire.Tx(TestTransactions.Make(1800)));
+
+        var cause = await _first.Ended.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        Assert.Equal(DisconnectReason.ProtocolViolation, cause.Reason);
+    }
+
     [Fact]   // a full inventory can take long over a slow connection
     public async Task A_peer_that_delivers_some_of_its_transactions_has_30_s_for_the_others()
     {
@@ -316,6 +349,18 @@ public sealed class FetchingTests : IAsyncLifetime
         while (await _gateway.Relay.Inbox.SubmitNext())
         {
         }
+    }
+
+    /// <summary>Returns transactions that were requested from the first peer in vain, and then from the second.</summary>
+    private async Task<Transaction[]> LetExpire(int count)
+    {
+        var wanted = TestTransactions.Make(0..count);
+        await Announce(_first, wanted);
+        await _first.Peer.Expect(MessageType.GetTx);
+        await Announce(_second, wanted);
+        await Pass(TransactionRequests.PatienceWithOthers);
+        await _second.Peer.Expect(MessageType.GetTx);
+        return wanted;
     }
 
     private async Task Pass(TimeSpan time)

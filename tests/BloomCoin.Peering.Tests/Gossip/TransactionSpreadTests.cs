@@ -109,6 +109,22 @@ public sealed class TransactionSpreadTests
             Assert.True(payments.SequenceEqual(toSender.Requested));
         }, seed: "0N0XIzNsQ0O2", iter: 20);
 
+    [Fact]
+    public async Task A_peer_that_never_answers_saves_up_a_bounded_number_of_late_answers()
+    {
+        var (requests, silent) = (new TransactionRequests(Task.FromResult<byte[]?>, _time), new Peer(PeerRank.Stranger, _time));
+        for (var round = 0; round < 60; round++)
+        {
+            requests.Announced(silent, Hash256.Join(Pay(1000)));
+            await requests.AskForNew();
+            _time.Advance(TransactionRequests.Patience);
+            requests.Expire();
+        }
+
+        Assert.Equal(60_000, silent.Requested.Count);
+        Assert.Equal(TransactionRequests.MaxOverdue, silent.Requested.Count(_ => requests.TakeOverdue(silent)));
+    }
+
     [Theory, InlineData(4), InlineData(7), InlineData(12), InlineData(60)]
     public void Connections_that_share_an_address_stay_within_its_budget_at_an_older_peer(int connections)
     {
