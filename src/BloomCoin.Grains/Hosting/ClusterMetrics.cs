@@ -36,12 +36,15 @@ internal sealed class ClusterMetrics : ISiloStatusListener
     public void SiloStatusChangeNotification(SiloAddress updatedSilo, SiloStatus status)
     {
         if (status == SiloStatus.Active) _active[updatedSilo] = status;
-        else if (_active.TryRemove(updatedSilo, out _) && status != SiloStatus.ShuttingDown) CountIfLost(updatedSilo, status).Ignore();
+
+        // The first notifications can be older than the constructor's view, so an active silo can still be reported as joining.
+        if (!status.IsTerminating() || !_active.TryRemove(updatedSilo, out _)) return;
+        if (status != SiloStatus.ShuttingDown) CountIfLost(updatedSilo, status).Ignore();
     }
 
     /// <summary>
     /// Counts a silo that has ended without the announcement of a graceful stop. A quick stop can overtake its announcement, so the table
-    /// decides: it names the silos that have declared another one dead.
+    /// decides: it names the silo that has declared the death, and a stopped silo declares its own.
     /// </summary>
     private async Task CountIfLost(SiloAddress silo, SiloStatus status)
     {
@@ -49,7 +52,7 @@ internal sealed class ClusterMetrics : ISiloStatusListener
         try
         {
             var row = (await _table.ReadRowAsync(silo, CancellationToken.None)).TryGet(silo)?.Item1;
-            hasStopped = status == SiloStatus.Dead && row is { SuspectTimes: null or [] };
+            hasStopped = status == SiloStatus.Dead && row?.SuspectTimes?.Exists(vote => vote.Item1.Equals(silo)) == true;
         }
         finally
         {

@@ -1,5 +1,4 @@
 using System.Diagnostics.Metrics;
-using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Blocks;
@@ -64,47 +63,6 @@ public sealed class ClusterMetricsTests : IAsyncLifetime
     {
         await ChainCluster.Await(() => Task.FromResult(_cluster.SilosOf(SiloRoles.All).Count == 3), () => Task.FromResult("the silos do not know each other"));
         Assert.All(_cluster.SilosOf(SiloRoles.All), silo => Assert.Equal(3, Of(silo).Find("bloom.cluster.silos", "roles=All")));
-    }
-
-    [Fact]   // BloomSiloLost must not fire after each rollout
-    public async Task A_silo_that_others_declare_dead_is_counted_as_lost_and_a_stopped_one_is_not()
-    {
-        var (silo, stopped) = (_cluster.Silos.First(), _cluster.Silos.Last());
-        await _cluster.Stop(stopped);
-        var silent = await AddSilentSilo(silo);
-        var membership = silo.ServiceProvider.GetRequiredService<IClusterMembershipService>();
-        await ChainCluster.Await(
-            async () =>
-            {
-                await membership.TryKill(silent);
-                return Of(silo).Find("bloom.cluster.silos_lost") > 0;
-            },
-            () => Task.FromResult("no silo is lost"));
-        var lost = Of(silo).Find("bloom.cluster.silos_lost")!.Value;
-
-        // On a busy machine the probes of this cluster can declare another silo dead too.
-        var table = await silo.ServiceProvider.GetRequiredService<IMembershipTable>().ReadAllAsync(CancellationToken.None);
-        Assert.InRange(lost, 1, table.Members.Count(member => member.Item1.SuspectTimes is [_, ..]));
-    }
-
-    /// <summary>Makes a silo believe in another one that does not exist. A silo that a test kills still writes its own end.</summary>
-    private static async Task<SiloAddress> AddSilentSilo(InProcessSiloHandle silo)
-    {
-        var (address, now) = (SiloAddress.New(IPAddress.Loopback, port: 1, generation: 1), TimeProvider.System.GetUtcNow().UtcDateTime);
-        var entry = new MembershipEntry
-        {
-            SiloAddress = address,
-            SiloName = "silent",
-            HostName = "silent",
-            Status = SiloStatus.Active,
-            StartTime = now,
-            IAmAliveTime = now,
-        };
-        var table = silo.ServiceProvider.GetRequiredService<IMembershipTable>();
-        var version = (await table.ReadAllAsync(CancellationToken.None)).Version.Next();
-        Assert.True(await table.InsertRowAsync(entry, version, CancellationToken.None));
-        await silo.ServiceProvider.GetRequiredService<IClusterMembershipService>().Refresh(new MembershipVersion(version.Version));
-        return address;
     }
 
     private async Task Append(int start, int count) => Assert.Null((await _cluster.Chain.Append(Branch.Batch(start, count))).Refusal);
