@@ -42,7 +42,7 @@ internal sealed class NodeMetrics : IHealthCheckPublisher
 /// </summary>
 internal static class ProcessMetrics
 {
-    private const string OpenFiles = "/proc/self/fd", Limits = "/proc/self/limits", LimitName = "Max open files";
+    private const string Limits = "/proc/self/limits", LimitName = "Max open files";
 
     /// <summary>The control groups of the process, and the folder of all groups.</summary>
     private const string OwnGroups = "/proc/self/cgroup", Groups = "/sys/fs/cgroup";
@@ -54,8 +54,8 @@ internal static class ProcessMetrics
     {
         var meter = meters.CreateBloomMeter();
         meter.CreateObservableGauge("bloom.process.memory_limit", MemoryLimit, "By", "The memory limit of the container, or the memory of the machine.");
-        if (!Directory.Exists(OpenFiles)) return;
-        meter.CreateObservableGauge("bloom.process.open_files", () => Directory.EnumerateFileSystemEntries(OpenFiles).Count(), "{file}", "The number of open files and sockets.");
+        if (!Directory.Exists(OpenFiles.Folder)) return;
+        meter.CreateObservableGauge("bloom.process.open_files", () => OpenFiles.Count(), "{file}", "The number of open files and sockets.");
         if (OpenFilesLimit() is { } limit)
             meter.CreateObservableGauge("bloom.process.open_files_limit", () => limit, "{file}", "The maximum number of open files and sockets.");
     }

@@ -2,7 +2,7 @@ using BloomCoin.Node.Hosting;
 
 namespace BloomCoin.Node.Tests.Observability;
 
-/// <summary>Parsing of the limits that Linux reports.</summary>
+/// <summary>The limits and the open files that Linux reports.</summary>
 public sealed class ProcessMetricsTests
 {
     private const string Header = "Limit                     Soft Limit           Hard Limit           Units     ";
@@ -13,6 +13,23 @@ public sealed class ProcessMetricsTests
     [InlineData("Max locked memory         8388608              8388608              bytes     ", null)]
     public void The_soft_limit_of_open_files_is_read_if_there_is_one(string line, long? limit) =>
         Assert.Equal(limit, ProcessMetrics.LimitIn([Header, line]));
+
+    [Fact]
+    [NeedsLinux("its C library")]
+    public void Each_link_in_a_folder_of_descriptors_is_one_open_file()
+    {
+        var folder = StoreFolder.Create("bloom-fd-");
+        try
+        {
+            for (var number = 0; number < 3000; number++) File.CreateSymbolicLink(Path.Combine(folder.FullName, $"{number}"), "socket:[1]");
+            Assert.Equal(3000, OpenFiles.Count(folder.FullName));
+            Assert.Throws<IOException>(() => OpenFiles.Count(Path.Combine(folder.FullName, "missing")));
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
 
     [Theory]
     [InlineData("0::/", "memory.max", 1000L)]                                                           // in a container
