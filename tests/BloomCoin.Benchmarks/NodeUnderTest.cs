@@ -4,6 +4,7 @@ using BloomCoin.Benchmarks.Scale;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Keys;
+using BloomCoin.Peering;
 using BloomCoin.Testing;
 using BloomCoin.Testing.Processes;
 using Microsoft.Extensions.Configuration;
@@ -111,6 +112,15 @@ internal sealed class NodeUnderTest : IDisposable
     public Uri Api(string route) => new($"http://127.0.0.1:{HttpPort}/api/v1/{route}");
 
     public async Task<Samples> ReadMetrics(HttpClient http) => new(await http.GetStringAsync(new Uri($"http://127.0.0.1:{HttpPort}/metrics")));
+
+    /// <summary>Returns why some gateways have closed connections since their start, as in "3 HandshakeTimeout".</summary>
+    public static async Task<string> DescribeClosed(IEnumerable<NodeUnderTest> gateways, HttpClient http)
+    {
+        var metrics = await Task.WhenAll(gateways.Select(gateway => gateway.ReadMetrics(http)));
+        var counts = Enum.GetValues<DisconnectReason>().Except([DisconnectReason.RemoteClosed, DisconnectReason.Reconnecting])
+            .Select(reason => (Reason: reason, Count: metrics.Sum(samples => samples.Disconnects(reason))));
+        return string.Join(", ", counts.Where(one => one.Count > 0).Select(one => $"{one.Count} {one.Reason}").DefaultIfEmpty("none"));
+    }
 
     /// <summary>Gives all its threads a quarter of the share of the processor that others get. New threads inherit that.</summary>
     public void SlowDown()

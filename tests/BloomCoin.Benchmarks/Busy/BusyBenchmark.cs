@@ -8,8 +8,8 @@ using Microsoft.Extensions.DependencyInjection;
 namespace BloomCoin.Benchmarks.Busy;
 
 /// <summary>
-/// Measures payments, peers and streams together, at one of three sealers, and then two overloads. The baseline is the same load of
-/// payments without peers and streams. All nodes have the heap of a container with 1 GiB.
+/// Measures payments, peers and streams together, at one of three sealers, and then two overloads. The baseline is the same run
+/// without peers and streams. All nodes have the heap of a container with 1 GiB.
 /// </summary>
 /// <remarks>BLOOM_BENCH_STORE selects SQLite or PostgreSQL, and BLOOM_BENCH_SECONDS shortens the ten minutes.</remarks>
 internal sealed class BusyBenchmark(string store, Deployment network)
@@ -18,6 +18,8 @@ internal sealed class BusyBenchmark(string store, Deployment network)
     private const string HeapLimit = "DOTNET_GCHeapHardLimit";
 
     private static readonly TimeSpan Recovery = TimeSpan.FromSeconds(10);
+    private static readonly string[] Settings = [Deployment.Untrusting, "--Bloom:Gateway:MaxConnections=4000"];
+    private static readonly int Seconds = PaymentLoad.SecondsOr(600);
 
     public static async Task Run()
     {
@@ -25,36 +27,49 @@ internal sealed class BusyBenchmark(string store, Deployment network)
             + "| lost peers | fetches of a payment | last header, s | final in streams, p99 s | status |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
         var only = Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE");
-        string[] settings = [Deployment.Untrusting, "--Bloom:Gateway:MaxConnections=4000"];
         Environment.SetEnvironmentVariable(HeapLimit, "0x30000000");
-        if (only is null or "SQLite")
-        {
-            await using var network = await Deployment.OnSqlite(sealers: 3, settings);
-            network.Entries = network.FirstNode;
-            await new BusyBenchmark("SQLite", network).Measure();
-        }
-
-        if (only is null or "PostgreSQL")
-        {
-            await using var network = await Deployment.OnPostgreSql(sealers: 3, settings);
-            await new BusyBenchmark("PostgreSQL", network).Measure();
-        }
-
+        if (only is null or "SQLite") await Compare("SQLite", StartOnSqlite);
+        if (only is null or "PostgreSQL") await Compare("PostgreSQL", () => Deployment.OnPostgreSql(sealers: 3, Settings));
         Environment.SetEnvironmentVariable(HeapLimit, null);
     }
 
-    private async Task Measure()
+    private static async Task<Deployment> StartOnSqlite()
     {
-        var seconds = PaymentLoad.SecondsOr(600);
+        var network = await Deployment.OnSqlite(sealers: 3, Settings);
+        network.Entries = network.FirstNode;
+        return network;
+    }
+
+    /// <summary>Gives each of the two runs a new network, because a payment costs more on a longer chain.</summary>
+    private static async Task Compare(string store, Func<Task<Deployment>> start)
+    {
+        Figures baseline;
+        await using (var alone = await start()) baseline = await new BusyBenchmark(store, alone).MeasureBaseline();
+        await using var network = await start();
+        await new BusyBenchmark(store, network).MeasureBusy(baseline);
+    }
+
+    private async Task WarmUp()
+    {
         await new PaymentLoad(network, network.Payers.Divide(50_000), together: 1).Run(connections: 1);
         await Row("warm-up", Brief, audience: null);
-        var baseline = await Row("baseline", seconds, audience: null);
+    }
 
+    private async Task<Figures> MeasureBaseline()
+    {
+        await WarmUp();
+        await Row("warm-up", Brief, audience: null);
+        return await Row("baseline", Seconds, audience: null);
+    }
+
+    private async Task MeasureBusy(Figures baseline)
+    {
+        await WarmUp();
         using var app = await network.Entries[0].Client();
         await using var audience = new Audience();
         await audience.Arrive(network, app.Services.GetRequiredService<IBloomClient>());
         await Row("warm-up", Brief, audience);
-        var busy = await Row("peers and streams", seconds, audience);
+        var busy = await Row("peers and streams", Seconds, audience);
         Console.WriteLine($"| {store} | times the baseline | | {busy.Median / baseline.Median:0.00} | {busy.P99 / baseline.P99:0.00} | "
             + $"| {busy.Cores / baseline.Cores:0.00} |");
 
@@ -64,6 +79,7 @@ internal sealed class BusyBenchmark(string store, Deployment network)
         await Row("all peers fetch everything", Brief, audience);
         audience.LetFetch(Audience.FullNodes);
         await Recover(audience);
+        Console.WriteLine($"| {store} | closed by the gateways: {await NodeUnderTest.DescribeClosed(network.Entries, network.Http)} |");
     }
 
     private async Task Recover(Audience audience)
@@ -72,7 +88,7 @@ internal sealed class BusyBenchmark(string store, Deployment network)
         await Row("10 s later", Brief / 2, audience);
     }
 
-    private async Task<(double Median, double P99, double Cores)> Row(string title, int seconds, Audience? audience, int rate = Rate)
+    private async Task<Figures> Row(string title, int seconds, Audience? audience, int rate = Rate)
     {
         var count = seconds * rate;
         var load = new PaymentLoad(network, [.. network.Payers.Pay(count)], Batch);
@@ -97,8 +113,10 @@ internal sealed class BusyBenchmark(string store, Deployment network)
         Console.WriteLine($"| {store} | {title} | {count / took:0} | {median:0.00} | {p99:0.00} | {pause.TotalSeconds:0.0} | {cores:0.00} "
             + $"| {memory[memory.Count / 5] / 1e6:0} | {memory.Max() / 1e6:0} | {heard} "
             + $"| {string.Join("; ", status.DefaultIfEmpty("healthy"))} |");
-        return (median, p99, cores);
+        return new Figures(median, p99, cores);
     }
 
     private double CpuSeconds() => network.FirstNode.Sum(silo => silo.Cpu.TotalSeconds);
+
+    private readonly record struct Figures(double Median, double P99, double Cores);
 }

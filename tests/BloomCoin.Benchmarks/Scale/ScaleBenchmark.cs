@@ -36,6 +36,8 @@ internal static class ScaleBenchmark
         Print("the cluster without peers or wallets", idle);
         Print($"one of {Wallets} wallets", (await MeasureWallets(cluster) - idle) / Wallets);
         var (gateways, killing) = await MeasurePeers(cluster, idle, empty);
+        await Task.Delay(Settling, TimeProvider.System);
+        var closed = await cluster.DescribeClosed();
         cluster.KillSilos();
         var bare = await MeasureBare(cluster);
 
@@ -48,6 +50,7 @@ internal static class ScaleBenchmark
         Console.WriteLine($"| {Gateways} bare servers | {bare} |");
         Console.WriteLine($"A peer costs a gateway {gateways.Cpu / bare.Cpu:0.00} times what it costs a bare server.");
         Console.WriteLine(killing);
+        Console.WriteLine($"Connections that the gateways have closed: {closed}.");
     }
 
     private static void Print(string what, Usage usage) => Console.WriteLine(

@@ -83,6 +83,9 @@ internal sealed class ScaledCluster : IAsyncDisposable
         _compute = null;
     }
 
+    /// <inheritdoc cref="NodeUnderTest.DescribeClosed"/>
+    public Task<string> DescribeClosed() => NodeUnderTest.DescribeClosed(Gateways, _http);
+
     /// <summary>Returns the timestamp at which the sealer reported the block of a height.</summary>
     public long SealedAt(uint height) => _sealedAt[height];
 
