@@ -53,6 +53,7 @@ public static class GrainsServices
         else silo.Services.AddHostedService<GatewaysWatch>();
         var services = silo.Services;
         SteadyClock.Use(services);
+        services.AddSingleton<IConfigureGrainContextProvider, UnlockedStart>();
         services.TryAddSingleton<MempoolLimits>();
         services.TryAddSingleton<Random, UnpredictableRandom>();
         services.AddMetrics();
