@@ -21,6 +21,10 @@ internal interface ISyncFeed : IGrainWithIntegerKey
     Task Reconsider();
 
     /// <summary>Returns the status without reading the tip. The chain of a sealer asks every two seconds what its peers report.</summary>
-    [Alias("news")]
+    /// <remarks>
+    /// A Chain grain that is ending answers no calls, and waits for this one. So this call must not wait long for the Sync grain's own
+    /// calls of the chain.
+    /// </remarks>
+    [Alias("news"), AlwaysInterleave, ResponseTimeout("00:00:05")]
     Task<SyncStatus> GetNews();
 }
