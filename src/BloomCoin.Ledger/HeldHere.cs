@@ -12,7 +12,8 @@ internal sealed class HeldHere<T>
     /// <summary>The state; the default value if the grain is not on this silo.</summary>
     public T? Value => Volatile.Read(ref _read) is { } read ? read() : default;
 
-    /// <summary>Starts to report the grain's state. Dispose the result when the grain is deactivated.</summary>
+    /// <summary>Starts to report the grain's state.</summary>
+    /// <remarks>Dispose the result with the grain. Orleans skips OnDeactivateAsync for a duplicate that it ends during its start.</remarks>
     public IDisposable Show(Func<T> read)
     {
         Volatile.Write(ref _read, read);

@@ -58,13 +58,16 @@ internal sealed class ChainGrain
 
     private Amending? Amending => _replica.Amending;
 
-    public void Dispose() => _replica.Dispose();
+    public void Dispose()
+    {
+        foreach (var shown in _shown) shown?.Dispose();
+        _replica.Dispose();
+    }
 
     public override Task OnActivateAsync(CancellationToken cancellationToken) => StoreFailures.Translated(() => Load(cancellationToken));
 
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
-        foreach (var shown in _shown) shown?.Dispose();
         if (reason.ReasonCode != DeactivationReasonCode.ShuttingDown) _replica.Watch.End();
         return Task.CompletedTask;
     }

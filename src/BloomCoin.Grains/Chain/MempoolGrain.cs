@@ -68,12 +68,15 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
         _conditions.Report(ConditionKind.MempoolSaturated, null);
-        _shown?.Dispose();
-        _shared?.Dispose();
         return Task.CompletedTask;
     }
 
-    public void Dispose() => _mempool.Dispose();
+    public void Dispose()
+    {
+        _shown?.Dispose();
+        _shared?.Dispose();
+        _mempool.Dispose();
+    }
 
     public Task<SubmitReport> Submit(TransactionBatch transactions, Guid? source) => _mempool.Submit(transactions, source);
 

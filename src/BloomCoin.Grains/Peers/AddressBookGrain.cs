@@ -17,7 +17,7 @@ namespace BloomCoin.Grains.Peers;
 [OnCompute, KeepAlive]
 internal sealed partial class AddressBookGrain(
     IAddressStore store, WriterFence fence, IReputationStore reputations, AddressBookSettings settings, AddressBookMetrics metrics, TimeProvider time, Random random,
-    ILogger<AddressBookGrain> log) : Grain, IAddressBookGrain, IScoreFeed
+    ILogger<AddressBookGrain> log) : Grain, IAddressBookGrain, IScoreFeed, IDisposable
 {
     /// <summary>The interval at which changes are stored. A crash loses the changes since the last write.</summary>
     private static readonly TimeSpan KeepEvery = TimeSpan.FromSeconds(2);
@@ -52,11 +52,9 @@ internal sealed partial class AddressBookGrain(
         _shown = metrics.Show(_table);
     }
 
-    public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
-    {
-        _shown?.Dispose();
-        return Keep(cancellationToken);
-    }
+    public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken) => Keep(cancellationToken);
+
+    public void Dispose() => _shown?.Dispose();
 
     public Task<int> Add(AddressBatch addresses)
     {

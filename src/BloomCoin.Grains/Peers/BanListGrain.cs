@@ -10,7 +10,7 @@ namespace BloomCoin.Grains.Peers;
 [OnCompute]
 internal sealed class BanListGrain(
     IReputationStore store, WriterFence fence, GatewayClient gateways, EventPublisher events, ReputationMetrics metrics, TimeProvider time, ILogger<BanListGrain> log)
-    : Grain, IBanListGrain
+    : Grain, IBanListGrain, IDisposable
 {
     /// <summary>The most scores that stay in the store. They take about 10 MB.</summary>
     public const int KeptScores = 100_000;
@@ -35,11 +35,7 @@ internal sealed class BanListGrain(
         _shown = metrics.Show(_bans);
     }
 
-    public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
-    {
-        _shown?.Dispose();
-        return Task.CompletedTask;
-    }
+    public void Dispose() => _shown?.Dispose();
 
     public Task Add(AddressBan ban) => Change(ban, _bans.RoomFor(ban));
 

@@ -67,12 +67,15 @@ internal sealed class SyncGrain : Grain, ISyncGrain, ISyncFeed, IDisposable
 
     public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
-        _shown.Dispose();
         await _stopping.CancelAsync();
         await _run.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
     }
 
-    public void Dispose() => _stopping.Dispose();
+    public void Dispose()
+    {
+        _shown.Dispose();
+        _stopping.Dispose();
+    }
 
     private void Start()
     {

@@ -102,11 +102,12 @@ internal sealed class MempoolCluster : IAsyncDisposable
     }
 
     /// <summary>Stops the silo and starts another on the same store.</summary>
-    public async Task Restart()
+    /// <param name="adjust">Changes the services of the new silo.</param>
+    public async Task Restart(Action<ISiloBuilder>? adjust = null)
     {
         await _silos.DisposeAsync();
         await _storage.DisposeAsync();
-        await StartSilo();
+        await StartSilo(adjust);
     }
 
     /// <summary>Copies the store as it is now to a standby, which then lags.</summary>
@@ -188,7 +189,7 @@ internal sealed class MempoolCluster : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private async Task StartSilo()
+    private async Task StartSilo(Action<ISiloBuilder>? adjust = null)
     {
         _storage = await ChainStorage.OpenSqlite(_folder);
         Failing.Around(_store.Around(_storage.Mempool), _store.Around(_storage.Writers));
@@ -212,6 +213,7 @@ internal sealed class MempoolCluster : IAsyncDisposable
             silo.Services.AddSingleton(Mining);
             _addRoles(silo);
             silo.Services.AddSingleton<ILogger<MempoolGrain>>(new RecordingLog(Log));
+            adjust?.Invoke(silo);
         });
     }
 

@@ -1,0 +1,145 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
+using System.Reflection;
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Grains.Sync;
+using BloomCoin.Grains.Tests.Health;
+using BloomCoin.Grains.Tests.Mempool;
+using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Metadata;
+
+namespace BloomCoin.Grains.Tests.Chain;
+
+/// <summary>The Chain and Sync grains of a sealer call each other. Orleans starts and ends them together when silos join or leave.</summary>
+public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProvider, IConfigureGrainContext
+{
+    /// <summary>Half of Orleans' time limit for a call.</summary>
+    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(15);
+
+    private static readonly DeactivationReason Duplicate = new(DeactivationReasonCode.DuplicateActivation, "activated elsewhere");
+
+    private readonly ConcurrentDictionary<string, IGrainContext> _activations = [];
+    private MempoolCluster _cluster = null!;
+
+    private ISyncGrain Sync => _cluster.Grains.GetGrain<ISyncGrain>(0);
+
+    public async ValueTask InitializeAsync()
+    {
+        var network = Owner.NetworkOf(new Owner("miner")).Definition!;
+        network = network with { Changes = [new SealerChange(21, network.Sealers) { Quorum = 1 }] };
+        _cluster = await MempoolCluster.Start(network: ChainParameters.Sealed(network));
+    }
+
+    /// <summary>A silo with a deadlock never stops.</summary>
+    public async ValueTask DisposeAsync() => await Task.Run(() => _cluster.DisposeAsync().AsTask()).WaitAsync(Eventually.Limit);
+
+    [Fact]
+    public async Task Grains_that_call_each_other_while_they_start_both_answer()
+    {
+        using var bothCall = new CountdownEvent(2);
+        var callers = new ConcurrentDictionary<string, bool>();
+        await Restart(silo => silo.AddOutgoingGrainCallFilter(call =>
+        {
+            if (call.MethodName is nameof(ISyncFeed.GetNews) or nameof(IChainGrain.GetTip)
+                && NameOf(call.SourceContext) is "chain" or "sync" && callers.TryAdd(NameOf(call.SourceContext), true))
+            {
+                bothCall.Signal();
+                bothCall.Wait(Soon);
+            }
+
+            return call.Invoke();
+        }));
+
+        await Task.WhenAll(_cluster.Chain.GetTip(), Sync.GetStatus()).WaitAsync(Soon, TestContext.Current.CancellationToken);
+
+        Assert.True(bothCall.IsSet);
+    }
+
+    [Fact]
+    public async Task Grains_that_end_while_they_call_each_other_are_soon_replaced()
+    {
+        TaskCompletionSource chainCalls = new(), syncCalls = new(), haveEnded = new();
+        await Restart(silo => silo.AddOutgoingGrainCallFilter(async call =>
+        {
+            var caller = (NameOf(call.SourceContext), call.MethodName) switch
+            {
+                ("chain", nameof(ISyncFeed.GetNews)) => chainCalls,
+                ("sync", nameof(IChainGrain.GetTip)) => syncCalls,
+                _ => null,
+            };
+            if (caller?.TrySetResult() == true) await haveEnded.Task;
+            await call.Invoke();
+        }));
+        await _cluster.Chain.GetTip();
+        await chainCalls.Task;
+        var status = Sync.GetStatus();
+        await syncCalls.Task;
+
+        foreach (var grain in (string[])["chain", "sync"]) _activations[grain].Deactivate(Duplicate, CancellationToken.None);
+        haveEnded.SetResult();
+
+        Assert.Equal(20, (await status.WaitAsync(Soon, TestContext.Current.CancellationToken)).Height);
+    }
+
+    [Fact]   // the silo would report that tip for ever, while the chain grows on another silo
+    public async Task A_chain_that_is_ended_while_it_starts_leaves_no_tip_behind()
+    {
+        await Restart(onStoreCall: method =>
+        {
+            if (method == nameof(IVoteStore.ReadState)) _activations["chain"].Deactivate(Duplicate, CancellationToken.None);
+        });
+
+        await Assert.ThrowsAnyAsync<OrleansException>(_cluster.Chain.GetTip);
+
+        await Eventually.True("the silo has no tip of its own", () => _cluster.Local.End is null);
+    }
+
+    bool IConfigureGrainContextProvider.TryGetConfigurator(
+        GrainType grainType, GrainProperties properties, [NotNullWhen(true)] out IConfigureGrainContext? configurator) =>
+        (configurator = $"{grainType}" is "chain" or "sync" ? this : null) is not null;
+
+    /// <summary>Delays the start until the first call waits, as a busy processor does.</summary>
+    void IConfigureGrainContext.Configure(IGrainContext context)
+    {
+        _activations[NameOf(context)] = context;
+        var waiting = context.GetType().GetProperty("WaitingCount")!;
+        context.Scheduler.QueueAction(() => SpinWait.SpinUntil(() => waiting.GetValue(context) is > 0, Soon));
+    }
+
+    private static string NameOf(IGrainContext? activation) => $"{activation?.GrainId.Type}";
+
+    private Task Restart(Action<ISiloBuilder>? adjust = null, Action<string>? onStoreCall = null) => _cluster.Restart(silo =>
+    {
+        silo.Services.AddSingleton<IConfigureGrainContextProvider>(this);
+        ImmediateStore.Replace<IChainStore>(silo.Services, onStoreCall);
+        ImmediateStore.Replace<IVoteStore>(silo.Services, onStoreCall);
+        adjust?.Invoke(silo);
+    });
+}
+
+/// <summary>A store whose tasks are complete at once, as Npgsql's are when the server's answer has arrived already.</summary>
+public class ImmediateStore : ReplaceableStore
+{
+    private Action<string>? _onCall;
+
+    public static void Replace<TStore>(IServiceCollection services, Action<string>? onCall)
+        where TStore : class
+    {
+        var store = Create<TStore, ImmediateStore>();
+        var proxy = (ImmediateStore)(object)store;
+        (proxy.Target, proxy._onCall) = (services.Last(service => service.ServiceType == typeof(TStore)).ImplementationInstance, onCall);
+        services.AddSingleton(store);
+    }
+
+    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+    {
+        _onCall?.Invoke(targetMethod!.Name);
+        var result = Task.Run(() => base.Invoke(targetMethod, args)).Result;
+        (result as IAsyncResult)?.AsyncWaitHandle.WaitOne();
+        return result;
+    }
+}
