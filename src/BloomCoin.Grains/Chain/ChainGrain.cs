@@ -42,14 +42,16 @@ internal sealed class ChainGrain
     private readonly IncidentWatch _incidents;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
+    private readonly ReplicaHost _host;
     private readonly ChainReplica _replica;
     private IDisposable?[] _shown = [];
+    private long? _historyBegun;
 
     public ChainGrain(ReplicaSetup setup, IncidentWatch incidents, IServiceProvider services, ILogger<ChainGrain> log)
     {
         (_coins, _parameters, _incidents, _time, _log) = (setup.Coins, setup.Parameters, incidents, setup.Time, log);
-        var host = ActivatorUtilities.CreateInstance<ReplicaHost>(services, this, () => Voting!.Scope, incidents);
-        _replica = new ChainReplica(setup, host, log);
+        _host = ActivatorUtilities.CreateInstance<ReplicaHost>(services, this, () => Voting!.Scope, incidents);
+        _replica = new ChainReplica(setup, _host, log);
     }
 
     private ChainWriter Writer => _replica.Writer;
@@ -142,7 +144,7 @@ internal sealed class ChainGrain
     private async Task Load(CancellationToken cancellationToken)
     {
         await _replica.Start(cancellationToken);
-        this.RegisterGrainTimer(ExtendHistory, new GrainTimerCreationOptions(TimeSpan.Zero, HistoryPeriod));
+        _host.Repeat(TimeSpan.Zero, ExtendHistory);
         var storage = ServiceProvider.GetRequiredKeyedService<IGrainStorage>(GrainStorage.Name);
         var incidents = new StateStorageBridge<ChainIncidents>(ChainIncidents.Name, GrainContext, storage);
         this.RegisterGrainTimer(
@@ -155,19 +157,21 @@ internal sealed class ChainGrain
         ];
     }
 
-    /// <summary>
-    /// Completes the history of addresses after an upgrade. Each step is a short write, so that blocks are stored between two steps. A new activation
-    /// continues after the last one.
-    /// </summary>
-    private async Task ExtendHistory(CancellationToken cancellation)
+    /// <summary>Takes one step to complete the history of addresses after an upgrade, and returns the time until the next.</summary>
+    /// <remarks>Blocks are stored between two steps. The activation can end there too, and the next one continues.</remarks>
+    private async Task<TimeSpan> ExtendHistory(CancellationToken cancellation)
     {
         try
         {
-            if (await _coins.ExtendHistory(cancellation)) return;
-            var start = _time.GetTimestamp();
-            _log.HistoryStarted();
-            while (!await _coins.ExtendHistory(cancellation)) cancellation.ThrowIfCancellationRequested();
-            _log.HistoryComplete(_time.GetElapsedTime(start));
+            if (!await _coins.ExtendHistory(cancellation))
+            {
+                if (_historyBegun is null) _log.HistoryStarted();
+                _historyBegun ??= _time.GetTimestamp();
+                return TimeSpan.Zero;
+            }
+
+            if (_historyBegun is { } start) _log.HistoryComplete(_time.GetElapsedTime(start));
+            _historyBegun = null;
         }
         catch (Exception exception) when (!cancellation.IsCancellationRequested)
         {
@@ -177,5 +181,7 @@ internal sealed class ChainGrain
         {
             // The silo is stopping. The next activation continues.
         }
+
+        return HistoryPeriod;
     }
 }

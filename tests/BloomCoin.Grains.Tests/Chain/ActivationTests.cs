@@ -88,14 +88,28 @@ public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProv
     [Fact]   // the silo would report that tip for ever, while the chain grows on another silo
     public async Task A_chain_that_is_ended_while_it_starts_leaves_no_tip_behind()
     {
-        await Restart(onStoreCall: method =>
+        await Restart(answer: method =>
         {
             if (method == nameof(IVoteStore.ReadState)) _activations["chain"].Deactivate(Duplicate, CancellationToken.None);
+            return null;
         });
 
         await Assert.ThrowsAnyAsync<OrleansException>(_cluster.Chain.GetTip);
 
         await Eventually.True("the silo has no tip of its own", () => _cluster.Local.End is null);
+    }
+
+    [Fact]   // after an upgrade that takes minutes, during which other silos join and leave
+    public async Task A_chain_that_completes_the_history_of_addresses_can_be_replaced()
+    {
+        var steps = 0;
+        await Restart(answer: method => method == nameof(ICoinStore.ExtendHistory) ? Task.Run(() => ++steps < 0) : null);
+        await _cluster.Chain.GetTip();
+        await Eventually.True("the history is being extended", () => steps > 10);
+
+        _activations["chain"].Deactivate(Duplicate, CancellationToken.None);
+
+        Assert.Equal(20, (await _cluster.Chain.GetTip().WaitAsync(Soon, TestContext.Current.CancellationToken)).Height);
     }
 
     bool IConfigureGrainContextProvider.TryGetConfigurator(
@@ -112,11 +126,14 @@ public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProv
 
     private static string NameOf(IGrainContext? activation) => $"{activation?.GrainId.Type}";
 
-    private Task Restart(Action<ISiloBuilder>? adjust = null, Action<string>? onStoreCall = null) => _cluster.Restart(silo =>
+    /// <param name="adjust">Changes the services of the silo.</param>
+    /// <param name="answer">Gets the name of each called method of the store, and returns its result; null leaves that to the store.</param>
+    private Task Restart(Action<ISiloBuilder>? adjust = null, Func<string, Task?>? answer = null) => _cluster.Restart(silo =>
     {
         silo.Services.AddSingleton<IConfigureGrainContextProvider>(this);
-        ImmediateStore.Replace<IChainStore>(silo.Services, onStoreCall);
-        ImmediateStore.Replace<IVoteStore>(silo.Services, onStoreCall);
+        ImmediateStore.Replace<IChainStore>(silo.Services, answer);
+        ImmediateStore.Replace<ICoinStore>(silo.Services, answer);
+        ImmediateStore.Replace<IVoteStore>(silo.Services, answer);
         adjust?.Invoke(silo);
     });
 }
@@ -124,20 +141,20 @@ public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProv
 /// <summary>A store whose tasks are complete at once, as Npgsql's are when the server's answer has arrived already.</summary>
 public class ImmediateStore : ReplaceableStore
 {
-    private Action<string>? _onCall;
+    private Func<string, Task?>? _answer;
 
-    public static void Replace<TStore>(IServiceCollection services, Action<string>? onCall)
+    public static void Replace<TStore>(IServiceCollection services, Func<string, Task?>? answer)
         where TStore : class
     {
         var store = Create<TStore, ImmediateStore>();
         var proxy = (ImmediateStore)(object)store;
-        (proxy.Target, proxy._onCall) = (services.Last(service => service.ServiceType == typeof(TStore)).ImplementationInstance, onCall);
+        (proxy.Target, proxy._answer) = (services.Last(service => service.ServiceType == typeof(TStore)).ImplementationInstance, answer);
         services.AddSingleton(store);
     }
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
-        _onCall?.Invoke(targetMethod!.Name);
+        if (_answer?.Invoke(targetMethod!.Name) is { } answer) return answer;
         var result = Task.Run(() => base.Invoke(targetMethod, args)).Result;
         (result as IAsyncResult)?.AsyncWaitHandle.WaitOne();
         return result;
