@@ -15,8 +15,9 @@ internal sealed class UnlockedStart : IConfigureGrainContextProvider, IConfigure
     public bool TryGetConfigurator(
         GrainType grainType, GrainProperties properties, [NotNullWhen(true)] out IConfigureGrainContext? configurator)
     {
-        var isWorker = properties.Properties.GetValueOrDefault(WellKnownGrainTypeProperties.PlacementStrategy) == "StatelessWorkerPlacement";
-        return (configurator = isWorker ? null : this) is not null;
+        var placement = properties.Properties.GetValueOrDefault(WellKnownGrainTypeProperties.PlacementStrategy);
+        configurator = placement == "StatelessWorkerPlacement" ? null : this;
+        return configurator is not null;
     }
 
     public void Configure(IGrainContext context) =>
