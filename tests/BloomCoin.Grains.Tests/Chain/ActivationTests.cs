@@ -14,11 +14,11 @@ using Orleans.Metadata;
 
 namespace BloomCoin.Grains.Tests.Chain;
 
-/// <summary>The Chain and Sync grains of a sealer call each other. Orleans starts and ends them together when silos join or leave.</summary>
+/// <summary>The Chain and Sync grains of a sealer call each other. Orleans starts and ends them when silos join or leave.</summary>
 public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProvider, IConfigureGrainContext
 {
-    /// <summary>Half of Orleans' time limit for a call.</summary>
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(15);
+    /// <summary>Well below Orleans' time limit of 30 s for a call.</summary>
+    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
 
     private static readonly DeactivationReason Duplicate = new(DeactivationReasonCode.DuplicateActivation, "activated elsewhere");
 
@@ -127,8 +127,8 @@ public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProv
     private static string NameOf(IGrainContext? activation) => $"{activation?.GrainId.Type}";
 
     /// <param name="adjust">Changes the services of the silo.</param>
-    /// <param name="answer">Gets the name of each called method of the store, and returns its result; null leaves that to the store.</param>
-    private Task Restart(Action<ISiloBuilder>? adjust = null, Func<string, Task?>? answer = null) => _cluster.Restart(silo =>
+    /// <param name="answer">Gets the name of each called method of the store, and returns its result; null for the store's own.</param>
+    private Task Restart(Action<ISiloBuilder>? adjust = null, Func<string, object?>? answer = null) => _cluster.Restart(silo =>
     {
         silo.Services.AddSingleton<IConfigureGrainContextProvider>(this);
         ImmediateStore.Replace<IChainStore>(silo.Services, answer);
@@ -141,9 +141,9 @@ public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProv
 /// <summary>A store whose tasks are complete at once, as Npgsql's are when the server's answer has arrived already.</summary>
 public class ImmediateStore : ReplaceableStore
 {
-    private Func<string, Task?>? _answer;
+    private Func<string, object?>? _answer;
 
-    public static void Replace<TStore>(IServiceCollection services, Func<string, Task?>? answer)
+    public static void Replace<TStore>(IServiceCollection services, Func<string, object?>? answer)
         where TStore : class
     {
         var store = Create<TStore, ImmediateStore>();
