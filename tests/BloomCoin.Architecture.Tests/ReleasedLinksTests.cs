@@ -12,7 +12,7 @@ public sealed class ReleasedLinksTests
         "docs/upgrading.md",
     ];
 
-    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.4.0.</summary>
+    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.5.0.</summary>
     public static TheoryData<string> Runbooks =>
     [
         "bloomcallsslow", "bloomdeepreorganisation", "bloomfilesnearlimit", "bloominternalerrors", "bloommanybans", "bloommanyviolations",

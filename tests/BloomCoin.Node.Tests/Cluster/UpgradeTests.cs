@@ -19,7 +19,7 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
     private const ulong Price = 1_000_000;
 
     /// <summary>./dev test builds these commits before the tests begin.</summary>
-    internal const string Version020 = "240a8747", Version030 = "7463889c", PreviousRelease = "a7249565";
+    internal const string Version020 = "240a8747", Version030 = "7463889c", Version040 = "a7249565", PreviousRelease = "83de672f";
 
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-upgrade-");
     private readonly PrivateKey _miner = PrivateKey.OfDevnet(), _customer = PrivateKey.Generate(), _shop = PrivateKey.Generate();

@@ -52,13 +52,13 @@ public sealed class KeylessEntryTests : IAsyncDisposable
     }
 
     [Theory, InlineData(false), InlineData(true), Trait("Needs", "Time")]
-    public async Task Three_nodes_behind_one_address_keep_to_its_budget_and_lose_no_payment(bool isPreviousRelease)
+    public async Task Three_nodes_behind_one_address_keep_to_its_budget_and_lose_no_payment(bool isVersion040)
     {
         const int Rounds = 60;
-        if (isPreviousRelease)
-            _nodes.Add(await NodeProcess.Start(Settings() with { Program = await ReleasedBuild.ProgramOf(UpgradeTests.PreviousRelease) }));
+        if (isVersion040)
+            _nodes.Add(await NodeProcess.Start(Settings() with { Program = await ReleasedBuild.ProgramOf(UpgradeTests.Version040) }));
 
-        var sealer = isPreviousRelease ? _nodes[0] : await Start();
+        var sealer = isVersion040 ? _nodes[0] : await Start();
         HostedNode[] readers = [await Start(sealer), await Start(sealer), await Start(sealer)];
 
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(110));   // each payment could get an inventory of its own
@@ -70,7 +70,7 @@ public sealed class KeylessEntryTests : IAsyncDisposable
             (await client.Node.Mempool.List(1)).Count == Rounds * readers.Length);
         using var http = new HttpClient();
         var metrics = new Samples(await http.GetStringAsync(new Uri($"http://{IPAddress.Loopback}:{sealer.Ports.Http}/metrics")));
-        Assert.InRange(metrics.Sum("bloom_gateway_dropped_messages"), 0, isPreviousRelease ? LostInRaces : 0);
+        Assert.InRange(metrics.Sum("bloom_gateway_dropped_messages"), 0, isVersion040 ? LostInRaces : 0);
         Assert.True(metrics.Sum("bloom_gateway_received_messages") > Rounds);
     }
 
