@@ -40,7 +40,7 @@ internal sealed class PeerConditions(
     {
         var seeds = outbound.Seeds.Others.ToList();
         var connected = Math.Max(sessions.Nodes.Take(seeds.Count).Count(), admission.Others);
-        var hasFailedOnce = outbound.Seeds.Missing.Any(seed => !seed.IsRepeated && seeds.Contains(seed.Name));
+        var hasFailedOnce = outbound.Seeds.Missing.Any(seed => !seed.IsRepeated);
         var awaitsSeeds = seeds.Count > sessions.KnownNodes.Count(session => session.IsChosen)
             && context.Time.GetElapsedTime(_started) < (hasFailedOnce ? Patience : Dialer.Timeout + Margin);
         return (configured.IsDialling || awaitsSeeds, configured.Missing.Any(), connected < seeds.Count);

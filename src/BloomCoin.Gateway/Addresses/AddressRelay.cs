@@ -219,8 +219,8 @@ internal sealed class Seeds(
     private readonly ConcurrentDictionary<DnsEndPoint, MissingPeer> _missing = new();
     private long? _asked, _askedAlone;
 
-    /// <summary>The seeds that could not be reached at the last attempt.</summary>
-    public IEnumerable<MissingPeer> Missing => seeds().Select(seed => _missing.GetValueOrDefault(seed)).OfType<MissingPeer>();
+    /// <summary>The other nodes among the seeds that could not be reached at the last attempt.</summary>
+    public IEnumerable<MissingPeer> Missing => Others.Select(seed => _missing.GetValueOrDefault(seed)).OfType<MissingPeer>();
 
     /// <summary>The seeds that are not known to be this node itself.</summary>
     public IEnumerable<DnsEndPoint> Others => seeds().Where(seed =>

@@ -1,6 +1,7 @@
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Outbound;
 using BloomCoin.Gateway.Tests.Cluster;
@@ -172,6 +173,20 @@ public sealed class PeerConditionsTests : IAsyncDisposable
         conditions.Beat();
         Assert.Equal($"seed {port} cannot be reached for 2 minutes: connection refused", TextOf(ConditionKind.PeerUnreachable));
         await Connect("127.9.0.1", lead: 0);
+        conditions.Beat();
+        Assert.Empty(_conditions.Active);
+    }
+
+    [Fact]
+    public async Task A_node_that_is_its_own_seed_misses_nobody()
+    {
+        var port = PortReservation.FreeEndPoint();
+        var conditions = Make(new GatewayOptions { Seeds = [port] });
+        await GatewayCluster.Until(() => Task.FromResult(!_gateway.Book.Heard.IsEmpty), "the seed was not resolved");
+        await _stopping.CancelAsync();
+        await _dialling;
+        _outbound.Seeds.Failed(IPEndPoint.Parse(port), new CloseCause(DisconnectReason.SelfConnection, "this node itself"));
+        _gateway.Time.Advance(TimeSpan.FromMinutes(2));
         conditions.Beat();
         Assert.Empty(_conditions.Active);
     }
