@@ -33,6 +33,9 @@ internal static partial class LedgerLog
     [LoggerMessage(2020, LogLevel.Information, "Syncing from {Peer}, which claims height {Height}")]
     public static partial void SyncStarted(this ILogger log, string peer, uint height);
 
+    [LoggerMessage(2028, LogLevel.Information, "Sync is at height {Height} of at least {Target}, with {Rate:0.#} blocks a second")]
+    public static partial void SyncGoesOn(this ILogger log, int height, int target, double rate);
+
     [LoggerMessage(2021, LogLevel.Information, "Sync from {Peer} ended at height {Height}: {Outcome}")]
     public static partial void SyncEnded(this ILogger log, string peer, int height, string outcome);
 

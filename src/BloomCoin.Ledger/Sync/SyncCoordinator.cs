@@ -29,7 +29,7 @@ namespace BloomCoin.Ledger.Sync;
 /// </remarks>
 internal sealed class SyncCoordinator
 {
-    private static readonly TimeSpan TickLength = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan TickLength = TimeSpan.FromMilliseconds(250), ProgressPeriod = TimeSpan.FromSeconds(30);
 
     private readonly IChainLink _chain;
     private readonly ChainParameters _parameters;
@@ -44,6 +44,9 @@ internal sealed class SyncCoordinator
     private SyncRound? _round;
     private Task _tick = Task.CompletedTask;
     private int _height;
+
+    /// <summary>When the log last had the progress of the round, and the height then.</summary>
+    private (long At, int Height) _logged;
 
     public SyncCoordinator(
         Func<string, IPeerLink> peers, IChainLink chain, IChainStore store, ChainParameters parameters, TimeProvider time, ILogger log)
@@ -85,7 +88,8 @@ internal sealed class SyncCoordinator
         HasConfiguredPeers = _candidates.Reports.All(report => report.HasConfiguredPeers),
         Examined = _candidates.FindExamined(),
         IsBehind = _round is { IsCatchingUp: true } current && current.Source.Branch.Height > _height,
-        MissingBlocks = _round?.CountMissing(_height) ?? (_height == 0 ? _candidates.HighestOpenClaim : 0),
+        MissingBlocks = Math.Max(
+            _wanted.CountMissing(_height), _round?.CountMissing(_height) ?? (_height == 0 ? _candidates.HighestOpenClaim : 0)),
         IsClockAhead = _candidates.Reports.Any() && _candidates.Reports.All(report => report.IsClockAhead),
         IsKeyShared = _candidates.Reports.Any(report => report.IsKeyShared),
         IsBlockRequested = _candidates.Reports.Any(report => report.IsBlockRequested),
@@ -154,6 +158,7 @@ internal sealed class SyncCoordinator
         {
             var end = round.Settle(_candidates.Deliverers, _candidates.AnyBeside(round.Source.Candidate, _height));
             _height = round.Download.Tip?.Height ?? _height;
+            LogProgress(round);
             if (end is not null) End(round, end);
             else if (!round.IsHeldUp) return;
         }
@@ -165,8 +170,17 @@ internal sealed class SyncCoordinator
         Follow(branch.Source, branch.Step);
     }
 
+    private void LogProgress(SyncRound round)
+    {
+        var elapsed = _time.GetElapsedTime(_logged.At);
+        if (elapsed < ProgressPeriod) return;
+        _log.SyncGoesOn(_height, Math.Max(_height, round.Source.Branch.Height), (_height - _logged.Height) / elapsed.TotalSeconds);
+        _logged = (_time.GetTimestamp(), _height);
+    }
+
     private void Follow(HeaderSource source, HeaderStep step)
     {
+        _logged = (_time.GetTimestamp(), _height);
         _log.SyncStarted(source.Candidate.Remote.Address, source.Peer.ClaimedHeight);
         foreach (var candidate in _candidates.Deliverers) candidate.Load.StartRound();
         var download = new BranchDownload(source.Branch.Hashes, _chain, _size, _verdicts, _time, _log);

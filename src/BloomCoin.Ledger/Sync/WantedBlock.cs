@@ -16,11 +16,18 @@ internal sealed class WantedBlock(TimeProvider time)
     /// <summary>The time for which votes may be ahead of the block above the tip. It is usually on its way then.</summary>
     private static readonly TimeSpan UsualLead = TimeSpan.FromSeconds(1);
 
+    /// <summary>How long a wish shows that the node is behind. A chain that waits for its store repeats the wish late.</summary>
+    private static readonly TimeSpan ProofLasts = TimeSpan.FromSeconds(15);
+
     private BlockId? _block;
     private long _first, _last;
     private long? _searched;
 
     public BlockId? Block => time.GetElapsedTime(_last) < Lifetime ? _block : null;
+
+    /// <summary>Returns the number of blocks from a height up to the wanted block. A single one is on its way, and counts as 0.</summary>
+    public int CountMissing(int height) =>
+        _block?.Height - height is > 1 and var missing && time.GetElapsedTime(_last) < ProofLasts ? missing : 0;
 
     /// <summary>Notes the chain's wish, and returns whether a search is due.</summary>
     /// <param name="block">The block.</param>

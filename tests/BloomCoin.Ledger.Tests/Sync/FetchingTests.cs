@@ -22,6 +22,19 @@ public sealed class FetchingTests
         Assert.Equal((4, null), (scene.Chain.Appended.Count, peer.Verdict));
     }
 
+    [Theory, InlineData(21, 11), InlineData(11, 0), InlineData(5, 0)]
+    public void A_quorum_proves_that_blocks_are_missing_before_any_peer_delivers(int voted, int missing)
+    {
+        var scene = new SyncScene(Ours);
+        scene.Pass(TimeSpan.FromSeconds(1));
+
+        scene.Coordinator.Want(new BlockId(voted, default));
+
+        Assert.Equal(missing, scene.Coordinator.Status(scene.IsRunning).MissingBlocks);
+        scene.Pass(TimeSpan.FromSeconds(15));
+        Assert.Equal(0, scene.Coordinator.Status(scene.IsRunning).MissingBlocks);
+    }
+
     [Fact]
     public void The_peers_are_tried_only_when_the_chain_of_each_chosen_one_is_stored()
     {
