@@ -10,13 +10,18 @@ namespace BloomCoin.Web.Api;
 
 /// <summary>Imports a stream of consecutive blocks, each after its length. Skips those at the start that are already on the node's best chain.</summary>
 /// <param name="node">The node.</param>
+/// <param name="network">The node's network.</param>
 /// <param name="stream">The blocks.</param>
 /// <param name="start">The height of the first block; null if the client did not say.</param>
 /// <remarks>The stream grows the buffer as data arrives, so a wrong length cannot allocate much memory.</remarks>
-internal sealed class BlockImport(IBloomClient node, Stream stream, int? start)
+internal sealed class BlockImport(IBloomClient node, ChainParameters network, Stream stream, int? start)
 {
     /// <summary>The size of one call to the chain: large enough that its overhead does not matter, and small enough to limit memory. A larger block is sent alone.</summary>
     private const int MaxBatch = 500, MaxBatchBytes = 4 * 1024 * 1024;
+
+    /// <summary>Blocks do not contain the proofs of amendments, and a node without peers has no other source.</summary>
+    private const string UseExport =
+        "If the network was amended, give this node the file of bloom network export from a node with the chain, and import again";
 
     private readonly PipeReader _reader = PipeReader.Create(stream);
     private readonly BlockBatchBuilder _batch = new();
@@ -118,7 +123,8 @@ internal sealed class BlockImport(IBloomClient node, Stream stream, int? start)
             return Refuse(refusal, $"the blocks belong to another network: they begin with the genesis block {refusal.Hash}; the node is on {identity.Network}, genesis {identity.Genesis}");
         }
 
-        return Refuse(refusal, refusal.ToString());
+        var mayBeAmended = network.Definition is not null && network != ChainParameters.Devnet && refusal.Rule >= (int)Rule.Parent;
+        return Refuse(refusal, mayBeAmended ? $"{refusal.ToString().TrimEnd('.')}. {UseExport}" : refusal.ToString());
     }
 
     private static ProblemHttpResult Refuse(BlockRefusal refusal, string reason) => TypedResults.Problem(

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using BloomCoin.Chain;
 using BloomCoin.Client;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.DependencyInjection;
@@ -61,6 +62,7 @@ internal static class BlockTransfer
     {
         // A web page can send other types to a node on the same machine without asking it first.
         if (context.Request.ContentType != Binary) return TypedResults.Problem($"the body must be blocks: Content-Type: {Binary}", statusCode: StatusCodes.Status415UnsupportedMediaType);
-        return await new BlockImport(node, context.Request.Body, start).Run(cancellation);
+        var network = context.RequestServices.GetRequiredService<ChainParameters>();
+        return await new BlockImport(node, network, context.Request.Body, start).Run(cancellation);
     }
 }

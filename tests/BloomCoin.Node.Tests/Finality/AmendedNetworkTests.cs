@@ -161,6 +161,25 @@ public sealed class AmendedNetworkTests(PostgreSqlServer server)
         await network.AwaitFinal(network.All, payment);
     }
 
+    [Fact]
+    public async Task An_import_without_peers_asks_for_the_exported_definition_and_works_with_it()
+    {
+        await using var network = new RelayedNetwork(nodes: 2, all => all with { Sealers = [all.Sealers[0]], Quorum = 1 });
+        var (file, blocks) = (network.Files.Network + ".first", network.Files.Network + ".blocks");
+        File.Copy(network.Files.Network, file);
+        await network.Start(0);
+        await Approve(network[0], Propose(network[0], new NetworkChange { FeeRate = 2 }));
+        await AwaitProofs(network[0], 1);
+        await network.Pay(0);
+        Assert.Equal(0, (await Bloom.Run(network[0], "export", blocks)).Code);
+        await using var alone = await HostedNode.Start(new NodeSettings(network.Stores[1], file));
+
+        Assert.Contains("the file of bloom network export", (await Bloom.Run(alone, "import", blocks)).Line, StringComparison.Ordinal);
+
+        await Replace(file, (await Grain(network[0]).GetAmendments()).Definition!);
+        await Eventually.True("the import works", async () => (await Bloom.Run(alone, "import", blocks)).Code == 0);
+    }
+
     private static ChainParameters Parameters(TestNode node) => ((HostedNode)node).Services.GetRequiredService<ChainParameters>();
 
     private static IGrainFactory Grains(TestNode node) => ((HostedNode)node).Services.GetRequiredService<IGrainFactory>();
