@@ -92,6 +92,13 @@ internal sealed class PostgreSqlProcess : IAsyncDisposable
             .Sum(field => long.Parse(field, CultureInfo.InvariantCulture));
     }
 
+    /// <summary>Returns the ids of the server's processes, the main one first.</summary>
+    public string[] GetProcesses()
+    {
+        var server = ChildrenOf(_shell.Id)[0];
+        return [server, .. ChildrenOf(int.Parse(server, CultureInfo.InvariantCulture))];
+    }
+
     public async ValueTask DisposeAsync()
     {
         _shell.StandardInput.Close();
@@ -132,6 +139,7 @@ internal sealed class PostgreSqlProcess : IAsyncDisposable
         var server = AsPostgres(Path.Combine(binaries, "postgres"),
             "-D", Path.Combine(folder, "data"), "-k", folder, "-p", port.ToString(CultureInfo.InvariantCulture),
             "-c", $"listen_addresses={address}", "-c", $"fsync={commits}", "-c", $"synchronous_commit={commits}", "-c", $"full_page_writes={commits}",
+            "-c", $"bloomcoin.trust_disk={(durable ? "off" : "on")}",
             "-c", "max_connections=200", "-c", "logging_collector=off", "-c", "lc_messages=C");
         var guarded = new ProcessStartInfo("/bin/sh", ["-c", Guard, "guard", folder, .. under, server.FileName, .. server.ArgumentList])
         {

@@ -42,7 +42,7 @@ public sealed class PostgreSqlServer : IAsyncDisposable
         new(() => PostgreSqlProcess.Start(durable: false, address, under, port));
 
     /// <summary>Creates a server for one test, which may change its settings, stop it or promote a standby. Its commits are durable, so they can wait for a standby.</summary>
-    public static PostgreSqlServer Own() => new(() => PostgreSqlProcess.Start(durable: true));
+    public static PostgreSqlServer Own(params string[] settings) => new(() => PostgreSqlProcess.Start(durable: true, settings: settings));
 
     /// <summary>Starts a standby of the server with this connection string, and returns the connection string of the same database there.</summary>
     public static async Task<(PostgreSqlServer Standby, string ConnectionString)> StandbyOf(
@@ -82,6 +82,9 @@ public sealed class PostgreSqlServer : IAsyncDisposable
 
     /// <summary>Returns the processor time that a server which this object has started has used so far.</summary>
     public async Task<TimeSpan> GetProcessorTime() => (await _process.Value)!.GetProcessorTime();
+
+    /// <summary>Returns the ids of the processes of a server that this object has started.</summary>
+    public async Task<string[]> GetProcesses() => (await _process.Value)!.GetProcesses();
 
     public async ValueTask DisposeAsync()
     {

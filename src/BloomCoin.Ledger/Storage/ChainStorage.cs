@@ -49,6 +49,8 @@ public sealed class ChainStorage : IAsyncDisposable
 
     public IAddressStore Addresses => _store;
 
+    public IDatabaseState State => _store;
+
     public IWriterStore Writers { get; private init; }
 
     /// <summary>The database with the tables of Orleans' clustering and grain storage.</summary>
@@ -102,6 +104,8 @@ public sealed class ChainStorage : IAsyncDisposable
             await new SchemaMigration(SqlDialect.PostgreSql, "chain") { OnWait = onWait }.Apply(source, cancellation);
             await new SchemaMigration(SqlDialect.PostgreSql, "orleans") { OnWait = onWait }.Apply(source, cancellation);
             var layout = await PostgreSqlCompaction.Apply(source, compaction, onWait, cancellation);
+            await AllowReplication(source, layout, onWait, cancellation);
+            await source.FollowName();
             return new ChainStorage(new PostgreSqlChainStore(source, layout), source, PostgreSqlInvariant, source);
         }
         catch (Exception e)
@@ -227,6 +231,19 @@ public sealed class ChainStorage : IAsyncDisposable
         {
             return null;
         }
+    }
+
+    /// <summary>
+    /// Applies scripts that earlier versions need not know. They are a component of their own, so that those versions still open the
+    /// database. The second script is for a table of the compact layout.
+    /// </summary>
+    private static Task AllowReplication(
+        DbDataSource source, PostgreSqlLayout layout, Action<string>? onWait, CancellationToken cancellation)
+    {
+        const string Component = "replication";
+        var scripts = SchemaScript.ReadAll(SqlDialect.PostgreSql, Component);
+        if (layout == PostgreSqlLayout.Plain) scripts = [scripts[0]];
+        return new SchemaMigration(SqlDialect.PostgreSql, Component, scripts) { OnWait = onWait }.Apply(source, cancellation);
     }
 
     private static PostgreSqlHosts Connect(NpgsqlConnectionStringBuilder settings)

@@ -12,7 +12,7 @@ namespace BloomCoin.Ledger.Storage;
 /// This part has the blocks, their outputs and the history of addresses. The others have finality, and what the node knows beside the
 /// chain.
 /// </remarks>
-internal abstract partial class ChainStore : IChainStore, ICoinStore
+internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseState
 {
     /// <summary>
     /// The number of blocks whose outputs are written at once after a reorganisation. A block has at most 32 MiB and usually less than 1 KB.
@@ -218,6 +218,12 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore
     public abstract Task<IReadOnlyList<BlockOutline>> ReadOutlines(Hash256 hash, int count, CancellationToken cancellation = default);
 
     public abstract Task<string?> ProbeWrite(CancellationToken cancellation = default);
+
+    public abstract Task<(long Size, long? Free)> ReadSpace();
+
+    public virtual Task<IReadOnlyList<string>> FindRisks() => Task.FromResult<IReadOnlyList<string>>([]);
+
+    public virtual Task<string?> FindBlocker() => Task.FromResult<string?>(null);
 
     public abstract Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default);
 

@@ -206,7 +206,7 @@ internal sealed class PackedBodies(StoreSession db) : IDisposable
     }
 
     private static ChainStoreException Damaged(Exception? cause) =>
-        new("a stored block is damaged: it does not match the outputs in the chain store", isTransient: false, cause);
+        new("a stored block is damaged: it does not match the outputs in the chain store", isTransient: false, cause) { IsDamage = true };
 
     /// <summary>What a packed transaction has before its inputs.</summary>
     /// <remarks>

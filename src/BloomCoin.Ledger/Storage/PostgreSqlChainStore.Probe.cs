@@ -16,7 +16,7 @@ internal sealed partial class PostgreSqlChainStore
     /// <summary>
     /// Fails on a read-only server, and waits for the same locks and standbys as the write of a block. True if the layout is compact.
     /// </summary>
-    private const string TouchTip = $"UPDATE tip SET id = id RETURNING {PostgreSqlCompaction.HasCompactTables}";
+    private const string TouchTip = $"UPDATE tip SET id = id RETURNING {PostgreSqlCompaction.HasCompactTables}; {CommitDurably}";
 
     /// <summary>
     /// Follows the locks from a waiting session to the one that holds up all others. That can be a silo with much to write, which is no fault. It is one if the session
@@ -40,6 +40,7 @@ internal sealed partial class PostgreSqlChainStore
 
     public override async Task<string?> ProbeWrite(CancellationToken cancellation = default)
     {
+        await source.FollowName();
         var (host, process) = (source.Primary, 0);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var writing = Transact(async db =>

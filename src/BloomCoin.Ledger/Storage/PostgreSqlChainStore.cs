@@ -80,7 +80,15 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
     /// <summary>The same for a silo that is paused while it receives the result of a statement.</summary>
     private const string LimitSending = "SET LOCAL tcp_user_timeout = '10s'";
 
-    private const string LockTip = LimitIdle + "; " + LimitSending + "; SELECT id FROM tip FOR UPDATE";
+    /// <summary>
+    /// Makes the commit wait for the disk if the server's default does not: a sealer that loses a vote in a crash can vote for a rival
+    /// block. Every other value waits for the disk already, and stays. The result has neither columns nor rows.
+    /// </summary>
+    private const string CommitDurably = """
+        SELECT WHERE CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) = '' END
+        """;
+
+    private const string LockTip = $"{LimitIdle}; {LimitSending}; {CommitDurably}; SELECT id FROM tip FOR UPDATE";
 
     private const string RequireNewest = "SELECT require_epoch(@writer, @epoch)";
 
@@ -142,6 +150,7 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
             if (await Place(db, blocks, moves, changes) is not var (placed, before)) return false;
 
             await using var batch = BatchOf(db);
+            Add(batch, CommitDurably);
             AddBlocks(batch, placed);
             Add(batch, InsertBest, ("heights", placed.ConvertAll(row => row.Block.Height)), ("ids", placed.ConvertAll(row => row.Id)));
             await WriteCoins(batch, CoinChanges.Of(blocks), index.RecordsAffected == 1 ? changes.Rows(before!) : [], cancellation);
@@ -151,18 +160,8 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
         NpgsqlParameter Expected() => new("expected", NpgsqlDbType.Bytea) { Value = (object?)expected?.Hash.ToArray() ?? DBNull.Value };
     }
 
-    protected override Task<T> Read<T>(Func<StoreSession, Task<T>> query, CancellationToken cancellation) => source.Readers.Run(async () =>
-    {
-        try
-        {
-            await using var connection = await source.OpenConnectionAsync(cancellation);
-            return await query(new StoreSession(connection, cancellation));
-        }
-        catch (Exception e) when (PostgreSqlFailure.IsOne(e))
-        {
-            throw PostgreSqlFailure.Wrap(e);
-        }
-    }, cancellation);
+    protected override Task<T> Read<T>(Func<StoreSession, Task<T>> query, CancellationToken cancellation) =>
+        source.Readers.Run(() => source.Run(query, cancellation), cancellation);
 
     protected override Task<T> ReadSnapshot<T>(Func<StoreSession, Task<T>> query, CancellationToken cancellation) => Read(async db =>
     {
@@ -185,6 +184,7 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
         await using var batch = BatchOf(db);
         if (writer is not null) Add(batch, RequireNewest, ("writer", writer.Name), ("epoch", writer.Epoch));
         foreach (var (sql, parameters) in statements) Add(batch, sql, parameters);
+        Add(batch, CommitDurably);
         try
         {
             return await batch.ExecuteScalarAsync(cancellation);

@@ -25,6 +25,7 @@ internal sealed class PostgreSqlHosts : DbDataSource
     private readonly PeriodicTimer _timer = new(Period);
 
     private volatile Host _primary;
+    private Task _followingName = Task.CompletedTask;
 
     /// <summary>The newest timeline that was used, as eight hexadecimal digits; empty before the first.</summary>
     private string _timeline = "";
@@ -77,8 +78,38 @@ internal sealed class PostgreSqlHosts : DbDataSource
         return UseNewest();
     }
 
-    /// <inheritdoc cref="DbDataSource.OpenConnectionAsync"/>
-    public new ValueTask<NpgsqlConnection> OpenConnectionAsync(CancellationToken cancellation) => _primary.Connections.OpenConnectionAsync(cancellation);
+    /// <summary>Checks whether the name of the only host has moved to a promoted standby. Call it every few seconds.</summary>
+    public Task FollowName() =>
+        _hosts.Length == 1 && _followingName.IsCompleted ? _followingName = ReplaceIfMoved(_primary) : Task.CompletedTask;
+
+    /// <summary>Runs a call on a connection to the primary.</summary>
+    /// <exception cref="ChainStoreException">The call has failed, or another server has become the primary meanwhile.</exception>
+    public async Task<T> Run<T>(Func<StoreSession, Task<T>> call, CancellationToken cancellation)
+    {
+        var host = _primary;
+        var replaced = host.Replaced;
+        var running = Call();
+
+        // The call is left to its timeout. To cancel it, Npgsql would connect to the server that does not answer.
+        if (await Task.WhenAny(running, replaced) == running) return await running;
+        running.Ignore();
+        throw PostgreSqlFailure.Wrap(new TimeoutException($"another server has replaced the primary at {host.Name}"));
+
+        async Task<T> Call()
+        {
+            try
+            {
+                await using var connection = await host.Connections.OpenConnectionAsync(cancellation);
+                return await call(new StoreSession(connection, cancellation));
+            }
+            catch (Exception e) when (PostgreSqlFailure.IsOne(e))
+            {
+                // Open connections would stay read-only after the host's name has moved to the primary, or the setting is gone.
+                if (e is PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction }) host.Connections.Clear();
+                throw PostgreSqlFailure.Wrap(e);
+            }
+        }
+    }
 
     protected override DbConnection CreateDbConnection() => _primary.Connections.CreateConnection();
 
@@ -102,8 +133,32 @@ internal sealed class PostgreSqlHosts : DbDataSource
         var newest = _hosts.Where(host => host.Timeline is not null)
             .OrderByDescending(host => host.Timeline, StringComparer.Ordinal).ThenByDescending(host => host == _primary).FirstOrDefault();
         if (newest is null || string.CompareOrdinal(newest.Timeline, _timeline) < 0) return false;
-        (_primary, _timeline) = (newest, newest.Timeline!);
+        Use(newest);
         return true;
+    }
+
+    private void Use(Host host)
+    {
+        (var former, _primary, _timeline) = (_primary, host, host.Timeline!);
+        if (former != host) former.Abandon();
+    }
+
+    /// <summary>Replaces all connections if a new one finds a newer timeline. The open ones may lead to the former primary.</summary>
+    private async Task ReplaceIfMoved(Host host)
+    {
+        await host.Ask();
+        if (_timeline.Length == 0 || !(host.IsLate || IsNewer(host)))
+        {
+            _timeline = host.Timeline ?? _timeline;
+            return;
+        }
+
+        var fresh = host.Reopen();
+        await fresh.Ask();
+        if (IsNewer(fresh)) Use(_hosts[0] = fresh);
+        else await fresh.Connections.DisposeAsync();
+
+        bool IsNewer(Host asked) => string.CompareOrdinal(asked.Timeline, _timeline) > 0;
     }
 
     private async Task Follow()
@@ -116,13 +171,18 @@ internal sealed class PostgreSqlHosts : DbDataSource
         /// <summary>The timeline is the first eight digits of the name of the current log file, which only a primary has.</summary>
         private const string ReadTimeline = "SELECT CASE WHEN NOT pg_is_in_recovery() THEN left(pg_walfile_name(pg_current_wal_lsn()), 8) END";
 
+        private readonly NpgsqlConnectionStringBuilder _settings;
+
         /// <summary>The last question. A server that hangs is not asked again until it has answered or the connection has failed.</summary>
         private Task<string?> _question = Task.FromResult<string?>(null);
+
+        private TaskCompletionSource _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Host(string name, NpgsqlConnectionStringBuilder settings)
         {
             var own = new NpgsqlConnectionStringBuilder(settings.ToString()) { Host = name, TargetSessionAttributes = null, LoadBalanceHosts = false };
             (Name, Connections) = (name.Contains(':', StringComparison.Ordinal) ? name : $"{name}:{settings.Port}", NpgsqlDataSource.Create(own));
+            _settings = own;
         }
 
         public string Name { get; }
@@ -137,6 +197,19 @@ internal sealed class PostgreSqlHosts : DbDataSource
 
         /// <summary>Whether the last wait ended before the question was answered or had failed.</summary>
         public bool IsLate { get; private set; }
+
+        /// <summary>Completes when another host takes over from this one.</summary>
+        public Task Replaced => _replaced.Task;
+
+        /// <summary>Returns the same host with an empty pool.</summary>
+        public Host Reopen() => new(_settings.Host!, _settings);
+
+        /// <summary>Fails the running calls, and closes the connections.</summary>
+        public void Abandon()
+        {
+            Interlocked.Exchange(ref _replaced, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+            Connections.Clear();
+        }
 
         public Task Ask()
         {
@@ -190,12 +263,19 @@ internal static class PostgreSqlFailure
     {
         return e is PostgresException { SqlState: var code } answer && !Refusals.Any(refusal => code.StartsWith(refusal, StringComparison.Ordinal))
             ? new ChainStoreException($"the database failed: {answer.MessageText}{HintOf(code)}", answer.IsTransient && code is not (DiskFull or OutOfMemory), e)
+            {
+                IsDamage = code is PostgresErrorCodes.DataCorrupted or PostgresErrorCodes.IndexCorrupted,
+            }
             : new ChainStoreException($"the database does not answer: {Reason(e)}", isTransient: true, e) { Condition = ConditionKind.DatabaseUnavailable };
     }
 
-    private static string HintOf(string code) => code is NotPrepared or PreparedAlready
-        ? "; a pooler gives each transaction another connection: add Max Auto Prepare=0 to the connection string"
-        : "";
+    private static string HintOf(string code) => code switch
+    {
+        NotPrepared or PreparedAlready =>
+            "; a pooler gives each transaction another connection: add Max Auto Prepare=0 to the connection string",
+        PostgresErrorCodes.ReadOnlySqlTransaction => "; the server is a standby, or default_transaction_read_only is on",
+        _ => "",
+    };
 
     /// <summary>Returns the reason in one line. Npgsql names it only in the inner exceptions, such as "Connection refused" below "Failed to connect to 10.0.0.5:5432".</summary>
     public static string Reason(Exception e)

@@ -246,6 +246,7 @@ internal sealed record SqlDialect(string Name, string? Lock, string HasChain)
     /// </summary>
     public static readonly SqlDialect PostgreSql = new("postgresql", Lock: """
         SET LOCAL idle_in_transaction_session_timeout = '10s';
+        SET LOCAL statement_timeout = 0;
         SET LOCAL lock_timeout = '1500ms';
         SELECT pg_advisory_xact_lock(422809596781)
         """, "SELECT 1 FROM pg_tables WHERE tablename = 'best_chain' AND schemaname = ANY (current_schemas(false))")

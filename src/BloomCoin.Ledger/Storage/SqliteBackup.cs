@@ -29,8 +29,10 @@ public static class SqliteBackup
     private static readonly string[] Suffixes = ["", "-wal", "-shm"];
 
     /// <summary>Returns a consistent copy and the height of its tip. Disposing the stream frees its disk space. Calls must not overlap.</summary>
-    /// <exception cref="IOException">The disk has no room for the copy, or the database cannot be read.</exception>
-    public static (Stream Database, int Height) Copy(string directory)
+    /// <param name="directory">The data folder.</param>
+    /// <param name="onDamage">Gets the damage, if that is why the copy fails.</param>
+    /// <exception cref="IOException">The disk has no room for the copy, or the database cannot be read or is damaged.</exception>
+    public static (Stream Database, int Height) Copy(string directory, Action<string>? onDamage = null)
     {
         var (file, copy) = (Path.Combine(directory, ChainStorage.ChainFile), Path.Combine(directory, CopyFile));
         File.Delete(copy);
@@ -49,16 +51,23 @@ public static class SqliteBackup
             MarkRestored(target);   // also for an operator who puts the copy in place by hand
             using var query = new SqliteCommand("SELECT height FROM tip", target);
             var height = Convert.ToInt32(query.ExecuteScalar(), CultureInfo.InvariantCulture);
+            if (SqliteDamage.Find(target, height) is { } damage) throw Damaged(damage);
             target.Close();
             return (new FileStream(copy, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete), height);
         }
         catch (SqliteException failure)
         {
-            throw new IOException(failure.Message, failure);
+            throw SqliteChainStore.FailureOf(failure).IsDamage ? Damaged(failure.Message) : new IOException(failure.Message, failure);
         }
         finally
         {
             File.Delete(copy);
+        }
+
+        IOException Damaged(string damage)
+        {
+            onDamage?.Invoke(damage);
+            return new IOException($"the database is damaged: {damage}");
         }
     }
 

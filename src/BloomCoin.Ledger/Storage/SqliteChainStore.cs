@@ -13,8 +13,15 @@ namespace BloomCoin.Ledger.Storage;
 /// The stores in the SQLite file of the chain. SQLite's calls block, so they run on the thread pool and not on the caller's grain scheduler. Its tasks are complete when it
 /// returns them.
 /// </summary>
-internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, IDisposable
+internal sealed class SqliteChainStore(SqliteDataSource source, string writerPragmas = SqliteChainStore.WriterPragmas)
+    : ChainStore, IDisposable
 {
+    /// <summary>
+    /// The outputs and addresses of a block are on pages all over the file. Pages that do not fit into the cache are written and read
+    /// again several times in one transaction. A page that many blocks have changed is copied once from a long write-ahead log.
+    /// </summary>
+    private const string WriterPragmas = "PRAGMA cache_size = -64000; PRAGMA wal_autocheckpoint = 64000";
+
     private const string SelectBestHeight =
         "SELECT h.height FROM header h JOIN best_chain c ON c.height = h.height AND c.header_id = h.id WHERE h.hash = @hash";
 
@@ -78,7 +85,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
     /// <summary>The disk space that the largest block needs: once in the write-ahead log and once in the file.</summary>
     private const long RequiredSpace = 2L * Constants.MaxBlockLength;
 
-    private const int Busy = 5, Locked = 6;   // https://www.sqlite.org/rescode.html
+    private const int Busy = 5, Locked = 6, Corrupt = 11, NoDatabase = 26;   // https://www.sqlite.org/rescode.html
 
     internal static readonly LedgerStatements Statements =
         new() { SelectUnspent = SelectUnspent, SelectLargest = SelectLargest, SelectHolder = SelectHolder, CutHistory = CutHistory };
@@ -86,11 +93,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
     /// <summary>How long a probe waits for another write.</summary>
     private static readonly TimeSpan UsualWrite = TimeSpan.FromSeconds(1);
 
-    /// <summary>
-    /// The connection of all writes. Its page cache has 32 MB instead of 2, because the outputs and addresses of a batch are on pages all over the file. Pages
-    /// that do not fit are written and read again several times in one transaction.
-    /// </summary>
-    private readonly SqliteWriter _writer = new(source, db => db.Execute("PRAGMA cache_size = -32000"));
+    private readonly SqliteWriter _writer = new(source, db => db.Execute(writerPragmas));
 
     private readonly RevisionMark _mark = new(source.Path);
 
@@ -162,9 +165,17 @@ internal sealed class SqliteChainStore(SqliteDataSource source) : ChainStore, ID
         return null;
     }
 
+    public override Task<(long Size, long? Free)> ReadSpace() => Task.Run(() =>
+    {
+        var folder = new FileInfo(source.Path).Directory!;
+        var size = folder.EnumerateFiles().Where(file => file.Extension is ".db" or ".db-wal").Sum(file => file.Length);
+        return (size, (long?)new DriveInfo(folder.FullName).AvailableFreeSpace);
+    });
+
     public void Dispose() => _writer.Dispose();
 
-    public static ChainStoreException FailureOf(SqliteException e) => new($"the database failed: {e.Message}", IsLock(e), e);
+    public static ChainStoreException FailureOf(SqliteException e) =>
+        new($"the database failed: {e.Message}", IsLock(e), e) { IsDamage = e.SqliteErrorCode is Corrupt or NoDatabase };
 
     public override Task<bool> Append(
         long epoch, ChainTip? expected, IReadOnlyList<StoredBlock> blocks, CancellationToken cancellation = default)

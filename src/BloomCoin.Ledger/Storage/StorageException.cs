@@ -29,6 +29,9 @@ public sealed class ChainStoreException : StorageException
 
     /// <summary>What an operator must mend; null if the failure concerns one call only, or if the store can be read but not written.</summary>
     public ConditionKind? Condition { get; init; }
+
+    /// <summary>True if stored data is damaged.</summary>
+    public bool IsDamage { get; init; }
 }
 
 /// <summary>The database's schema does not fit this program. Nothing was changed.</summary>

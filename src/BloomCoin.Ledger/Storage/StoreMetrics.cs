@@ -24,6 +24,9 @@ public sealed class StoreMetrics
         meter.CreateObservableCounter("bloom.store.errors", () => _errors.Measure(), "{call}", "Failed calls of the store, by store. Cancelled calls do not count.");
     }
 
+    /// <summary>The calls that keep failing or waiting.</summary>
+    public StoreCalls Calls { get; } = new();
+
     /// <summary>Returns a store that forwards every call to <paramref name="store"/> and measures it.</summary>
     /// <typeparam name="TStore">
     /// The store's interface. All its methods return <see cref="Task"/> or <see cref="Task{TResult}"/>.
@@ -47,6 +50,7 @@ public sealed class StoreMetrics
         try
         {
             var running = call();
+            _ = Calls.Track(kind.ToString(), operation, running);
             if (running is Task<T> withResult) return await withResult;
             await running;
             return default!;

@@ -149,7 +149,7 @@ internal static class StoredRows
     /// <summary>Parses a stored block.</summary>
     public static Block BlockOf(byte[] bytes) => Block.TryParse(bytes, out var block, out var violation)
         ? block
-        : throw new ChainStoreException($"a stored block is damaged: {violation.Detail}", isTransient: false, null);
+        : throw new ChainStoreException($"a stored block is damaged: {violation.Detail}", isTransient: false, null) { IsDamage = true };
 
     /// <summary>Creates the summary of a block.</summary>
     /// <param name="header">The 92 bytes of the header.</param>

@@ -16,8 +16,8 @@ public static class BackupCommand
 
     private const string Example = "bloom backup shop.backup";
 
-    /// <summary>How long the node may take to copy its database.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromHours(1);
+    /// <summary>How long the node may take to copy and verify its database.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromHours(24);
 
     public static Command Create(CommandContext context, NodeOption node)
     {

@@ -1,0 +1,14 @@
+namespace BloomCoin.Ledger.Storage;
+
+/// <summary>What an operator must know about the database itself.</summary>
+public interface IDatabaseState
+{
+    /// <summary>Returns the bytes of the database, and the free bytes of its disk. PostgreSQL cannot tell the free bytes.</summary>
+    Task<(long Size, long? Free)> ReadSpace();
+
+    /// <summary>Returns a line for each reason why the database can lose acknowledged writes, or will stop working.</summary>
+    Task<IReadOnlyList<string>> FindRisks();
+
+    /// <summary>Describes the session for whose lock a silo has waited longest; null if no silo waits for a lock.</summary>
+    Task<string?> FindBlocker();
+}
