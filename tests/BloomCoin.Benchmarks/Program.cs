@@ -74,6 +74,7 @@ var benchmarks = new Dictionary<string, Func<Task>>(StringComparer.Ordinal)
     ["long-sync"] = LongSyncBenchmark.Run,
     ["history"] = HistoryBenchmark.Run,
     ["disk"] = DiskBenchmark.Run,
+    ["aged"] = AgedBenchmark.Run,
     ["questions"] = QuestionsBenchmark.Run,
     ["startup"] = StartupBenchmark.Run,
     ["bloom"] = BloomBenchmark.Run,
