@@ -90,6 +90,7 @@ public static class GrainsServices
             .AddHostedService(provider => provider.GetRequiredService<SiloPhases>())
             .AddSingleton<MinerMetrics>()
             .AddSingleton<BodyCache>()
+            .AddSingleton<StoreSpace>()
             .AddSingleton<StoreWatch>()
             .AddHostedService(provider => provider.GetRequiredService<StoreWatch>())
             .AddSingleton<BlockGathering>();

@@ -63,6 +63,12 @@ public enum ConditionKind
     /// <summary>Something holds the row of the tip, or a commit waits for a missing synchronous standby. The chain stands still.</summary>
     TipHeld = 3,
 
+    /// <summary>A read or a backup has found damaged data.</summary>
+    DatabaseDamaged = 4,
+
+    /// <summary>The database takes a small write, but one of the node's own calls keeps failing or waiting.</summary>
+    DatabaseFails = 5,
+
     /// <summary>The clock of this machine differs from those of the peers.</summary>
     ClockDiffers = 10,
 
@@ -120,6 +126,12 @@ public enum ConditionKind
     /// <summary>The silos of the node differ in a setting that all must share.</summary>
     SiloSettingsDiffer = 45,
 
+    /// <summary>The database works, but can lose acknowledged writes, or will stop at a foreseeable time.</summary>
+    DatabaseAtRisk = 50,
+
+    /// <summary>The silo's certificate or its CA expires soon, or has expired.</summary>
+    CertificateExpiring = 51,
+
     /// <summary>Peers ask a gateway for more than its bandwidth allows.</summary>
     GatewaySaturated = 60,
 
@@ -131,7 +143,7 @@ public enum ConditionKind
 public static class ConditionKinds
 {
     /// <summary>Returns whether a silo cannot serve peers and requests meanwhile, so that it is not ready. With the other conditions it works, with a limitation.</summary>
-    public static bool PreventsWork(this ConditionKind kind) => kind < ConditionKind.ClockDiffers;
+    public static bool PreventsWork(this ConditionKind kind) => kind <= ConditionKind.TipHeld;
 
     /// <summary>Returns whether a condition concerns the whole node, whichever silo has noticed it. The others concern the silo and its machine.</summary>
     public static bool ConcernsNode(this ConditionKind kind) => kind

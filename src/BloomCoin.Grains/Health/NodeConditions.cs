@@ -109,6 +109,9 @@ public sealed record NodeCondition(ConditionKind Kind, string Text, bool IsHere)
         ConditionKind.DatabaseUnavailable => $"the database does not answer; {AskWithToken}",
         ConditionKind.DatabaseReadOnly => $"the store cannot write blocks; {AskWithToken}",
         ConditionKind.TipHeld => $"the database makes writes wait; {AskWithToken}",
+        ConditionKind.DatabaseDamaged => $"the database is damaged; {AskWithToken}",
+        ConditionKind.DatabaseFails => $"a call of the database keeps failing or waiting; {AskWithToken}",
+        ConditionKind.DatabaseAtRisk => $"the database needs its administrator; {AskWithToken}",
         _ => Text,
     };
 

@@ -55,6 +55,11 @@ public sealed class StorageOptions
     /// <value>true or false; false by default.</value>
     [Description("true or false")]
     public bool SynchronousFailover { get; init; }
+
+    /// <summary>The size up to which the database may grow, for the metric of free space. PostgreSQL cannot tell that size.</summary>
+    /// <value>GiB, at least 1; none by default.</value>
+    [Range(1, int.MaxValue), Description("at least 1")]
+    public int? CapacityGiB { get; init; }
 }
 
 /// <summary>The supported databases.</summary>
@@ -104,6 +109,11 @@ public sealed class ClusterOptions
     /// <value>read, pay or operate; operate by default.</value>
     [EnumDataType(typeof(Right)), Description("read, pay or operate")]
     public Right ClientRights { get; init; } = Right.Operate;
+
+    /// <summary>Whether the sealer approves an amendment only on a request to the loopback address of a compute silo.</summary>
+    /// <value>true or false; false by default. The manifests for Azure set it.</value>
+    [Description("true or false")]
+    public bool LocalApprovals { get; init; }
 
     /// <summary>
     /// The address at which other machines reach this silo. If it is set, both ports listen on all addresses, otherwise only on loopback.

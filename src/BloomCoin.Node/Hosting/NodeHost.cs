@@ -8,14 +8,12 @@ using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
 using BloomCoin.Grains.Chain;
-using BloomCoin.Grains.Dashboard;
 using BloomCoin.Grains.Peers;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Configuration;
 using BloomCoin.Web;
 using BloomCoin.Web.Api;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
-using Orleans.Dashboard;
 using Orleans.Runtime.MembershipService;
 
 namespace BloomCoin.Node.Hosting;
@@ -36,6 +34,7 @@ internal sealed class NodeHost : IAsyncDisposable
     public static async Task<NodeHost> Start(string[] args, Action<IServiceCollection>? adjust = null)
     {
         var node = await Create(args, adjust);
+        var joining = node.Application.Services.GetRequiredService<JoinFailure>();
         try
         {
             await node.Application.StartAsync();
@@ -47,7 +46,7 @@ internal sealed class NodeHost : IAsyncDisposable
             if (IsPortTaken(exception))
                 throw new StartupException($"another process took one of the node's ports while it started: {Ports.Taken}", exception);
             if (exception is OrleansClusterConnectivityCheckFailedException)
-                throw new StartupException(SiloMembership.CannotJoin, exception);
+                throw new StartupException(joining.Line, exception);
             throw;
         }
     }
@@ -100,6 +99,7 @@ internal sealed class NodeHost : IAsyncDisposable
             if (storage.DataDirectory is null)
             {
                 var others = await RunningSilos.Check(storage.Orleans, cluster, TimeProvider.System);
+                await RunningSilos.RequireSameDatabase(storage.Orleans, cluster, Console.Error.WriteLine, TimeProvider.System);
                 limits = limits with { Database = await DatabaseLimit.Read(storage.Orleans, silos: others + 1) };
             }
 
@@ -153,21 +153,23 @@ internal sealed class NodeHost : IAsyncDisposable
             var shared = SharedSettings.In(configuration, parameters, key.Key?.Address);
             SiloSetup.Configure(silo, roles, cluster, previousGeneration, tls, parameters, storage, mining.Settings.Key?.Address, shared);
             ClientAccess.Configure(silo, cluster, http);
-            if (!http.Dashboard) return;
-            silo.AddDashboard(dashboard => dashboard.HideTrace = !builder.Environment.IsDevelopment());
-            silo.AddIncomingGrainCallFilter<DashboardCalls>();
+            if (http.Dashboard || storage.DataDirectory is null)
+                SiloSetup.AddDashboard(silo, timesCalls: http.Dashboard, showsLog: builder.Environment.IsDevelopment());
         });
 
         // What calls grains is registered after the silo, so that it starts later and stops earlier.
         builder.Services.AddHealthChecks().AddCheck<ReadyCheck>("ready", timeout: ReadyCheck.Timeout).AddCheck<ConditionsCheck>("conditions");
         builder.Services.AddSingleton<SyncLag>().AddHealthChecks().AddCheck<SyncLag>("sync");
         builder.Services.AddBloomCoinSiloClient();
+        builder.Services.AddSingleton(storage.State).AddSingleton(configuration.Bind<StorageOptions>(StorageOptions.Section))
+            .AddHostedService<DatabaseWatch>();
+        StoreCalls? calls = null;
         var (local, link) = (new LocalChain(), new DashboardLink(http));
         builder.Services.AddSingleton(local).AddSingleton(link).AddBloomCoinWeb(new WebSettings(
             IPAddress.IsLoopback(EndpointAttribute.Parse(http.Listen).Address), http.Token,
             [.. http.TrustedProxies.Select(proxy => NetworkListAttribute.Parse(proxy))], http.Dashboard, http.RequestsPerSecond)
         {
-            CopyDatabase = storage.DataDirectory is { } folder ? () => SqliteBackup.Copy(folder) : null,
+            CopyDatabase = storage.DataDirectory is { } folder ? () => SqliteBackup.Copy(folder, damage => calls!.Damage = damage) : null,
             DashboardLinkToken = link.Token,
             Tokens = [.. http.Tokens.Select(token => new NamedToken(token.Key, token.Value.Token!, token.Value.Rights!.Value))],
             MaxStreams = http.MaxStreams,
@@ -185,6 +187,7 @@ internal sealed class NodeHost : IAsyncDisposable
 
         adjust?.Invoke(builder.Services);
         var application = builder.Build();
+        calls = application.Services.GetRequiredService<StoreMetrics>().Calls;
         application.MapHealthChecks("/health/live", new HealthCheckOptions { Predicate = _ => false }).AllowAnonymous();
         application.MapHealthChecks("/health/ready", new HealthCheckOptions { ResponseWriter = ReadyCheck.WriteReason }).AllowAnonymous();
         application.MapBloomMetrics();

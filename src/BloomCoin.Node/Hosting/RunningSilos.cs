@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Net;
 using System.Net.NetworkInformation;
+using System.Net.Sockets;
 using BloomCoin.Node.Configuration;
 
 namespace BloomCoin.Node.Hosting;
@@ -19,6 +20,11 @@ internal static class RunningSilos
     /// <summary>By how much the clock of another machine may differ.</summary>
     private static readonly TimeSpan ClockMargin = TimeSpan.FromSeconds(70);
 
+    /// <summary>How long a running silo may write nothing. After a failover, its write to the former primary takes 45 s to fail.</summary>
+    private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
+
     /// <summary>Returns the number of other silos that are listed as alive.</summary>
     /// <exception cref="StartupException">A running silo and this one cannot belong together.</exception>
     public static async Task<int> Check(DbDataSource database, ClusterOptions cluster, TimeProvider time)
@@ -27,7 +33,7 @@ internal static class RunningSilos
         var listed = await Read(database);
         var suspects = listed.Select(silo => (Silo: silo, Conflict: FindConflict(cluster.Id, own, silo)))
             .Where(suspect => suspect.Conflict is not null).ToList();
-        while (suspects.Exists(suspect => MayRun(suspect.Silo)) && time.GetElapsedTime(start) < Silence)
+        while (suspects.Exists(suspect => MayRun(suspect.Silo, time)) && time.GetElapsedTime(start) < Silence)
         {
             await Task.Delay(Period, time);
             listed = await Read(database);
@@ -38,10 +44,64 @@ internal static class RunningSilos
             }
         }
 
-        return listed.Count(silo => !silo.Address.Endpoint.Equals(own) && MayRun(silo));
+        return listed.Count(silo => !silo.Address.Endpoint.Equals(own) && MayRun(silo, time));
+    }
 
-        // This machine's own clock needs no margin, so that a restart after a crash is hardly delayed.
-        bool MayRun(Listed silo) => time.GetUtcNow() - silo.Alive < (silo.Host == Dns.GetHostName() ? Silence : ClockMargin);
+    /// <summary>
+    /// Keeps a silo on a copy of the database from joining the silos of the original, which the copy lists too. Those silos answer, but
+    /// write their signs of life elsewhere.
+    /// </summary>
+    /// <exception cref="StartupException">A listed silo runs, and no silo writes to this database.</exception>
+    public static async Task RequireSameDatabase(DbDataSource database, ClusterOptions cluster, Action<string> onWait, TimeProvider time)
+    {
+        var (own, start) = (new IPEndPoint(SiloMembership.AddressOf(cluster), cluster.SiloPort), time.GetTimestamp());
+        var listed = (await Read(database)).ToHashSet();
+        var others = listed.Where(silo => silo.Cluster == cluster.Id && !silo.Address.Endpoint.Equals(own)).ToList();
+
+        // Watching comes first, because a silo logs a connection that says nothing.
+        if (others.Exists(silo => MayRun(silo, time)) && await IsWrittenWithin(Silence)) return;
+        if (await FindAnswering() is not { } suspect || await IsWrittenWithin(2 * Silence)) return;
+        onWait($"waiting up to a minute for the silo at {suspect} to write to this database");
+        if (await IsWrittenWithin(LongestSilence) || await FindAnswering() is not { } running) return;
+        throw new StartupException($"the database lists a silo at {running}, which runs but does not write to this database. If the "
+            + "database is a copy, keep this silo away from the original's silos and peers, and run DELETE FROM OrleansMembershipTable "
+            + "in the copy. Otherwise stop that silo, or give both the same Bloom:Storage:ConnectionString");
+
+        async Task<IPEndPoint?> FindAnswering() =>
+            Array.Find(await Task.WhenAll(others.Select(silo => IfAnswering(silo.Address.Endpoint))), silo => silo is not null);
+
+        async Task<bool> IsWrittenWithin(TimeSpan limit)
+        {
+            while (listed.SetEquals(await Read(database)))
+            {
+                if (time.GetElapsedTime(start) >= limit) return false;
+                await Task.Delay(Period, time);
+            }
+
+            return true;
+        }
+    }
+
+    /// <summary>This machine's own clock needs no margin, so that a restart after a crash is hardly delayed.</summary>
+    private static bool MayRun(Listed silo, TimeProvider time) =>
+        time.GetUtcNow() - silo.Alive < (silo.Host == Dns.GetHostName() ? Silence : ClockMargin);
+
+    /// <summary>Returns the address if a process there greets or closes a connection. A paused process does neither.</summary>
+    private static async Task<IPEndPoint?> IfAnswering(IPEndPoint silo)
+    {
+        using var limit = new CancellationTokenSource(AnswerTimeout, TimeProvider.System);
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        try
+        {
+            await socket.ConnectAsync(silo, limit.Token);
+            socket.Shutdown(SocketShutdown.Send);
+            await socket.ReceiveAsync(new byte[1], limit.Token);
+            return silo;
+        }
+        catch (Exception exception) when (exception is SocketException or OperationCanceledException)
+        {
+            return exception is SocketException { SocketErrorCode: SocketError.ConnectionReset } ? silo : null;
+        }
     }
 
     private static string? FindConflict(string id, IPEndPoint own, Listed silo)

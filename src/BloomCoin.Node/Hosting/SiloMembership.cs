@@ -2,6 +2,7 @@ using System.Data.Common;
 using System.Net;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Orleans.Connections.Security;
 using ClusterOptions = BloomCoin.Node.Configuration.ClusterOptions;
 
 namespace BloomCoin.Node.Hosting;
@@ -9,20 +10,18 @@ namespace BloomCoin.Node.Hosting;
 /// <summary>The membership of a silo in its cluster: who it is, when a silo counts as dead, and how this one ends then.</summary>
 internal static class SiloMembership
 {
-    /// <summary>The line of a silo that could not join its cluster.</summary>
-    public const string CannotJoin = "this silo and those that run on its database cannot reach each other: compare their "
-        + "Bloom:Cluster:Tls, check Bloom:Cluster:AdvertisedAddress, and open Bloom:Cluster:SiloPort in the firewall";
-
     /// <summary>The time limit for connecting to another silo, with TLS. Orleans' five seconds are too short for a silo that starts on a busy machine.</summary>
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(10);
 
     /// <param name="silo">The silo.</param>
     /// <param name="previous">The newest generation that the cluster knows at this silo's address; see <see cref="NewestGeneration"/>.</param>
-    public static void Configure(ISiloBuilder silo, int previous)
+    /// <param name="failure">Says why the silo could not join.</param>
+    public static void Configure(ISiloBuilder silo, int previous, JoinFailure failure)
     {
         silo.Configure<ClusterMembershipOptions>(DetectFailures);
         silo.Configure<ConnectionOptions>(options => options.OpenConnectionTimeout = ConnectTimeout);
         silo.Services.AddSingleton<ILocalSiloDetails>(services => ActivatorUtilities.CreateInstance<SiloIdentity>(services, previous));
+        silo.Services.AddSingleton(failure);
         silo.Services.AddSingleton<IFatalErrorHandler, SiloEnd>();
     }
 
@@ -70,6 +69,26 @@ internal static class SiloMembership
     }
 }
 
+/// <summary>Explains why a silo could not join its cluster.</summary>
+internal sealed class JoinFailure(TimeProvider time)
+{
+    public string Line { get; private set; } = "this silo and those that run on its database cannot reach each other: compare their "
+        + "Bloom:Cluster:Tls, check Bloom:Cluster:AdvertisedAddress, and open Bloom:Cluster:SiloPort in the firewall";
+
+    /// <summary>Notes when TLS rejects a certificate that has expired, or whose CA has.</summary>
+    public void Observe(TlsOptions tls)
+    {
+        var validate = tls.RemoteCertificateValidation!;
+        tls.RemoteCertificateValidation = (certificate, chain, errors) =>
+        {
+            if (validate(certificate, chain, errors)) return true;
+            if (chain?.ChainElements.Min(element => (DateTimeOffset?)element.Certificate.NotAfter) is { } end && end < time.GetUtcNow())
+                Line = $"this silo cannot join, because another silo's certificate or CA expired at {end:u}: {CertificateWatch.WayOut}";
+            return false;
+        };
+    }
+}
+
 /// <summary>The name and address of this silo.</summary>
 /// <remarks>
 /// The address includes a generation, by which Orleans distinguishes the silos that use an address and port one after the other: the newest one is alive. Orleans
@@ -106,7 +125,7 @@ internal sealed class SiloEnd(IServiceProvider services, ILogger<SiloEnd> log) :
         var hasStarted = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.IsCancellationRequested;
         var (code, line) = (isDead, hasStarted) switch
         {
-            (true, false) => (2, SiloMembership.CannotJoin),
+            (true, false) => (2, services.GetRequiredService<JoinFailure>().Line),
             (true, true) => (ExitCode, "the other silos declared this one dead, because it did not answer them for several seconds, "
                 + "or because another one has started with its Bloom:Cluster:AdvertisedAddress: start it again"),
             _ => (ExitCode, "Orleans cannot go on, for the reason in the log: start this silo again"),

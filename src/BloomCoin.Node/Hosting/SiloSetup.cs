@@ -2,8 +2,12 @@ using BloomCoin.Chain;
 using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
+using BloomCoin.Grains.Dashboard;
 using BloomCoin.Ledger.Storage;
+using Microsoft.Extensions.DependencyInjection.Extensions;
 using Orleans.Configuration;
+using Orleans.Dashboard;
+using Orleans.Runtime.MembershipService;
 using Orleans.Serialization;
 using Orleans.Serialization.TypeSystem;
 using Orleans.Storage;
@@ -14,6 +18,9 @@ namespace BloomCoin.Node.Hosting;
 /// <summary>Configures the Orleans silo: endpoints, TLS, membership, grain storage, and the grains and gateway that the roles require.</summary>
 internal static class SiloSetup
 {
+    /// <summary>The name of Orleans' own grain storage, which the grains use through a proxy. The name is not stored.</summary>
+    private const string Provider = "database";
+
     public static void Configure(
         ISiloBuilder silo, SiloRoles roles, ClusterOptions cluster, int previousGeneration, TlsIdentity? tls, ChainParameters parameters,
         ChainStorage storage, Hash256? sealer, IReadOnlyDictionary<string, string> shared)
@@ -25,17 +32,32 @@ internal static class SiloSetup
         });
         if (cluster.SiloName is { } name) silo.Configure<SiloOptions>(options => options.SiloName = name);
         silo.ConfigureEndpoints(SiloMembership.AddressOf(cluster), cluster.SiloPort, cluster.ClientPort, listenOnAnyHostAddress: cluster.AdvertisedAddress is not null);
-        if (tls is not null) silo.UseTls(options => TlsPolicy.Apply(options, tls, SiloMembership.ConnectTimeout));
-        SiloMembership.Configure(silo, previousGeneration);
+        var joining = new JoinFailure(TimeProvider.System);
+        if (tls is not null) UseTls(silo, tls, joining);
+        SiloMembership.Configure(silo, previousGeneration, joining);
 
         silo.UseAdoNetClustering(options => (options.Invariant, options.DataSource) = (storage.OrleansInvariant, storage.Orleans));
-        silo.AddAdoNetGrainStorage(GrainStorage.Name, options => (options.Invariant, options.DataSource) = (storage.OrleansInvariant, storage.Orleans));
+        silo.AddAdoNetGrainStorage(Provider, options => (options.Invariant, options.DataSource) = (storage.OrleansInvariant, storage.Orleans));
         UseBinaryGrainStorage(silo.Services);
+        WatchOrleansTables(silo.Services);
 
         silo.AddBloomCoinStore(storage);
         silo.Services.AddSingleton(parameters);
         silo.AddBloomCoinGrains(roles, sealer, shared);
         if (roles.HasFlag(SiloRoles.Gateway)) silo.AddBloomCoinGateway();
+    }
+
+    /// <summary>Adds the grains and services behind the Orleans dashboard, which calls them on every silo of a cluster.</summary>
+    /// <param name="silo">The silo.</param>
+    /// <param name="timesCalls">False to leave out the filter that times each call of a grain.</param>
+    /// <param name="showsLog">Whether the dashboard shows the log.</param>
+    public static void AddDashboard(ISiloBuilder silo, bool timesCalls, bool showsLog)
+    {
+        var before = silo.Services.Count;
+        silo.AddDashboard(dashboard => dashboard.HideTrace = !showsLog);
+        if (!timesCalls)
+            silo.Services.Remove(silo.Services.Skip(before).Single(added => added.ServiceType == typeof(IIncomingGrainCallFilter)));
+        silo.AddIncomingGrainCallFilter<DashboardCalls>();
     }
 
     /// <summary>Lets another core load the types of Orleans' serializers, which is a fifth of the start, while this one reads the settings and opens the store.</summary>
@@ -49,13 +71,34 @@ internal static class SiloSetup
         }).Ignore();
     }
 
+    private static void UseTls(ISiloBuilder silo, TlsIdentity tls, JoinFailure joining)
+    {
+        silo.UseTls(options =>
+        {
+            TlsPolicy.Apply(options, tls, SiloMembership.ConnectTimeout);
+            joining.Observe(options);
+        });
+        silo.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<CertificateWatch>(services, tls));
+    }
+
+    /// <summary>Lets <see cref="DatabaseWatch"/> see Orleans' calls of the database too.</summary>
+    private static void WatchOrleansTables(IServiceCollection services)
+    {
+        services.AddKeyedSingleton(GrainStorage.Name, (provider, _) =>
+            CallsOf(provider).Watch("GrainStorage", provider.GetRequiredKeyedService<IGrainStorage>(Provider)));
+        services.Replace(ServiceDescriptor.Singleton(provider =>
+            CallsOf(provider).Watch<IMembershipTable>("Membership", ActivatorUtilities.CreateInstance<AdoNetClusteringTable>(provider))));
+
+        static StoreCalls CallsOf(IServiceProvider provider) => provider.GetRequiredService<StoreMetrics>().Calls;
+    }
+
     /// <summary>
     /// Stores grain state in Orleans' binary format. JSON would be larger, and contains type names that break when a class is renamed.
     /// </summary>
     private static void UseBinaryGrainStorage(IServiceCollection services)
     {
         services.AddSingleton<OrleansGrainStorageSerializer>();
-        services.AddOptions<AdoNetGrainStorageOptions>(GrainStorage.Name)
+        services.AddOptions<AdoNetGrainStorageOptions>(Provider)
             .Configure<OrleansGrainStorageSerializer>((options, serializer) => options.GrainStorageSerializer = serializer);
     }
 }

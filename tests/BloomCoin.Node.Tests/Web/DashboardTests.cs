@@ -2,13 +2,14 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using BloomCoin.Node.Tests.Processes;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 
 namespace BloomCoin.Node.Tests.Web;
 
 /// <summary>Access to the Orleans dashboard.</summary>
 [Collection<ApiNode>]
-public sealed class DashboardTests(ApiNode api)
+public sealed class DashboardTests(ApiNode api, PostgreSqlServer server)
 {
     private static readonly HttpClient Http = new();
 
@@ -42,6 +43,19 @@ public sealed class DashboardTests(ApiNode api)
         using var store = NodeStore.Sqlite();
         await using var node = await HostedNode.Start(new NodeSettings(store));
         Assert.Equal(HttpStatusCode.OK, (await Get(node, "/dashboard/")).StatusCode);
+    }
+
+    [Fact]
+    public async Task A_silo_without_the_dashboard_has_its_page_in_the_dashboard_of_another()
+    {
+        using var store = NodeStore.PostgreSql(await server.CreateDatabase());
+        await using var without = await HostedNode.Start(new NodeSettings(store) { More = ["--Bloom:Http:Dashboard=false"] });
+        await using var node = await HostedNode.Start(new NodeSettings(store));
+        var silo = without.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress.ToParsableString();
+
+        foreach (var part in (string[])["HistoricalStats", "SiloProperties", "SiloStats", "SiloCounters"])
+            await Eventually.True($"{part} answers", async () => (await Get(node, $"/dashboard/{part}/{silo}")).IsSuccessStatusCode);
+        Assert.Equal(HttpStatusCode.NotFound, (await Get(without, "/dashboard/")).StatusCode);
     }
 
     [Theory, InlineData("dashboard"), InlineData("dashboard?x=1"), InlineData("api"), InlineData("api/")]
