@@ -13,14 +13,20 @@ namespace BloomCoin.Ledger.Storage;
 /// The stores in the SQLite file of the chain. SQLite's calls block, so they run on the thread pool and not on the caller's grain scheduler. Its tasks are complete when it
 /// returns them.
 /// </summary>
-internal sealed class SqliteChainStore(SqliteDataSource source, string writerPragmas = SqliteChainStore.WriterPragmas)
+/// <param name="source">The file.</param>
+/// <param name="cacheKiB">
+/// The writer's page cache. The outputs and addresses of a block are on pages all over the file, and pages that do not fit are written and
+/// read again several times in one transaction.
+/// </param>
+/// <param name="longestLog">The most pages in the write-ahead log before they are copied into the file.</param>
+internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 64_000, int longestLog = SqliteDataSource.LongestLog)
     : ChainStore, IDisposable
 {
     /// <summary>
-    /// The outputs and addresses of a block are on pages all over the file. Pages that do not fit into the cache are written and read
-    /// again several times in one transaction. A page that many blocks have changed is copied once from a long write-ahead log.
+    /// The write-ahead log holds about four appends, and at least 32 MB, so that a page which several appends have changed is copied once.
+    /// A long log of small appends would make one block wait for the pages of hundreds.
     /// </summary>
-    private const string WriterPragmas = "PRAGMA cache_size = -64000; PRAGMA wal_autocheckpoint = 64000";
+    private const int ShortestLog = 8000, LogPagesPerTransaction = 16;
 
     private const string SelectBestHeight =
         "SELECT h.height FROM header h JOIN best_chain c ON c.height = h.height AND c.header_id = h.id WHERE h.hash = @hash";
@@ -93,7 +99,8 @@ internal sealed class SqliteChainStore(SqliteDataSource source, string writerPra
     /// <summary>How long a probe waits for another write.</summary>
     private static readonly TimeSpan UsualWrite = TimeSpan.FromSeconds(1);
 
-    private readonly SqliteWriter _writer = new(source, db => db.Execute(writerPragmas));
+    private readonly SqliteWriter _writer =
+        new(source, db => db.Execute($"PRAGMA cache_size = -{cacheKiB}; PRAGMA wal_autocheckpoint = {ShortestLog}"));
 
     private readonly RevisionMark _mark = new(source.Path);
 
@@ -185,6 +192,8 @@ internal sealed class SqliteChainStore(SqliteDataSource source, string writerPra
         {
             var last = blocks[^1];
             if (!await Move(db, expected, new ChainTip(last.Hash, last.Height, last.Work), epoch)) return false;
+            var logPages = Math.Clamp(blocks.Sum(block => block.Transactions.Count) * LogPagesPerTransaction, ShortestLog, longestLog);
+            raw.sqlite3_wal_autocheckpoint(((SqliteConnection)db.Connection).Handle, logPages);
             using SqliteStatement best = new(db, InsertBest), body = new(db, InsertBody);
             using var ledger = new SqliteLedger(db);
             var placed = await InsertHeaders(db, blocks);

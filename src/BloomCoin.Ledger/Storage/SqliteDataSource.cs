@@ -9,6 +9,9 @@ namespace BloomCoin.Ledger.Storage;
 /// <summary>The data source of one SQLite file. Its pooled connections all get the same pragmas.</summary>
 public sealed class SqliteDataSource : DbDataSource
 {
+    /// <summary>The pages at which any connection copies the write-ahead log of the chain into its file: 256 MB.</summary>
+    internal const int LongestLog = 64_000;
+
     /// <summary>Seconds that a command waits for a lock before it fails with SQLITE_BUSY.</summary>
     private const int LockTimeout = 5;
 
@@ -36,13 +39,10 @@ public sealed class SqliteDataSource : DbDataSource
     public string Path { get; }
 
     /// <summary>Creates the data source of the chain. A commit is on the disk when it returns (synchronous=FULL).</summary>
-    /// <remarks>
-    /// Blocks are indexed by hash, so each append changes random pages. They are copied from the write-ahead log into the database when the log has 32 MB
-    /// instead of 4, and a page that many appends changed is then copied once. After a migration, the log shrinks to 256 MB.
-    /// </remarks>
+    /// <remarks>The writer of blocks usually shortens the write-ahead log. After a migration, the log shrinks to 256 MB.</remarks>
     public static SqliteDataSource ForChain(string file) => new(
         file,
-        "PRAGMA busy_timeout=5000; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=8000; PRAGMA journal_size_limit=268435456; "
+        $"PRAGMA busy_timeout=5000; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint={LongestLog}; PRAGMA journal_size_limit=268435456; "
             + "PRAGMA cache_size=-512;");   // for readers, of which there are many, and whose caches each commit empties
 
     /// <summary>Creates the data source of the waiting transactions. A commit is on the disk when it returns.</summary>

@@ -16,8 +16,6 @@ internal static class AgedBenchmark
 {
     private const int Customers = 100_000, Shops = 100, PerBlock = 5000;
 
-    private const string FormerPragmas = "PRAGMA cache_size = -32000; PRAGMA wal_autocheckpoint = 8000";
-
     /// <summary>The settings that docs/postgresql.md recommends for a server with 4 GB.</summary>
     private static readonly string[] Recommended =
         ["shared_buffers = 1GB", "max_wal_size = 8GB", "checkpoint_timeout = 30min", "wal_compression = lz4"];
@@ -52,7 +50,7 @@ internal static class AgedBenchmark
         {
             await (await ChainStorage.OpenSqlite(folder.FullName)).DisposeAsync();
             await using var file = SqliteDataSource.ForChain(Path.Combine(folder.FullName, ChainStorage.ChainFile));
-            using var store = isBaseline ? new SqliteChainStore(file, FormerPragmas) : new SqliteChainStore(file);
+            using var store = isBaseline ? new SqliteChainStore(file, cacheKiB: 32_000, longestLog: 8000) : new SqliteChainStore(file);
             var stages = await Grow(store, store, pageSize: 4096, async () =>
             {
                 await using var checkpoint = file.CreateCommand("PRAGMA wal_checkpoint");
@@ -119,7 +117,7 @@ internal static class AgedBenchmark
             var (after, count) = (await checkpoint(), (double)(paid - start));
             stages.Add(new Stage(paid, (after.Written - before.Written) / count / 1000, (after.Flushed - before.Flushed) / count / 1000,
                 (after.Read - before.Read) / count / pageSize, (after.Size - before.Size) / count));
-            await Console.Error.WriteLineAsync($"{stages[^1]}");
+            await Console.Error.WriteLineAsync($"{paid:n0} of {Count:n0} payments are stored");
             before = after;
         }
 
