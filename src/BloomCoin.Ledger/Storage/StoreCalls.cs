@@ -3,7 +3,7 @@ using System.Reflection;
 
 namespace BloomCoin.Ledger.Storage;
 
-/// <summary>Finds the node's own calls of the database that keep failing or waiting, whatever the table and the cause. Thread-safe.</summary>
+/// <summary>Finds the node's own calls of the database that keep failing or waiting, whatever the cause. Thread-safe.</summary>
 /// <remarks>Time is counted in calls of <see cref="Check"/>, so that a pause of the process does not count as a wait.</remarks>
 public sealed class StoreCalls
 {
@@ -77,7 +77,7 @@ public sealed class StoreCalls
     }
 }
 
-/// <summary>The proxy of <see cref="StoreCalls.Watch"/>. It cannot be sealed, because <see cref="DispatchProxy"/> derives from it.</summary>
+/// <summary>The proxy of <see cref="StoreCalls.Watch"/>. Not sealed, because <see cref="DispatchProxy"/> derives from it.</summary>
 internal class WatchedStore : DispatchProxy
 {
     public (object Store, string Name, StoreCalls Calls) Target { get; set; }

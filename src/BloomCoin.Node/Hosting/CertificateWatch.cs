@@ -23,11 +23,10 @@ internal sealed class CertificateWatch : BackgroundService
     public CertificateWatch(TlsIdentity tls, SiloConditions conditions, IMeterFactory meters, TimeProvider time)
     {
         (_conditions, _time) = (conditions, time);
-        var issuer = FindFirstToExpire(tls);
         _certificates =
         [
-            new("silo", "the silo's certificate", tls.Certificate.NotBefore, tls.Certificate.NotAfter),
-            new("authority", "the certificate of the silo's CA", issuer.NotBefore, issuer.NotAfter),
+            new("silo", "the silo's certificate", tls.Certificate),
+            new("authority", "the certificate of the silo's CA", FindFirstToExpire(tls)),
         ];
         meters.CreateBloomMeter().CreateObservableGauge(
             "bloom.certificate.expiry",
@@ -69,5 +68,10 @@ internal sealed class CertificateWatch : BackgroundService
         return chain.ChainElements.Skip(1).Select(element => element.Certificate).MinBy(issuer => issuer.NotAfter) ?? tls.Certificate;
     }
 
-    private sealed record Validity(string Label, string Name, DateTimeOffset Start, DateTimeOffset End);
+    private sealed record Validity(string Label, string Name, X509Certificate2 Certificate)
+    {
+        public DateTimeOffset Start { get; } = new(Certificate.NotBefore);
+
+        public DateTimeOffset End { get; } = new(Certificate.NotAfter);
+    }
 }

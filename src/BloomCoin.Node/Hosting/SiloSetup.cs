@@ -37,7 +37,8 @@ internal static class SiloSetup
         SiloMembership.Configure(silo, previousGeneration, joining);
 
         silo.UseAdoNetClustering(options => (options.Invariant, options.DataSource) = (storage.OrleansInvariant, storage.Orleans));
-        silo.AddAdoNetGrainStorage(Provider, options => (options.Invariant, options.DataSource) = (storage.OrleansInvariant, storage.Orleans));
+        silo.AddAdoNetGrainStorage(
+            Provider, options => (options.Invariant, options.DataSource) = (storage.OrleansInvariant, storage.Orleans));
         UseBinaryGrainStorage(silo.Services);
         WatchOrleansTables(silo.Services);
 
