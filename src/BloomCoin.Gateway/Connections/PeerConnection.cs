@@ -30,6 +30,9 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     /// <summary>The length up to which a piece of the chain lane is an announcement, which goes before the blocks of other peers.</summary>
     private const int AnnouncementBytes = 1024;
 
+    /// <summary>The first bytes of a connection, whose control messages never wait: a sealer is a stranger until its handshake.</summary>
+    private const int HandshakeBytes = 1024;
+
     /// <summary>The memory from which on unsent frames are a backlog.</summary>
     private const int BacklogBytes = 32 * 1024;
 
@@ -320,11 +323,12 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
         return sent;
     }
 
-    /// <summary>Requests bandwidth for a piece (spec/wire-protocol 6.4), and returns false if it must wait. Control messages are counted but never wait.</summary>
+    /// <summary>Requests bandwidth for a piece (spec/wire-protocol 6.4), and returns false if it must wait.</summary>
+    /// <remarks>Control messages are counted. They wait only when strangers ask for more of them than the limit allows.</remarks>
     /// <param name="piece">The piece. It may be replaced by a shorter one, or by one of a lane with precedence.</param>
     private bool TryGetBandwidth(ref SendPiece piece)
     {
-        if (piece.Lane == SendLane.Control)
+        if (piece.Lane == SendLane.Control && (Rank != PeerRank.Stranger || _bytesSent < HandshakeBytes || !Pacer.IsOverdrawn))
         {
             Pacer.Owe(piece.Bytes.Length);
             return true;

@@ -40,6 +40,15 @@ public sealed class BandwidthPacer : IDisposable
 
     public bool IsLimited => _budget is not null;
 
+    /// <summary>Whether the debt of <see cref="Owe"/> is near its limit, beyond which bytes would not be counted.</summary>
+    public bool IsOverdrawn
+    {
+        get
+        {
+            lock (_lock) return _budget!.Until(1) > TimeSpan.FromMilliseconds(900);
+        }
+    }
+
     /// <summary>Returns the number of bytes that waiting connections have requested in a rank.</summary>
     public long Waiting(BandwidthRank rank)
     {

@@ -41,6 +41,27 @@ public sealed class BandwidthTests
         Assert.Equal(frames.Select(frame => frame[FrameHeader.Size..]), arrived);
     }
 
+    [Fact]   // traffic costs money
+    public async Task Control_messages_to_a_stranger_exceed_the_limit_by_a_second_at_most()
+    {
+        using var shared = new SessionContext(bandwidthLimit: Limit);
+        await using var pair = await SessionPair.Establish(shared);
+        pair.Connection.Rank = Peering.PeerRank.Stranger;
+        var started = pair.Time.GetUtcNow();
+        while (pair.Connection.BytesSent < 3 * Limit)
+        {
+            for (var count = 0; count < 40; count++) pair.Session.Send(new PongMessage(1));
+            await Eventually.True("the PONGs are sent", () =>
+            {
+                if (shared.Context.Capacity.Bandwidth.AllWaiting > 0) pair.Time.Advance(TimeSpan.FromMilliseconds(250));
+                return pair.Connection.Unsent == 0;
+            });
+            for (var count = 0; count < 40; count++) await pair.Peer.Expect(MessageType.Pong);
+        }
+
+        Assert.InRange((pair.Time.GetUtcNow() - started).TotalSeconds, 1.7, double.MaxValue);
+    }
+
     [Fact]   // docs/scenarios.md: a PING is answered within 2 s, even when a long frame to this peer has begun and other peers wait for bandwidth
     public async Task A_PONG_waits_only_for_the_rest_of_the_current_frame_and_not_for_other_peers()
     {
