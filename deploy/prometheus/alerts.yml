@@ -74,6 +74,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its limit of open files and sockets"
           runbook: docs/operations.md#bloomfilesnearlimit
+      - alert: BloomCertificateEnds
+        expr: >-
+          min by (certificate) (bloom_certificate_expiry_seconds{job="bloomcoin"}) < 28 * 86400
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The {{ $labels.certificate }}'s certificate expires in {{ $value | humanizeDuration }}"
+          runbook: docs/operations.md#bloomcertificateends
 
   - name: bloomcoin-chain
     rules:
@@ -99,6 +107,14 @@ groups:
         annotations:
           summary: "A reorganisation removed seven or more blocks from the best chain"
           runbook: docs/operations.md#bloomdeepreorganisation
+      - alert: BloomFinalitySlow
+        expr: >-
+          histogram_quantile(0.9, sum by (le) (rate(bloom_finality_delay_seconds_bucket{job="bloomcoin"}[15m]))) > 5
+        for: 20m
+        labels: { severity: warning }
+        annotations:
+          summary: "A tenth of the blocks take more than {{ $value | humanizeDuration }} to become final"
+          runbook: docs/operations.md#bloomfinalityslow
 
   - name: bloomcoin-peers
     rules:
@@ -172,6 +188,24 @@ groups:
         annotations:
           summary: "1 % of the {{ $labels.store }}.{{ $labels.operation }} calls take more than {{ $value | humanizeDuration }}"
           runbook: docs/operations.md#bloomstoreslow
+      - alert: BloomDiskFillsUp
+        expr: >-
+          min(bloom_store_free_bytes{job="bloomcoin"})
+          / (-deriv(min(bloom_store_free_bytes{job="bloomcoin"})[6h:5m]) > 0) < 7 * 86400
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "At this pace, the database's disk is full in {{ $value | humanizeDuration }}"
+          runbook: docs/operations.md#bloomdiskfillsup
+      - alert: BloomDiskNearlyFull
+        expr: >-
+          min(bloom_store_free_bytes{job="bloomcoin"}) < 2 ^ 30
+          or min(bloom_store_free_bytes{job="bloomcoin"}) < -deriv(min(bloom_store_free_bytes{job="bloomcoin"})[6h:5m]) * 86400
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: "The database's disk has only {{ $value | humanize1024 }}B left"
+          runbook: docs/operations.md#bloomdisknearlyfull
       - alert: BloomMempoolFull
         expr: max(bloom_mempool_size_bytes{job="bloomcoin"}) / max(bloom_mempool_limit_bytes{job="bloomcoin"}) > 0.9
         for: 30m

@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Grains.Access;
 using BloomCoin.Grains.Dashboard;
 using BloomCoin.Grains.Health;
 using BloomCoin.Grains.Hosting;
@@ -27,7 +28,7 @@ namespace BloomCoin.Grains.Chain;
 /// </remarks>
 [OnCompute, KeepAlive, Reentrant]
 internal sealed class ChainGrain
-    : Grain, IChainGrain, IFinalityGrain, IAmendmentGrain, IBlockRequestGrain, IChainFeed, IChainView, IDisposable
+    : Grain, IChainGrain, IFinalityGrain, IAmendmentGrain, IBlockRequestGrain, IVitalsGrain, IChainFeed, IChainView, IDisposable
 {
     /// <summary>The time between two attempts to complete the history of addresses.</summary>
     private static readonly TimeSpan HistoryPeriod = TimeSpan.FromSeconds(10);
@@ -42,6 +43,7 @@ internal sealed class ChainGrain
     private readonly IncidentWatch _incidents;
     private readonly TimeProvider _time;
     private readonly ILogger _log;
+    private readonly SealerActivity _activity;
     private readonly ReplicaHost _host;
     private readonly ChainReplica _replica;
     private IDisposable?[] _shown = [];
@@ -50,7 +52,8 @@ internal sealed class ChainGrain
     public ChainGrain(ReplicaSetup setup, IncidentWatch incidents, IServiceProvider services, ILogger<ChainGrain> log)
     {
         (_coins, _parameters, _incidents, _time, _log) = (setup.Coins, setup.Parameters, incidents, setup.Time, log);
-        _host = ActivatorUtilities.CreateInstance<ReplicaHost>(services, this, () => Voting!.Scope, incidents);
+        _activity = new SealerActivity(_parameters, _time);
+        _host = ActivatorUtilities.CreateInstance<ReplicaHost>(services, this, () => Voting!.Scope, incidents, _activity);
         _replica = new ChainReplica(setup, _host, log);
     }
 
@@ -114,6 +117,7 @@ internal sealed class ChainGrain
 
     public async Task<ApprovalReport> Approve(Amendment amendment)
     {
+        if (ServiceProvider.GetService<LocalApprovals>()?.FindRefusal(amendment) is { } refusal) return new(null, refusal);
         var report = Amending is null ? new ApprovalReport(null, NoVotes) : await Amending.Approve(amendment);
         if (report.Proposal is { } approved) _log.AmendmentApproved(approved.Amendment.Id);
         return report;
@@ -139,11 +143,19 @@ internal sealed class ChainGrain
         AmendmentProof[] FindNew() => [.. _parameters.Proofs.ExceptBy(known, proof => proof.Block)];
     }
 
+    public Task<Vitals> GetVitals()
+    {
+        var store = ServiceProvider.GetService<StoreSpace>();
+        return Task.FromResult(
+            new Vitals(_activity.TimeUntilFinal, _activity.ListSealers(), store?.Size, store?.Free, store?.GrowthPerDay));
+    }
+
     async Task<ChainSummary> IChainView.GetState() => ChainSummary.Of(_parameters.Name, await GetEnd(), Writer.Orphans);
 
     private async Task Load(CancellationToken cancellationToken)
     {
         await _replica.Start(cancellationToken);
+        await _activity.Load(ServiceProvider.GetRequiredService<IChainStore>(), Writer.Tip.Height, cancellationToken);
         _host.Repeat(TimeSpan.Zero, ExtendHistory);
         var storage = ServiceProvider.GetRequiredKeyedService<IGrainStorage>(GrainStorage.Name);
         var incidents = new StateStorageBridge<ChainIncidents>(ChainIncidents.Name, GrainContext, storage);
@@ -153,6 +165,7 @@ internal sealed class ChainGrain
         [
             ServiceProvider.GetRequiredService<ChainMetrics>().Show(Writer, () => _replica.Watch.Pace),
             Voting is null ? null : ServiceProvider.GetRequiredService<FinalityMetrics>().Show(Voting),
+            ServiceProvider.GetRequiredService<FinalityMetrics>().Show(_activity),
             ServiceProvider.GetRequiredService<LocalChain>().Writer.Show(() => Writer),
         ];
     }

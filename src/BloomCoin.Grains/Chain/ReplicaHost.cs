@@ -18,7 +18,7 @@ namespace BloomCoin.Grains.Chain;
 internal sealed class ReplicaHost(
     IGrainBase grain, Func<VoteScope> scope, IncidentWatch incidents, IGrainFactory grains, ChainNews tips, GatewayClient gateways,
     EventPublisher events, LocalChain local, FinalityMetrics metrics, IHostApplicationLifetime silo, TimeProvider time,
-    ILogger<ChainGrain> log) : IReplicaHost
+    SealerActivity activity, ILogger<ChainGrain> log) : IReplicaHost
 {
     private ISyncFeed Sync => field ??= grains.GetGrain<ISyncFeed>(0);
 
@@ -27,6 +27,7 @@ internal sealed class ReplicaHost(
     public Task PublishTip(TipChange change)
     {
         incidents.Take(change);
+        foreach (var one in change.Blocks) activity.NoteBlock(one.Height, one.Hash, one.Block.Sealer, one.Block.Header.Timestamp);
         return tips.Publish(change);
     }
 
@@ -40,7 +41,12 @@ internal sealed class ReplicaHost(
         if (final.Hash == tip.Hash) metrics.RecordDelay(time.GetElapsedTime(change.TipSince));
     }
 
-    public void SendVotes(VoteNews news) => gateways.PushVotes(news);
+    public void SendVotes(VoteNews news)
+    {
+        gateways.PushVotes(news);
+        foreach (var votes in news.Votes) activity.NoteVotes(votes);
+        if (news.Final is { } commits) activity.NoteFinal(commits);
+    }
 
     /// <remarks>Gateways of version 0.4.0 know no other call for approvals.</remarks>
     public void SendApprovals(Proposal proposal, Guid? source) => SendVotes(new(scope(), [], null, source) { Approved = proposal });

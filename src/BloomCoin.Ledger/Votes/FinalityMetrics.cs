@@ -1,6 +1,8 @@
 using System.Diagnostics.Metrics;
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Ledger.Sealing;
 using BloomCoin.Peering;
 
 namespace BloomCoin.Ledger.Votes;
@@ -9,9 +11,10 @@ namespace BloomCoin.Ledger.Votes;
 internal sealed class FinalityMetrics
 {
     private readonly HeldHere<Voting> _voting = new();
+    private readonly HeldHere<SealerActivity> _activity = new();
     private readonly Histogram<double> _delay;
 
-    public FinalityMetrics(IMeterFactory meters, ChainParameters parameters)
+    public FinalityMetrics(IMeterFactory meters, ChainParameters parameters, TimeProvider time)
     {
         var meter = meters.CreateBloomMeter();
         meter.CreateObservableGauge(
@@ -24,6 +27,17 @@ internal sealed class FinalityMetrics
         meter.CreateObservableGauge(
             "bloom.finality.votes", () => Measure((voting, _) => voting.Votes.Voter.Votes), "{vote}", "Votes in memory.");
         _delay = meter.CreateTimes("bloom.finality.delay", "Time from storing a new tip until it is final.");
+        meter.CreateObservableGauge(
+            "bloom.sealer.last_block", () => MeasureSealers(sealer => sealer.LastHeight), "{block}", "Height of a sealer's last block.");
+        meter.CreateObservableGauge(
+            "bloom.sealer.last_block_age", () => MeasureSealers(sealer => (time.GetUtcNow() - sealer.LastTime)?.TotalSeconds),
+            "s", "Time since the timestamp of a sealer's last block.");
+        meter.CreateObservableGauge(
+            "bloom.sealer.vote_delay", () => MeasureSealers(sealer => sealer.VoteDelay?.TotalSeconds),
+            "s", "Median time from storing a block until a sealer's first vote for it.");
+        meter.CreateObservableGauge(
+            "bloom.sealer.missed_ratio", () => MeasureSealers(sealer => sealer.Missed),
+            description: "Share of the last blocks that became final without a sealer's vote.");
 
         IEnumerable<Measurement<int>> Measure(Func<Voting, NetworkDefinition, int> read) =>
             _voting.Value is { } voting && parameters.Definition is { HasVotes: true } network ? [new(read(voting, network))] : [];
@@ -32,5 +46,16 @@ internal sealed class FinalityMetrics
     /// <inheritdoc cref="HeldHere{T}.Show"/>
     public IDisposable Show(Voting voting) => _voting.Show(() => voting);
 
+    /// <inheritdoc cref="HeldHere{T}.Show"/>
+    public IDisposable Show(SealerActivity activity) => _activity.Show(() => activity);
+
     public void RecordDelay(TimeSpan delay) => _delay.Record(delay.TotalSeconds);
+
+    private IEnumerable<Measurement<double>> MeasureSealers(Func<SealerVitals, double?> read)
+    {
+        foreach (var sealer in _activity.Value?.ListSealers() ?? [])
+        {
+            if (read(sealer) is { } value) yield return new(value, new KeyValuePair<string, object?>("sealer", Stall.Short(sealer.Key)));
+        }
+    }
 }

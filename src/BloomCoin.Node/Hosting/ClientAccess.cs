@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Access;
 using BloomCoin.Node.Configuration;
+using BloomCoin.Web.Access;
 using Microsoft.AspNetCore.Connections;
 using Orleans.Connections.Security;
 
@@ -23,6 +24,9 @@ internal static class ClientAccess
             ports.ConfigureGatewayInboundConnection(ClientPort.Guard);
             if (cluster.Tls.Certificate is not null) ports.ConfigureSiloInboundConnection(connections => connections.Use(RequireSilo));
         });
+        if (!cluster.LocalApprovals) return;
+        silo.Services.AddSingleton<LocalApprovals>();
+        silo.Services.AddSingleton(services => new LocalOperator(services.GetRequiredService<LocalApprovals>().Vouch));
     }
 
     /// <summary>Returns whether the node has a token, although a client needs none.</summary>

@@ -38,7 +38,7 @@ internal readonly record struct CallerAccount(IPAddress Address, bool IsLocal)
     /// Returns whether a request looks like one that a proxy forwarded. Some proxies add no header; older versions of nginx at least send
     /// HTTP/1.0, which browsers and curl do not. Access must therefore not depend on this alone.
     /// </summary>
-    private static bool IsForwarded(HttpRequest request) => HttpProtocol.IsHttp10(request.Protocol) || request.Headers.Any(header =>
+    internal static bool IsForwarded(HttpRequest request) => HttpProtocol.IsHttp10(request.Protocol) || request.Headers.Any(header =>
         header.Key.StartsWith(ForwardedPrefix, StringComparison.OrdinalIgnoreCase)
         || ForwardingHeaders.Contains(header.Key, StringComparer.OrdinalIgnoreCase));
 }

@@ -87,7 +87,7 @@ internal static class ProposalRoutes
     }
 
     private static async Task<Results<Ok<ProposalFacts>, ProblemHttpResult>> Propose(
-        IBloomClient node, [FromServices] ChainParameters network, TimeProvider time, NetworkChangeFacts change,
+        IBloomClient node, [FromServices] ChainParameters network, TimeProvider time, NetworkChangeFacts change, HttpContext context,
         CancellationToken cancellation)
     {
         var list = FindList(await node.Chain.GetAmendments(cancellation), network);
@@ -105,16 +105,19 @@ internal static class ProposalRoutes
             return Problem.Malformed($"the change is not valid: {wrong.Message}");
         }
 
+        LocalOperator.Vouch(context, amendment);
         return Answer(await node.Chain.Approve(amendment, cancellation), list);
     }
 
     private static async Task<Results<Ok<ProposalFacts>, ProblemHttpResult>> Approve(
-        IBloomClient node, [FromServices] ChainParameters network, [Description(IdText)] string id, CancellationToken cancellation)
+        IBloomClient node, [FromServices] ChainParameters network, [Description(IdText)] string id, HttpContext context,
+        CancellationToken cancellation)
     {
         if (!Hash256.TryParse(id, out var known)) return Malformed(id);
         var view = await node.Chain.GetAmendments(cancellation);
         if (Array.Find(view.Open, proposal => proposal.Amendment.Id == known) is { } open)
         {
+            LocalOperator.Vouch(context, open.Amendment);
             var report = await node.Chain.Approve(open.Amendment, cancellation);
             view = report.Proposal is null ? await node.Chain.GetAmendments(cancellation) : view;   // others may have been enough meanwhile
             if (view.Adopted.All(proof => proof.Amendment.Id != known)) return Answer(report, FindList(view, network)!);

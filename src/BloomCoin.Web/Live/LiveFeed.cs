@@ -26,7 +26,8 @@ internal sealed class LiveFeed(
     CoherenceHistory coherence,
     HealthCheckService checks,
     TimeProvider time,
-    IOptions<JsonOptions> json) : BackgroundService
+    IOptions<JsonOptions> json,
+    IGrainFactory? grains = null) : BackgroundService
 {
     private const int Blocks = 12, Payments = 6, MaxPeers = 1000;
 
@@ -57,8 +58,8 @@ internal sealed class LiveFeed(
     /// <summary>The tip at which the blocks were read.</summary>
     private Hash256 _tip;
 
-    /// <summary>The health checks, the silos and the proposals; null until the first frame after a pause.</summary>
-    private BackgroundPart? _health, _cluster, _proposals;
+    /// <summary>The health checks, the silos, the proposals and the vitals; null until the first frame after a pause.</summary>
+    private BackgroundPart? _health, _cluster, _proposals, _vitals;
 
     [Flags]
     private enum Parts
@@ -76,7 +77,7 @@ internal sealed class LiveFeed(
         lock (_lock)
         {
             // What is from before a pause is outdated.
-            if (_viewers++ == 0) (_latest, _health, _cluster, _proposals, _changed) = (Nothing, null, null, null, Parts.All);
+            if (_viewers++ == 0) (_latest, _health, _cluster, _proposals, _vitals, _changed) = (Nothing, null, null, null, null, Parts.All);
             _watched.TrySetResult();
         }
 
@@ -175,6 +176,7 @@ internal sealed class LiveFeed(
         Health = (_health ??= InBackground(cancellation => checks.Read(cancellation))).Poll(stopping),
         Cluster = (_cluster ??= InBackground(new ClusterPoll(node, time).Read)).Poll(stopping),
         Proposals = (_proposals ??= InBackground(end => ProposalRoutes.ListUnapproved(node, network, end))).Poll(stopping),
+        Vitals = grains is null ? null : (_vitals ??= InBackground(new VitalsPoll(grains, time).Read)).Poll(stopping),
     };
 
     private BackgroundPart InBackground<T>(Func<CancellationToken, Task<T>> read) => new(async end => Write(await read(end)), time);

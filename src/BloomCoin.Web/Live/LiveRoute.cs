@@ -51,6 +51,7 @@ internal static class LiveRoute
             if (IsNew(frame.Health, before?.Health)) yield return new SseItem<string>(frame.Health!, "health");
             if (IsNew(frame.Cluster, before?.Cluster)) yield return new SseItem<string>(frame.Cluster!, "cluster");
             if (IsNew(frame.Proposals, before?.Proposals)) yield return new SseItem<string>(frame.Proposals!, "proposals");
+            if (IsNew(frame.Vitals, before?.Vitals)) yield return new SseItem<string>(frame.Vitals!, "vitals");
             if (frame.Lost is { } lost) yield return new SseItem<string>(lost, "lost");
             if (IsNew(frame.Peers, before?.Peers)) yield return new SseItem<string>(frame.Peers!, "peers");
             if (IsNew(frame.Blocks, before?.Blocks)) yield return new SseItem<string>(frame.Blocks!, "blocks");

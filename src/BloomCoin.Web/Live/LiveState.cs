@@ -123,4 +123,7 @@ internal sealed record LiveFrame(
 {
     /// <summary>The ids of the proposals that wait for this node's sealer, as JSON; null before the first answer.</summary>
     public string? Proposals { get; init; }
+
+    /// <summary>A <see cref="LiveVitals"/> as JSON; null before the first answer.</summary>
+    public string? Vitals { get; init; }
 }

@@ -9,6 +9,7 @@ import { element, make, replace, text } from "./dom.js";
 import { pendingBadge } from "./facts.js";
 import { on } from "./live.js";
 import { addressLink, ago, duration, number, paymentLink, percent, references, secondsSince } from "./values.js";
+import { showVitals } from "./vitals.js";
 
 const Merge = "merge", Settling = 3000, BloomShown = 1200, MaxNetworks = 5, MaxContributions = 6;
 
@@ -30,6 +31,7 @@ export function show() {
   on("peers", showNetworks);
   on("cluster", showPeers);
   on("cluster", showSilos);
+  on("vitals", showVitals);
   setInterval(() => { if (state) text("age", duration(secondsSince(state.tip_time))); }, 1000);
 }
 

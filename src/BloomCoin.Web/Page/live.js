@@ -4,7 +4,7 @@ import { setClock } from "./values.js";
 
 const RetryAfter = 2000, SilentAfter = 5000;
 
-const handlers = { hello: [], state: [], blocks: [], payments: [], peers: [], health: [], cluster: [], proposals: [], lost: [] };
+const handlers = { hello: [], state: [], blocks: [], payments: [], peers: [], health: [], cluster: [], proposals: [], vitals: [], lost: [] };
 const latest = new Map();   // the data of the newest event of each kind
 let events = null, lastEvent = 0;
 

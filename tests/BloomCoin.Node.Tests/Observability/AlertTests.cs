@@ -27,12 +27,14 @@ public sealed partial class AlertTests
     public void Every_runbook_belongs_to_an_alert() => Assert.Empty(
         AnchorsOf("docs/operations.md").Except(Alert.All.Select(alert => alert.Runbook.Split('#')[^1]), StringComparer.Ordinal));
 
-    [Fact]
-    public async Task Promtool_accepts_the_rules()
+    [Theory, InlineData("check", "deploy/prometheus/alerts.yml"), InlineData("check", "deploy/prometheus/jobs.yml")]
+    [InlineData("test", "tests/BloomCoin.Node.Tests/Observability/alert-tests.yml")]
+    public async Task Promtool_accepts_the_rules_and_sees_them_fire_in_time(string verb, string file)
     {
         var tool = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Select(folder => Path.Combine(folder, "promtool")).FirstOrDefault(File.Exists);
         if (tool is null) Assert.Skip(MissingTool.SkipReason("promtool, of Debian's package prometheus, is not installed"));
-        using var check = Process.Start(new ProcessStartInfo(tool!, ["check", "rules", Alert.File]) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
+        string[] arguments = [verb, "rules", RepositoryFile.Path(file)];
+        using var check = Process.Start(new ProcessStartInfo(tool!, arguments) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
         var output = await check.StandardOutput.ReadToEndAsync() + await check.StandardError.ReadToEndAsync();
         await check.WaitForExitAsync();
         Assert.True(check.ExitCode == 0, output);

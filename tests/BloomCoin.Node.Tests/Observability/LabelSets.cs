@@ -29,6 +29,7 @@ internal static class LabelSets
         ["branch"] = Of(["Best", "Side"]),
         ["depth"] = Of(["One", "Two", "ThreeToSix", "SevenToHundred", "OverHundred"]),
         ["state"] = Of(["Headers", "Blocks", .. Enum.GetNames<PaceState>()]),
+        ["certificate"] = Of(["silo", "authority"]),
         ["half"] = Of(["New", "Tried"]),
         ["miner"] = Of([.. Enumerable.Range(0, 64).Select(number => $"{number}"), "other"]),
         ["queue"] = Of([

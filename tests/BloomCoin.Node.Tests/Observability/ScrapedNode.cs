@@ -1,6 +1,7 @@
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Node.Tests.Tls;
 
 namespace BloomCoin.Node.Tests.Observability;
 
@@ -12,6 +13,7 @@ public sealed class ScrapedNode : IAsyncLifetime
 {
     private readonly NodeStore _store = NodeStore.Sqlite(), _otherStore = NodeStore.Sqlite(), _voterStore = NodeStore.Sqlite();
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-scraped-");
+    private readonly TestAuthority _authority = new("scraped");
     private NodeProcess _node = null!, _voter = null!;   // processes of their own, because metrics belong to a process
     private HostedNode _other = null!;
 
@@ -19,6 +21,9 @@ public sealed class ScrapedNode : IAsyncLifetime
 
     /// <summary>The port for peers.</summary>
     internal int Port => _node.Ports.Gateway;
+
+    /// <summary>The first digits of the voting sealer's key.</summary>
+    internal string Sealer { get; private set; } = "";
 
     public async ValueTask InitializeAsync()
     {
@@ -47,6 +52,7 @@ public sealed class ScrapedNode : IAsyncLifetime
         _otherStore.Dispose();
         _store.Dispose();
         _voterStore.Dispose();
+        _authority.Dispose();
         _folder.Delete(recursive: true);
     }
 
@@ -55,9 +61,11 @@ public sealed class ScrapedNode : IAsyncLifetime
         using var key = PrivateKey.Generate();
         var (keyFile, definition) = (Path.Combine(_folder.FullName, "sealer.key"), Path.Combine(_folder.FullName, "network.json"));
         KeyFile.Create(keyFile, key);
+        Sealer = $"{key.Address}"[..12];
         var now = (uint)TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
         await File.WriteAllTextAsync(definition, new NetworkDefinition("shop", now, 2, [key.Address], [], []) { Quorum = 1 }.ToJson());
+        var tls = TlsCluster.Keys("Bloom:Cluster:Tls", _authority.Issue("silo")).Select(file => $"--{file.Key}={file.Value}");
         return await NodeProcess.Start(
-            new NodeSettings(_voterStore, definition, RoundsPerSecond: 100) { More = [$"--Bloom:Mining:KeyFile={keyFile}"] });
+            new NodeSettings(_voterStore, definition, RoundsPerSecond: 100) { More = [$"--Bloom:Mining:KeyFile={keyFile}", .. tls] });
     }
 }

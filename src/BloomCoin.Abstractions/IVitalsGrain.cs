@@ -1,0 +1,38 @@
+using BloomCoin.Chain;
+
+namespace BloomCoin.Abstractions;
+
+/// <summary>Reports the figures by which an operator sees trouble coming. Key: 0.</summary>
+/// <remarks>
+/// It is the same activation as <see cref="IChainGrain"/>. Each silo calls it once a second while its live view is open. Silos up to
+/// version 0.5.0 refuse the call.
+/// </remarks>
+[Alias("vitals.v1")]
+public interface IVitalsGrain : IGrainWithIntegerKey
+{
+    /// <summary>Returns the figures. Never waits for the store.</summary>
+    [Alias("get"), Needs(Right.Read)]
+    Task<Vitals> GetVitals();
+}
+
+/// <summary>How fast a node's last blocks have become final, and how its store grows. What is not known yet is null.</summary>
+/// <param name="TimeUntilFinal">The median time from storing a block until it is final.</param>
+/// <param name="Sealers">The present sealers; none on a network without votes.</param>
+/// <param name="StoreSize">The size of the database in bytes.</param>
+/// <param name="StoreFree">The bytes by which it can still grow.</param>
+/// <param name="StoreGrowth">The bytes by which it grows in a day.</param>
+[GenerateSerializer, Immutable, Alias("vitals.view.v1")]
+public sealed record Vitals(
+    [property: Id(0)] TimeSpan? TimeUntilFinal, [property: Id(1)] SealerVitals[] Sealers,
+    [property: Id(2)] long? StoreSize, [property: Id(3)] long? StoreFree, [property: Id(4)] long? StoreGrowth);
+
+/// <summary>What a node has lately seen of a sealer. What it has not seen is null.</summary>
+/// <param name="Key">The sealer's key.</param>
+/// <param name="LastHeight">The height of its last block that has joined the best chain.</param>
+/// <param name="LastTime">The timestamp of that block.</param>
+/// <param name="VoteDelay">The median time from storing a block until the sealer's first vote for it arrives.</param>
+/// <param name="Missed">The share of the blocks that became final before any vote of the sealer had arrived, from 0 to 1.</param>
+[GenerateSerializer, Immutable, Alias("vitals.sealer.v1")]
+public sealed record SealerVitals(
+    [property: Id(0)] Hash256 Key, [property: Id(1)] int? LastHeight, [property: Id(2)] DateTimeOffset? LastTime,
+    [property: Id(3)] TimeSpan? VoteDelay, [property: Id(4)] double? Missed);

@@ -1,0 +1,40 @@
+using BloomCoin.Abstractions;
+
+namespace BloomCoin.Web.Live;
+
+/// <summary><see cref="Vitals"/> in the live view, with durations in seconds.</summary>
+internal sealed record LiveVitals(double? UntilFinal, IReadOnlyList<LiveVitals.Sealer> Sealers, long? Size, long? Free, long? Growth)
+{
+    public static LiveVitals Unknown { get; } = new(null, [], null, null, null);
+
+    public static LiveVitals Of(Vitals vitals) => new(
+        vitals.TimeUntilFinal?.TotalSeconds,
+        [.. vitals.Sealers.Select(one => new Sealer($"{one.Key}", one.LastHeight, one.LastTime, one.VoteDelay?.TotalSeconds, one.Missed))],
+        vitals.StoreSize, vitals.StoreFree, vitals.StoreGrowth);
+
+    /// <inheritdoc cref="SealerVitals" path="/summary"/>
+    internal sealed record Sealer(string Key, int? Height, DateTimeOffset? Time, double? Delay, double? Missed);
+}
+
+/// <summary>Reads the vitals for the live view. Not thread-safe.</summary>
+internal sealed class VitalsPoll(IGrainFactory grains, TimeProvider time)
+{
+    /// <summary>The longest wait for an answer, and the pause after a failure: a silo of version 0.5.0 logs each call.</summary>
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
+
+    private long? _failed;
+
+    public async Task<LiveVitals> Read(CancellationToken stopping)
+    {
+        if (_failed is { } then && time.GetElapsedTime(then) < Pause) return LiveVitals.Unknown;
+        try
+        {
+            return LiveVitals.Of(await grains.GetGrain<IVitalsGrain>(0).GetVitals().WaitAsync(Pause, time, stopping));
+        }
+        catch (Exception failure) when (!stopping.IsCancellationRequested && failure is not OutOfMemoryException)
+        {
+            _failed = time.GetTimestamp();
+            return LiveVitals.Unknown;   // the health checks say why
+        }
+    }
+}
