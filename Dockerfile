@@ -14,11 +14,12 @@ WORKDIR /source
 COPY global.json Directory.Build.props Directory.Packages.props BannedSymbols.txt .editorconfig ./
 COPY deploy/publish deploy/publish
 COPY --from=projects /source/src src
-RUN deploy/publish restore "$(dpkg --print-architecture)"
+# The Azure CLI of Windows drops the executable bit.
+RUN bash deploy/publish restore "$(dpkg --print-architecture)"
 COPY src src
 COPY sql sql
 COPY appsettings appsettings
-RUN deploy/publish into /app "$(dpkg --print-architecture)" && mkdir /data
+RUN bash deploy/publish into /app "$(dpkg --print-architecture)" && mkdir /data
 
 # The base image has no shell and no package manager. The runtime is part of /app. The node writes only to /data, and only if it uses SQLite.
 FROM mcr.microsoft.com/dotnet/runtime-deps:${DOTNET}-noble-chiseled

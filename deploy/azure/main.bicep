@@ -24,6 +24,9 @@ param clusterTier 'Free' | 'Standard' | 'Premium' = size == 'trial' ? 'Free' : '
 @description('Keeps the cluster on a minor version, such as 1.34. Without it, AKS also upgrades to later ones.')
 param kubernetesVersion string?
 
+@description('Lets AKS upgrade Kubernetes and the images of nodes, for which it needs the quota of a spare node.')
+param automaticUpgrades bool = true
+
 @description('AKS asks for at least two nodes of four cores. The size of an existing pool cannot be changed.')
 param systemPool pool = size == 'trial'
   ? { size: 'Standard_D4as_v5', min: 2, max: 3 }
@@ -36,6 +39,12 @@ param addressSpace string = '10.20.0.0/16'
 
 @description('Creates a static public address for peers. Otherwise the Kubernetes service gets an address that is lost when the service is deleted.')
 param peerAddress bool = true
+
+@description('Gives the subnets security groups, which admit from the Internet only peers. Landing zones demand them.')
+param securityGroups bool = false
+
+@description('The IPv4 ranges from which the security group admits peers, besides operatorAddresses. Without it, everybody may connect.')
+param peerSources string[]?
 
 @minLength(16)
 @secure()
@@ -60,6 +69,10 @@ param dashboardToken string
 param registrySku 'Basic' | 'Standard' | 'Premium' = size == 'trial' ? 'Basic' : 'Standard'
 param logRetentionDays int = 30
 
+@description('The gigabytes of logs that are collected, and billed, in a day. Without it, there is no limit.')
+@minValue(1)
+param logGbPerDay int?
+
 @description('The id of an action group that alerts notify. If empty, alerts appear only in the portal.')
 param actionGroupId string = ''
 
@@ -71,11 +84,18 @@ var metricsName = '${name}-metrics'
 var suffix = uniqueString(resourceGroup().id)
 
 module network 'modules/network.bicep' = {
-  params: { name: name, location: location, addressSpace: addressSpace, peerAddress: peerAddress }
+  params: {
+    name: name
+    location: location
+    addressSpace: addressSpace
+    peerAddress: peerAddress
+    securityGroups: securityGroups || peerSources != null
+    peerSources: peerSources == null ? [] : union(peerSources ?? [], operatorAddresses)
+  }
 }
 
 module monitoring 'modules/monitoring.bicep' = {
-  params: { logsName: '${name}-logs', metricsName: metricsName, location: location, retentionDays: logRetentionDays }
+  params: { logsName: '${name}-logs', metricsName: metricsName, location: location, retentionDays: logRetentionDays, gbPerDay: logGbPerDay }
 }
 
 module cluster 'modules/cluster.bicep' = {
@@ -84,6 +104,7 @@ module cluster 'modules/cluster.bicep' = {
     location: location
     tier: clusterTier
     kubernetesVersion: kubernetesVersion
+    automaticUpgrades: automaticUpgrades
     operator: operator
     operatorAddresses: operatorAddresses
     system: systemPool

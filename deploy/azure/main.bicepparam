@@ -6,6 +6,8 @@ param operator = { id: '00000000-0000-0000-0000-000000000001', type: 'Group' }
 // The operators' public addresses. 203.0.113.0/24 is reserved for examples and admits nobody.
 param operatorAddresses = ['203.0.113.7/32']
 
+param securityGroups = true
+
 // Secrets come from the environment, never from a file.
 param postgresPassword = readEnvironmentVariable('POSTGRES_PASSWORD')
 param dashboardToken = readEnvironmentVariable('DASHBOARD_TOKEN')

@@ -23,10 +23,13 @@ check_nodes() {
         def named($name): map(select((.name | .value? // . | ascii_downcase) == ($name | ascii_downcase)))[0];
         def is_refused: . == null or any(.restrictions[]?; .type == "Location");
         def zones: [.locationInfo[]?.zones[]?] - [.restrictions[]? | select(.type == "Zone") | .restrictionInfo.zones[]?];
-        def cores: (map(.min * .cores) | add) + (map((.min / 3 | ceil) * .cores) | max);
+        def upgrades: $wanted.automaticUpgrades != false;
+        def cores: (map(.min * .cores) | add) + if upgrades then map((.min / 3 | ceil) * .cores) | max else 0 end;
         def lacks($quota; $what):
             cores as $needed | ($quota // {} | (.limit // 0 | tonumber) - (.currentValue // 0 | tonumber)) as $free
-            | select($free < $needed) | "the quota of \($what) has \($free) cores left; the cluster and its upgrades need \($needed)";
+            | select($free < $needed)
+            | "the quota of \($what) has \($free) cores left; "
+                + "the cluster \(if upgrades then "and its upgrades need" else "needs" end) \($needed)";
 
         . as [$sizes, $quotas]
         | ($wanted | '"$pools"' | map(.size as $size | .offer = ($sizes | named($size)))) as $pools

@@ -5,8 +5,8 @@ param metricsId string
 @description('The id of an action group that alerts notify. If empty, alerts appear only in the portal.')
 param actionGroupId string
 
-// Any other Prometheus reads the same file, so that the alerts are defined once.
-var groups = loadYamlContent('../../prometheus/alerts.yml').groups
+// Any other Prometheus reads the same files, so that the alerts are defined once.
+var groups = concat(loadYamlContent('../../prometheus/alerts.yml').groups, loadYamlContent('../../prometheus/jobs.yml').groups)
 var severities = { critical: 0, warning: 2, info: 3 }
 
 resource alerts 'Microsoft.AlertsManagement/prometheusRuleGroups@2023-03-01' = [

@@ -7,6 +7,7 @@ param tier 'Free' | 'Standard' | 'Premium'
 
 @description('A version such as 1.34. Null selects the default of AKS for a new cluster, and keeps the version of an existing one.')
 param kubernetesVersion string?
+param automaticUpgrades bool
 param operator principal
 
 @description('IPv4 ranges that may connect to the Kubernetes API. AKS adds the outbound addresses of the nodes.')
@@ -56,7 +57,9 @@ resource cluster 'Microsoft.ContainerService/managedClusters@2026-08-01' = {
       imageCleaner: { enabled: true, intervalHours: 168 }
     }
     // A minor version is supported for about a year. A later deployment of a given version would fail if AKS had left it.
-    autoUpgradeProfile: { upgradeChannel: kubernetesVersion == null ? 'stable' : 'patch', nodeOSUpgradeChannel: 'NodeImage' }
+    autoUpgradeProfile: automaticUpgrades
+      ? { upgradeChannel: kubernetesVersion == null ? 'stable' : 'patch', nodeOSUpgradeChannel: 'NodeImage' }
+      : { upgradeChannel: 'none', nodeOSUpgradeChannel: 'Unmanaged' } // The nodes' own package manager installs security updates.
     networkProfile: {
       networkPlugin: 'azure'
       networkPluginMode: 'overlay'

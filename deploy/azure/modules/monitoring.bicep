@@ -2,6 +2,7 @@ param logsName string
 param metricsName string
 param location string
 param retentionDays int
+param gbPerDay int?
 
 @description('The logs of containers and Azure services.')
 resource logs 'Microsoft.OperationalInsights/workspaces@2026-03-01' = {
@@ -10,6 +11,7 @@ resource logs 'Microsoft.OperationalInsights/workspaces@2026-03-01' = {
   properties: {
     sku: { name: 'PerGB2018' }
     retentionInDays: retentionDays
+    ...(gbPerDay == null ? {} : { workspaceCapping: { dailyQuotaGb: gbPerDay } })
   }
 }
 

@@ -6,6 +6,56 @@ param addressSpace string
 
 @description('Creates a static public address for peers, which remains when the Kubernetes service is deleted.')
 param peerAddress bool
+param securityGroups bool
+
+@description('The ranges from which peers may connect. If empty, everybody may.')
+param peerSources string[]
+
+// Pods have addresses outside the virtual network: podCidr in cluster.bicep.
+var nodesAndPods = [addressSpace, '10.244.0.0/16']
+var withinCluster = {
+  access: 'Allow'
+  priority: 100
+  protocol: '*'
+  sourceAddressPrefixes: nodesAndPods
+  sourcePortRange: '*'
+  destinationAddressPrefixes: nodesAndPods
+  destinationPortRange: '*'
+}
+
+// AKS opens the ports of Services only in its own group, on the nodes' interfaces. Traffic must pass both groups.
+resource nodeRules 'Microsoft.Network/networkSecurityGroups@2026-03-01' = if (securityGroups) {
+  name: '${name}-nodes'
+  location: location
+  properties: {
+    securityRules: [
+      { name: 'cluster-in', properties: { ...withinCluster, direction: 'Inbound' } }
+      { name: 'cluster-out', properties: { ...withinCluster, direction: 'Outbound' } }
+      {
+        name: 'peers'
+        properties: {
+          access: 'Allow'
+          direction: 'Inbound'
+          priority: 110
+          protocol: 'Tcp'
+          ...(empty(peerSources) ? { sourceAddressPrefix: 'Internet' } : { sourceAddressPrefixes: peerSources })
+          sourcePortRange: '*'
+          destinationAddressPrefix: '*'
+          destinationPortRange: '8333'
+        }
+      }
+    ]
+  }
+}
+
+// The default rules admit the virtual network, and nobody from the Internet.
+resource privateRules 'Microsoft.Network/networkSecurityGroups@2026-03-01' = if (securityGroups) {
+  name: '${name}-private'
+  location: location
+}
+
+var nodeGroup = securityGroups ? { networkSecurityGroup: { id: nodeRules.id } } : {}
+var privateGroup = securityGroups ? { networkSecurityGroup: { id: privateRules.id } } : {}
 
 resource network 'Microsoft.Network/virtualNetworks@2026-03-01' = {
   name: name
@@ -17,7 +67,7 @@ resource network 'Microsoft.Network/virtualNetworks@2026-03-01' = {
   // The subnet needs addresses for nodes only: pods get theirs from the overlay network.
   resource nodes 'subnets' = {
     name: 'nodes'
-    properties: { addressPrefix: cidrSubnet(addressSpace, 22, 0) }
+    properties: { addressPrefix: cidrSubnet(addressSpace, 22, 0), ...nodeGroup }
   }
 
   resource database 'subnets' = {
@@ -25,6 +75,7 @@ resource network 'Microsoft.Network/virtualNetworks@2026-03-01' = {
     dependsOn: [nodes] // Azure changes only one subnet of a network at a time.
     properties: {
       addressPrefix: cidrSubnet(addressSpace, 27, 32)
+      ...privateGroup
       // The server archives its log through it. Azure adds it with the server, and a later deployment without it would remove it.
       serviceEndpoints: [{ service: 'Microsoft.Storage' }]
       delegations: [
@@ -39,7 +90,7 @@ resource network 'Microsoft.Network/virtualNetworks@2026-03-01' = {
   resource endpoints 'subnets' = {
     name: 'endpoints'
     dependsOn: [database]
-    properties: { addressPrefix: cidrSubnet(addressSpace, 27, 33) }
+    properties: { addressPrefix: cidrSubnet(addressSpace, 27, 33), ...privateGroup }
   }
 }
 

@@ -1,4 +1,6 @@
-# The same as pod.yaml for silos that use TLS, as in overlays/aks. Replace the image by that of your silos. On AKS, the Secret exists while a silo runs.
+# The same as pod.yaml for silos that use TLS, as in overlays/aks. Replace the image by that of your silos.
+# The Secret has the certificate of an application, which the port for silos refuses. deploy/azure/up creates it; otherwise run:
+#   kubectl --namespace bloomcoin create secret generic bloomcoin-client-tls --from-file app.crt --from-file app.key --from-file ca.crt
 #   kubectl apply -f deploy/kubernetes/client/pod-with-tls.yaml
 #   kubectl --namespace bloomcoin exec client -- bloom status
 apiVersion: v1
@@ -30,9 +32,9 @@ spec:
         - name: Bloom__Client__Gateways__0
           value: silos:30000
         - name: Bloom__Client__Tls__Certificate
-          value: /tls/silo.crt
+          value: /tls/app.crt
         - name: Bloom__Client__Tls__Key
-          value: /tls/silo.key
+          value: /tls/app.key
         - name: Bloom__Client__Tls__Authority
           value: /tls/ca.crt
       resources:
@@ -56,7 +58,7 @@ spec:
   volumes:
     - name: tls
       secret:
-        secretName: bloomcoin-tls
+        secretName: bloomcoin-client-tls
         defaultMode: 0440
     - name: tmp
       emptyDir: {}

@@ -37,6 +37,15 @@ public sealed partial class BicepTests
     }
 
     [Fact]
+    public async Task A_template_with_an_old_api_version_can_still_be_deployed()
+    {
+        using var copy = new RepositoryCopy("deploy/azure");
+        copy.Replace("deploy/azure/modules/zone.bicep", "privateDnsZones@2024-06-01", "privateDnsZones@2020-06-01");
+        var (code, _, errors) = await Bicep.Run("build", copy.Path("deploy/azure/modules/zone.bicep"), "--stdout");
+        Assert.True(code == 0, errors);
+    }
+
+    [Fact]
     public async Task The_snapshot_matches_the_templates_and_the_example_parameters()
     {
         var (code, output, errors) = await Bicep.Run(

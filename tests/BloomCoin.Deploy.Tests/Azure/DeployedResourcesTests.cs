@@ -13,10 +13,14 @@ public sealed class DeployedResourcesTests
         Snapshot.Of("Microsoft.Network/virtualNetworks/subnets").Single(subnet => subnet.Name() == "bloomcoin/database")
             .At("properties.serviceEndpoints"));
 
+    [Fact]   // landing zones deny any other
+    public void Each_subnet_has_a_security_group() => Assert.All(Snapshot.Of("Microsoft.Network/virtualNetworks/subnets"),
+        subnet => Assert.Contains("/networkSecurityGroups/", subnet.At("properties.networkSecurityGroup.id")));
+
     [Fact]   // its scanner takes the second word of FROM for the image, and its builder sets no variables for platforms
     public void The_dockerfile_needs_nothing_that_az_acr_build_lacks() => Assert.All(
         File.ReadLines(Path.Combine(Bicep.Folder, "..", "..", "Dockerfile")).Where(line => !line.StartsWith('#')),
-        line => Assert.DoesNotMatch("^FROM --|--mount|--link|--chmod|<<|(TARGET|BUILD)(ARCH|PLATFORM)", line));
+        line => Assert.DoesNotMatch("^FROM --|^RUN deploy/|--mount|--link|--chmod|<<|(TARGET|BUILD)(ARCH|PLATFORM)", line));
 
     [Fact]
     public void Secrets_come_from_parameters_and_the_database_must_show_its_certificate()

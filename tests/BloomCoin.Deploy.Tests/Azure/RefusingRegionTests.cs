@@ -15,7 +15,7 @@ public sealed class RefusingRegionTests : IDisposable
     {
         { "up --yes --location nowhere", ".", "has no region nowhere" },
         { "up --yes --location ukwest", ".", "ukwest has fewer than three availability zones" },
-        { Trial, """.quotas[1].limit = "0" """, "the quota of standardDASv5Family has 0 cores left; the cluster and its upgrades need 12" },
+        { Trial, """.quotas[1].limit = "0" """, "the quota of standardDASv5Family has 0 cores left; the cluster needs 8" },
         { Trial, ".quotas[1] += { currentValue: 4, limit: 10 }", "standardDASv5Family has 6 cores left" },
         { Trial, "del(.quotas[1])", "standardDASv5Family has 0 cores left" },
         { Production, """.quotas[0].limit = "37" """, "all families together has 35 cores left; the cluster and its upgrades need 36" },
@@ -55,6 +55,17 @@ public sealed class RefusingRegionTests : IDisposable
 
         Assert.Equal("swedencentral", _cloud["location"]);
         Assert.Contains("Standard_D4ds_v5", _cloud.Parameter("systemPool"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_trial_fits_the_ten_cores_of_a_new_subscription()
+    {
+        _cloud.Change("offers.json", ".quotas[] += { currentValue: 0, limit: 10 }");
+
+        Assert.Contains("will not upgrade Kubernetes", await _cloud.Succeed(Trial), StringComparison.Ordinal);
+
+        Assert.Equal("false", _cloud.Parameter("automaticUpgrades"));
+        Assert.Equal("""{"size":"Standard_D4as_v5","min":2,"max":2}""", _cloud.Parameter("systemPool"));
     }
 
     [Theory, InlineData("closed", false), InlineData("no-capacity", true)]

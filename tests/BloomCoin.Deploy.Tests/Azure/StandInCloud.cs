@@ -31,7 +31,7 @@ internal sealed class StandInCloud : IDisposable
             .Where(line => line.StartsWith("output ", StringComparison.Ordinal)).Select(line => line.Split(' ')[1]);
         this["outputs.json"] = JsonSerializer.Serialize(
             outputs.ToDictionary(name => name, name => new { type = "String", value = Output(name) }, StringComparer.Ordinal));
-        (this["subscription"], this["tunnel"], this["calls"]) = ("first", "127.0.0.1:1", "");
+        (this["subscription"], this["tunnel"], this["calls"], this["base"]) = ("first", "127.0.0.1:1", "", "1");
     }
 
     /// <summary>The public address of the cluster: one of loopback, at which only this test listens.</summary>

@@ -17,7 +17,7 @@ public sealed class UpAndDownTests : IDisposable
     public void Dispose() => _cloud.Dispose();
 
     [Fact]
-    public async Task Up_leads_to_a_final_payment_at_a_node_with_the_deployed_key()
+    public async Task Up_leads_to_a_final_payment_at_a_node_with_the_deployed_key_also_after_that_key_is_replaced()
     {
         var ports = NodePorts.Free() with { Gateway = 8333, Address = _cloud.PeerAddress, HttpAddress = "127.0.0.1" };
         (_cloud["bloom"], _cloud["tunnel"]) = (Path.Combine(AppContext.BaseDirectory, "cli", "bloom.dll"), ports.HttpEndpoint);
@@ -25,8 +25,15 @@ public sealed class UpAndDownTests : IDisposable
         [
             "dotnet", Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.dll"), .. ports.Arguments,
             $"--Bloom:DataDirectory={_cloud.PathOf("data")}", $"--Bloom:Network={_cloud.PathOf(Kept("network/network.json"))}",
-            $"--Bloom:Mining:KeyFile={_cloud.PathOf("vault/sealer-key")}",
+            $"--Bloom:Mining:KeyFile={_cloud.PathOf("pods/sealer-key")}", "--Bloom:Cluster:LocalApprovals=true",
         ]);
+        _cloud["afterwards"] = $"""
+            cd "$CLOUD/{Kept("network")}"
+            bloom keygen new.key
+            bloom network propose --remove "$(sed -n 's/^address //p' sealer-1.key)" --add "$(sed -n 's/^address //p' new.key)" --yes
+            bloom network export >exported.json
+            rm "$CLOUD/afterwards"
+            """;
 
         var lines = await _cloud.Succeed("up", answer: "yes");
 
@@ -37,6 +44,12 @@ public sealed class UpAndDownTests : IDisposable
             Assert.DoesNotContain(_cloud.Parameter(secret)!, lines + _cloud["calls"] + _cloud["manifests.yaml"], StringComparison.Ordinal));
         CheckManifests(_cloud["manifests.yaml"]);
         CheckCertificate();
+
+        GuidePage.Run(
+            "sh", ["-c", "mv exported.json network.json; mv new.key sealer-1.key; rm treasury.key"], _cloud.PathOf(Kept("network")));
+        _cloud["claim"] = "500Gi";
+        Assert.Matches(@"final +yes", await _cloud.Succeed("up"));
+        Assert.Contains("storage: 500Gi", _cloud["manifests.yaml"], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -59,7 +72,7 @@ public sealed class UpAndDownTests : IDisposable
         Assert.Distinct(secrets.Select(secret => secret.Name));
         Assert.Equal(_cloud[Kept("network/network.json")], _cloud["manifests.yaml"]);
         Assert.Equal(_cloud[Kept("network/sealer-1.key")], _cloud["vault/sealer-key"]);
-        Assert.Single(_cloud["payments"].Split('\n', StringSplitOptions.RemoveEmptyEntries).Distinct(StringComparer.Ordinal));
+        Assert.Single(_cloud["payments"].Split('\n'), payment => payment.StartsWith("treasury.key", StringComparison.Ordinal));
         Assert.Single(File.ReadLines(_cloud.PathOf("images")));
         Assert.Empty(Directory.GetDirectories(_cloud.PathOf(Kept()), "work.*"));
         CheckCertificate();
@@ -67,6 +80,7 @@ public sealed class UpAndDownTests : IDisposable
 
     [Theory]
     [InlineData("up", "440 US dollars"), InlineData("up --size production", "2600 US dollars")]
+    [InlineData("up", "300 kB/s each, and it costs 845 a month"), InlineData("up --size production", "it costs 89600 a month")]
     [InlineData("up --size huge", "accepts trial")]
     [InlineData("up --group ../x", "--group accepts"), InlineData("up --address ::1", "IPv4"), InlineData("up --size", "--location REGION")]
     [InlineData("down --yes", "has created no cluster")]
@@ -98,15 +112,18 @@ public sealed class UpAndDownTests : IDisposable
         await _cloud.Succeed("up --yes --size production");
         Assert.Contains(
             _cloud.Calls, call => call.StartsWith("docker push output-registryLoginServer/bloomcoin:", StringComparison.Ordinal));
-        Assert.Contains(_cloud.Calls, call => call.EndsWith("/overlays/aks", StringComparison.Ordinal));
+        Assert.Contains("../aks-production", _cloud["overlay"], StringComparison.Ordinal);
         await _cloud.Refuse("up --size trial", "cannot change");
 
         await _cloud.Succeed("up");
         Assert.DoesNotContain(_cloud.Calls, call => call.Contains("main.bicep", StringComparison.Ordinal));
         Assert.DoesNotContain(_cloud.Calls, call => call.Contains(" build ", StringComparison.Ordinal));
+        Assert.DoesNotMatch("secret set|rollout restart|delete pods", _cloud["calls"]);
 
+        _cloud["base"] = "patched";
         (_cloud[Kept("parameters.json")], _cloud["running"]) = ("""{ "postgresStorageGb": 512 }""", "");
         await _cloud.Succeed("up --address 198.51.100.0/24");
+        Assert.Contains("docker build --pull", _cloud["calls"], StringComparison.Ordinal);
         Assert.Equal(("production", "512"), (_cloud.Parameter("size"), _cloud.Parameter("postgresStorageGb")));
         Assert.Equal("[\"198.51.100.0/24\"]", _cloud.Parameter("operatorAddresses"));
     }
@@ -144,13 +161,21 @@ public sealed class UpAndDownTests : IDisposable
     public async Task A_trial_of_an_earlier_version_keeps_what_it_has()
     {
         await _cloud.Succeed("up --yes");
-        Assert.NotEmpty(_cloud["rights"]);
-        foreach (var file in (string[])["trial-nodes", "client-rights"]) File.Delete(_cloud.PathOf(Kept(file)));
+        Assert.Matches("(?s)ClientRights.*BandwidthLimit", _cloud["overlay"]);
+        foreach (var file in (string[])["trial-nodes", "client-rights", "defaults.json", "started-with", "tls/app.crt", "tls/app.key"])
+            File.Delete(_cloud.PathOf(Kept(file)));
 
+        Assert.Contains("8 gateways sending 20000 kB/s", await _cloud.Succeed("up"), StringComparison.Ordinal);
+
+        Assert.Contains("\"min\":1,\"max\":3", _cloud.Parameter("systemPool"), StringComparison.Ordinal);
+        Assert.Null(_cloud.Parameter("securityGroups"));
+        Assert.DoesNotMatch("ClientRights|BandwidthLimit", _cloud["overlay"]);
+
+        _cloud[Kept("gateway-limits")] = "4 plenty";
+        await _cloud.Refuse("up", "gateway-limits must have");
+        _cloud[Kept("gateway-limits")] = "4 123000\r\n";
         await _cloud.Succeed("up");
-
-        Assert.Contains("\"min\":1", _cloud.Parameter("systemPool"), StringComparison.Ordinal);
-        Assert.Empty(_cloud["rights"]);
+        Assert.Contains("123000", _cloud["overlay"], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -205,20 +230,6 @@ public sealed class UpAndDownTests : IDisposable
     }
 
     [Fact]
-    public async Task A_certificate_in_its_last_month_is_renewed_and_the_silos_are_restarted()
-    {
-        await _cloud.Succeed("up --yes");
-        GuidePage.Run(
-            "openssl", ["req", "-x509", "-key", "silo.key", "-days", "10", "-subj", "/CN=silo", "-out", "silo.crt"],
-            _cloud.PathOf(Kept("tls")));
-
-        await _cloud.Succeed("up");
-
-        Assert.Contains(_cloud.Calls, call => call.Contains("rollout restart", StringComparison.Ordinal));
-        CheckCertificate();
-    }
-
-    [Fact]
     public async Task Down_asks_for_the_name_and_keeps_the_keys_and_the_next_cluster_is_a_new_one()
     {
         await _cloud.Succeed("up --yes");
@@ -241,7 +252,7 @@ public sealed class UpAndDownTests : IDisposable
     public async Task The_parameters_of_a_trial_give_one_small_pool_and_a_database_without_a_standby()
     {
         Directory.CreateDirectory(_cloud.PathOf(Kept()));
-        _cloud[Kept("parameters.json")] = """{ "postgresName": "restored", "kubernetesVersion": "1.36" }""";
+        _cloud[Kept("parameters.json")] = """{ "postgresName": "restored", "kubernetesVersion": "1.36", "peerSources": [] }""";
         await _cloud.Succeed("up --yes");
         using var copy = new RepositoryCopy("deploy/azure", "deploy/prometheus");
         var names = JsonElement.Parse(_cloud["parameters.json"]).GetProperty("parameters").EnumerateObject().Select(given => given.Name);
@@ -264,6 +275,10 @@ public sealed class UpAndDownTests : IDisposable
         var server = Assert.Single(resources["Microsoft.DBforPostgreSQL/flexibleServers"]);
         Assert.Equal(("\"Burstable\"", "\"Disabled\""), (server.At("sku.tier"), server.At("properties.highAvailability.mode")));
 
+        Assert.Equal("1", resources["Microsoft.OperationalInsights/workspaces"].Single().At("properties.workspaceCapping.dailyQuotaGb"));
+        var rules = resources["Microsoft.Network/networkSecurityGroups"].First().At("properties.securityRules");
+        Assert.Equal((true, false), (rules.Contains("203.0.113.7/32"), rules.Contains("Internet")));
+
         // AKS must not leave a version that the next deployment would ask for again.
         var cluster = resources["Microsoft.ContainerService/managedClusters"].Single();
         Assert.Equal(("restored", "\"patch\""), (server.Name(), cluster.At("properties.autoUpgradeProfile.upgradeChannel")));
@@ -279,9 +294,12 @@ public sealed class UpAndDownTests : IDisposable
         var manifests = new Manifests(yaml);
         Assert.All(manifests.Of<V1Deployment>(), silos => Assert.Equal(20 * 60, silos.Spec.ProgressDeadlineSeconds));
         Assert.All(manifests.Silos, silo => Assert.Equal("read", Setting(silo, "Cluster__ClientRights")));
-        var (trial, production) = (manifests.WorkloadNamed("compute"), Overlay.Aks.Manifests.WorkloadNamed("compute"));
+        var trial = manifests.WorkloadNamed("compute");
         Assert.Equal("true", Setting(trial, "Mining__GuardEmptyStore"));
-        Assert.Equal(["false", "true"], ((Workload[])[trial, production]).Select(silo => Setting(silo, "Storage__SynchronousFailover")));
+        Assert.Equal("4000", Setting(trial, "Storage__CapacityGiB"));
+        Assert.Equal("300000", Setting(manifests.WorkloadNamed("gateway"), "Gateway__BandwidthLimit"));
+        Assert.Equal(3, manifests.Of<ScaledObject>().Single().Spec.MaxReplicaCount);
+        Assert.DoesNotContain("SynchronousFailover", yaml, StringComparison.Ordinal);
         Assert.All(manifests.Silos, silo => Assert.Null(silo.Pod.NodeSelector));
         Assert.All(manifests.Silos, silo => Assert.Equal($"output-registryLoginServer/{_cloud["images"].Trim()}", silo.Silo.Image));
         Assert.Contains(manifests.Of<V1ConfigMap>(),
@@ -290,7 +308,7 @@ public sealed class UpAndDownTests : IDisposable
         var uploaded = Directory.GetFiles(_cloud.PathOf("vault")).Select(file => Path.GetFileName(file));
         Assert.Equal(
             manifests.Single<SecretProviderClass>("bloomcoin").ObjectNames().Order(StringComparer.Ordinal),
-            uploaded.Concat(deployed).Order(StringComparer.Ordinal));
+            uploaded.Union(deployed, StringComparer.Ordinal).Order(StringComparer.Ordinal));
     }
 
     private void CheckCertificate()

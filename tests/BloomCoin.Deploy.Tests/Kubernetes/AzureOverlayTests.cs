@@ -22,13 +22,32 @@ public sealed partial class AzureOverlayTests
     private static Manifests Manifests => Overlay.Aks.Manifests;
 
     [Fact]
-    public void The_identity_belongs_to_the_service_account_of_the_silos() => Assert.All(Manifests.Silos, silo =>
+    public void The_identity_belongs_to_the_service_account_of_the_compute_silos()
     {
+        var silo = Manifests.WorkloadNamed("compute");
         var subject = Snapshot.Of("Microsoft.ManagedIdentity/userAssignedIdentities/federatedIdentityCredentials")
             .Single(credential => credential.Name().StartsWith("bloomcoin-silo/", StringComparison.Ordinal)).At("properties.subject");
         Assert.Equal($"\"system:serviceaccount:{Assert.Single(Manifests.Of<V1Namespace>()).Metadata.Name}:{silo.Pod.ServiceAccountName}\"", subject);
         Assert.Equal("true", silo.Labels["azure.workload.identity/use"]);
-    });
+    }
+
+    [Fact]
+    public void Gateways_can_neither_read_the_sealers_key_nor_make_it_approve()
+    {
+        var gateway = Manifests.WorkloadNamed("gateway");
+        Assert.Null(Manifests.Single<V1ServiceAccount>(gateway.Pod.ServiceAccountName).Metadata.Annotations);
+        Assert.DoesNotContain("azure.workload.identity/use", gateway.Labels.Keys);
+        Assert.DoesNotMatch("csi|sealer", KubernetesJson.Serialize(gateway.Pod));
+        Assert.Contains(
+            Manifests.WorkloadNamed("compute").Silo.Env, one => one is { Name: "Bloom__Cluster__LocalApprovals", Value: "true" });
+    }
+
+    [Fact]   // an overlay on overlays/aks may have any database
+    public void Only_the_overlay_for_production_declares_failovers_synchronous()
+    {
+        Assert.DoesNotContain("SynchronousFailover", Overlay.Aks.Text);
+        Assert.Contains("SynchronousFailover", Overlay.Named("aks-production").Text);
+    }
 
     [Fact]
     public void The_service_account_and_the_vault_use_the_same_identity() => Assert.Equal(
@@ -94,8 +113,9 @@ public sealed partial class AzureOverlayTests
 
     /// <summary>The driver creates the Kubernetes Secrets only while a pod mounts the class.</summary>
     [Fact]
-    public void Every_silo_mounts_the_vault() => Assert.All(Manifests.Silos, silo => Assert.Contains(
-        silo.Pod.Volumes, volume => volume.Csi?.VolumeAttributes["secretProviderClass"] == Manifests.Of<SecretProviderClass>().Single().Metadata.Name));
+    public void Compute_silos_mount_the_vault() => Assert.Contains(
+        Manifests.WorkloadNamed("compute").Pod.Volumes,
+        volume => volume.Csi?.VolumeAttributes["secretProviderClass"] == Manifests.Of<SecretProviderClass>().Single().Metadata.Name);
 
     [Fact]   // elsewhere Kubernetes nodes may have no zone, and the constraint would put all silos on one of them
     public void Only_here_silos_spread_over_zones()

@@ -26,10 +26,11 @@ public sealed class ClientPodTests
         var allowed = manifests.Single<V1NetworkPolicy>("clients").Spec.Egress.SelectMany(rule => rule.Ports).Select(port => port.Port.Value);
         Assert.Contains($"{silo.Port(http.TargetPort)!.ContainerPort}", allowed);
 
-        // An application has a certificate of the cluster if the silos have one.
+        // An application has a certificate if the silos have one, but never theirs.
         Assert.Equal(TlsFiles(silo.Env, "Bloom__Cluster__Tls__"), TlsFiles(container.Env, "Bloom__Client__Tls__"));
+        Assert.DoesNotContain(pod.Spec.Volumes, volume => volume.Secret?.SecretName == "bloomcoin-tls");
     }
 
-    private static IEnumerable<(string Name, string Value)> TlsFiles(IEnumerable<V1EnvVar> variables, string prefix) => variables
-        .Where(variable => variable.Name.StartsWith(prefix, StringComparison.Ordinal)).Select(variable => (variable.Name[prefix.Length..], variable.Value));
+    private static IEnumerable<string> TlsFiles(IEnumerable<V1EnvVar> variables, string prefix) => variables
+        .Where(variable => variable.Name.StartsWith(prefix, StringComparison.Ordinal)).Select(variable => variable.Name[prefix.Length..]);
 }

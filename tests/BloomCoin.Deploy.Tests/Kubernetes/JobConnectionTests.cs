@@ -20,7 +20,12 @@ public sealed class JobConnectionTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    [Theory, InlineData("backup"), InlineData("restore")]
+    [Fact]   // the jobs of version 0.4.0 name that folder
+    public void The_scripts_of_an_operator_render_by_themselves() => Assert.Equal(
+        ["backup", "job", "restore"],
+        new Manifests(Overlay.Render(RepositoryFile.Path("deploy/postgresql"))).Of<k8s.Models.V1ConfigMap>().Single().Data.Keys);
+
+    [Theory, InlineData("backup"), InlineData("restore"), InlineData("job")]
     public void The_jobs_have_the_same_script_as_an_operator(string name) => Assert.Equal(
         File.ReadAllText(RepositoryFile.Path("deploy/postgresql", name)),
         File.ReadAllText(RepositoryFile.Path("deploy/kubernetes/components/jobs/scripts", name)));

@@ -71,6 +71,20 @@ public sealed class JobRehearsalTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task On_a_nearly_full_disk_old_backups_give_way_except_the_newest_two()
+    {
+        for (var day = 1; day <= 4; day++) _pod.Write($"backups/2020010{day}T000000Z.dump", "an earlier backup");
+        _pod.Write("bin/df", "#!/bin/sh\necho 5\n");
+        GuidePage.Run("chmod", ["+x", _pod.Path("bin/df")]);
+        var path = $"PATH={_pod.Path("bin")}:{System.Environment.GetEnvironmentVariable("PATH")}";
+
+        var (code, lines) = await Run("backup", "env", path, _pod.Path("scripts/job"), "backup", _pod.Path("backups"), "7");
+
+        Assert.True(code == 0 && lines.Contains("20200102T000000Z.dump early", StringComparison.Ordinal), lines);
+        Assert.Equal(3, Directory.GetFiles(_pod.Path("backups")).Length);
+    }
+
+    [Fact]
     public async Task A_damaged_or_foreign_backup_changes_nothing_and_a_lost_database_is_restored()
     {
         await Succeed("backup");
@@ -105,9 +119,8 @@ public sealed class JobRehearsalTests : IAsyncLifetime
     [Fact]
     public async Task A_database_that_has_lost_blocks_displaces_no_backup()
     {
-        await Sql("UPDATE tip SET height = 70");
         await Succeed("backup");
-        await Sql("UPDATE tip SET height = 0");
+        GuidePage.Run("sed", ["--in-place", "$s/ height=0 / height=70 /", Assert.Single(Backups)]);
 
         Assert.Contains("has the chain up to height 70, and the database only up to height 0", await Fail("backup"));
         var (good, server) = (Assert.Single(Backups), new NpgsqlConnectionStringBuilder(_database));

@@ -37,6 +37,7 @@ internal sealed class Overlay
     {
         "local" => Local,
         "aks" => Aks,
+        "aks-production" => new(name),
         _ => throw new ArgumentOutOfRangeException(nameof(name), name, "unknown overlay"),
     };
 

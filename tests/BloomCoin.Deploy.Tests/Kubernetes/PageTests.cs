@@ -71,6 +71,9 @@ public sealed class PageTests
             case ["kubectl", "--namespace", _, "rollout", "status", var deployment]:
                 Assert.Contains(Local.Workloads, workload => $"{workload}".Equals(deployment, StringComparison.OrdinalIgnoreCase));
                 break;
+            case ["kubectl", "--namespace", _, "port-forward", "deployment/compute", var http]:
+                Assert.Equal($"{Local.WorkloadNamed("compute").Silo.Port("http")!.ContainerPort}", http);
+                break;
             case ["kubectl", "--namespace", _, "port-forward", var service, var ports]:
                 Assert.Contains(Local.Single<V1Service>(service.Split('/')[1]).Spec.Ports, port => $"{port.Port}" == ports.Split(':')[1]);
                 break;
@@ -95,7 +98,7 @@ public sealed class PageTests
         Assert.All([GuidePage.Kubernetes, GuidePage.Azure], page =>
         {
             Assert.Contains("<http://127.0.0.1:8080/dashboard>", page.Text);
-            Assert.Contains("kubectl --namespace bloomcoin port-forward service/http 8080:80", page.Commands);
+            Assert.Contains("kubectl --namespace bloomcoin port-forward deployment/compute 8080", page.Commands);
             Assert.Contains(page.Commands, command => command.Contains("apply -f deploy/kubernetes/client/", StringComparison.Ordinal));
         });
     }

@@ -6,7 +6,7 @@ resources:
   - jobs.yaml
   - backups.yaml
   - network-policy.yaml
-# backup and restore are also in deploy/postgresql, because each of the two folders must work when it is copied alone.
+# The scripts are also in deploy/postgresql, because each of the two folders must work when it is copied alone.
 configMapGenerator:
   - name: bloomcoin-postgresql
     files:

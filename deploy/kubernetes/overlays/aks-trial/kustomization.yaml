@@ -24,9 +24,3 @@ patches:
     patch: |-
       - { op: replace, path: /spec/minReplicaCount, value: 1 }
       - { op: replace, path: /spec/maxReplicaCount, value: 8 }
-  # Its database has no standby.
-  - patch: |-
-      apiVersion: apps/v1
-      kind: Deployment
-      metadata: { name: compute }
-      spec: { template: { spec: { containers: [{ name: silo, env: [{ name: Bloom__Storage__SynchronousFailover, value: "false" }] }] } } }

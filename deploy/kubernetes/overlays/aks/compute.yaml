@@ -6,12 +6,29 @@ spec:
   # One for each availability zone.
   replicas: 3
   template:
+    metadata:
+      labels:
+        azure.workload.identity/use: "true"
     spec:
       nodeSelector:
         bloomcoin/pool: compute
       containers:
         - name: silo
           env:
-            # The standby of deploy/azure is synchronous. Remove this if your database has another kind.
-            - name: Bloom__Storage__SynchronousFailover
+            # Otherwise a gateway's token, or its certificate, could make the sealer hand the network to another key.
+            - name: Bloom__Cluster__LocalApprovals
               value: "true"
+      # The Secrets Store driver reads the vault with the pod's identity. The silos' Secrets exist only while a pod mounts this volume.
+      initContainers:
+        - name: migrate
+          volumeMounts:
+            - name: vault
+              mountPath: /vault
+              readOnly: true
+      volumes:
+        - name: vault
+          csi:
+            driver: secrets-store.csi.k8s.io
+            readOnly: true
+            volumeAttributes:
+              secretProviderClass: bloomcoin

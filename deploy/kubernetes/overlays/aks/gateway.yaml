@@ -5,6 +5,7 @@ metadata:
 spec:
   template:
     spec:
+      serviceAccountName: bloomcoin-gateway
       nodeSelector:
         bloomcoin/pool: gateway
       # Two gateways on one node would end together with it. While a node is drained, it does not count, so the replacement can start elsewhere.

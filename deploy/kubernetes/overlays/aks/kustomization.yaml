@@ -7,6 +7,7 @@ resources:
   - ../../base
   - settings.yaml
   - secrets.yaml
+  - gateway-account.yaml
   - network-policies.yaml
   - scaled-object.yaml
   - service-monitor.yaml

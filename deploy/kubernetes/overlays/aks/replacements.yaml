@@ -43,6 +43,7 @@
         - spec.parameters.clientID
     - select:
         kind: ServiceAccount
+        name: bloomcoin-silo
       fieldPaths:
         - metadata.annotations.[azure.workload.identity/client-id]
 - source:
