@@ -75,11 +75,17 @@ public static class PaymentReference
         for (var i = 0; i < text.Length;)
         {
             if (!Rune.TryGetRuneAt(text, i, out var letter)) return false;   // half of a surrogate pair
-            if (Rune.GetUnicodeCategory(letter) is UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.PrivateUse
-                or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator) return false;
+            var isHidden = Rune.GetUnicodeCategory(letter) is UnicodeCategory.Control or UnicodeCategory.Format
+                or UnicodeCategory.PrivateUse or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator;
+            if (isHidden && !IsJoinerInWord(text, i)) return false;
             i += letter.Utf16SequenceLength;
         }
 
         return true;
     }
+
+    /// <summary>Returns whether a joiner or non-joiner is inside a word of an Arabic or Indic script, whose spelling needs it.</summary>
+    private static bool IsJoinerInWord(string text, int at) => at > 0
+        && text.AsSpan(at - 1) is [>= '\u0620' and <= '\u0dff', '\u200c' or '\u200d', >= '\u0620' and <= '\u0dff', ..]
+        && !char.IsDigit(text[at - 1]) && char.IsLetter(text[at + 1]);
 }

@@ -48,6 +48,10 @@ internal sealed partial class AmountColumn
     /// <summary>Returns whether a text is an amount, be it an ambiguous one.</summary>
     public bool IsAmount(string cell) => Number().IsMatch(Clean(cell));
 
+    /// <summary>Returns whether a text is an amount whose decimal mark does not contradict the other amounts.</summary>
+    public bool Fits(string cell) => Number().Match(Clean(cell)) is { Success: true } number
+        && (_mark is null || IsAmbiguous(number) || MarkOf(number) == _mark);
+
     /// <summary>Returns the decimal mark that a number has, or that it must have because the other one separates its thousands.</summary>
     private static char? MarkOf(Match number) => number.Groups["mark"] is { Success: true } mark ? mark.ValueSpan[0]
         : number.Groups["group"] is { Success: true, Value: "." } ? ','

@@ -137,7 +137,7 @@ internal sealed partial class PayeeTableReader
         var (amount, next) = (_columns.Amount, _columns.Amount + 1);
         return _separator == ',' && _columns.Address < amount && next < row.Cells.Count
             && row.Cells[amount].IsBare && row.Cells[next].IsBare
-            && row[next].TakeWhile(char.IsAsciiDigit).Count() <= Amount.Decimals && _amounts.IsAmount($"{row[amount]},{row[next]}");
+            && row[next].TakeWhile(char.IsAsciiDigit).Count() <= Amount.Decimals && _amounts.Fits($"{row[amount]},{row[next]}");
     }
 
     private string? Read(TableRow row, out Payee? payee)

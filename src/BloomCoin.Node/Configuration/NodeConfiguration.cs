@@ -59,6 +59,7 @@ internal static class NodeConfiguration
             mistakes.Add($"{EnvironmentVariable} = \"{environment}\"; accepted: {string.Join(", ", Names().Order(StringComparer.Ordinal))}");
 
         var configuration = Read(args, environment);
+        if (WrittenSettings.FindGarbled(configuration).ToList() is [_, ..] garbled) throw new StartupException([.. mistakes, .. garbled]);
         var check = ConfigurationCheck.Of(configuration);
         mistakes.AddRange(check.Errors);
         network = check.Network ?? ChainParameters.Devnet;

@@ -5,8 +5,8 @@ namespace BloomCoin.Node.Configuration;
 
 /// <summary>Brings settings into one form, however they are written.</summary>
 /// <remarks>
-/// Values lose blanks and line ends around them, which files and secrets often have, and ~ becomes the home folder. A list may be one value, a
-/// comma-separated text, or have an index for each value. The framework reads only the last form, and ignores the others.
+/// Values lose a byte order mark, and blanks and line ends around them, which files and secrets often have; ~ becomes the home folder.
+/// A list may be one value, a comma-separated text, or have an index for each value. The framework reads only the last form.
 /// </remarks>
 internal static class WrittenSettings
 {
@@ -36,11 +36,25 @@ internal static class WrittenSettings
         return new ConfigurationBuilder().AddInMemoryCollection(values).Build();
     }
 
+    /// <summary>Returns a line for each value that cannot be what its writer meant. Never shows a value, which may be a secret.</summary>
+    public static IEnumerable<string> FindGarbled(IConfiguration settings)
+    {
+        const string Folder = $"{NodeOptions.Section}:{nameof(NodeOptions.DataDirectory)}";
+        foreach (var (key, value) in settings.GetSection(NodeOptions.Section).AsEnumerable())
+        {
+            if (value?.Contains('\0') == true) yield return $"{key} contains a NUL character; accepted: a value without one";
+        }
+
+        // A folder that an earlier version has created under such a name has the node's data, and stays in use.
+        if (settings[Folder] is { } path && path.Contains('\ufffd') && !Directory.Exists(path))
+            yield return $"{Folder} has letters that are not UTF-8; save the settings as UTF-8";
+    }
+
     private static bool IsOurs(string key) => key.StartsWith(NodeOptions.Section + ":", StringComparison.OrdinalIgnoreCase);
 
     private static string Clean(string value)
     {
-        var text = value.Trim();
+        var text = value.TrimStart('\ufeff').Trim();
         return text == "~" || text.StartsWith(Home, StringComparison.Ordinal)
             ? Path.Join(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), text.AsSpan(1))
             : text;

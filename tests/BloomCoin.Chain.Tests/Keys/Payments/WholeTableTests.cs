@@ -11,6 +11,18 @@ public sealed class WholeTableTests
     private static readonly string[] Addresses = [.. Enumerable.Range(1, 5).Select(AddressOf)];
 
     [Theory]
+    [InlineData("12.5", "100,4711", true), InlineData("12", "100,4711", false), InlineData("\"12,5\"", "100,4711", false)]
+    [InlineData("12.5", "100,471", false), InlineData("12.5", "1,234.50", false)]   // the comma can separate thousands
+    public void A_decimal_point_in_one_row_shows_that_a_comma_in_another_ends_the_amount(string first, string second, bool isRead) =>
+        Assert.Equal(isRead, Read($"address,amount,reference\n{{A}},{first},x\n{{A}},{second}").Faults.Count == 0);
+
+    [Theory]
+    [InlineData("هزینه\u200cها", true), InlineData("ශ්\u200dරී", true)]
+    [InlineData("IN\u200cV", false), InlineData("۱\u200c۲", false), InlineData("ه\u200c\u200cه", false), InlineData("ه\u200fه", false)]
+    public void A_reference_may_have_a_joiner_only_where_a_script_needs_it(string reference, bool isRead) => Assert.Equal(
+        isRead ? [reference] : [], Read($"{{A}},1,{reference}").Payees.Select(payee => PaymentReference.ReadAll(payee.ToOutputs())[0]));
+
+    [Theory]
     [InlineData("{A},1,x\naddress,amount,reference\n{B},2.5,")]   // sorted with the row of names
     [InlineData("{A},1,x\n{B},2.5,\naddress,amount,reference")]
     [InlineData("PKey,address,amount,reference\n7,{A},1,x\n8,{B},2.5,")]
