@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Serialization;
 using Orleans.Concurrency;
 
 namespace BloomCoin.Abstractions;
@@ -149,8 +150,8 @@ public sealed record AddressPage([property: Id(0)] AddressStatistics Book, [prop
 /// <param name="Failures">The number of failures since the last success.</param>
 [GenerateSerializer, Immutable, Alias("address.view.v1")]
 public sealed record AddressView(
-    [property: Id(0)] IPEndPoint Address,
-    [property: Id(1)] IPAddress Source,
+    [property: Id(0), JsonConverter(typeof(IPJsonConverter<IPEndPoint>))] IPEndPoint Address,
+    [property: Id(1), JsonConverter(typeof(IPJsonConverter<IPAddress>))] IPAddress Source,
     [property: Id(2)] ulong Services,
     [property: Id(3)] bool IsTried,
     [property: Id(4)] DateTimeOffset LastSeen,

@@ -1,4 +1,7 @@
+using System.ComponentModel;
 using System.Globalization;
+using System.Text.Json.Serialization;
+using BloomCoin.Chain;
 using Orleans.Concurrency;
 
 namespace BloomCoin.Abstractions;
@@ -57,7 +60,8 @@ public sealed record EventPage([property: Id(0)] EventPosition End, [property: I
 /// <param name="Epoch">Identifies the log. It changes when the silo of the log dies and a new log starts.</param>
 /// <param name="Sequence">The number of the last event that was read; 0 before the first.</param>
 [GenerateSerializer, Immutable, Alias("event.position.v1")]
-public readonly record struct EventPosition([property: Id(0)] Guid Epoch, [property: Id(1)] long Sequence)
+[JsonConverter(typeof(TextJsonConverter<EventPosition>)), TypeConverter(typeof(TextTypeConverter<EventPosition>))]
+public readonly record struct EventPosition([property: Id(0)] Guid Epoch, [property: Id(1)] long Sequence) : ITextValue<EventPosition>
 {
     private const char Separator = '-';
 
@@ -78,4 +82,12 @@ public readonly record struct EventPosition([property: Id(0)] Guid Epoch, [prope
 
     /// <summary>Returns the epoch as 32 hexadecimal digits, a dash and the sequence number.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Epoch:N}{Separator}{Sequence}");
+
+    static string ITextValue<EventPosition>.Form => "the position of an event";
+
+    static bool IParsable<EventPosition>.TryParse(string? s, IFormatProvider? provider, out EventPosition result) =>
+        TryParse(s, out result);
+
+    static EventPosition ITextValue<EventPosition>.ReadFormer(FormerJson json) =>
+        new(json.Read<Guid>(nameof(Epoch)), json.Read<long>(nameof(Sequence)));
 }

@@ -1,3 +1,6 @@
+using System.ComponentModel;
+using System.Globalization;
+using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
@@ -156,7 +159,32 @@ public sealed record AddressPayments([property: Id(0)] int IndexedHeight, [prope
 /// <param name="Height">The height of its block.</param>
 /// <param name="Position">Its position in the block; 0 for the coinbase.</param>
 [GenerateSerializer, Immutable, Alias("ledger.place.v1")]
-public readonly record struct TransactionPlace([property: Id(0)] int Height, [property: Id(1)] int Position);
+[JsonConverter(typeof(TextJsonConverter<TransactionPlace>)), TypeConverter(typeof(TextTypeConverter<TransactionPlace>))]
+public readonly record struct TransactionPlace([property: Id(0)] int Height, [property: Id(1)] int Position) : ITextValue<TransactionPlace>
+{
+    /// <summary>Parses height:position.</summary>
+    public static bool TryParse(string? text, out TransactionPlace place)
+    {
+        place = default;
+        if (text?.Split(':') is not [var first, var second] || !TryRead(first, out var height) || !TryRead(second, out var position))
+            return false;
+        place = new(height, position);
+        return true;
+
+        static bool TryRead(string part, out int number) => int.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out number);
+    }
+
+    /// <summary>Returns height:position.</summary>
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Height}:{Position}");
+
+    static string ITextValue<TransactionPlace>.Form => "the place of a transaction, such as 2500:1";
+
+    static bool IParsable<TransactionPlace>.TryParse(string? s, IFormatProvider? provider, out TransactionPlace result) =>
+        TryParse(s, out result);
+
+    static TransactionPlace ITextValue<TransactionPlace>.ReadFormer(FormerJson json) =>
+        new(json.Read<int>(nameof(Height)), json.Read<int>(nameof(Position)));
+}
 
 /// <summary>What a transaction did to one address. Amounts are in units.</summary>
 /// <param name="Txid">The txid.</param>

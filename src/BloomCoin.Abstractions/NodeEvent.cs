@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Abstractions;
@@ -8,6 +9,13 @@ namespace BloomCoin.Abstractions;
 /// must never return new types; add a new method for them.
 /// </remarks>
 [GenerateSerializer, Immutable, Alias("event.v1")]
+[JsonDerivedType(typeof(EventsMissed), nameof(EventsMissed))]
+[JsonDerivedType(typeof(TipMoved), nameof(TipMoved))]
+[JsonDerivedType(typeof(TransactionsAccepted), nameof(TransactionsAccepted))]
+[JsonDerivedType(typeof(CoherenceReached), nameof(CoherenceReached))]
+[JsonDerivedType(typeof(AddressBanned), nameof(AddressBanned))]
+[JsonDerivedType(typeof(AddressUnbanned), nameof(AddressUnbanned))]
+[JsonDerivedType(typeof(ConnectionsChanged), nameof(ConnectionsChanged))]
 public abstract record NodeEvent
 {
     /// <summary>The position in the log. Reading after it returns the next event.</summary>

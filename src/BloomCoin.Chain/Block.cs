@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Serialization;
 using BloomCoin.Chain.Rules;
 using static System.Buffers.Binary.BinaryPrimitives;
 
@@ -6,7 +7,8 @@ namespace BloomCoin.Chain;
 
 /// <summary>A parsed block: rule 1 (spec/chain 7.1) holds. The classes in <see cref="Rules"/> check the other rules.</summary>
 /// <remarks>92-byte header; u32 cert_len, certificate; u32 tx_count, each u32 tx_len, transaction. Nothing follows.</remarks>
-public sealed class Block
+[JsonConverter(typeof(HexJsonConverter<Block>))]
+public sealed class Block : IEncodedValue<Block>
 {
     /// <summary>The fewest bytes that a transaction takes in a block: its length and its four fixed fields.</summary>
     private const int MinTransactionLength = sizeof(uint) + Transaction.FixedLength;
@@ -160,4 +162,7 @@ public sealed class Block
         part.CopyTo(destination[sizeof(uint)..]);
         return destination[(sizeof(uint) + part.Length)..];
     }
+
+    static Block IEncodedValue<Block>.Read(ReadOnlySpan<byte> bytes) =>
+        TryParse(bytes.ToArray(), out var block, out var violation) ? block : throw new FormatException(violation.Detail);
 }

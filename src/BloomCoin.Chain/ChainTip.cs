@@ -1,4 +1,7 @@
+using System.ComponentModel;
+using System.Globalization;
 using System.Numerics;
+using System.Text.Json.Serialization;
 
 namespace BloomCoin.Chain;
 
@@ -9,7 +12,8 @@ namespace BloomCoin.Chain;
 public sealed record ChainTip(Hash256 Hash, int Height, ChainWork Work);
 
 /// <summary>The total work of a chain: the sum of its blocks' work. The best chain has the most work.</summary>
-public readonly record struct ChainWork(BigInteger Value) : IComparable<ChainWork>
+[JsonConverter(typeof(TextJsonConverter<ChainWork>)), TypeConverter(typeof(TextTypeConverter<ChainWork>))]
+public readonly record struct ChainWork(BigInteger Value) : IComparable<ChainWork>, ITextValue<ChainWork>
 {
     /// <summary>Bytes of the stored form. It is big-endian, so that a database sorts it correctly.</summary>
     public const int Length = 32;
@@ -44,4 +48,19 @@ public readonly record struct ChainWork(BigInteger Value) : IComparable<ChainWor
     }
 
     public override string ToString() => Value.ToString();
+
+    static string ITextValue<ChainWork>.Form => "a decimal number of up to 256 bits";
+
+    static bool IParsable<ChainWork>.TryParse(string? s, IFormatProvider? provider, out ChainWork result)
+    {
+        const int MaxDigits = 78;
+        result = default;
+        if (s is not { Length: <= MaxDigits } || !BigInteger.TryParse(s, NumberStyles.None, provider, out var value) || value > Max)
+            return false;
+        result = new(value);
+        return true;
+    }
+
+    static ChainWork ITextValue<ChainWork>.ReadFormer(FormerJson json) =>
+        json.Has(nameof(Value)) ? new(json.Read<BigInteger>(nameof(Value))) : FormerJson.Lost<ChainWork>();
 }

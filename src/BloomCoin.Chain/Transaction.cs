@@ -1,6 +1,8 @@
 using System.Buffers;
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Text.Json.Serialization;
 using BloomCoin.Chain.Rules;
 using static System.Buffers.Binary.BinaryPrimitives;
 
@@ -11,7 +13,8 @@ namespace BloomCoin.Chain;
 /// spec/chain 4.1; little-endian: u32 version; u32 inputs, each 32-byte prev_tx, u32 output_index, 64-byte
 /// signature; u32 outputs, each u64 amount, 32-byte address; u32 locktime.
 /// </remarks>
-public sealed class Transaction
+[JsonConverter(typeof(HexJsonConverter<Transaction>))]
+public sealed class Transaction : IEncodedValue<Transaction>
 {
     /// <summary>Bytes of the fields besides inputs and outputs: version, two counts and locktime.</summary>
     public const int FixedLength = 4 * sizeof(uint);
@@ -214,12 +217,16 @@ public sealed class Transaction
             ArrayPool<byte>.Shared.Return(rented);
         return id;
     }
+
+    static Transaction IEncodedValue<Transaction>.Read(ReadOnlySpan<byte> bytes) =>
+        TryParse(bytes.ToArray(), out var transaction, out var violation) ? transaction : throw new FormatException(violation.Detail);
 }
 
 /// <summary>A reference to an output.</summary>
 /// <param name="TxId">The transaction that created it; zero in a coinbase's input.</param>
 /// <param name="Index">The position among the transaction's outputs; the block's height in a coinbase's input.</param>
-public readonly record struct OutPoint(Hash256 TxId, uint Index)
+[JsonConverter(typeof(TextJsonConverter<OutPoint>)), TypeConverter(typeof(TextTypeConverter<OutPoint>))]
+public readonly record struct OutPoint(Hash256 TxId, uint Index) : ITextValue<OutPoint>
 {
     /// <summary>Parses txid:index.</summary>
     public static bool TryParse(string text, out OutPoint output)
@@ -233,6 +240,13 @@ public readonly record struct OutPoint(Hash256 TxId, uint Index)
 
     /// <summary>Returns txid:index.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{TxId}:{Index}");
+
+    static string ITextValue<OutPoint>.Form => "an output, such as TXID:0";
+
+    static bool IParsable<OutPoint>.TryParse(string? s, IFormatProvider? provider, out OutPoint result) => TryParse(s ?? "", out result);
+
+    static OutPoint ITextValue<OutPoint>.ReadFormer(FormerJson json) =>
+        new(json.ReadValue<Hash256>(nameof(TxId)), json.Read<uint>(nameof(Index)));
 }
 
 /// <summary>An input of a transaction.</summary>

@@ -1,12 +1,15 @@
 using System.Buffers;
+using System.ComponentModel;
 using System.Globalization;
+using System.Text.Json.Serialization;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Client;
 
 /// <summary>Identifies a block by its height on the best chain, or by its hash on any branch.</summary>
-public readonly record struct BlockName(int? Height, Hash256 Hash)
+[JsonConverter(typeof(TextJsonConverter<BlockName>)), TypeConverter(typeof(TextTypeConverter<BlockName>))]
+public readonly record struct BlockName(int? Height, Hash256 Hash) : ITextValue<BlockName>
 {
     /// <summary>Parses a height or the 64 hexadecimal digits of a hash.</summary>
     public static bool TryParse(string? text, out BlockName name)
@@ -33,6 +36,16 @@ public readonly record struct BlockName(int? Height, Hash256 Hash)
         var tip = await node.Chain.GetTip(cancellation);
         return FormattableString.Invariant($"no block at height {height}: the best chain ends at height {tip.Height}");
     }
+
+    /// <summary>Returns the height, or else the hash.</summary>
+    public override string ToString() => Height?.ToString(CultureInfo.InvariantCulture) ?? Hash.ToString();
+
+    static string ITextValue<BlockName>.Form => "the height or the hash of a block";
+
+    static bool IParsable<BlockName>.TryParse(string? s, IFormatProvider? provider, out BlockName result) => TryParse(s, out result);
+
+    static BlockName ITextValue<BlockName>.ReadFormer(FormerJson json) =>
+        json.Has(nameof(Height)) ? new(json.Read<int>(nameof(Height)), default) : new(null, json.ReadValue<Hash256>(nameof(Hash)));
 }
 
 /// <summary>Parses bytes that are written as hexadecimal digits.</summary>

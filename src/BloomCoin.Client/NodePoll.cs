@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client.Facts;
@@ -78,5 +79,6 @@ public sealed record NodeSnapshot(
     public MergedPhases? Merge => Round is { Merged.Contributors: > 0 } round ? round.Merged : null;
 
     /// <summary>The merged phases or, if there are none yet, those of the first active miner; otherwise empty.</summary>
+    [JsonIgnore]   // JSON cannot have a span
     public ReadOnlySpan<ushort> Phases => Merge is { } merge ? merge.Quantized : Miners.Count > 0 ? Miners[0].Value.Quantized : [];
 }

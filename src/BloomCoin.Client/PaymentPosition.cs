@@ -1,6 +1,8 @@
 using System.Buffers.Text;
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Client;
@@ -16,7 +18,8 @@ namespace BloomCoin.Client;
 /// <param name="Final">Final payments are reported up to this height.</param>
 /// <param name="Height">Payments in blocks are reported up to this height.</param>
 /// <param name="Block">The hash of the block at <paramref name="Height"/>; null for a position that is only a height.</param>
-public readonly record struct PaymentPosition(int Final, int Height, Hash256? Block)
+[JsonConverter(typeof(TextJsonConverter<PaymentPosition>)), TypeConverter(typeof(TextTypeConverter<PaymentPosition>))]
+public readonly record struct PaymentPosition(int Final, int Height, Hash256? Block) : ITextValue<PaymentPosition>
 {
     /// <summary>The size of the details: about 28 payments. Web servers and proxies accept 8 KB for a URL or a header.</summary>
     internal const int MaxDetailBytes = 1500;
@@ -110,6 +113,18 @@ public readonly record struct PaymentPosition(int Final, int Height, Hash256? Bl
         Span<byte> bytes = stackalloc byte[Hash256.Length];
         reader.BaseStream.ReadExactly(bytes);
         return new Hash256(bytes);
+    }
+
+    static string ITextValue<PaymentPosition>.Form => "the position of a payment, or a height";
+
+    static bool IParsable<PaymentPosition>.TryParse(string? s, IFormatProvider? provider, out PaymentPosition result) =>
+        TryParse(s, out result);
+
+    static PaymentPosition ITextValue<PaymentPosition>.ReadFormer(FormerJson json)
+    {
+        // If the JSON has lost the hash, the final height still misses no payment.
+        var final = json.Read<int>(nameof(Final));
+        return json.Has(nameof(Block)) ? new(final, json.Read<int>(nameof(Height)), json.ReadValue<Hash256>(nameof(Block))) : At(final);
     }
 }
 

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Keys;
@@ -7,7 +8,7 @@ namespace BloomCoin.Keys;
 /// <param name="Address">The address to pay.</param>
 /// <param name="Amount">The amount in units.</param>
 /// <param name="Reference">What the payment is for (spec/payments 2); null for no reference.</param>
-public sealed record Payee(Hash256 Address, ulong Amount, string? Reference = null)
+public sealed record Payee([property: JsonRequired] Hash256 Address, ulong Amount, string? Reference = null)
 {
     /// <summary>The first 8 digits of the genesis hash of the network on which the payee wants the money; null if that was not said.</summary>
     public string? Network { get; init; }

@@ -1,5 +1,8 @@
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
+using System.Globalization;
 using System.Security.Cryptography;
+using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Keys;
@@ -201,7 +204,8 @@ public sealed record PaymentOrder(Hash256 Recipient, ulong Amount, PaymentFee Fe
 }
 
 /// <summary>The miner's fee for a payment: a fixed amount, or an amount per byte of the signed transaction.</summary>
-public readonly record struct PaymentFee
+[JsonConverter(typeof(TextJsonConverter<PaymentFee>)), TypeConverter(typeof(TextTypeConverter<PaymentFee>))]
+public readonly record struct PaymentFee : ITextValue<PaymentFee>
 {
     private readonly ulong _fixed;
     private readonly ulong _perByte;
@@ -216,6 +220,24 @@ public readonly record struct PaymentFee
 
     /// <summary>Returns the fee, in units, for a transaction of <paramref name="length"/> bytes.</summary>
     public UInt128 For(int length) => _fixed + (UInt128)_perByte * (uint)length;
+
+    /// <summary>Returns a text such as "500 units" or "2 units/byte".</summary>
+    public override string ToString() => _perByte > 0 ? $"{_perByte} units/byte" : $"{_fixed} units";
+
+    static string ITextValue<PaymentFee>.Form => "a fee, such as 500 units or 2 units/byte";
+
+    static bool ITextValue<PaymentFee>.WasOpaque => true;
+
+    static bool IParsable<PaymentFee>.TryParse(string? s, IFormatProvider? provider, out PaymentFee result)
+    {
+        result = default;
+        if (s?.Split(' ') is not [var number, ("units" or "units/byte") and var unit]) return false;
+        if (!ulong.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var units)) return false;
+        result = unit == "units" ? Fixed(units) : PerByte(units);
+        return true;
+    }
+
+    static PaymentFee ITextValue<PaymentFee>.ReadFormer(FormerJson json) => FormerJson.Lost<PaymentFee>();
 }
 
 /// <summary>The reason why an order cannot be paid.</summary>

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Keys;
@@ -22,6 +23,11 @@ public sealed class Purse
     /// <summary>Creates a purse from the largest coins of an address and the sum of all of them, as a node reports them.</summary>
     public Purse(IEnumerable<SpendableCoin> largest, UInt128 total)
         : this(largest) => Total = total;
+
+    /// <summary>Restores a purse from its properties.</summary>
+    [JsonConstructor]
+    public Purse(IReadOnlyCollection<SpendableCoin> largest, UInt128 total, long count)
+        : this(largest, total) => Count = count;
 
     /// <summary>The number of coins that were added.</summary>
     public long Count { get; private set; }

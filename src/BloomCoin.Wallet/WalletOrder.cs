@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 
@@ -19,15 +20,27 @@ public sealed record WalletOrder
         }
     }
 
+    /// <summary>Restores an order from its properties.</summary>
+    /// <exception cref="ArgumentException">Also if several payees are to get everything.</exception>
+    [JsonConstructor]
+    public WalletOrder(IReadOnlyList<Payee> payees, bool paysAll)
+        : this(payees ?? []) =>
+        PaysAll = paysAll && Payees.Count > 1 ? throw new ArgumentException("only one payee can get everything", nameof(payees)) : paysAll;
+
     public IReadOnlyList<Payee> Payees { get; }
 
     /// <summary>Whether the only payee gets everything that the key can spend, less the fee. Its own amount is then ignored.</summary>
-    public bool PaysAll { get; private init; }
+    public bool PaysAll { get; }
 
     /// <summary>The fee of each transaction; null for the network's fee rate. An id may be repeated with another fee.</summary>
     /// <remarks>A stored transaction is replaced only if it pays less, and the node refuses it for that.</remarks>
     public PaymentFee? Fee { get; init; }
 
     /// <summary>Creates an order that pays everything that the key can spend, less the fee, in place of the payee's amount.</summary>
-    public static WalletOrder All(Payee payee) => new(payee) { PaysAll = true };
+    public static WalletOrder All(Payee payee) => new([payee], paysAll: true);
+
+    public bool Equals(WalletOrder? other) =>
+        other is not null && (PaysAll, Fee) == (other.PaysAll, other.Fee) && Payees.SequenceEqual(other.Payees);
+
+    public override int GetHashCode() => HashCode.Combine(Payees[0], Payees.Count, PaysAll, Fee);
 }

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using BloomCoin.Chain.Finality;
 using static BloomCoin.Chain.Amendments.ByteReader;
 
@@ -9,7 +10,8 @@ namespace BloomCoin.Chain.Amendments;
 /// in the first header, and the headers lead to the committed block. <see cref="AmendmentRules.FindFault(AmendmentProof, ChainParameters,
 /// SignatureVerifier)"/> checks the rest.
 /// </remarks>
-public sealed class AmendmentProof
+[JsonConverter(typeof(HexJsonConverter<AmendmentProof>))]
+public sealed class AmendmentProof : IEncodedValue<AmendmentProof>
 {
     /// <summary>The most headers: that of the stop block, and those of its attempts.</summary>
     public const int MaxHeaders = 10_000;

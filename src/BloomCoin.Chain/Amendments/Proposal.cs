@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using BloomCoin.Chain.Finality;
 using static BloomCoin.Chain.Amendments.ByteReader;
 
@@ -5,7 +6,8 @@ namespace BloomCoin.Chain.Amendments;
 
 /// <summary>An amendment with approvals of it. Immutable. Whoever gets one from outside must verify their signatures.</summary>
 /// <remarks>Its bytes are the payload of APPROVALS, and what a coinbase carries (spec/amendments 1 and 2).</remarks>
-public sealed class Proposal
+[JsonConverter(typeof(HexJsonConverter<Proposal>))]
+public sealed class Proposal : IEncodedValue<Proposal>
 {
     /// <summary>The length of the longest proposal.</summary>
     public const int MaxLength = Amendment.MaxLength + 1 + (NetworkLimits.MaxSealers * Vote.Length);
@@ -71,4 +73,6 @@ public sealed class Proposal
         for (var i = 0; i < approvals.Length; i++) approvals[i] = new Vote(reader.Hash(), reader.Take(Vote.SignatureLength).ToArray());
         return new Proposal(amendment, approvals);
     }
+
+    ReadOnlyMemory<byte> IEncodedValue<Proposal>.Bytes => ToArray();
 }

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Serialization;
 
 namespace BloomCoin.Chain.Finality;
 
@@ -8,7 +9,8 @@ namespace BloomCoin.Chain.Finality;
 /// Its bytes are the payload of VOTES (spec/finality 3); big-endian: u8 kind; u32 height; block hash; list hash; u8 count; as many
 /// pairs of a key and its signature.
 /// </remarks>
-public sealed class VoteSet
+[JsonConverter(typeof(HexJsonConverter<VoteSet>))]
+public sealed class VoteSet : IEncodedValue<VoteSet>
 {
     /// <summary>The most votes: those of the old and of the new sealers in a handover.</summary>
     public const int MaxVotes = 2 * NetworkLimits.MaxSealers;
@@ -124,4 +126,8 @@ public sealed class VoteSet
 
         return null;
     }
+
+    ReadOnlyMemory<byte> IEncodedValue<VoteSet>.Bytes => ToArray();
+
+    static VoteSet IEncodedValue<VoteSet>.Read(ReadOnlySpan<byte> bytes) => Read(bytes);
 }

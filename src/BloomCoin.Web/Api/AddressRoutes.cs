@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
-using System.Globalization;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
@@ -74,9 +73,9 @@ internal static class AddressRoutes
         TransactionPlace? last = null;
         if (before is not null)
         {
-            if (before.Split(':') is not [var height, var position] || !TryParse(height, out var h) || !TryParse(position, out var p))
+            if (!TransactionPlace.TryParse(before, out var place))
                 return Problem.Malformed($"{before} is not the place of a transaction, such as 2500:1");
-            last = new TransactionPlace(h, p);
+            last = place;
         }
 
         var count = limit ?? DefaultPage;
@@ -87,10 +86,8 @@ internal static class AddressRoutes
         var confirmed = await AddressHistory.Describe(node, owner, page.Transactions, final, cancellation);
         var hasMore = confirmed.Count == count || confirmed.Count < page.Transactions.Length;
         var next = hasMore && page.Transactions[confirmed.Count - 1].Place is var end
-            ? ApiPath.Of($"/addresses/{owner}/history?before={end.Height}:{end.Position}&limit={count}")
+            ? ApiPath.Of($"/addresses/{owner}/history?before={end}&limit={count}")
             : null;
         return TypedResults.Ok(new HistoryPage(owner.ToString(), page.IndexedHeight, [.. pending, .. confirmed], next));
-
-        static bool TryParse(string text, out int number) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);
     }
 }

@@ -1,0 +1,108 @@
+using System.ComponentModel;
+using System.Globalization;
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+
+namespace BloomCoin.Chain;
+
+/// <summary>A value whose <c>ToString</c> is also its form in JSON, configuration and routes.</summary>
+public interface ITextValue<TSelf> : IParsable<TSelf>
+    where TSelf : struct, ITextValue<TSelf>
+{
+    /// <summary>The accepted text, as the end of the sentence "... is not".</summary>
+    static abstract string Form { get; }
+
+    /// <summary>Whether versions up to 0.5.0 showed serializers nothing of the value.</summary>
+    static virtual bool WasOpaque => false;
+
+    /// <summary>Reads the JSON object that versions up to 0.5.0 wrote for the value.</summary>
+    static abstract TSelf ReadFormer(FormerJson json);
+
+    // The message omits the text, which may be a secret in the wrong place.
+    static TSelf IParsable<TSelf>.Parse(string s, IFormatProvider? provider) =>
+        TSelf.TryParse(s, provider, out var value) ? value : throw new FormatException($"the text is not {TSelf.Form}");
+}
+
+/// <summary>Writes a value as a JSON string. Public for generated serializers.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class TextJsonConverter<T> : JsonConverter<T>
+    where T : struct, ITextValue<T>
+{
+    public override T Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) => reader.TokenType switch
+    {
+        JsonTokenType.StartObject => T.ReadFormer(new FormerJson(JsonElement.ParseValue(ref reader), options)),
+        JsonTokenType.String or JsonTokenType.PropertyName when T.TryParse(reader.GetString(), null, out var value) => value,
+        _ => throw new JsonException($"the value is not a string with {T.Form}"),
+    };
+
+    public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) => writer.WriteStringValue(value.ToString());
+
+    public override T ReadAsPropertyName(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+        Read(ref reader, typeToConvert, options);
+
+    public override void WriteAsPropertyName(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+        writer.WritePropertyName(value.ToString()!);
+}
+
+/// <summary>Reads a value for the configuration binder, MVC and Json.NET.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class TextTypeConverter<T> : TypeConverter
+    where T : struct, ITextValue<T>
+{
+    public override bool CanConvertFrom(ITypeDescriptorContext? context, Type sourceType) => sourceType == typeof(string);
+
+    /// <summary>Json.NET, which stores the state of grains, uses strings if this is true, and then refuses stored objects.</summary>
+    public override bool CanConvertTo(ITypeDescriptorContext? context, Type? destinationType) =>
+        destinationType == typeof(string) && T.WasOpaque && !FormerJson.ReadsZeros;
+
+    public override object? ConvertFrom(ITypeDescriptorContext? context, CultureInfo? culture, object value) =>
+        value is string text ? T.Parse(text.Trim(), culture) : base.ConvertFrom(context, culture, value);
+}
+
+/// <summary>The JSON object that versions up to 0.5.0 wrote for a value, under any naming policy.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed class FormerJson
+{
+    private const string ZeroSwitch = "BloomCoin.ReadLostValuesAsZero";
+
+    private readonly JsonElement _json;
+    private readonly JsonSerializerOptions _options;
+
+    internal FormerJson(JsonElement json, JsonSerializerOptions options) => (_json, _options) = (json, options);
+
+    internal static bool ReadsZeros => AppContext.TryGetSwitch(ZeroSwitch, out var isSet) && isSet;
+
+    /// <summary>Returns whether a member has a value. A lost value is an object, and does not count.</summary>
+    public bool Has(string name) => Find(name).ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null or JsonValueKind.Object);
+
+    /// <summary>Reads a number, a Boolean or a GUID. The member may be missing only if the options omit defaults.</summary>
+    public T Read<T>(string name)
+        where T : struct, IParsable<T> =>
+        T.TryParse(Find(name).ToString(), CultureInfo.InvariantCulture, out var value) || IsOmitted(name) ? value : throw Invalid(name);
+
+    /// <summary>Reads a member that is itself a text value, with the application's converter if there is one.</summary>
+    public T ReadValue<T>(string name)
+        where T : struct, ITextValue<T>
+    {
+        if (Find(name) is not { ValueKind: not JsonValueKind.Undefined } member) return IsOmitted(name) ? default : throw Invalid(name);
+        var reader = new Utf8JsonReader(JsonMarshal.GetRawUtf8Value(member));
+        reader.Read();
+        var converter = _options.Converters.OfType<JsonConverter<T>>().FirstOrDefault() ?? new TextJsonConverter<T>();
+        return converter.Read(ref reader, typeof(T), _options);
+    }
+
+    /// <summary>Throws for an object that never contained the value, unless the application has asked for zeros.</summary>
+    public static T Lost<T>()
+        where T : struct => ReadsZeros ? default : throw new JsonException(
+            $"the JSON has an object instead of a {typeof(T).Name}: versions up to 0.5.0 did not write the value. "
+            + $"To read the rest of such JSON, set the AppContext switch {ZeroSwitch}");
+
+    private static JsonException Invalid(string name) => new($"the member {name} is missing or invalid");
+
+    private bool IsOmitted(string name) =>
+        Find(name).ValueKind == JsonValueKind.Undefined && _options.DefaultIgnoreCondition == JsonIgnoreCondition.WhenWritingDefault;
+
+    private JsonElement Find(string name) => _json.EnumerateObject()
+        .FirstOrDefault(member => string.Concat(member.Name.Split('_', '-')).Equals(name, StringComparison.OrdinalIgnoreCase)).Value;
+}

@@ -1,0 +1,103 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Client.Tests.Fakes;
+using BloomCoin.Keys;
+using BloomCoin.Wallet;
+using Microsoft.Extensions.Configuration;
+
+namespace BloomCoin.Client.Tests.Values;
+
+public sealed partial class TextValueTests
+{
+    private static readonly Hash256 Bob = TestBlocks.Bob;
+
+    [Fact]
+    public void A_value_has_one_text_in_JSON_configuration_and_logs_and_other_text_is_refused()
+    {
+        Check(Bob, $"{Bob}");
+        Check(new OutPoint(Bob, 7), $"{Bob}:7");
+        Check(new ChainWork(1234), "1234");
+        Check(new TransactionPlace(2500, 1), "2500:1");
+        Check(new EventPosition(Guid.AllBitsSet, 9), $"{Guid.AllBitsSet:N}-9");
+        Check(new PaymentPosition(3, 4, Bob), $"3-4-{Bob}");
+        Check(new BlockName(12, default), "12");
+        Check(PaymentFee.PerByte(2), "2 units/byte");
+        Check(PaymentFee.Fixed(500), "500 units");
+        Assert.Equal(Bob, Bind<Hash256>(AddressText.Format(Bob)));
+        Assert.Throws<InvalidOperationException>(() => Bind<Hash256>("5" + AddressText.Format(Bob)[1..]));
+    }
+
+    [Fact]
+    public void The_objects_that_version_0_5_0_has_stored_are_read()
+    {
+        Assert.Equal(new(Guid.AllBitsSet, 9), Read<EventPosition>($$"""{"epoch":"{{Guid.AllBitsSet}}","sequence":"9"}"""));
+        Assert.Equal(new(2500, 1), Read<TransactionPlace>("""{"Height":2500,"Position":1}"""));
+        Assert.Equal(new(Bob, 7), Read<OutPoint>($$"""{"tx_id":"{{Bob}}","index":7}"""));   // with the program's own converter of hashes
+        Assert.Equal(new(12, default), Read<BlockName>("""{"Height":12,"Hash":{"IsZero":true}}"""));
+        Assert.Equal(PaymentPosition.At(3), Read<PaymentPosition>("""{"Final":3,"Height":3,"Block":null}"""));
+        Assert.Equal(PaymentPosition.At(3), Read<PaymentPosition>("""{"Final":3,"Height":5,"Block":{"IsZero":false}}"""));
+        Assert.Equal(new(2500, 1), Newtonsoft.Json.JsonConvert.DeserializeObject<TransactionPlace>("""{"Height":2500,"Position":1}"""));
+    }
+
+    [Fact]
+    public void An_address_that_the_JSON_lacks_becomes_zeros_only_with_the_switch()
+    {
+        const string Stored = """{"Address":{"IsZero":false},"Amount":5}""", Switch = "BloomCoin.ReadLostValuesAsZero";
+        Assert.Throws<JsonException>(() => Read<Payee>("""{"Amount":5}"""));
+        Assert.Contains(Switch, Assert.Throws<JsonException>(() => Read<Payee>(Stored)).Message, StringComparison.Ordinal);
+        AppContext.SetSwitch(Switch, isEnabled: true);
+        try
+        {
+            Assert.Equal(new Payee(default, 5), Read<Payee>(Stored));
+        }
+        finally
+        {
+            AppContext.SetSwitch(Switch, isEnabled: false);
+        }
+    }
+
+    [Fact]
+    public void A_generated_serializer_keeps_an_order_and_the_serializer_of_grain_state_keeps_a_payee()
+    {
+        var payee = new Payee(Bob, 5, "INV-1");
+        var order = WalletOrder.All(payee) with { Fee = PaymentFee.PerByte(2) };
+        var type = OutboxJson.Default.WalletOrder;
+        Assert.Equal(order, JsonSerializer.Deserialize(JsonSerializer.Serialize(order, type), type));
+        Assert.Equal(payee, Newtonsoft.Json.JsonConvert.DeserializeObject<Payee>(Newtonsoft.Json.JsonConvert.SerializeObject(payee)));
+    }
+
+    [Fact]
+    public void A_key_shows_only_its_address()
+    {
+        using var key = TestBlocks.VectorKey(1);
+        Assert.Equal(($$"""{"Address":"{{Bob}}"}""", $"the key of {Bob}"), (JsonSerializer.Serialize(key), $"{key}"));
+    }
+
+    private static void Check<T>(T value, string text)
+        where T : struct, IParsable<T>
+    {
+        Assert.Equal((text, $"\"{text}\""), ($"{value}", JsonSerializer.Serialize(value)));
+        Assert.Equal((value, value, value), (T.Parse(text, null), Read<T>($"\"{text}\""), Bind<T>(text)));
+        Assert.Equal(1, Read<Dictionary<T, int>>(JsonSerializer.Serialize(new Dictionary<T, int> { [value] = 1 }))![value]);
+        Assert.All(["null", "{}", "[]", "true", "\"\"", $"\"{text}?\""], json => Assert.Throws<JsonException>(() => Read<T>(json)));
+        Assert.All(["", $"-{text}"], wrong => Assert.Throws<InvalidOperationException>(() => Bind<T>(wrong)));
+
+        var random = new Random(1);
+        for (var i = 0; i < 500; i++)
+        {
+            var at = random.Next(text.Length);
+            var changed = text.Remove(at, random.Next(2)).Insert(at, random.GetString("09aF:- /ü", random.Next(3)));
+            if (T.TryParse(changed, null, out var other)) Assert.Equal(other, T.Parse($"{other}", null));
+        }
+    }
+
+    private static T? Read<T>(string json) => JsonSerializer.Deserialize<T>(json);
+
+    private static T? Bind<T>(string text) =>
+        new ConfigurationBuilder().AddInMemoryCollection([new("Value", text)]).Build().GetValue<T>("Value");
+
+    [JsonSerializable(typeof(WalletOrder))]
+    private sealed partial class OutboxJson : JsonSerializerContext;
+}
