@@ -4,6 +4,7 @@ using System.Runtime.Serialization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace BloomCoin.Api;
 
@@ -24,18 +25,50 @@ public abstract record ApiRecord : IJsonOnDeserialized
     {
     }
 
+    /// <summary>Reads the members with other names. The serializer does not tell a record the caller's options.</summary>
+    private static ApiJson Fallback =>
+        field ??= new(new JsonSerializerOptions(ApiJson.Default.Options) { NumberHandling = JsonNumberHandling.AllowReadingFromString });
+
+    /// <summary>
+    /// Makes a serializer apply its own converters and <see cref="JsonUnmappedMemberHandling"/> to all members of the records, also under
+    /// the names of version 0.3.0. Pass this method to <c>WithAddedModifier</c> of the options' <c>TypeInfoResolver</c>.
+    /// </summary>
+    [RequiresUnreferencedCode("Adds properties by reflection."), RequiresDynamicCode("Adds properties by reflection.")]
+    public static void ApplyOptions(JsonTypeInfo type)
+    {
+        if (!type.Type.IsSubclassOf(typeof(ApiRecord)) || type.Properties.FirstOrDefault(one => one.IsExtensionData) is not { } rest)
+            return;
+        type.Properties.Remove(rest);
+        var comparison = type.Options.PropertyNameCaseInsensitive ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
+        foreach (var property in type.Type.GetProperties())
+        {
+            var name = type.Options.PropertyNamingPolicy?.ConvertName(property.Name) ?? property.Name;
+            if (type.Properties.Any(known => known.Name.Equals(name, comparison))) continue;
+            var alias = type.CreateJsonPropertyInfo(property.PropertyType, name);
+            alias.Set = property.CanWrite ? property.SetValue : null;
+            type.Properties.Add(alias);
+        }
+    }
+
     void IJsonOnDeserialized.OnDeserialized()
     {
         if (UnmatchedJson is not { } members) return;
         UnmatchedJson = null;
-        var properties = GetType().GetProperties();
+        var (properties, hasOtherNames) = (GetType().GetProperties(), false);
         foreach (var (spelling, value) in members)
         {
             var name = string.Concat(spelling.Split('_', '-'));
             var property = Array.Find(properties, property => property.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
-            if (property is { CanWrite: true }) property.SetValue(this, value.Deserialize(property.PropertyType, ApiJson.Default));
+            if (property is not { CanWrite: true }) continue;
+            property.SetValue(this, value.Deserialize(property.PropertyType, Fallback));
+            hasOtherNames = true;
         }
+
+        if (hasOtherNames && !IsComplete()) throw new JsonException($"the stored {GetType().Name} lacks a part");
     }
+
+    /// <summary>Returns whether a record that was stored under other names has all the parts without which it is useless.</summary>
+    private protected virtual bool IsComplete() => true;
 
     /// <summary>Leaves <see cref="UnmatchedJson"/> out of the text of a record.</summary>
     protected virtual bool PrintMembers(StringBuilder builder) => false;

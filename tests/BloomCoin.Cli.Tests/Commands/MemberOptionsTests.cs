@@ -43,6 +43,15 @@ public sealed class MemberOptionsTests : IDisposable
         await IsRefused("run the command twice", "--add-member", Bob, "--reward", "1");
     }
 
+    [Fact]
+    public async Task A_sealer_that_has_left_the_members_with_its_seat_can_be_removed_again()
+    {
+        Assert.Equal(0, await _app.Run("network", "new", _app.PathOf("shop"), "--sealers", "1", "--private"));
+        await File.WriteAllTextAsync(Path, (Definition with { Changes = [new SealerChange(100, [TestBlocks.Bob])] }).ToJson());
+        Assert.Equal(0, await _app.Run("network", "change", Path, "--remove-member", $"{Definition.Sealers[0]}"));
+        await IsRefused("is not a member", "--remove-member", Alice);
+    }
+
     private async Task IsRefused(string error, params string[] options)
     {
         var before = await File.ReadAllTextAsync(Path);

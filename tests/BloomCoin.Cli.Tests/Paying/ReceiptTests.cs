@@ -81,8 +81,9 @@ public sealed class ReceiptTests : IDisposable
 
         // The program that has saved it reads it again.
         Assert.Equal(0, await Verify(JsonSerializer.Serialize(JsonSerializer.Deserialize<Receipt>(json)), Definition));
-        var damaged = JsonSerializer.Deserialize<Receipt>(json.Replace("Height", "Hight", StringComparison.Ordinal));
-        Assert.NotEqual(0, await Verify(JsonSerializer.Serialize(damaged), Definition));
+        var damaged = json.Replace("Height", "Hight", StringComparison.Ordinal);
+        Assert.Throws<JsonException>(() => JsonSerializer.Deserialize<Receipt>(damaged));
+        Assert.NotEqual(0, await Verify(damaged, Definition));
     }
 
     [Fact]
@@ -125,6 +126,7 @@ public sealed class ReceiptTests : IDisposable
         {
             Assert.Equal(0, await Verify(Vectors["receipt"]!.ToJsonString(), exported));
             Assert.DoesNotContain("warning", _app.Output, StringComparison.Ordinal);
+            Assert.Equal(exported.Members is not null, _app.Error.Contains("restarts the votes at height 100", StringComparison.Ordinal));
             var repaired = exported with { Changes = [exported.Changes[0] with { Quorum = 2 }] };
             Assert.True(Valid.TryVerify(ChainParameters.Sealed(repaired), out var proof, out _));
             Assert.Equal((100, null), (proof.RestartedAt, proof.ReplacedAt));

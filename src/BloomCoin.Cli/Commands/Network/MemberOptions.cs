@@ -88,8 +88,10 @@ internal sealed class MemberOptions
         var members = (network.Members ?? []).ToList();
         foreach (var key in KeysOf(parsed, _removed))
         {
-            var hint = network.MaySeal(key) ? "; a sealer leaves with --remove" : "";
-            if (!members.Remove(key)) return (null, $"{_removed.Name} {key} is not a member{hint}");
+            // A former sealer has left the members with its seat.
+            var isSealer = network.SealersAt(int.MaxValue).Contains(key);
+            if (members.Remove(key) || (network.MaySeal(key) && !isSealer)) continue;
+            return (null, $"{_removed.Name} {key} is not a member{(isSealer ? "; a sealer leaves with --remove" : "")}");
         }
 
         members.RemoveAll(leaving.Contains);

@@ -76,6 +76,13 @@ public static class VerifyCommand
             return context.End(ExitCode.Unusable, $"cannot read {path}: {fault}; it may be damaged, so ask for the original file");
         if (!receipt.TryVerify(network, out var proof, out fault)) return context.End(ExitCode.Refused, $"{path} proves nothing: {fault}");
 
+        // Such an entry is usually an amendment of the members. But a repair that was written by hand looks the same.
+        if (proof.RestartedAt is null && network.Definition?.Changes.FirstOrDefault(entry =>
+            entry is { Parent: not null, Reward: null, FeeRate: null } && entry.Height - 1 > receipt.Height) is { } unclear)
+        {
+            context.Error.WriteLine($"bloom: warning: {DescribeRestart(unclear.Height)}");
+        }
+
         context.Symbol = network.Symbol;
         var facts = new VerifiedFacts(
             network.Name, proof.Transaction.Id.ToString(), proof.Height, UtcTime.Format(proof.Time),
@@ -83,6 +90,10 @@ public static class VerifyCommand
             [.. proof.Sealers.Select(key => key.ToString())], proof.ReplacedAt, proof.RestartedAt);
         return context.Show(facts, PayingJson.Default.VerifiedFacts, asJson, Write);
     }
+
+    private static string DescribeRestart(int height) =>
+        FormattableString.Invariant($"the definition restarts the votes at height {height}. ")
+        + "An amendment undoes nothing, but after a repair this block may be on the branch that lost: ask a node with bloom tx";
 
     private static void Write(VerifiedFacts facts, FactSheet sheet)
     {
@@ -98,12 +109,7 @@ public static class VerifyCommand
             if (payee.Reference is not null) sheet.Add("  reference", payee.Reference);
         }
 
-        if (facts.RestartedAt is { } restart)
-        {
-            sheet.Add("warning", FormattableString.Invariant($"the definition restarts the votes at height {restart}. ")
-                + "An amendment undoes nothing, but after a repair this block may be on the branch that lost: ask a node with bloom tx");
-        }
-
+        if (facts.RestartedAt is { } restart) sheet.Add("warning", DescribeRestart(restart));
         if (facts.ReplacedAt is { } height)
             sheet.Add(
                 "warning",
