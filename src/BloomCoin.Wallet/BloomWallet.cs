@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Wallet.Paying;
@@ -14,7 +15,12 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     /// <summary>The most characters of an id.</summary>
     public const int MaxIdLength = 200;
 
-    private readonly SemaphoreSlim _signing = new(1, 1);
+    /// <summary>The name of the <see cref="ActivitySource"/> that has a span for each call that pays.</summary>
+    public const string TraceSource = "BloomCoin.Wallet";
+
+    private static readonly ActivitySource Traces = new(TraceSource);
+
+    private readonly SigningTurn _signing = new(node, key.Address);
     private Tuple<string, string>? _network;
     private volatile bool _isJournalChecked;
 
@@ -25,7 +31,7 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     /// <summary>The clock for pauses and time limits.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Receives a line for people whenever a payment has to wait or is made again, and if the journal may be lost.</summary>
+    /// <summary>Receives a line whenever a payment has to wait, joins coins or is made again, and if the journal may be lost.</summary>
     public Action<string>? OnNote { get; init; }
 
     /// <inheritdoc cref="Pay(string, WalletOrder, CancellationToken)"/>
@@ -42,8 +48,8 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     /// </exception>
     /// <exception cref="NodeException">The node does not answer. This call has submitted nothing that can still be paid.</exception>
     /// <exception cref="InvalidDataException">The journal is damaged.</exception>
-    public async Task<Payout> Pay(string id, WalletOrder order, CancellationToken cancellation = default) =>
-        await (await Prepare(id, order, cancellation)).Run(Timeout.InfiniteTimeSpan, withReceipts: true, cancellation);
+    public Task<Payout> Pay(string id, WalletOrder order, CancellationToken cancellation = default) =>
+        Run(id, order, Timeout.InfiniteTimeSpan, withReceipts: true, cancellation);
 
     /// <summary>
     /// Pays an order as <see cref="Pay(string, WalletOrder, CancellationToken)"/> does, but may return before it is final.
@@ -57,8 +63,8 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     /// </param>
     /// <param name="cancellation">Ends the wait, not the payment.</param>
     /// <exception cref="PaymentException">Also if the order is not sent in this time, or has a rival that is still undecided.</exception>
-    public async Task<Payout> Send(string id, WalletOrder order, TimeSpan wait, CancellationToken cancellation = default) =>
-        await (await Prepare(id, order, cancellation)).Run(wait, withReceipts: false, cancellation);
+    public Task<Payout> Send(string id, WalletOrder order, TimeSpan wait, CancellationToken cancellation = default) =>
+        Run(id, order, wait, withReceipts: false, cancellation);
 
     /// <summary>Returns what an order would still pay, and its fee, if the key makes no other payment meanwhile. Changes nothing.</summary>
     /// <exception cref="PaymentException">The id has another order, or a payee is on another network.</exception>
@@ -101,6 +107,25 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
 
     public void Dispose() => _signing.Dispose();
 
+    private async Task<Payout> Run(string id, WalletOrder order, TimeSpan wait, bool withReceipts, CancellationToken cancellation)
+    {
+        using var span = Traces.StartActivity("bloom.wallet.pay")?.SetTag("bloom.order", id);
+        PaymentRun? run = null;
+        try
+        {
+            run = await Prepare(id, order, cancellation);
+            var payout = await run.Run(wait, withReceipts, cancellation);
+            span?.SetTag("bloom.txid", payout.Parts[0].Transaction.Id.ToString()).SetTag("bloom.final", payout.IsFinal);
+            return payout;
+        }
+        catch (Exception failure)
+        {
+            span?.SetStatus(ActivityStatusCode.Error, failure.Message);
+            if (failure is PaymentException unpaid) unpaid.JoinFee = run?.JoinFee ?? 0;
+            throw;
+        }
+    }
+
     private async Task<PaymentRun> Prepare(string id, WalletOrder order, CancellationToken cancellation)
     {
         var record = await Open(id, order, cancellation);
@@ -126,6 +151,5 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
         return Payee.RefuseNetwork(order.Payees, name, genesis) is { } stranger ? throw new PaymentException(stranger) : genesis;
     }
 
-    private async Task<Funds> ReadFunds(WalletOrder order, CancellationToken cancellation) =>
-        new(await node.GetAvailable(key.Address, cancellation), key.Address, order);
+    private Task<Funds> ReadFunds(WalletOrder order, CancellationToken cancellation) => Funds.Read(node, key.Address, order, cancellation);
 }

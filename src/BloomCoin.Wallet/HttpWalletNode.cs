@@ -20,6 +20,9 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         return (network.Name, network.Genesis);
     }
 
+    public async Task<TimeSpan?> FindBlockTime(CancellationToken cancellation) =>
+        TimeSpan.FromSeconds((await api.Get("network", ApiJson.Default.NetworkFacts, cancellation)).BlockTime);
+
     public Task<AvailableFacts> GetAvailable(Hash256 address, CancellationToken cancellation) =>
         api.Get($"addresses/{address}/available", ApiJson.Default.AvailableFacts, cancellation);
 
@@ -65,7 +68,8 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
     public async IAsyncEnumerable<PaymentEventFacts> Follow(
         Hash256 address, string? after, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        for (var stream = await api.Open(Route(), cancellation); ; stream = await Reopen(Route(), cancellation))
+        var first = api.WaitsForNode ? Reopen(Route(), cancellation) : api.Open(Route(), cancellation);
+        for (var stream = await first; ; stream = await Reopen(Route(), cancellation))
         {
             using var lines = new StreamReader(stream);
             var (id, data) = (after, (string?)null);

@@ -29,6 +29,12 @@ public interface IWalletNode
     /// <summary>Returns what happens to the payments to an address after a position, until it is cancelled.</summary>
     IAsyncEnumerable<PaymentEventFacts> Follow(Hash256 address, string? after, CancellationToken cancellation);
 
+    /// <summary>Returns the fee of a transaction that the node has, in units; null if the node does not say.</summary>
+    async Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation) => (await Find(transaction.Id, cancellation))?.Fee;
+
+    /// <summary>Returns the mean time between blocks; null if it is unknown.</summary>
+    Task<TimeSpan?> FindBlockTime(CancellationToken cancellation) => Task.FromResult<TimeSpan?>(null);
+
     /// <summary>Returns whether an address has paid in one of its newest 1000 transactions.</summary>
     Task<bool> HasPaid(Hash256 address, CancellationToken cancellation) => Task.FromResult(false);
 

@@ -61,6 +61,9 @@ public sealed class NodeApi : IDisposable
     /// <summary>Receives the symbol of the network's coins with each answer of a network that has one of its own.</summary>
     public Action<string>? OnSymbol { get; init; }
 
+    /// <summary>Whether a follower of payments waits for a node that is down at the start, as it does during later outages.</summary>
+    public bool WaitsForNode { get; init; }
+
     /// <summary>The blocks that the node lacked at its last successful answer; 0 unless it is catching up.</summary>
     public int BlocksBehind { get; private set; }
 

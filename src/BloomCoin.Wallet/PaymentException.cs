@@ -1,3 +1,4 @@
+using System.Net;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Wallet;
@@ -20,6 +21,12 @@ public sealed class PaymentException : Exception
     }
 
     public PaymentFailure Failure { get; init; }
+
+    /// <summary>Whether the caller lacks the right to pay. The order needs another token, not more money.</summary>
+    public bool IsForbidden => InnerException is NodeException { Status: HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden };
+
+    /// <summary>What the call has spent on joining small coins, in units. The coins stay joined for the next call.</summary>
+    public UInt128 JoinFee { get; internal set; }
 
     /// <summary>The transaction that may still become final; null if the failure concerns none.</summary>
     public Hash256? Undecided { get; init; }

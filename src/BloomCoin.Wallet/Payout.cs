@@ -13,8 +13,12 @@ public sealed record Payout(IReadOnlyList<PayoutPart> Parts)
     /// </summary>
     public bool IsFinal => Parts.All(part => part.IsFinal);
 
-    /// <summary>Whether an earlier call with the same id had signed all transactions, so that this one has paid nothing more.</summary>
+    /// <summary>Whether another call with the same id has signed the transaction that completes the order.</summary>
+    /// <remarks>Of all final results for an id, at most one is not repeated: none if the call that signed has failed or crashed.</remarks>
     public bool IsRepeated { get; init; }
+
+    /// <summary>What this call has spent on joining small coins, in units, in addition to the fees of the parts.</summary>
+    public UInt128 JoinFee { get; init; }
 
     /// <summary>
     /// The receipt of the first transaction; null if there is none, and <see cref="PayoutPart.WhyNoReceipt"/> then says why.

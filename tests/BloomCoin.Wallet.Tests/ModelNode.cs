@@ -48,6 +48,11 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
     /// <summary>Whether the node returns the bytes of transactions.</summary>
     public bool CanRead { get; init; } = true;
 
+    public TimeSpan? BlockTime { get; set; }
+
+    /// <summary>Delays each call, and may throw.</summary>
+    public Func<Task> Delay { get; set; } = async () => await Task.Yield();
+
     /// <summary>Runs before and after each call has its effect, and may throw.</summary>
     public Action? Disturb { get; set; }
 
@@ -100,6 +105,8 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
 
     public Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation) => Call(() => CanRead ? Lookup(txid) : null);
 
+    public Task<TimeSpan?> FindBlockTime(CancellationToken cancellation) => Task.FromResult(BlockTime);
+
     public Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation) =>
         throw new NodeException("no answer about the receipt");
 
@@ -128,7 +135,7 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
 
     private async Task<T> Call<T>(Func<T> answer)
     {
-        await Task.Yield();
+        await Delay();
         lock (chain)
         {
             Disturb?.Invoke();

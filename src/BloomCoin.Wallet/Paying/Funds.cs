@@ -4,20 +4,60 @@ using BloomCoin.Keys;
 namespace BloomCoin.Wallet.Paying;
 
 /// <summary>Chooses the transactions that pay an order with what its key can spend now.</summary>
-internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder order)
+internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder order, TimeSpan? blockTime)
 {
+    /// <summary>
+    /// The inputs of a small join. Each signature covers all inputs, and blocks limit the signed bytes: a block has room for one join of
+    /// 999 coins, but for 149 joins of this size.
+    /// </summary>
+    private const int SmallJoin = Payment.MaxInputs / 9;
+
     /// <summary>The bytes of a payment with one coin and change.</summary>
     private const int UsualLength = Transaction.FixedLength + TransactionInput.Length + (2 * TransactionOutput.Length);
 
+    /// <summary>
+    /// The longest block time for small joins. A payment can depend on only 25 pending joins, so it must wait for their block within the
+    /// minute of <c>Send</c>.
+    /// </summary>
+    private static readonly TimeSpan QuickBlocks = TimeSpan.FromSeconds(20);
+
     private readonly Purse _purse = new(available.Outputs.Select(Convert), available.Available);
     private readonly PaymentFee _fee = order.Fee ?? PaymentFee.PerByte(available.FeeRate ?? Payment.DefaultFeeRate);
+
+    /// <summary>The sum of the largest coins, as many as one transaction can spend.</summary>
+    private UInt128 Listed => _purse.Largest.Aggregate((UInt128)0, (sum, coin) => sum + coin.Amount);
+
+    private bool HasUnlisted => _purse.Count >= Payment.MaxInputs && _purse.Total > Listed;
+
+    /// <summary>A fixed fee would be due for each of the many small joins.</summary>
+    private bool JoinsInParallel => blockTime <= QuickBlocks && _fee.For(0) == 0;
+
+    public static async Task<Funds> Read(IWalletNode node, Hash256 owner, WalletOrder order, CancellationToken cancellation)
+    {
+        var available = await node.GetAvailable(owner, cancellation);
+        var funds = new Funds(available, owner, order, blockTime: null);
+        var mayJoin = funds.HasUnlisted && (order.PaysAll || funds.Listed < 2 * Sum(order.Payees));
+        return mayJoin ? new Funds(available, owner, order, await node.FindBlockTime(cancellation)) : funds;
+    }
 
     /// <summary>Returns the pending transactions whose outputs a transaction spends.</summary>
     public IEnumerable<Hash256> PendingParentsOf(Transaction transaction) => _purse.Largest.Where(coin => coin.IsPending)
         .Select(coin => coin.Output).Intersect(transaction.Inputs.Select(input => input.Spends)).Select(output => output.TxId).Distinct();
 
-    /// <summary>Returns the next transaction on the way to paying some payees; null if there is none.</summary>
-    public FundsStep? Next(IReadOnlyList<Payee> payees, out FundsRefusal? refusal) => Next(_purse, payees, out refusal);
+    /// <summary>Returns a transaction that pays the first of some payees, or the joins that come before it; none if refused.</summary>
+    /// <param name="payees">The payees.</param>
+    /// <param name="hasPendingJoins">Whether joins of this call wait for a block. Their outputs count as joined already.</param>
+    /// <param name="refusal">Why there is no transaction.</param>
+    public List<FundsStep> Next(IReadOnlyList<Payee> payees, bool hasPendingJoins, out FundsRefusal? refusal)
+    {
+        var steps = Next(_purse, payees, out refusal);
+        if (steps is [{ Payees: > 0 } payment]) return (refusal = Check(payees.Take(payment.Payees))) is null ? steps : [];
+        if (!hasPendingJoins || available.Waiting == 0 || !JoinsInParallel || refusal is { IsTemporary: false }) return steps;
+
+        steps = HasUnlisted && (order.PaysAll || Listed + available.Waiting < payees[0].Amount) ? SmallJoins(_purse) : [];
+        refusal = steps.Count > 0 ? null : new("the joined coins wait for a block", IsTemporary: true);
+        return steps;
+    }
 
     /// <summary>
     /// Returns a transaction that spends the coins of one whose fee is too low, and more if the fee needs them. Returns null if the order
@@ -37,15 +77,17 @@ internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder
     public List<FundsStep> Plan(IReadOnlyList<Payee> payees, out FundsRefusal? refusal)
     {
         var (steps, purse) = (new List<FundsStep>(), _purse);
-        var wrong = order.PaysAll
-            ? null
-            : payees.Select(payee => Payment.CheckAmount(payee.Amount)).FirstOrDefault(fault => fault is not null);
-        refusal = wrong is null ? null : new FundsRefusal(wrong.Reason, IsTemporary: false);
+        refusal = Check(payees);
         for (var paid = 0; refusal is null && paid < payees.Count;)
         {
-            if (Next(purse, [.. payees.Skip(paid)], out refusal) is not { } step) break;
-            steps.Add(step);
-            (paid, purse) = (paid + step.Payees, purse.After(step.Payment));
+            foreach (var step in Next(purse, [.. payees.Skip(paid)], out refusal))
+            {
+                steps.Add(step);
+                (paid, purse) = (paid + step.Payees, purse.After(step.Payment));
+            }
+
+            // Blocks confirm small joins while the next ones are made.
+            if (JoinsInParallel) purse = new Purse(purse.Largest.Select(coin => coin with { IsPending = false }), purse.Total);
         }
 
         // The refusal of a later transaction would name what is left of the coins, and would know nothing of the payees before it.
@@ -75,25 +117,50 @@ internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder
         ? new SpendableCoin(output, facts.Amount) { IsPending = facts.Pending }
         : throw new NodeException($"the node returned an invalid output: {facts.Output}");
 
-    private FundsStep? Next(Purse purse, IReadOnlyList<Payee> payees, out FundsRefusal? refusal)
+    /// <summary>Returns why one of the payees cannot be paid, whatever the balance; null if all can.</summary>
+    private FundsRefusal? Check(IEnumerable<Payee> payees)
+    {
+        foreach (var payee in payees)
+        {
+            if (!PaymentRequest.TryParse($"{payee.Address}", out _, out var fault))
+                return new($"{payee.Address} {fault}", IsTemporary: false);
+            if (!order.PaysAll && Payment.CheckAmount(payee.Amount) is { } wrong) return new(wrong.Reason, IsTemporary: false);
+        }
+
+        return null;
+    }
+
+    /// <summary>Joins the confirmed coins in transactions that do not depend on each other.</summary>
+    private List<FundsStep> SmallJoins(Purse purse) =>
+    [
+        .. purse.Largest.Where(coin => !coin.IsPending).Chunk(SmallJoin)
+            .Select(coins => Payment.TryJoin(new Purse(coins), owner, _fee, out var join) ? new FundsStep(join, Payees: 0) : null)
+            .OfType<FundsStep>(),
+    ];
+
+    private List<FundsStep> Next(Purse purse, IReadOnlyList<Payee> payees, out FundsRefusal? refusal)
     {
         refusal = order.PaysAll && available.Waiting > 0 ? Insufficient("not all coins can be spent now", payees) : null;
-        if (refusal is not null) return null;
+        if (refusal is not null) return [];
 
         var count = 1;
         if (order.PaysAll
             ? Payment.TryPayAll(purse, payees[0], _fee, out var payment, out var reason)
             : Payee.TryPay(purse, payees, _fee, owner, out payment, out count, out reason))
         {
-            return new FundsStep(payment, count);
+            return [new(payment, count)];
         }
 
-        if (reason.Fault == PaymentFault.TooManyInputs && Payment.TryJoin(purse, owner, _fee, out var join))
-            return new FundsStep(join, Payees: 0);
+        if (reason.Fault == PaymentFault.TooManyInputs)
+        {
+            if (JoinsInParallel && SmallJoins(purse) is [_, ..] joins) return joins;
+            if (Payment.TryJoin(purse, owner, _fee, out var join)) return [new(join, Payees: 0)];
+        }
+
         refusal = reason.Fault == PaymentFault.InsufficientFunds
             ? Insufficient(reason.Reason, payees)
             : new(reason.Reason, IsTemporary: false);
-        return null;
+        return [];
     }
 
     /// <summary>Adds to a reason which coins of the key cannot be spent now.</summary>

@@ -20,6 +20,10 @@ internal sealed class PaymentRecord(IPaymentJournal journal, string id, WalletOr
     private readonly StoredParts _parts = new();
     private readonly Dictionary<Hash256, Transaction> _known = [];
     private readonly HashSet<Hash256> _discarded = [];
+
+    /// <summary>The first payee of each signed transaction, oldest first.</summary>
+    private readonly List<int> _signed = [];
+
     private int _entries;
 
     /// <summary>Whether the last item is a transaction that another call has signed, and may be about to discard.</summary>
@@ -27,6 +31,9 @@ internal sealed class PaymentRecord(IPaymentJournal journal, string id, WalletOr
 
     /// <summary>The payments that can be in a block, in the order of the payees.</summary>
     public IReadOnlyCollection<StoredPart> Parts => _parts.All;
+
+    /// <summary>The part that was signed last, on which all calls with the same parts agree.</summary>
+    public StoredPart? Newest => Parts.MaxBy(part => _signed.LastIndexOf(part.First));
 
     /// <summary>The number of payees that have a transaction.</summary>
     public int Covered => Parts.Sum(part => part.Count);
@@ -121,6 +128,7 @@ internal sealed class PaymentRecord(IPaymentJournal journal, string id, WalletOr
                 throw Damaged(id);
             case Signed signed:
                 _known[signed.Transaction.Id] = signed.Transaction;
+                _signed.Add(signed.First);
                 break;
             case Replacement dearer:
                 _known[dearer.Transaction.Id] = dearer.Transaction;

@@ -32,7 +32,7 @@ internal sealed class PaymentRun
     private readonly IWalletNode _node;
     private readonly WalletOrder _order;
     private readonly PaymentRecord _record;
-    private readonly SemaphoreSlim _signing;
+    private readonly SigningTurn _signing;
     private readonly TimeProvider _time;
     private readonly PaymentNotes _notes;
     private readonly PaymentWatch _watch;
@@ -42,9 +42,8 @@ internal sealed class PaymentRun
     /// <summary>The transactions of which a rival was seen. They do not count as sent before a final block has decided.</summary>
     private readonly HashSet<Hash256> _contested = [];
 
-    /// <param name="signing">Lets one run of a wallet at a time choose coins and submit, so that its payments do not conflict.</param>
     public PaymentRun(
-        IWalletNode node, PrivateKey key, WalletOrder order, PaymentRecord record, SemaphoreSlim signing, TimeProvider time,
+        IWalletNode node, PrivateKey key, WalletOrder order, PaymentRecord record, SigningTurn signing, TimeProvider time,
         Action<string>? note)
     {
         (_node, _order, _record, _signing, _time) = (node, order, record, signing, time);
@@ -52,6 +51,9 @@ internal sealed class PaymentRun
         _watch = new PaymentWatch(node, record);
         _signer = new PaymentSigner(node, key, order, record, _notes.Write);
     }
+
+    /// <inheritdoc cref="Payout.JoinFee"/>
+    public UInt128 JoinFee => _signer.Joins.Fee;
 
     /// <param name="wait">How long to wait for finality once the node has all transactions and knows no rival.</param>
     /// <param name="withReceipts">Whether to ask for the receipts of a final order.</param>
@@ -69,9 +71,10 @@ internal sealed class PaymentRun
                 if (await Advance(cancellation))
                 {
                     var payout = Describe();
-                    if (payout.IsFinal) return withReceipts ? await AddReceipts(payout, cancellation) : payout;
+                    if (payout.IsFinal) return await Complete(payout, withReceipts, cancellation);
                     sent ??= _time.GetTimestamp();
-                    if (!_record.Parts.Any(IsInDoubt) && (isOver || _time.GetElapsedTime(sent.Value) >= wait)) return payout;
+                    if (!_record.Parts.Any(IsInDoubt) && (isOver || _time.GetElapsedTime(sent.Value) >= wait))
+                        return await Complete(payout, withReceipts: false, cancellation);
                 }
 
                 if (isOver) throw TimedOut(limit);
@@ -126,17 +129,9 @@ internal sealed class PaymentRun
     {
         while (_record.Gaps.Any())
         {
-            await _signing.WaitAsync(cancellation);
-            try
-            {
-                var before = _record.Parts.ToList();
-                if (!await _signer.SendNext(cancellation)) return false;
-                foreach (var part in _record.Parts.Except(before)) _fates[part] = new Fate(part.Versions[^1], FateKind.Pending);
-            }
-            finally
-            {
-                _signing.Release();
-            }
+            var before = _record.Parts.ToList();
+            if (!await _signing.Run(() => _signer.SendNext(cancellation), cancellation)) return false;
+            foreach (var part in _record.Parts.Except(before)) _fates[part] = new Fate(part.Versions[^1], FateKind.Pending);
         }
 
         return true;
@@ -146,7 +141,11 @@ internal sealed class PaymentRun
         ? TimeSpan.FromMilliseconds(1 + RandomNumberGenerator.GetInt32(ConflictPause << Math.Min(_signer.Conflicts - 1, MostDoublings)))
         : TimeSpan.FromTicks(Math.Clamp(elapsed.Ticks / 4, ShortestPause.Ticks, LongestPause.Ticks));
 
-    private Payout Describe() => new([.. _record.Parts.Select(Describe)]) { IsRepeated = _signer.Fees.Count == 0 };
+    private Payout Describe() => new([.. _record.Parts.Select(Describe)])
+    {
+        IsRepeated = !_signer.Fees.ContainsKey(_fates[_record.Newest!].Transaction.Id),
+        JoinFee = JoinFee,
+    };
 
     private PayoutPart Describe(StoredPart part)
     {
@@ -162,11 +161,29 @@ internal sealed class PaymentRun
         };
     }
 
-    private async Task<Payout> AddReceipts(Payout payout, CancellationToken cancellation)
+    /// <summary>Adds the fees of the transactions that other calls have signed, and the receipts.</summary>
+    private async Task<Payout> Complete(Payout payout, bool withReceipts, CancellationToken cancellation)
     {
         var parts = new List<PayoutPart>();
-        foreach (var part in payout.Parts) parts.Add(await AddReceipt(part, cancellation));
+        foreach (var part in payout.Parts)
+        {
+            var priced = part with { Fee = part.Fee ?? await FindFee(part.Transaction, cancellation) };
+            parts.Add(withReceipts ? await AddReceipt(priced, cancellation) : priced);
+        }
+
         return payout with { Parts = parts };
+    }
+
+    private async Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation)
+    {
+        try
+        {
+            return await _node.FindFee(transaction, cancellation);
+        }
+        catch (NodeException)
+        {
+            return null;   // the order is paid, which matters more to the caller than the fee
+        }
     }
 
     /// <summary>The payment is final, so a node that keeps failing now costs only the receipt.</summary>

@@ -21,14 +21,16 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
     /// </summary>
     private const int MaxMisses = 5;
 
-    private const string TooManyPending = "too many unconfirmed payments in a row";
+    private const string TooManyPending = "too many unconfirmed payments in a row", JoinsPending = "small coins are being joined";
 
     private readonly Dictionary<Hash256, ulong> _fees = [];
 
     /// <summary>Whether the coins were seen to suffice for all payees. Who has too little for everybody pays nobody.</summary>
     private bool _isAffordable;
 
-    private int _misses;
+    private int _misses, _coinsToJoin;
+
+    public SentJoins Joins { get; } = new(node);
 
     /// <summary>The fees of the transactions that this call has signed, in units.</summary>
     public IReadOnlyDictionary<Hash256, ulong> Fees => _fees;
@@ -47,37 +49,32 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
     public async Task<bool> SendNext(CancellationToken cancellation)
     {
         var (first, payees) = record.Gaps.First();
-        var funds = new Funds(await node.GetAvailable(key.Address, cancellation), key.Address, order);
+        if (await Joins.IsBacklogFull(cancellation)) return WaitForBlock(JoinsPending);
+        var isJoining = await Joins.IsAnyPending(cancellation);
+        var funds = await Funds.Read(node, key.Address, order, cancellation);
         FundsRefusal? refusal = null;
-        if (!_isAffordable) funds.Plan(record.Unpaid, out refusal);
-        if (refusal is not null || funds.Next(payees, out refusal) is not { } step)
+        if (!_isAffordable)
+            _coinsToJoin = funds.Plan(record.Unpaid, out refusal).Sum(one => one.Payees == 0 ? one.Payment.Transaction.Inputs.Count : 0);
+        if (refusal is not null || funds.Next(payees, isJoining, out refusal) is not [var step, ..] steps)
         {
             if (await record.Refresh(cancellation)) return false;   // the coins may be missing because another call has paid this id
-            if (!refusal!.IsTemporary) throw Refused(refusal.Reason);
-            note($"{TooManyPending}: waiting for the next block");
-            Obstacle = TooManyPending;
-            return false;
+            return refusal!.IsTemporary ? WaitForBlock(isJoining ? JoinsPending : TooManyPending) : throw Refused(refusal.Reason);
         }
 
         _isAffordable = true;
-        var signed = key.Sign(step.Payment.Transaction);
-        if (step.Payees == 0)
-        {
-            // It pays nobody, so it may be lost or repeated. The payment that spends it stores it as a parent.
-            note("the coins are too small for one transaction: joining them first");
-            return await SubmitNew(signed, first: null, cancellation);
-        }
+        if (step.Payees == 0) return !await record.Refresh(cancellation) && await Join(steps, cancellation);
 
+        var signed = key.Sign(step.Payment.Transaction);
         if (await ReadAncestors(funds, signed, cancellation) is not { } parents) return false;
         if (!await record.TryAdd(new JournalItem.Signed(first, step.Payees, signed), parents, cancellation)) return false;
         _fees[signed.Id] = step.Payment.Fee;
-        return await SubmitNew(signed, first, cancellation);
+        return await IsAccepted(Submit(signed, cancellation), first);
     }
 
     /// <summary>Stores a replacement for a version of a part whose fee is too low. Returns false if there can be none.</summary>
     public async Task<bool> TryReplace(StoredPart part, Transaction refused, CancellationToken cancellation)
     {
-        var funds = new Funds(await node.GetAvailable(key.Address, cancellation), key.Address, order);
+        var funds = await Funds.Read(node, key.Address, order, cancellation);
         if (funds.RaiseFee(refused, [.. order.Payees.Skip(part.First).Take(part.Count)]) is not { } payment) return false;
         var signed = key.Sign(payment.Transaction);
         if (await ReadAncestors(funds, signed, cancellation) is not { } parents) return true;   // look again
@@ -87,12 +84,38 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
         return true;
     }
 
+    private bool WaitForBlock(string obstacle)
+    {
+        note($"{obstacle}: waiting for the next block");
+        Obstacle = obstacle;
+        return false;
+    }
+
+    /// <summary>Submits joins together, so that the node verifies and stores them in one batch.</summary>
+    private async Task<bool> Join(List<FundsStep> joins, CancellationToken cancellation)
+    {
+        if (Joins.NextNote(_coinsToJoin) is { } progress) note(progress);
+        var submitted = joins.ConvertAll(join => Submit(key.Sign(join.Payment.Transaction), cancellation));
+        try
+        {
+            return await IsAccepted(Task.WhenAll(submitted), first: null);
+        }
+        finally
+        {
+            foreach (var (join, _) in joins.Zip(submitted).Where(one => one.Second.IsCompletedSuccessfully)) Joins.Add(join.Payment);
+        }
+    }
+
+    /// <summary>Submits a transaction. The task has the refusal, also if the node's method throws it at once.</summary>
+    private async Task Submit(Transaction signed, CancellationToken cancellation) => await node.Submit(signed, cancellation);
+
+    /// <param name="submission">The first submission of a transaction.</param>
     /// <param name="first">The position of the transaction's first payee; null if it pays nobody.</param>
-    private async Task<bool> SubmitNew(Transaction signed, int? first, CancellationToken cancellation)
+    private async Task<bool> IsAccepted(Task submission, int? first)
     {
         try
         {
-            await node.Submit(signed, cancellation);
+            await submission;
             Conflicts = 0;
             return true;
         }

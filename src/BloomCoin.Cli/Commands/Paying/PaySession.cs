@@ -38,16 +38,21 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
     public async Task<Payout> Send(
         BloomWallet wallet, string id, WalletOrder order, TimeSpan wait, bool isRemembered, CancellationToken cancellation)
     {
+        UInt128 joinFee = 0;
         for (var isFirst = true; ; isFirst = false)
         {
             try
             {
                 var payout = await wallet.Send(id, order, wait, cancellation);
-                return payout with { IsRepeated = payout.IsRepeated && isFirst };
+                return payout with { IsRepeated = payout.IsRepeated && isFirst, JoinFee = joinFee + payout.JoinFee };
             }
-            catch (PaymentException late) when (late.Failure == PaymentFailure.TimedOut)
+            catch (PaymentException failure)
             {
-                if (!Options.Waits && (isRemembered || late.Undecided is null)) throw;
+                joinFee += failure.JoinFee;
+                if (failure.Failure == PaymentFailure.TimedOut && (Options.Waits || (!isRemembered && failure.Undecided is not null)))
+                    continue;
+                if (joinFee > 0) Note($"joining coins has cost {Amount.Format(joinFee)} {Context.Symbol}, and they stay joined");
+                throw;
             }
         }
     }

@@ -8,7 +8,7 @@ namespace BloomCoin.Cli.Commands.Paying;
 /// <param name="From">The address that pays.</param>
 /// <param name="Payees">The number of payees; in a dry run of a table, of those that are not paid yet.</param>
 /// <param name="Amount">What they get.</param>
-/// <param name="Fee">The sum of the fees; null if one is unknown.</param>
+/// <param name="Fee">The sum of the fees, with <see cref="JoinFee"/>; null if one is unknown.</param>
 /// <param name="Transactions">The transactions: one for one payee, and none in a dry run of a table.</param>
 internal sealed record PaidFacts(
     string State, string From, int Payees, UInt128 Amount, UInt128? Fee, IReadOnlyList<PaidPartFacts> Transactions)
@@ -21,14 +21,17 @@ internal sealed record PaidFacts(
     /// <summary>Whether an earlier command had paid, so that this one has paid nothing more.</summary>
     public bool Repeated { get; init; }
 
+    /// <summary>What this command has spent on joining small coins; null for nothing.</summary>
+    public UInt128? JoinFee { get; init; }
+
     public static PaidFacts Of(Payout payout, Hash256 payer, bool isDry) => new(
         isDry ? NotSent : payout.IsFinal ? "final" : "sent",
         payer.ToString(),
         payout.Parts.Sum(part => part.Count),
         payout.Parts.Aggregate(UInt128.Zero, (sum, part) => sum + part.Amount),
-        payout.Parts.Aggregate((UInt128?)0, (sum, part) => sum + part.Fee),
+        payout.Parts.Aggregate((UInt128?)payout.JoinFee, (sum, part) => sum + part.Fee),
         [.. payout.Parts.Select(part => PaidPartFacts.Of(part, isDry))])
-    { Repeated = payout.IsRepeated };
+    { Repeated = payout.IsRepeated, JoinFee = payout.JoinFee > 0 ? payout.JoinFee : null };
 }
 
 /// <summary>One transaction of a payment.</summary>

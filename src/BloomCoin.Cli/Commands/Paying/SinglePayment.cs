@@ -34,9 +34,9 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
                 session.Note("this pays the key's own address, which tills and shops do not count as a payment");
             if (_options.IsDry)
             {
-                var signed = await wallet.Sign(_order, cancellation);
+                var signed = new Payout([await wallet.Sign(_order, cancellation)]);
                 if (await session.EstimateFee(_order, cancellation) is { } estimate) session.WarnOfFee(estimate);
-                return Print(new Payout([signed]), change: null, sheet => Write(sheet, signed));
+                return Print(signed, change: null, sheet => Write(sheet, signed));
             }
 
             if (!await session.IsFeeAgreed(_order, cancellation)) return _context.End(ExitCode.Refused, PaySession.FeeNotAgreed);
@@ -71,7 +71,7 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
             session.Note($"{txid} is not final yet: {(id is null ? "see what becomes of it with bloom tx" : Advice)}");
         Print(payout, $"{PaySession.VerbFor(payout)}: txid {txid}", sheet =>
         {
-            Write(sheet, payout.Parts[0], payout.IsRepeated);
+            Write(sheet, payout);
             sheet.Add("final", payout.IsFinal ? "yes" : "no");
         });
         return payout.IsFinal ? ExitCode.Done : CodeWhileNotFinal;
@@ -82,15 +82,17 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
     {
         var payout = await session.Send(wallet, _id, _order, TimeSpan.Zero, isRemembered: id is not null, cancellation);
         var sent = payout.Parts[0];
-        _context.Report($"{PaySession.VerbFor(payout)}: txid {sent.Transaction.Id}", sheet => Write(sheet, sent, payout.IsRepeated));
+        _context.Report($"{PaySession.VerbFor(payout)}: txid {sent.Transaction.Id}", sheet => Write(sheet, payout));
         var isFinal = false;
         var code = await NodeCommand.UntilStopped(_context, async stop =>
         {
-            var paid = (await wallet.Send(_id, _order, Timeout.InfiniteTimeSpan, stop)).Parts[0];
+            var final = await wallet.Send(_id, _order, Timeout.InfiniteTimeSpan, stop);
+            var paid = final.Parts[0];
             isFinal = true;
             return _context.Report(FormattableString.Invariant($"paid: txid {paid.Transaction.Id}, in block {paid.Block!.Height}"), sheet =>
             {
-                if (paid.Transaction.Id != sent.Transaction.Id) Write(sheet, paid);
+                if (paid.Transaction.Id != sent.Transaction.Id)
+                    Write(sheet, final with { JoinFee = payout.JoinFee + final.JoinFee });
                 sheet.Add("block", $"{paid.Block.Height}");
                 if (paid.Block.Confirmations is { } confirmations) confirmations.WriteTo(sheet);
                 else sheet.Add("final", "yes");
@@ -103,18 +105,20 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
         ? _context.Report(change, PaidFacts.Of(payout, session.Key.Address, _options.IsDry) with { Id = id }, PayingJson.Default.PaidFacts)
         : _context.Report(change, asText);
 
-    private void Write(FactSheet sheet, PayoutPart part, bool isRepeated = false)
+    private void Write(FactSheet sheet, Payout payout)
     {
+        var part = payout.Parts[0];
         var (transaction, to) = (part.Transaction, _order.Payees[0]);
         sheet.Add("txid", transaction.Id.ToString());
         sheet.Add(
             "state", _options.IsDry ? $"not sent" : part.Block is { } block ? $"in block {block.Height}" : (FormattableString)$"sent");
-        if (isRepeated) sheet.Add("repeated", "this id was sent before, and nothing more was paid");
+        if (payout.IsRepeated) sheet.Add("repeated", "this id was sent before, and nothing more was paid");
         sheet.Add("from", sheet.Address(session.Key.Address));
         sheet.Add("to", sheet.Address(to.Address));
         sheet.Add("amount", sheet.Coins(part.Amount));
         if (to.Reference is { } reference) sheet.Add("reference", reference);
-        if (part.Fee is { } fee) sheet.Add("fee", sheet.Coins(fee));
+        if (part.Fee is { } fee) sheet.Add("fee", sheet.Coins(fee + payout.JoinFee));
+        if (payout.JoinFee > 0) sheet.Add("joining", $"{sheet.Coins(payout.JoinFee)} of the fee");
         sheet.Add("change", sheet.Coins(part.Change));
         sheet.Add("inputs", $"{transaction.Inputs.Count}");
         sheet.Add("bytes", $"{transaction.Bytes.Length}");

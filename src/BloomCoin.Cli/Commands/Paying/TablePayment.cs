@@ -88,6 +88,8 @@ internal sealed class TablePayment(PaySession session, string path)
         return _context.Report(change, sheet =>
         {
             foreach (var part in payout.Parts) sheet.Add("txid", $"{part.Transaction.Id} pays {part.Count}");
+            if (payout.JoinFee > 0 && PaidFacts.Of(payout, session.Key.Address, isDry: false).Fee is { } fee)
+                sheet.Add("fees", $"{sheet.Coins(fee)}, of which {sheet.Coins(payout.JoinFee)} for joining coins");
             sheet.Add(
                 "state", !payout.IsFinal ? "sent" : payout.IsRepeated ? $"paid before: to pay everybody again, delete {Journal}" : "final");
             sheet.Add("final", payout.IsFinal ? "yes" : "no");
