@@ -10,8 +10,8 @@ using BloomCoin.Keys;
 namespace BloomCoin.Web.Api;
 
 /// <summary>
-/// GET /addresses/{address}/statement.csv and history.csv: the whole history as a table, newest first. The statement has a row for each
-/// payment and fee, the history one for each transaction. In both, the amounts of all rows add up to the balance in the first one.
+/// GET /addresses/{address}/statement.csv and history.csv: the history as a table, newest first. The statement has a row for each
+/// payment and fee, the history one for each transaction. Each row has the balance after it, also in the table of a period.
 /// </summary>
 internal static partial class HistoryTable
 {
@@ -37,9 +37,11 @@ internal static partial class HistoryTable
                 IBloomClient node, PendingTransactions mempool, HttpContext context,
                 [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address,
                 [Description("Write decimal commas, and semicolons between the cells, as spreadsheets in many countries expect.")]
-                bool? comma) =>
-                Get(tables, form, node, mempool, context, address, comma == true))
-            .WithDescription("In UTF-8, newest first, with times in UTC. The amounts of all rows add up to the balance in the first one.")
+                bool? comma,
+                [Description("The first day in UTC, such as 2026-03-01.")] string? from,
+                [Description("The last day in UTC, such as 2026-03-31.")] string? to) =>
+                Get(tables, form, node, mempool, context, address, comma == true, StatementPeriod.Parse(from, to)))
+            .WithDescription("In UTF-8, newest first, with times in UTC. Each row has the balance after it.")
             .WithTags("Addresses").Produces(StatusCodes.Status200OK, contentType: Type).DisableRequestTimeout();
     }
 
@@ -51,15 +53,18 @@ internal static partial class HistoryTable
         $"\"{FormulaStart().Replace(text, "'").Replace("\"", "\"\"", StringComparison.Ordinal)}\"";
 
     private static async Task<IResult> Get(
-        OpenStreams tables, Form form, IBloomClient node, PendingTransactions mempool, HttpContext context, string address, bool hasComma)
+        OpenStreams tables, Form form, IBloomClient node, PendingTransactions mempool, HttpContext context, string address, bool hasComma,
+        StatementPeriod? period)
     {
         var cancellation = context.RequestAborted;
         if (!AddressText.TryParse(address, out var owner, out var fault)) return Problem.Malformed($"{address} {fault}");
+        if (period is null) return Problem.Malformed(StatementPeriod.Form);
         var tip = (await node.Chain.GetTip(cancellation)).Height;
         var final = await node.Chain.FindFinal(0, tip, cancellation);
-        var waiting = await mempool.Read(cancellation);
-        var (indexed, newest) = await node.Ledger.GetHistory(owner, null, Page, cancellation);
-        if (indexed < tip)
+        var end = await period.FindEnd(node.Chain, tip, cancellation);
+        var waiting = end is null ? await mempool.Read(cancellation) : [];
+        var (indexed, newest) = await node.Ledger.GetHistory(owner, end, Page, cancellation);
+        if (indexed < tip || (end is not null && newest is [{ Balance: null }, ..]))
         {
             return TypedResults.Problem(
                 "the node still completes the history of addresses; try again later", statusCode: StatusCodes.Status503ServiceUnavailable);
@@ -76,8 +81,10 @@ internal static partial class HistoryTable
         {
             // With a byte order mark, without which Excel expects another encoding.
             await using var text = new StreamWriter(body, Encoding.UTF8) { NewLine = "\r\n" };
-            var table =
-                new Writer(text, form, hasComma) { Balance = pending.Aggregate((Int128)balance, (sum, row) => sum + ChangeOf(row)) };
+            var table = new Writer(text, form, hasComma, period)
+            {
+                Balance = pending.Aggregate((Int128)balance, (sum, row) => sum + ChangeOf(row)),
+            };
             await table.WriteCells(form.Columns);
             foreach (var row in pending) await table.Write(row);
             if (!await WriteBlocks(node, owner, newest, final, table, cancellation)) context.Abort();   // nothing else tells the client now
@@ -90,7 +97,7 @@ internal static partial class HistoryTable
     private static async Task<bool> WriteBlocks(
         IBloomClient node, Hash256 owner, AddressPayment[] page, int final, Writer table, CancellationToken end)
     {
-        while (page.Length > 0)
+        while (page.Length > 0 && !table.Period.BeginsAfter(page[0]))
         {
             if (page[0].Balance is { } stated && (Int128)stated != table.Balance) return false;
             var rows = await AddressHistory.Describe(node, owner, page, final, end);
@@ -140,8 +147,10 @@ internal static partial class HistoryTable
     /// <summary>The cells of a line between its state and its amount, and the amount.</summary>
     private sealed record Line(string[] Cells, Int128 Amount);
 
-    private sealed class Writer(StreamWriter text, Form form, bool hasComma)
+    private sealed class Writer(StreamWriter text, Form form, bool hasComma, StatementPeriod period)
     {
+        public StatementPeriod Period => period;
+
         /// <summary>The balance after the next line, which is older than those written so far.</summary>
         public Int128 Balance { get; set; }
 
@@ -157,7 +166,7 @@ internal static partial class HistoryTable
             var (time, block) = (row.Time.Replace('T', ' ').TrimEnd('Z'), row.Height?.ToString(CultureInfo.InvariantCulture) ?? "");
             foreach (var line in form.List(row))
             {
-                await WriteCells([time, block, state, .. line.Cells, Format(line.Amount), Format(Balance)]);
+                if (period.Contains(row)) await WriteCells([time, block, state, .. line.Cells, Format(line.Amount), Format(Balance)]);
                 Balance -= line.Amount;
             }
         }

@@ -18,7 +18,7 @@ public static class HistoryCommand
     private const string Description = """
         Lists the transactions that paid an address or were paid by it: pending ones first, then newest first. "sent" is what others got,
         without change and fee. A pending one is "contested" if it can still be lost, because another transaction spends the same coins.
-        --statement and --csv print the whole history as a table for spreadsheets, whose amounts add up to the balance.
+        --statement and --csv print a table for spreadsheets, with the balance after each row: of the whole history, or of a period.
         """;
 
     private const string Example = "bloom history 712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b --count 50";
@@ -33,19 +33,25 @@ public static class HistoryCommand
             Description = "Print a table with a row for each payment and fee, as in bloom history ADDRESS --statement > statement.csv",
         };
         var csv = new Option<bool>("--csv") { Description = "Print a table with a row for each transaction" };
-        var command = new Verb("history", Description, Example) { address, count, json, statement, csv };
+        var from = new Option<string?>("--from") { Description = "The table's first day in UTC, such as 2026-03-01", HelpName = "DAY" };
+        var to = new Option<string?>("--to") { Description = "The table's last day in UTC, such as 2026-03-31", HelpName = "DAY" };
+        var command = new Verb("history", Description, Example) { address, count, json, statement, csv, from, to };
         command.Validators.Add(result =>
         {
             var isPage = result.GetValue(json) || result.GetResult(count) is { Implicit: false };
             if (result.GetValue(csv) && isPage) result.AddError("--csv cannot be combined with --json or --count");
             if (result.GetValue(statement) && (isPage || result.GetValue(csv)))
                 result.AddError("--statement cannot be combined with --csv, --json or --count");
+            if ((result.GetResult(from) ?? result.GetResult(to)) is not null && !result.GetValue(statement) && !result.GetValue(csv))
+                result.AddError("--from and --to need --statement or --csv");
         });
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
             var path = $"addresses/{parsed.GetValue(address)}";
-            if (parsed.GetValue(statement)) return await Copy(context, api, $"{path}/statement.csv", cancellation);
-            if (parsed.GetValue(csv)) return await Copy(context, api, $"{path}/history.csv", cancellation);
+            var period = string.Concat(((Option<string?>[])[from, to]).Where(day => parsed.GetValue(day) is not null)
+                .Select((day, index) => $"{(index == 0 ? '?' : '&')}{day.Name[2..]}={Uri.EscapeDataString(parsed.GetValue(day)!)}"));
+            if (parsed.GetValue(statement)) return await Copy(context, api, $"{path}/statement.csv{period}", cancellation);
+            if (parsed.GetValue(csv)) return await Copy(context, api, $"{path}/history.csv{period}", cancellation);
             var page = await ReadNewest(api, path, parsed.GetValue(count), cancellation);
             return context.Show(page, ApiJson.Indented.HistoryPage, parsed.GetValue(json), WriteTo);
         }, cancellation));
