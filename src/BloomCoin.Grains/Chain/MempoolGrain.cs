@@ -26,6 +26,7 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
 
     private readonly Mempool _mempool;
+    private readonly FinalTraces _finalTraces;
     private readonly WriterFence _fence;
     private readonly LocalChain _local;
     private readonly GatewayClient _gateways;
@@ -51,6 +52,7 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
         (_fence, _local, _gateways, _events, _conditions, _time) = (fence, local, gateways, events, conditions, time);
         (_upkeep, _blockTime, _stopping) = (limits.Upkeep, network.BlockTime, silo.ApplicationStopping);
         _mempool = new Mempool(this, store, fence, coins, chain, signatures, verified, network, limits, metrics, time, random, log);
+        _finalTraces = new FinalTraces(_mempool.Traces, GrainFactory, log);
     }
 
     private IChainGrain Chain => field ??= GrainFactory.GetGrain<IChainGrain>(0);
@@ -101,10 +103,11 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
     public Task FollowStore() => _mempool.FollowTip(readsStore: true);
 
     /// <remarks>The miners do not wait for the pool, so they go on while it recovers from a failure of the store.</remarks>
-    public Task OnTip()
+    public async Task OnTip()
     {
         WakeMiners();
-        return _mempool.FollowTip(readsStore: _local.Writer.Value is null);
+        await _mempool.FollowTip(readsStore: _local.Writer.Value is null);
+        _finalTraces.Wake(_stopping);
     }
 
     [NoProfiling]   // the dashboard would show the wait as the duration of a call

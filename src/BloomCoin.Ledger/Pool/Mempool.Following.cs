@@ -32,6 +32,8 @@ internal sealed partial class Mempool
     /// <summary>The pool's <see cref="TransactionPool.Arrivals"/> at the last <see cref="Retry"/>.</summary>
     private long _arrivals;
 
+    public PaymentTraces Traces => _traces;
+
     /// <summary>
     /// Receives a change of the tip with its blocks from the chain's writer, on any thread. <see cref="FollowTip"/> applies it.
     /// </summary>

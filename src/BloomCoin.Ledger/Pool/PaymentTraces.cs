@@ -4,7 +4,7 @@ using BloomCoin.Peering;
 
 namespace BloomCoin.Ledger.Pool;
 
-/// <summary>Continues the trace of a client's payment until it is in a block.</summary>
+/// <summary>Continues the trace of a client's payment until it is final.</summary>
 /// <remarks>
 /// Payments share a write to the store, and a block. This work belongs to the trace of the first of them, and the others have a span with a link to it.
 /// </remarks>
@@ -14,6 +14,12 @@ internal sealed class PaymentTraces
     public const int Limit = 10_000;
 
     private readonly RecentMap<Hash256, (string Parent, DateTimeOffset Since)> _pending = new(Limit);
+
+    /// <summary>The traced payments in blocks that are not known to be final, oldest first.</summary>
+    private readonly Queue<(Hash256 Txid, Hash256 Block)> _confirmed = new();
+
+    /// <summary>The oldest payment that waits for <see cref="Settle"/>; null if there is none.</summary>
+    public (Hash256 Txid, Hash256 Block)? Unsettled => _confirmed.TryPeek(out var oldest) ? oldest : null;
 
     /// <summary>Adds a span to the trace of a call that was judged, and follows its first accepted transaction.</summary>
     public void Judged(Submission call, IReadOnlyList<CandidateTransaction> judged)
@@ -29,10 +35,21 @@ internal sealed class PaymentTraces
         chosen.Select(one => _pending.TryGetValue(one.Id, out var trace) ? trace.Parent : null)
             .FirstOrDefault(parent => parent is not null);
 
-    /// <summary>Ends the trace of a transaction that is in a block, whichever node has sealed it.</summary>
+    /// <summary>Adds a span to the trace of a transaction that is in a block, whichever node has sealed it.</summary>
     public void Confirmed(Hash256 txid, Hash256 block)
     {
-        if (_pending.Remove(txid, out var trace)) Record("bloom.payment.confirm", txid, trace.Parent, trace.Since, block);
+        if (!_pending.TryGetValue(txid, out var trace)) return;
+        Record("bloom.payment.confirm", txid, trace.Parent, trace.Since, block);
+        if (_confirmed.Count < Limit) _confirmed.Enqueue((txid, block));
+    }
+
+    /// <summary>Ends the traces of the oldest block if it is final. The payments of an undone block wait for another one.</summary>
+    public void Settle(Hash256 block, bool isFinal)
+    {
+        for (; Unsettled is var (txid, oldest) && oldest == block; _confirmed.Dequeue())
+        {
+            if (isFinal && _pending.Remove(txid, out var trace)) Record("bloom.payment.final", txid, trace.Parent, trace.Since, block);
+        }
     }
 
     /// <summary>Records a span that ends now, with a link to the current one.</summary>
