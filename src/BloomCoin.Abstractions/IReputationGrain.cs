@@ -66,7 +66,7 @@ public sealed record AddressReputation([property: Id(0)] string Address, [proper
 /// <param name="Address">An IPv4 address, or an IPv6 /64.</param>
 /// <param name="Since">When the ban began.</param>
 /// <param name="Until">When the ban expires.</param>
-/// <param name="Reason">The reason as text.</param>
+/// <param name="Reason">The operator's reason, or the score and the violation that caused the ban.</param>
 /// <param name="IsManual">True if an operator banned the address, false if its score was too low.</param>
 [GenerateSerializer, Immutable, Alias("reputation.ban.v1")]
 public sealed record AddressBan(

@@ -28,7 +28,10 @@ internal sealed class ReputationGrain(
     private string _address = "";
     private ReputationScore _score;
     private AddressBan? _ban;
-    private string _lastFault = "";
+
+    /// <summary>The last penalty in words, and the last one that came with a description.</summary>
+    private string? _lastFault, _lastViolation;
+
     private IGrainTimer? _repeatBan;
 
     private IBanListGrain Bans => GrainFactory.GetGrain<IBanListGrain>(IBanListGrain.Key);
@@ -64,7 +67,8 @@ internal sealed class ReputationGrain(
         var change = ScoreChanges.Of(what) * Math.Max(count, 1);
         SetScore(_score.After(change, time.GetUtcNow()));
         if (change >= 0) return;
-        _lastFault = what.ToString();
+        if (ViolationContext.Read() is { } detail) _lastFault = _lastViolation = $"{what}: {detail}";
+        else _lastFault = _lastViolation is null ? $"{what}" : $"{what}, after {_lastViolation}";
         await BanIfDue();
     }
 
@@ -82,7 +86,7 @@ internal sealed class ReputationGrain(
         // Resets a low score too. Otherwise the next penalty, however small, would ban the address again.
         if (_score.ValueAt(time.GetUtcNow()) < ReputationScore.Neutral) SetScore(ReputationScore.New(time.GetUtcNow()));
         await scores.Flush(_address, CancellationToken.None);
-        _ban = null;
+        (_ban, _lastViolation) = (null, null);
         return await Bans.Lift(_address);
     }
 

@@ -174,7 +174,7 @@ internal sealed class UnaskedBlocks
 
     private static void Punish(PeerSession session, string reason)
     {
-        session.Note(PeerEvent.InvalidBlock, 1);
+        session.NoteViolation(PeerEvent.InvalidBlock, reason);
         session.Connection.Close(DisconnectReason.InvalidBlock, reason);
     }
 

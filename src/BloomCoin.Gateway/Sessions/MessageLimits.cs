@@ -29,7 +29,7 @@ internal sealed class MessageLimits(PeerSession session)
             // A peer cannot know what its neighbours send, so only the rules of mainnet penalise it for that.
             case LimitVerdict.Accept when session.Context.Network.Definition is null && budget!.MayNote():
             case LimitVerdict.IgnoreAndNote:
-                session.Note(PeerEvent.RateLimited, 1);
+                session.NoteViolation(PeerEvent.RateLimited, $"too many messages of type {type}");
                 break;
             case LimitVerdict.Violation:
                 session.Violate(type, ViolationKind.Flood, $"more than {MessageLimit.Tolerated} times the limit within a minute");

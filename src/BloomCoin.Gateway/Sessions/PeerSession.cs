@@ -182,7 +182,7 @@ internal sealed class PeerSession : IFrameSink
 
         Act(_handshake.Open());
         var cause = await Connection.Run(this);
-        if (cause.Reason == DisconnectReason.ProtocolViolation) Note(PeerEvent.ProtocolViolation, 1);
+        if (cause.Reason == DisconnectReason.ProtocolViolation) NoteViolation(PeerEvent.ProtocolViolation, cause.Detail);
         if (Budget is not null) Context.Budgets.Leave(Budget);
         foreach (var feature in _messages.Features) feature.OnEnded(this, cause);
         if (_answers is not null) await _answers.End();
@@ -205,6 +205,12 @@ internal sealed class PeerSession : IFrameSink
         {
             Context.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(Account)).Note(what, count).Ignore();
         }
+    }
+
+    /// <summary>Reports a penalty with what the peer has done, which a ban then names.</summary>
+    public void NoteViolation(PeerEvent what, string detail)
+    {
+        using (new ViolationContext(detail)) Note(what, 1);
     }
 
     /// <summary>Notes that the peer has sent votes, a block or a proof that do not fit this node's definition.</summary>

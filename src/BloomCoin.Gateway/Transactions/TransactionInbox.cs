@@ -122,7 +122,8 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
                     requests.Complete(txid, isNew: verdict.Outcome == SubmitOutcome.Accepted);
                 else requests.Retry(txid, isInvalid: verdict.Outcome == SubmitOutcome.Invalid);
                 if (verdict.Outcome == SubmitOutcome.Accepted) arrival.Session.Merits.BroughtTransaction();
-                if (verdict.HasBadSignature) arrival.Session.Note(PeerEvent.ProtocolViolation, 1);
+                if (verdict.HasBadSignature)
+                    arrival.Session.NoteViolation(PeerEvent.ProtocolViolation, $"transaction {txid} has an invalid signature");
             }
 
             madeRoom();

@@ -298,7 +298,7 @@ internal sealed class PeerVerdicts(ILogger log)
     /// <summary>Reports that the peer broke a rule, and disconnects it.</summary>
     public void Disconnect(RemotePeer peer, PeerFault fault, string detail)
     {
-        Note(peer, fault == PeerFault.InvalidBlock ? PeerEvent.InvalidBlock : PeerEvent.InvalidHeader);
+        using (new ViolationContext(detail)) Note(peer, fault == PeerFault.InvalidBlock ? PeerEvent.InvalidBlock : PeerEvent.InvalidHeader);
         LogFailure(peer, peer.Disconnect(fault, detail));
     }
 

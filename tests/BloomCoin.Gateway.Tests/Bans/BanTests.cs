@@ -57,7 +57,7 @@ public sealed class BanTests : IAsyncLifetime
         await GatewayCluster.Until(async () => !await IsServed("127.3.0.1"), "the banned address is still served");
         await ExpectRefusal("127.3.0.1");
         var reputation = await Of("127.3.0.1").GetReputation();
-        Assert.EndsWith("last for ProtocolViolation", reputation.Ban!.Reason, StringComparison.Ordinal);
+        Assert.Matches("last for ProtocolViolation: .*[Mm]agic", reputation.Ban!.Reason);
     }
 
     [Fact]
