@@ -16,6 +16,14 @@ public interface IPeersGrain : IGrainWithIntegerKey
     [Alias("list"), Needs(Right.Read)]
     Task<PeerList> List(PeerOrder order, bool descending, int count);
 
+    /// <summary>Returns the peers that follow the first <paramref name="offset"/> ones in an order.</summary>
+    [Alias("page"), Needs(Right.Read)]
+    Task<PeerList> ListPage(PeerOrder order, bool descending, int offset, int count);
+
+    /// <summary>Returns up to <see cref="Limit"/> of the addresses that have a score or a ban, connected or not, by score.</summary>
+    [Alias("scores"), Needs(Right.Read)]
+    Task<ReputationList> ListScores(bool descending, int offset, int count);
+
     /// <summary>Returns the load of each gateway that answers, sorted by name.</summary>
     [Alias("loads"), Needs(Right.Read)]
     Task<GatewayLoad[]> GetLoads();
@@ -67,6 +75,12 @@ public sealed record GatewayLoad(
 /// <param name="SilentGateways">The number of gateways that did not answer. Their peers are missing.</param>
 [GenerateSerializer, Immutable, Alias("peers.list.v1")]
 public sealed record PeerList([property: Id(0)] PeerView[] Peers, [property: Id(1)] int Total, [property: Id(2)] int SilentGateways);
+
+/// <summary>A page of the addresses that have a score or a ban.</summary>
+/// <param name="Addresses">The requested addresses. Their scores can be 20 s old.</param>
+/// <param name="Total">The number of all such addresses.</param>
+[GenerateSerializer, Immutable, Alias("reputation.list.v1")]
+public sealed record ReputationList([property: Id(0)] AddressReputation[] Addresses, [property: Id(1)] int Total);
 
 /// <summary>A connected peer.</summary>
 /// <param name="Address">The address as address:port.</param>

@@ -9,7 +9,12 @@ namespace BloomCoin.Api;
 public sealed record PeersFacts(
     [property: JsonPropertyName("total")] int Total,
     [property: JsonPropertyName("silent_gateways")] int SilentGateways,
-    [property: JsonPropertyName("peers")] IReadOnlyList<PeerFacts> Peers) : ApiRecord;
+    [property: JsonPropertyName("peers")] IReadOnlyList<PeerFacts> Peers) : ApiRecord
+{
+    /// <summary>The path of the next page; null for the last one.</summary>
+    [JsonPropertyName("next")]
+    public string? Next { get; init; }
+}
 
 /// <summary>A connected peer.</summary>
 /// <param name="Address">The remote address and port; "hidden" without the node's token.</param>
@@ -90,6 +95,24 @@ public sealed record ConnectedFacts([property: JsonPropertyName("address")] stri
 public sealed record DisconnectedFacts(
     [property: JsonPropertyName("closed")] int Closed,
     [property: JsonPropertyName("address")] string Address) : ApiRecord;
+
+/// <summary>A page of the addresses that have a score or a ban, connected or not.</summary>
+/// <param name="Total">The number of all such addresses.</param>
+/// <param name="Scores">The listed addresses, ordered by score.</param>
+/// <param name="Next">The path of the next page; null for the last one.</param>
+public sealed record ScoresFacts(
+    [property: JsonPropertyName("total")] int Total,
+    [property: JsonPropertyName("scores")] IReadOnlyList<ScoreFacts> Scores,
+    [property: JsonPropertyName("next")] string? Next) : ApiRecord;
+
+/// <summary>The reputation of an address.</summary>
+/// <param name="Address">An IPv4 address, or an IPv6 /64.</param>
+/// <param name="Score">The score, 0 to 2. It can be 20 s old.</param>
+/// <param name="Ban">The ban; null if the address is not banned.</param>
+public sealed record ScoreFacts(
+    [property: JsonPropertyName("address")] string Address,
+    [property: JsonPropertyName("score")] double Score,
+    [property: JsonPropertyName("ban")] BanFacts? Ban) : ApiRecord;
 
 /// <summary>The banned addresses.</summary>
 /// <param name="Bans">The bans, ordered by when they end.</param>

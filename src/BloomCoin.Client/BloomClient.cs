@@ -32,7 +32,7 @@ public interface IBloomClient
     /// <summary>Lists, opens and closes connections to peers.</summary>
     IPeersClient Peers { get; }
 
-    /// <summary>Manages bans.</summary>
+    /// <summary>Lists scores and manages bans.</summary>
     IReputationClient Reputation { get; }
 
     /// <summary>Queries the address book: the known addresses of other nodes.</summary>
@@ -46,10 +46,14 @@ public interface IBloomClient
 
     /// <summary>Reads events as they happen.</summary>
     IEventsClient Events { get; }
+
+    /// <summary>Returns the factory of the node's grains, also in a host whose own <see cref="IGrainFactory"/> has other grains.</summary>
+    IGrainFactory GetGrainFactory() => throw new NotSupportedException("this client has no grains");
 }
 
 /// <inheritdoc cref="IBloomClient"/>
-internal sealed class BloomClient(IGrainFactory grains, NodeCalls calls, TimeProvider time) : IBloomClient
+internal sealed class BloomClient(IGrainFactory grains, NodeCalls calls, TimeProvider time, Outages outages, bool waitsForNode = false)
+    : IBloomClient
 {
     public IChainClient Chain { get; } = new ChainClient(grains, calls);
 
@@ -73,5 +77,7 @@ internal sealed class BloomClient(IGrainFactory grains, NodeCalls calls, TimePro
 
     public ISilosClient Silos { get; } = new SilosClient(grains, calls, time);
 
-    public IEventsClient Events { get; } = new EventsClient(grains, calls, time);
+    public IEventsClient Events { get; } = new EventsClient(grains, calls, time) { Outages = outages, WaitsForNode = waitsForNode };
+
+    public IGrainFactory GetGrainFactory() => grains;
 }

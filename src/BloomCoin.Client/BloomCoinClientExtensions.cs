@@ -32,15 +32,76 @@ public static class BloomCoinClientExtensions
     /// Adds <see cref="IBloomClient"/>. The client connects when the host starts; the start fails with <see cref="NodeUnreachableException"/> if
     /// no node answers within <see cref="BloomClientOptions.ConnectTimeout"/>.
     /// </summary>
+    /// <remarks>Call it after the application has added a silo or an Orleans client of its own.</remarks>
     public static IServiceCollection AddBloomCoinClient(this IServiceCollection services, IConfiguration configuration)
+    {
+        services.AddClientOptions(configuration);
+        if (services.Has<SeparateConnection>() || services.Has<OpenConnections>()) return services;
+        if (services.Has<ILocalSiloDetails>() || services.Has<IGatewayListProvider>())
+            return services.AddSeparateClient(configuration, waitsForNode: false);
+
+        services.Configure<LoggerFilterOptions>(logging => LogOnlyErrors(logging, prefix: ""));
+        return services.AddConnection(configuration).AddBloomClient(RetriesOf, TimeoutOf);
+    }
+
+    /// <summary>
+    /// Adds <see cref="IBloomClient"/> to a service that must outlast its node. The host starts without the node, and followers of events
+    /// and payments continue after an outage of any length. Other calls fail during an outage, as usual.
+    /// </summary>
+    /// <remarks>The client shares nothing with the application's own silo or Orleans client, in whichever order they are added.</remarks>
+    public static IServiceCollection AddBloomCoinBackgroundClient(this IServiceCollection services, IConfiguration configuration) =>
+        services.AddClientOptions(configuration).AddSeparateClient(configuration, waitsForNode: true);
+
+    /// <summary>
+    /// Adds <see cref="IBloomClient"/> to a silo. It uses the silo's own grain factory, and needs no connection and no configuration.
+    /// </summary>
+    public static IServiceCollection AddBloomCoinSiloClient(this IServiceCollection services)
+    {
+        services.AddSingleton<OpenConnections>();   // stays empty: a silo has no client connections
+        return services.AddBloomClient(Retries, _ => SiloTimeout);
+
+        // Without Polly's registry, whose telemetry would cost as much as a call within the silo.
+        static ResiliencePipeline Retries(IServiceProvider provider)
+        {
+            var pipeline = new ResiliencePipelineBuilder();
+            CallRetries.Configure(pipeline, provider.GetRequiredService<TimeProvider>(), repeatsRefused: false);
+            return pipeline.Build();
+        }
+    }
+
+    private static bool Has<T>(this IServiceCollection services) => services.Any(service => service.ServiceType == typeof(T));
+
+    private static IServiceCollection AddClientOptions(this IServiceCollection services, IConfiguration configuration)
     {
         services.AddOptions<BloomClientOptions>()
             .Bind(configuration.GetSection(BloomClientOptions.Section), binder => binder.ErrorOnUnknownConfiguration = true)
             .ValidateOnStart();
         services.TryAddSingleton<IValidateOptions<BloomClientOptions>, BloomClientOptionsValidator>();
         services.TryAddSingleton(TimeProvider.System);
-        services.Configure<LoggerFilterOptions>(LogOnlyErrors);
+        return services;
+    }
 
+    private static IServiceCollection AddSeparateClient(this IServiceCollection services, IConfiguration configuration, bool waitsForNode)
+    {
+        services.Configure<LoggerFilterOptions>(logging => LogOnlyErrors(logging, SeparateConnection.LogPrefix));
+        services.TryAddSingleton(host => new SeparateConnection(host, new ServiceCollection().AddConnection(configuration), waitsForNode));
+        services.AddHostedService(host => host.GetRequiredService<SeparateConnection>());
+        services.TryAddSingleton<Outages>();
+        services.TryAddSingleton<IBloomClient>(host =>
+        {
+            var (connection, time) = (host.GetRequiredService<SeparateConnection>(), host.GetRequiredService<TimeProvider>());
+            var own = connection.Services;
+            var calls = new NodeCalls(RetriesOf(own), own.GetRequiredService<OpenConnections>(), TimeoutOf(own), time)
+            {
+                WhyUnconnected = connection.WhyUnconnected,
+            };
+            return new BloomClient(own.GetRequiredService<IGrainFactory>(), calls, time, host.GetRequiredService<Outages>(), waitsForNode);
+        });
+        return services;
+    }
+
+    private static IServiceCollection AddConnection(this IServiceCollection services, IConfiguration configuration)
+    {
         services.AddOrleansClient(client =>
         {
             if (configuration[$"{BloomClientOptions.Section}:{nameof(BloomClientOptions.ConnectionString)}"] is null) client.Services.AddSingleton<IGatewayListProvider, NamedGateways>();
@@ -62,33 +123,21 @@ public static class BloomCoinClientExtensions
                 (connection, bloom) => connection.OpenConnectionTimeout = AttemptTimeout(bloom.Value.ConnectTimeout));
             client.Services.Configure<SocketConnectionOptions>(NoticeIdleLoss);
         });
-        services.AddResiliencePipeline(CallRetries.Name, (pipeline, context) => CallRetries.Configure(pipeline, context.ServiceProvider.GetRequiredService<TimeProvider>()));
-        return services.AddBloomClient(
-            provider => provider.GetRequiredService<ResiliencePipelineProvider<string>>().GetPipeline(CallRetries.Name),
-            provider => provider.GetRequiredService<IOptions<BloomClientOptions>>().Value.ResponseTimeout);
+        return services.AddResiliencePipeline(CallRetries.Name, (pipeline, context) =>
+            CallRetries.Configure(pipeline, context.ServiceProvider.GetRequiredService<TimeProvider>()));
     }
 
-    /// <summary>
-    /// Adds <see cref="IBloomClient"/> to a silo. It uses the silo's own grain factory, and needs no connection and no configuration.
-    /// </summary>
-    public static IServiceCollection AddBloomCoinSiloClient(this IServiceCollection services)
-    {
-        services.AddSingleton<OpenConnections>();   // stays empty: a silo has no client connections
-        return services.AddBloomClient(Retries, _ => SiloTimeout);
+    private static ResiliencePipeline RetriesOf(IServiceProvider services) =>
+        services.GetRequiredService<ResiliencePipelineProvider<string>>().GetPipeline(CallRetries.Name);
 
-        // Without Polly's registry, whose telemetry would cost as much as a call within the silo.
-        static ResiliencePipeline Retries(IServiceProvider provider)
-        {
-            var pipeline = new ResiliencePipelineBuilder();
-            CallRetries.Configure(pipeline, provider.GetRequiredService<TimeProvider>(), repeatsRefused: false);
-            return pipeline.Build();
-        }
-    }
+    private static TimeSpan TimeoutOf(IServiceProvider services) =>
+        services.GetRequiredService<IOptions<BloomClientOptions>>().Value.ResponseTimeout;
 
     private static IServiceCollection AddBloomClient(this IServiceCollection services, Func<IServiceProvider, ResiliencePipeline> retries, Func<IServiceProvider, TimeSpan> timeout)
     {
         services.TryAddSingleton(provider => new NodeCalls(
             retries(provider), provider.GetRequiredService<OpenConnections>(), timeout(provider), provider.GetRequiredService<TimeProvider>()));
+        services.TryAddSingleton<Outages>();
         services.TryAddSingleton<IBloomClient, BloomClient>();
         return services;
     }
@@ -97,10 +146,10 @@ public static class BloomCoinClientExtensions
     /// Orleans and Polly log each connection and each call, and each failure several times; the application gets the last one as an exception. The rules
     /// come first, so those of the application replace them, as in <c>Logging:LogLevel:Orleans</c>.
     /// </summary>
-    private static void LogOnlyErrors(LoggerFilterOptions logging)
+    private static void LogOnlyErrors(LoggerFilterOptions logging, string prefix)
     {
         foreach (var library in new[] { "Orleans", "Polly" })
-            logging.Rules.Insert(0, new LoggerFilterRule(providerName: null, library, LogLevel.Error, filter: null));
+            logging.Rules.Insert(0, new LoggerFilterRule(providerName: null, prefix + library, LogLevel.Error, filter: null));
     }
 
     /// <summary>

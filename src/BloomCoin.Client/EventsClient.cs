@@ -16,7 +16,7 @@ public interface IEventsClient
     /// <summary>
     /// Returns the events after a position in order, and waits for new ones. Reading continues when silos of the node fail. Events that the node
     /// no longer has are replaced by one <see cref="EventsMissed"/>. When reading fails with <see cref="NodeUnreachableException"/>, it can be
-    /// resumed after the position of the last event.
+    /// resumed after the position of the last event. The client of <c>AddBloomCoinBackgroundClient</c> does that by itself.
     /// </summary>
     /// <param name="after">The position of the last event that was read; null to start with the next event.</param>
     /// <param name="cancellation">Ends the enumeration.</param>
@@ -35,13 +35,26 @@ internal sealed class EventsClient(IGrainFactory grains, NodeCalls calls, TimePr
     /// <summary>The calls in flight, by the position after which they read. Also their lock.</summary>
     private readonly Dictionary<EventPosition, Task<EventPage>> _inFlight = [];
 
+    /// <summary>Continues the followers of this client.</summary>
+    public Outages Outages { get; init; } = Outages.Unlogged;
+
+    /// <summary>Whether followers of events and payments wait for the end of an outage, instead of failing.</summary>
+    public bool WaitsForNode { get; init; }
+
     private IEventLogGrain Log => OptionalGrain.OrNull(() => grains.GetGrain<IEventLogGrain>(IEventLogGrain.Key))
         ?? throw new NotSupportedException("no silo of the node provides events; its version is too old");
+
+    public static Outages OutagesOf(IEventsClient events) => (events as EventsClient)?.Outages ?? Outages.Unlogged;
 
     public async Task<EventPosition> GetPosition(CancellationToken cancellation = default) =>
         (await calls.Retry(() => Log.Read(after: null, 1), cancellation)).End;
 
-    public async IAsyncEnumerable<NodeEvent> Read(EventPosition? after = null, [EnumeratorCancellation] CancellationToken cancellation = default)
+    public IAsyncEnumerable<NodeEvent> Read(EventPosition? after = null, CancellationToken cancellation = default) => WaitsForNode
+        ? Outages.Follow(
+            async stop => after ?? await GetPosition(stop), position => ReadPages(position, default), what => what.Position, cancellation)
+        : ReadPages(after, cancellation);
+
+    private async IAsyncEnumerable<NodeEvent> ReadPages(EventPosition? after, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var position = after ?? await GetPosition(cancellation);
         while (true)

@@ -41,8 +41,10 @@ internal sealed class MinersClient(IGrainFactory grains, NodeCalls calls) : IMin
     public async Task<MinerState?> GetState(int number, CancellationToken cancellation = default)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(number);
-        var miner = OptionalGrain.OrNull(() => grains.GetGrain<IMinerGrain>(MinerName.Of(number)));
-        return miner is null ? null : await calls.Retry(() => miner.GetState(), cancellation);
+        return await calls.Retry(Ask, cancellation);
+
+        async Task<MinerState?> Ask() =>
+            OptionalGrain.OrNull(() => grains.GetGrain<IMinerGrain>(MinerName.Of(number))) is { } miner ? await miner.GetState() : null;
     }
 }
 

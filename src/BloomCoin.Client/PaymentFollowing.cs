@@ -9,7 +9,7 @@ public static class PaymentFollowing
     /// Returns what happens to the payments to an address, and waits for more: rewards and the address's own change are left out. Without
     /// a position, it begins with the payments that are not final yet. When reading fails with
     /// <see cref="Connection.NodeUnreachableException"/>, or after a restart of the application, continue after the last position: nothing
-    /// is missed, but news can come twice.
+    /// is missed, but news can come twice. The client of <c>AddBloomCoinBackgroundClient</c> continues after an outage by itself.
     /// </summary>
     /// <param name="node">The node.</param>
     /// <param name="address">The address that is paid.</param>
@@ -18,5 +18,15 @@ public static class PaymentFollowing
     /// <exception cref="ChainReorganisedException">The node lacks the position's final block: it is behind, or was restored.</exception>
     public static IAsyncEnumerable<PaymentNews> FollowPayments(
         this IBloomClient node, Hash256 address, PaymentPosition? after = null, CancellationToken cancellation = default) =>
-        new PaymentFollower(node, address, TimeProvider.System).Read(after, cancellation);
+        node.Events is EventsClient { WaitsForNode: true }
+            ? node.FollowThroughOutages(address, after, cancellation)
+            : new PaymentFollower(node, address, TimeProvider.System).Read(after, cancellation);
+
+    internal static IAsyncEnumerable<PaymentNews> FollowThroughOutages(
+        this IBloomClient node, Hash256 address, PaymentPosition? after, CancellationToken cancellation) =>
+        EventsClient.OutagesOf(node.Events).Follow(
+            async stop => after ?? await PaymentPosition.Latest(node, stop),
+            position => new PaymentFollower(node, address, TimeProvider.System).Read(position, default),
+            news => news.Position,
+            cancellation);
 }

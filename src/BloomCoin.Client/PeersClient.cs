@@ -14,6 +14,11 @@ public interface IPeersClient
     /// <param name="cancellation">Ends the wait.</param>
     Task<PeerList> List(PeerOrder order, bool descending, int count, CancellationToken cancellation = default);
 
+    /// <summary>Returns up to 1000 peers after the first <paramref name="offset"/> ones.</summary>
+    /// <remarks>The pages are not one snapshot: when the order changes between two calls, a peer may be skipped or come twice.</remarks>
+    Task<PeerList> ListPage(PeerOrder order, bool descending, int offset, int count, CancellationToken cancellation = default) =>
+        offset == 0 ? List(order, descending, count, cancellation) : throw new NotSupportedException("this client lists only one page");
+
     /// <summary>
     /// Returns the state of one peer: its open connection, and what it has delivered. Null if the node knows nothing of it. The node remembers peers that
     /// it dialled and that stayed for some minutes, and any other peer that did something until two minutes after its connection.
@@ -44,12 +49,18 @@ internal sealed class PeersClient(IGrainFactory grains, NodeCalls calls) : IPeer
     public Task<PeerList> List(PeerOrder order, bool descending, int count, CancellationToken cancellation = default) =>
         calls.Retry(() => Peers.List(order, descending, count), cancellation);
 
+    public Task<PeerList> ListPage(PeerOrder order, bool descending, int offset, int count, CancellationToken cancellation = default) =>
+        offset == 0 ? List(order, descending, count, cancellation)
+        : calls.RetrySince("0.6.0", () => Peers.ListPage(order, descending, offset, count), cancellation);
+
     public async Task<PeerState?> GetState(IPEndPoint peer, CancellationToken cancellation = default) =>
         await calls.Retry(() => grains.GetGrain<IPeerGrain>(PeerAddress.KeyOf(peer)).GetState(), cancellation) is { IsKnown: true } state ? state : null;
 
-    public Task<string> Connect(string host, int port, CancellationToken cancellation = default) => NodeCalls.Once(() => Peers.Connect(host, port), cancellation);
+    public Task<string> Connect(string host, int port, CancellationToken cancellation = default) =>
+        calls.Once(() => Peers.Connect(host, port), cancellation);
 
-    public Task<int> Disconnect(string address, CancellationToken cancellation = default) => NodeCalls.Once(() => Peers.Disconnect(address), cancellation);
+    public Task<int> Disconnect(string address, CancellationToken cancellation = default) =>
+        calls.Once(() => Peers.Disconnect(address), cancellation);
 }
 
 /// <summary>Queries the address book: the known addresses of other nodes.</summary>

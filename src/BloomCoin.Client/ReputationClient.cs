@@ -4,9 +4,19 @@ using BloomCoin.Client.Connection;
 
 namespace BloomCoin.Client;
 
-/// <summary>Manages bans. An address is an IPv4 address or an IPv6 /64, as <see cref="PeerAddress.TryParseAccount"/> accepts it.</summary>
+/// <summary>
+/// Lists scores and manages bans. An address is an IPv4 address or an IPv6 /64, as <see cref="PeerAddress.TryParseAccount"/> accepts it.
+/// </summary>
 public interface IReputationClient
 {
+    /// <summary>Returns a page of the addresses that have a score or a ban, connected or not, ordered by score.</summary>
+    /// <param name="descending">True for the best address first.</param>
+    /// <param name="offset">The number of addresses to skip.</param>
+    /// <param name="count">The number of addresses to return, 1 to 1000.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    Task<ReputationList> List(bool descending, int offset, int count, CancellationToken cancellation = default) =>
+        throw new NotSupportedException("this client does not list scores");
+
     /// <summary>
     /// Returns a page of the bans, ordered by when they end. The last page has fewer than <paramref name="count"/> bans.
     /// <see cref="BanPages.ReadBans"/> reads all pages.
@@ -34,6 +44,9 @@ public interface IReputationClient
 /// <inheritdoc cref="IReputationClient"/>
 internal sealed class ReputationClient(IGrainFactory grains, NodeCalls calls) : IReputationClient
 {
+    public Task<ReputationList> List(bool descending, int offset, int count, CancellationToken cancellation = default) =>
+        calls.RetrySince("0.6.0", () => grains.GetGrain<IPeersGrain>(0).ListScores(descending, offset, count), cancellation);
+
     public Task<AddressBan[]> GetBans(int offset, int count, CancellationToken cancellation = default) =>
         calls.Retry(() => grains.GetGrain<IBanListGrain>(IBanListGrain.Key).List(offset, count), cancellation);
 
@@ -45,7 +58,8 @@ internal sealed class ReputationClient(IGrainFactory grains, NodeCalls calls) : 
         },
         cancellation);
 
-    public Task<bool> Unban(string address, CancellationToken cancellation = default) => NodeCalls.Once(() => Of(address).Unban(), cancellation);
+    public Task<bool> Unban(string address, CancellationToken cancellation = default) =>
+        calls.Once(() => Of(address).Unban(), cancellation);
 
     private IReputationGrain Of(string address) => grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(address));
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Runtime.CompilerServices;
+using System.Text;
 using BloomCoin.Abstractions;
 using BloomCoin.Api;
 using BloomCoin.Chain;
@@ -31,8 +32,6 @@ public static class WalletOpening
 /// <summary>Answers a wallet as the HTTP API would, and turns the failures of the client into those of that API.</summary>
 internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
 {
-    private static readonly TimeSpan ReconnectPause = TimeSpan.FromSeconds(1);
-
     public async Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation)
     {
         var identity = await Translate(node.Chain.GetIdentity(cancellation));
@@ -77,6 +76,22 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
             : null;
     }
 
+    public async Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation) =>
+        TransactionFacts.Of(transaction, (await Translate(SpentOutputs.Resolve(node, [transaction], cancellation)))[0].Spent).Fee;
+
+    public async Task<TimeSpan?> FindBlockTime(CancellationToken cancellation)
+    {
+        try
+        {
+            var json = (await Translate(node.Chain.GetAmendments(cancellation))).Definition;
+            return json is null ? null : TimeSpan.FromSeconds(NetworkDefinition.Parse(Encoding.UTF8.GetBytes(json)).BlockTime);
+        }
+        catch (Exception unknown) when (unknown is NotSupportedException or ArgumentException or TypeLoadException or FormatException)
+        {
+            return null;   // an older node has no such grain, and the definition of a newer one may have unknown fields
+        }
+    }
+
     public async Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation)
     {
         if (await ReadPending(txid, cancellation) is { } pending) return pending;
@@ -95,31 +110,13 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
     public async IAsyncEnumerable<PaymentEventFacts> Follow(
         Hash256 address, string? after, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var position = after is null ? await Translate(PaymentPosition.Latest(node, cancellation))
+        PaymentPosition? position = after is null ? null
             : PaymentPosition.TryParse(after, out var known) ? known
             : throw new NodeException($"{after} is neither the position of an event nor a height") { Status = HttpStatusCode.BadRequest };
-        for (; ; await Task.Delay(ReconnectPause, TimeProvider.System, cancellation))
-        {
-            await using var news = node.FollowPayments(address, position, cancellation).GetAsyncEnumerator(cancellation);
-            while (await Moves(news))
-            {
-                position = news.Current.Position;
-                yield return PaymentEventFacts.Of(news.Current);
-            }
-        }
-    }
-
-    /// <summary>Returns false if the node does not answer.</summary>
-    private static async Task<bool> Moves(IAsyncEnumerator<PaymentNews> news)
-    {
-        try
-        {
-            return await Translate(news.MoveNextAsync().AsTask());
-        }
-        catch (NodeException silent) when (!silent.IsRefusal)
-        {
-            return false;
-        }
+        if (node.Events is not EventsClient { WaitsForNode: true })
+            position ??= await Translate(PaymentPosition.Latest(node, cancellation));
+        await using var news = node.FollowThroughOutages(address, position, cancellation).GetAsyncEnumerator(cancellation);
+        while (await Translate(news.MoveNextAsync().AsTask())) yield return PaymentEventFacts.Of(news.Current);
     }
 
     private static async Task<T> Translate<T>(Task<T> call)

@@ -25,6 +25,7 @@ public sealed class RightsTests
         ["GET /api/v1/peers/1"] = Right.Operate,
         ["GET /api/v1/address-book"] = Right.Operate,
         ["GET /api/v1/bans"] = Right.Operate,
+        ["GET /api/v1/scores"] = Right.Operate,
         ["GET /api/v1/backup"] = Right.Operate,
         ["GET /dashboard/1"] = Right.Operate,
     };

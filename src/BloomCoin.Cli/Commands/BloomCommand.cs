@@ -57,6 +57,7 @@ public static class BloomCommand
             ConnectCommand.Create(context, node),
             DisconnectCommand.Create(context, node),
             BansCommand.Create(context, node),
+            ScoresCommand.Create(context, node),
             BanCommand.Create(context, node),
             UnbanCommand.Create(context, node),
             KeygenCommand.Create(context),

@@ -20,6 +20,9 @@ internal sealed class NodeCalls(ResiliencePipeline retries, OpenConnections gate
     /// <summary>The factor by which the time limit is longer for expensive calls, such as submitting 500 full blocks.</summary>
     public const int LongCallFactor = 6;
 
+    /// <summary>Returns why a client that connects in the background has not connected yet; null once it has.</summary>
+    public Func<string?>? WhyUnconnected { get; init; }
+
     /// <summary>Executes a call and retries it when it is lost. Only for reads and idempotent writes.</summary>
     public Task<T> Retry<T>(Func<Task<T>> call, CancellationToken cancellation) => Retry(call, timeout, cancellation);
 
@@ -32,10 +35,25 @@ internal sealed class NodeCalls(ResiliencePipeline retries, OpenConnections gate
     /// <param name="cancellation">Ends the wait.</param>
     public Task<T> RetryLongPoll<T>(Func<Task<T>> call, TimeSpan wait, CancellationToken cancellation) => Retry(call, wait + timeout, cancellation);
 
+    /// <summary>Executes and retries a call that silos before a version do not know.</summary>
+    /// <exception cref="NotSupportedException">The silo is older.</exception>
+    public async Task<T> RetrySince<T>(string version, Func<Task<T>> call, CancellationToken cancellation)
+    {
+        try
+        {
+            return await Retry(call, cancellation);
+        }
+        catch (TypeLoadException unknown)
+        {
+            throw new NotSupportedException($"this call needs silos of version {version} or later", unknown);
+        }
+    }
+
     /// <summary>Executes a call without retries, because a second call would have another effect or result.</summary>
     /// <remarks>Only Orleans' own timeout applies: connecting to a peer takes as long as the peer needs.</remarks>
-    public static async Task<T> Once<T>(Func<Task<T>> call, CancellationToken cancellation)
+    public async Task<T> Once<T>(Func<Task<T>> call, CancellationToken cancellation)
     {
+        if (WhyUnconnected?.Invoke() is { } reason) throw new NodeUnreachableException(reason);
         try
         {
             return await call().WaitAsync(cancellation);
@@ -68,6 +86,7 @@ internal sealed class NodeCalls(ResiliencePipeline retries, OpenConnections gate
 
     private async ValueTask<T> Attempt<T>(Func<Task<T>> call, TimeSpan limit, CancellationToken cancellation)
     {
+        if (WhyUnconnected?.Invoke() is { } reason) throw new ConnectionFailedException(reason);
         var end = gateways.NextEnd;
         var answer = call();
         try

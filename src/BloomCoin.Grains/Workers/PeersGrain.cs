@@ -10,21 +10,40 @@ namespace BloomCoin.Grains.Workers;
 [StatelessWorker]
 internal sealed class PeersGrain(GatewayClient gateways, StoredScores stored) : Grain, IPeersGrain
 {
-    public async Task<PeerList> List(PeerOrder order, bool descending, int count)
+    public Task<PeerList> List(PeerOrder order, bool descending, int count) => ListPage(order, descending, offset: 0, count);
+
+    public async Task<PeerList> ListPage(PeerOrder order, bool descending, int offset, int count)
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, IPeersGrain.Limit);
+        CheckPage(offset, count);
+        var end = int.CreateSaturating((long)offset + count);
 
         // Gateways do not know the scores.
-        var (byGateway, wanted) = order == PeerOrder.Score ? (PeerOrder.Age, int.MaxValue) : (order, count);
+        var (byGateway, wanted) = order == PeerOrder.Score ? (PeerOrder.Age, int.MaxValue) : (order, end);
         var answers = await gateways.Ask(gateways.All, gateway => gateway.ListPeers(byGateway, descending, wanted));
         var lists = answers.OfType<GatewayPeerList>().ToList();
         PeerView[] peers = [.. lists.SelectMany(list => list.Peers)];
-        if (order != PeerOrder.Score) peers = PeerOrders.First(peers, order, descending, count);
-        else if (peers.Length > IPeersGrain.Limit) peers = PeerOrders.First(await WithStoredScores(peers), order, descending, count);
+        var page = order != PeerOrder.Score ? await WithScores(PageOf(peers))
+            : peers.Length <= IPeersGrain.Limit ? PageOf(await WithScores(peers))
+            : PeerOrders.First(await WithScores(PageOf(await WithStoredScores(peers))), order, descending, count);
+        return new PeerList(page, lists.Sum(list => list.Total), answers.Length - lists.Count);
 
-        var sorted = PeerOrders.First(await Task.WhenAll(peers.Select(Scored)), order, descending, count);
-        return new PeerList(sorted, lists.Sum(list => list.Total), answers.Length - lists.Count);
+        PeerView[] PageOf(IEnumerable<PeerView> all) => [.. PeerOrders.First(all, order, descending, end).Skip(offset)];
+
+        Task<PeerView[]> WithScores(PeerView[] some) => Task.WhenAll(some.Select(Scored));
+    }
+
+    public async Task<ReputationList> ListScores(bool descending, int offset, int count)
+    {
+        CheckPage(offset, count);
+        var scores = await stored.Read();
+        var news = await GrainFactory.GetGrain<IBanListGrain>(IBanListGrain.Key).GetNews(known: null);
+        var bans = news!.Bans.ToDictionary(ban => ban.Address, StringComparer.Ordinal);
+        List<string> all = [.. scores.Keys, .. bans.Keys.Where(address => !scores.ContainsKey(address))];
+        var page = (descending ? all.OrderByDescending(ScoreOf) : all.OrderBy(ScoreOf))
+            .ThenBy(address => address, StringComparer.Ordinal).Skip(offset).Take(count);
+        return new([.. page.Select(one => new AddressReputation(one, ScoreOf(one), bans.GetValueOrDefault(one)))], all.Count);
+
+        double ScoreOf(string address) => scores.GetValueOrDefault(address, AddressReputation.UnknownScore);
     }
 
     public async Task<GatewayLoad[]> GetLoads() =>
@@ -41,6 +60,13 @@ internal sealed class PeersGrain(GatewayClient gateways, StoredScores stored) : 
     }
 
     public async Task<int> Disconnect(string address) => (await gateways.Ask(gateways.All, gateway => gateway.DisconnectAddress(address))).Sum();
+
+    private static void CheckPage(int offset, int count)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(offset);
+        ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, IPeersGrain.Limit);
+    }
 
     /// <summary>Adds the scores that the store has. The current one of each peer would cost a call.</summary>
     private async Task<IEnumerable<PeerView>> WithStoredScores(PeerView[] peers)

@@ -35,6 +35,8 @@ internal static class ApiSchemas
         options.AddOperationTransformer((operation, context, _) =>
         {
             AddResponses(operation, context);
+            if (operation.Parameters?.FirstOrDefault(parameter => parameter.Name == "sort")?.Schema is OpenApiSchema order)
+                order.Type = JsonSchemaType.String | JsonSchemaType.Integer;   // the name or the number of a PeerOrder
             return Task.CompletedTask;
         });
         options.AddDocumentTransformer((document, _, _) =>

@@ -6,7 +6,7 @@ using BloomCoin.Client.Facts;
 
 namespace BloomCoin.Web.Api;
 
-/// <summary>GET, POST and DELETE /bans</summary>
+/// <summary>GET, POST and DELETE /bans, and GET /scores</summary>
 internal static class BanRoutes
 {
     private const int MaxPage = BanPages.Length;
@@ -15,6 +15,8 @@ internal static class BanRoutes
 
     public static void Map(IEndpointRouteBuilder api)
     {
+        api.MapGet("/scores", ListScores).Requires(Right.Operate).WithName("listScores").WithTags("Peers")
+            .WithSummary("Lists the addresses that have a score or a ban, connected or not, lowest score first");
         api.MapGet("/bans", List).Requires(Right.Operate).WithName("listBans").WithSummary("Lists the banned addresses").WithTags("Peers");
         api.MapPost("/bans", Ban).Requires(Right.Operate).WithName("ban").WithSummary("Bans an address, or replaces its ban")
             .WithTags("Peers")
@@ -22,6 +24,18 @@ internal static class BanRoutes
         api.MapDelete("/bans/{**address}", Unban).Requires(Right.Operate).WithName("unban")
             .WithSummary("Lifts the ban of an address and resets its score").WithTags("Peers")
             .ProducesProblem(StatusCodes.Status404NotFound);
+    }
+
+    private static async Task<ScoresFacts> ListScores(
+        IBloomClient node, bool? descending, [Range(0, int.MaxValue)] int? skip, [Range(1, MaxPage)] int? limit,
+        CancellationToken cancellation)
+    {
+        var (first, count, isDescending) = (skip ?? 0, limit ?? MaxPage, descending ?? false);
+        var (addresses, total) = await node.Reputation.List(isDescending, first, count, cancellation);
+        return new ScoresFacts(
+            total,
+            [.. addresses.Select(one => new ScoreFacts(one.Address, one.Score, one.Ban is null ? null : BanFacts.Of(one.Ban)))],
+            total - first > count ? ApiPath.Of($"/scores?descending={isDescending}&skip={first + count}&limit={count}") : null);
     }
 
     private static async Task<BansFacts> List(IBloomClient node, [Range(0, int.MaxValue)] int? skip, [Range(1, MaxPage)] int? limit, CancellationToken cancellation)

@@ -14,6 +14,8 @@ internal static class PeerRoutes
 {
     private const int DefaultPage = 100;
 
+    private const string Orders = "age, address, direction, agent, height, coherence, score, ping, bytes or gateway";
+
     public static void Map(IEndpointRouteBuilder api)
     {
         api.MapGet("/peers", List).WithName("listPeers").WithSummary("Lists the connected peers of all gateways").WithTags("Peers")
@@ -31,21 +33,27 @@ internal static class PeerRoutes
             .WithSummary("Lists the known addresses of other nodes, most recent answer first").WithTags("Peers");
     }
 
-    private static async Task<PeersFacts> List(
+    private static async Task<Results<Ok<PeersFacts>, ProblemHttpResult>> List(
         IBloomClient node,
         HttpContext context,
-        [Description("The property to sort by; Age by default.")] PeerOrder? sort,
+        [Description($"The property to sort by, in any case: {Orders}. Age by default.")] string? sort,
         bool? descending,
+        [Range(0, int.MaxValue)] int? skip,
         [Range(1, IPeersGrain.Limit)] int? limit,
         CancellationToken cancellation)
     {
         var mayKnow = context.Has(Right.Operate);
-        var order = sort ?? PeerOrder.Age;
+        if (!Enum.TryParse<PeerOrder>(string.IsNullOrEmpty(sort) ? nameof(PeerOrder.Age) : sort, ignoreCase: true, out var order))
+            return Problem.Malformed($"sort must be {Orders}");
 
         // Sorting by address would reveal information about the hidden addresses.
         if (!mayKnow && order == PeerOrder.Address) order = PeerOrder.Age;
-        var facts = PeersFacts.Of(await node.Peers.List(order, descending ?? false, limit ?? DefaultPage, cancellation));
-        return mayKnow ? facts : facts with { Peers = [.. facts.Peers.Select(peer => peer with { Address = NodeRoutes.Hidden })] };
+        var (first, count, isDescending) = (skip ?? 0, limit ?? DefaultPage, descending ?? false);
+        var facts = PeersFacts.Of(await node.Peers.ListPage(order, isDescending, first, count, cancellation));
+        if (facts.Total - first > count)
+            facts = facts with { Next = ApiPath.Of($"/peers?sort={order}&descending={isDescending}&skip={first + count}&limit={count}") };
+        if (!mayKnow) facts = facts with { Peers = [.. facts.Peers.Select(peer => peer with { Address = NodeRoutes.Hidden })] };
+        return TypedResults.Ok(facts);
     }
 
     private static async Task<Results<Ok<KnownPeerFacts>, ProblemHttpResult>> Get(

@@ -138,7 +138,9 @@ public sealed class CommandLineTests : IDisposable
 
     public static TheoryData<string> Verbs =>
     [
-        "status", "tip", "blocks", "block", "header", "tx", "mempool", "phases", "addresses", "watch", "top", "events", "peers", "peer", "connect", "disconnect", "bans", "ban",
+        "status", "tip", "blocks", "block", "header", "tx", "mempool", "phases", "addresses", "watch", "top", "events",
+        "peers", "peer", "connect", "disconnect",
+        "bans", "scores", "ban",
         "unban", "keygen", "balance", "history", "pay", "request", "send", "import", "export", "network", "resume",
     ];
 

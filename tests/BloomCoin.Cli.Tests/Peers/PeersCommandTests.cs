@@ -104,11 +104,11 @@ public sealed class PeersCommandTests : IDisposable
         Assert.Equal(PeerOrder.Age, _node.AskedOrder);
     }
 
-    [Theory, InlineData("0"), InlineData("1001")]
+    [Theory, InlineData("0"), InlineData("100001")]
     public async Task A_count_out_of_range_exits_2_with_the_range(string count)
     {
         Assert.Equal(2, await _app.Run("peers", "--count", count));
-        Assert.Equal($"bloom: {count} is not a whole number from 1 to 1000 (see bloom --help){Environment.NewLine}", _app.Error);
+        Assert.Equal($"bloom: {count} is not a whole number from 1 to 100000 (see bloom --help){Environment.NewLine}", _app.Error);
     }
 
     [Fact]

@@ -116,7 +116,7 @@ public sealed class NodeCallsTests
     public async Task A_call_that_must_not_be_retried_fails_when_it_is_lost()
     {
         FailTimes(1);
-        var failure = await Assert.ThrowsAsync<NodeUnreachableException>(() => NodeCalls.Once(_call.Make, default));
+        var failure = await Assert.ThrowsAsync<NodeUnreachableException>(() => Calls().Once(_call.Make, default));
         Assert.Equal(("the node did not answer and may have executed the call: gone", 1), (failure.Message, _call.Made));
     }
 

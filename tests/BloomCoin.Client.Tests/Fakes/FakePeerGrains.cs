@@ -8,6 +8,10 @@ internal sealed class FakePeersGrain(FakeNode node) : Grain, IPeersGrain
 {
     public Task<PeerList> List(PeerOrder order, bool descending, int count) => node.GetPeers(order, descending, count, CancellationToken.None);
 
+    public Task<PeerList> ListPage(PeerOrder order, bool descending, int offset, int count) => throw new NotSupportedException();
+
+    public Task<ReputationList> ListScores(bool descending, int offset, int count) => throw new NotSupportedException();
+
     public Task<GatewayLoad[]> GetLoads() => node.GetLoads();
 
     public Task<string> Connect(string host, int port) => node.Connect(host, port, CancellationToken.None);

@@ -70,6 +70,31 @@ public sealed class PeersGrainTests
         Assert.Equal((first, 2003), (Names(list.Peers), list.Total));
     }
 
+    [Theory, InlineData(PeerOrder.Address), InlineData(PeerOrder.Score)]
+    public async Task The_pages_have_each_of_3000_peers_once(PeerOrder order)
+    {
+        await using var cluster = await Start();
+        cluster.Peers.Listed.AddRange(Enumerable.Range(1, 2997).Select(port => Three[0] with { Address = $"10.1.0.{port % 7}:{port}" }));
+        var listed = new List<PeerView>();
+        while (await Peers(cluster).ListPage(order, descending: false, listed.Count, 900) is { Peers: [_, ..] page }) listed.AddRange(page);
+
+        Assert.Equal(cluster.Peers.Listed.Select(peer => peer.Address).Order(), listed.Select(peer => peer.Address).Order());
+        Assert.Empty((await Peers(cluster).ListPage(order, descending: false, int.MaxValue, 900)).Peers);
+    }
+
+    [Fact]
+    public async Task Addresses_without_a_connection_are_listed_by_score_with_their_bans()
+    {
+        await using var cluster = await Start();
+        var now = cluster.Time.GetUtcNow();
+        await cluster.Storage.Reputation.SaveScores([new("10.2.0.1", 1.5, now), new("10.2.0.2", 0.5, now)]);
+        await Reputation(cluster, "10.2.0.3").Ban(TimeSpan.FromHours(1), "floods us");
+
+        var (worst, total) = await Peers(cluster).ListScores(descending: false, offset: 0, count: 2);
+        Assert.Equal([("10.2.0.2", null), ("10.2.0.3", "floods us")], worst.Select(one => (one.Address, one.Ban?.Reason)));
+        Assert.Equal((3, "10.2.0.2"), (total, Assert.Single((await Peers(cluster).ListScores(descending: true, 2, 2)).Addresses).Address));
+    }
+
     [Fact]
     public async Task A_gateway_that_does_not_answer_is_counted_and_the_others_are_listed()
     {

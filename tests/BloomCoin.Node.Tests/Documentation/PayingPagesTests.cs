@@ -37,6 +37,7 @@ public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClas
         var (first, second) = (await Pay(beginsWithOrleans), await Pay(!beginsWithOrleans));
         Assert.Equal((false, true), (first.IsRepeated, second.IsRepeated));
         Assert.Equal(FeeRate * (ulong)first.Parts[0].Transaction.Bytes.Length, first.Parts[0].Fee);
+        Assert.Equal(first.Parts[0].Fee, second.Parts[0].Fee);
         Assert.Equal(150_000_000ul, (await client.Node.Ledger.GetBalance(_other.Address)).Total);
         foreach (var payout in (Payout[])[first, second])
         {

@@ -76,6 +76,7 @@ public sealed class EveryVerbTests
             ("gateway-1", "POST /api/v1/transactions"), ("compute", "bloom.payment.store"), ("compute", "bloom.store Mempool.Change"),
             ("gateway-1", "bloom.transactions.announce"), ("gateway-2", "bloom.transactions.announce"), ("compute", "bloom.miner.seal"),
             ("compute", "bloom.store Chain.Append"), ("gateway-1", "bloom.tip.announce"), ("gateway-2", "bloom.tip.announce"), ("compute", "bloom.payment.confirm"),
+            ("compute", "bloom.payment.final"),
         ];
         foreach (var (silo, name) in steps)
         {
@@ -112,6 +113,7 @@ public sealed class EveryVerbTests
             new("header", ["1"]) { HasJson = true }, new("tx", [reward]) { HasJson = true },
             new("balance", [Address]) { HasJson = true }, new("history", [Address]) { HasJson = true }, new("mempool", []) { HasJson = true }, new("phases", [], 0, 1) { HasJson = true },
             new("addresses", []) { HasJson = true, IsRestricted = true }, new("peers", []) { HasJson = true }, new("peer", [Stranger], 1) { HasJson = true, IsRestricted = true },
+            new("scores", []) { HasJson = true, IsRestricted = true },
             new("ban", [Stranger, "--for", "1h"]) { IsRestricted = true }, new("bans", []) { HasJson = true, IsRestricted = true }, new("unban", [Stranger]) { IsRestricted = true },
             new("connect", [$"{closed}"], 1) { IsRestricted = true }, new("disconnect", [Stranger], 1) { IsRestricted = true },
             new("watch", ["--for", "2s"]) { HasJson = true }, new("top", ["--count", "2"]) { HasJson = true }, new("events", ["--count", "1"]) { HasJson = true },

@@ -155,6 +155,7 @@ public sealed class ApiEverywhereTests(PostgreSqlServer server)
         var ban = await node.Post("bans", new AddressToBan(Banned, 3600, "floods us"), ApiJson.Default.AddressToBan, ApiJson.Default.BanFacts);
         Assert.Equal((Banned, "floods us"), (ban.Address, ban.Reason));
         Assert.Contains((await node.Get("bans", ApiJson.Default.BansFacts)).Bans, one => one.Address == Banned);
+        Assert.Contains((await node.Get("scores", ApiJson.Default.ScoresFacts)).Scores, one => one.Ban?.Address == Banned);
         Assert.Equal(HttpStatusCode.NoContent, await node.Status(HttpMethod.Delete, $"bans/{Banned}"));
         Assert.Equal(HttpStatusCode.NotFound, await node.Status(HttpMethod.Delete, $"bans/{Banned}"));
 

@@ -8,7 +8,7 @@ namespace BloomCoin.Cli.Commands.Peers;
 /// <summary>bloom peers</summary>
 public static class PeersCommand
 {
-    private const int Shown = 100, MostShown = 1000;
+    private const int Shown = 100, MostShown = 100_000, Page = 1000;
 
     private const string Description = """
         Lists the peers that are connected to any gateway of the node. A dash stands for an unknown value, and unknown values are sorted last.
@@ -29,8 +29,12 @@ public static class PeersCommand
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
             var order = parsed.GetRequiredValue(sort);
-            var path = $"peers?sort={char.ToUpperInvariant(order[0])}{order[1..]}&descending={parsed.GetValue(descending)}&limit={parsed.GetValue(count)}";
-            return context.Show(await api.Get(path, ApiJson.Default.PeersFacts, cancellation), ApiJson.Indented.PeersFacts, parsed.GetValue(json), PeersText.WriteTo);
+            var (name, wanted) = ($"{char.ToUpperInvariant(order[0])}{order[1..]}", parsed.GetValue(count));
+            var path = $"peers?sort={name}&descending={parsed.GetValue(descending)}&limit={Math.Min(wanted, Page)}";
+            var pages = await api.GetPages(path, ApiJson.Default.PeersFacts, page => page.Next, cancellation)
+                .Take((wanted + Page - 1) / Page).ToListAsync(cancellation);
+            var facts = pages[0] with { Peers = [.. pages.SelectMany(page => page.Peers).Take(wanted)], Next = null };
+            return context.Show(facts, ApiJson.Indented.PeersFacts, parsed.GetValue(json), PeersText.WriteTo);
         }, cancellation));
         return command;
     }

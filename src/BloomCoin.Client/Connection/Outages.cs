@@ -1,0 +1,63 @@
+using System.Runtime.CompilerServices;
+using BloomCoin.Abstractions;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace BloomCoin.Client.Connection;
+
+/// <summary>Continues a follower after an outage of the node or its database, however long the outage lasts.</summary>
+internal sealed partial class Outages(TimeProvider time, ILogger<IBloomClient> log)
+{
+    /// <summary>For clients without a log.</summary>
+    public static readonly Outages Unlogged = new(TimeProvider.System, NullLogger<IBloomClient>.Instance);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1), LogEvery = TimeSpan.FromMinutes(1);
+
+    /// <summary>Returns whether the same call may succeed later. A silo cancels the calls that its database does not answer.</summary>
+    public static bool IsOutage(Exception failure, CancellationToken cancellation) =>
+        failure is NodeUnreachableException or StoreUnavailableException or LimitExceededException or OrleansException or TimeoutException
+        || (failure is OperationCanceledException && !cancellation.IsCancellationRequested);
+
+    /// <summary>Returns the items of an endless sequence, which it reopens after the last item whenever the node fails.</summary>
+    /// <param name="start">Returns the first cursor.</param>
+    /// <param name="read">Opens the sequence after a cursor.</param>
+    /// <param name="cursorOf">Returns the cursor after an item.</param>
+    /// <param name="cancellation">Ends the enumeration.</param>
+    public async IAsyncEnumerable<T> Follow<T, TCursor>(
+        Func<CancellationToken, Task<TCursor>> start, Func<TCursor, IAsyncEnumerable<T>> read, Func<T, TCursor> cursorOf,
+        [EnumeratorCancellation] CancellationToken cancellation)
+        where TCursor : struct
+    {
+        long? logged = null;
+        for (TCursor? cursor = null; ; await Task.Delay(Pause, time, cancellation))
+        {
+            cursor ??= await OrNull(start(cancellation));
+            if (cursor is null) continue;
+            await using var items = read(cursor.Value).GetAsyncEnumerator(cancellation);
+            while (await OrNull(items.MoveNextAsync().AsTask()) == true)
+            {
+                cursor = cursorOf(items.Current);
+                yield return items.Current;
+            }
+        }
+
+        async Task<TAnswer?> OrNull<TAnswer>(Task<TAnswer> call)
+            where TAnswer : struct
+        {
+            try
+            {
+                return await call;
+            }
+            catch (Exception failure) when (IsOutage(failure, cancellation))
+            {
+                if (logged is { } last && time.GetElapsedTime(last) < LogEvery) return null;
+                logged = time.GetTimestamp();
+                LogWaiting(log, failure.Message);
+                return null;
+            }
+        }
+    }
+
+    [LoggerMessage(5001, LogLevel.Warning, "A follower waits for the node: {Reason}")]
+    private static partial void LogWaiting(ILogger log, string reason);
+}

@@ -1,0 +1,41 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Client.Connection;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace BloomCoin.Client;
+
+/// <summary>Reports the node in the health checks of an application.</summary>
+public static class NodeHealthCheck
+{
+    /// <summary>
+    /// Adds the check "bloomcoin". It is unhealthy while the node or its database does not answer within three seconds, and degraded while
+    /// the node is behind or its chain has stalled. Use it for readiness: a restart of the application does not help the node.
+    /// </summary>
+    public static IHealthChecksBuilder AddBloomCoinNode(this IHealthChecksBuilder checks, params IEnumerable<string> tags) =>
+        checks.AddCheck<Check>("bloomcoin", failureStatus: null, tags);
+
+    private sealed class Check(IBloomClient node, SeparateConnection? connection = null) : IHealthCheck
+    {
+        private const int Seconds = 3;
+
+        public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
+        {
+            if (connection?.WhyUnconnected() is { } reason) return HealthCheckResult.Unhealthy(reason);
+            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            limit.CancelAfter(TimeSpan.FromSeconds(Seconds));
+            try
+            {
+                var (end, sync) = (await node.Chain.GetEnd(limit.Token), await node.Sync.GetStatus(limit.Token));
+                await node.Chain.ListBlocks(end.Tip.Height, 1, limit.Token);   // the other two answers come from memory
+                return sync.MissingBlocks > 0 ? HealthCheckResult.Degraded($"the node is at least {sync.MissingBlocks} blocks behind")
+                    : end.Pace?.State == PaceState.Stalled ? HealthCheckResult.Degraded($"the chain has stalled at height {end.Tip.Height}")
+                    : HealthCheckResult.Healthy();
+            }
+            catch (Exception failure) when (Outages.IsOutage(failure, cancellationToken))
+            {
+                return HealthCheckResult.Unhealthy(limit.IsCancellationRequested ? $"no answer within {Seconds} s" : failure.Message);
+            }
+        }
+    }
+}

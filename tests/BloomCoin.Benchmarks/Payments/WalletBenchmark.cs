@@ -1,0 +1,65 @@
+using System.Diagnostics;
+using BloomCoin.Chain;
+using BloomCoin.Client;
+using BloomCoin.Keys;
+using BloomCoin.Wallet;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace BloomCoin.Benchmarks.Payments;
+
+/// <summary>Measures what one key can pay through Orleans, until it is final, at one sealer with blocks of 2 s.</summary>
+/// <remarks>The baseline of joining is an order with a fixed fee, for which the wallet joins 999 coins at a time, as 0.5.0 did.</remarks>
+internal static class WalletBenchmark
+{
+    private const int Orders = 200, SmallCoins = 60_000;
+    private const ulong Coin = Constants.UnitsPerBloom;
+
+    public static async Task Run()
+    {
+        using var sealer = PrivateKey.Generate();
+        var now = (uint)TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
+        var network = new NetworkDefinition("bench", now, Deployment.BlockTime, [sealer.Address], Changes: [], Seeds: [])
+        {
+            Quorum = 1,
+            Allocations = [new(1_000_000 * Coin, sealer.Address)],
+        };
+        var folder = Directory.CreateTempSubdirectory("bloom-bench-");
+        try
+        {
+            using var node = (await NodeUnderTest.Sealers(ChainParameters.Sealed(network), [sealer], folder))[0];
+            using var host = await node.Client();
+            await Measure(host.Services.GetRequiredService<IBloomClient>(), sealer);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    private static async Task Measure(IBloomClient node, PrivateKey treasury)
+    {
+        using var supplier = PrivateKey.Generate();
+        var small = new Payee(supplier.Address, 1000);
+        var single = Enumerable.Repeat(new WalletOrder(small), Orders).ToList();
+        Console.WriteLine($"{Orders} orders, 1 coin: {Orders / await Time(coins: 1, single):0} payees a second");
+        Console.WriteLine($"{Orders} orders, {Orders} coins: {Orders / await Time(Orders, single):0} payees a second");
+        Console.WriteLine($"1 order for 2000: {2000 / await Time(coins: 1, [new(Enumerable.Repeat(small, 2000))]):0} payees a second");
+
+        var large = new WalletOrder(small with { Amount = (SmallCoins - 100) * Coin });
+        var parallel = await Time(SmallCoins, [large]);
+        var chained = await Time(SmallCoins, [large with { Fee = PaymentFee.Fixed(Payment.MaxLength) }]);
+        Console.WriteLine($"{SmallCoins} coins: {parallel:0.0} s; with large joins {chained:0.0} s; ratio {chained / parallel:0.0}");
+
+        // Returns the seconds in which a new key with some coins pays all orders at once.
+        async Task<double> Time(int coins, List<WalletOrder> orders)
+        {
+            using var key = PrivateKey.Generate();
+            using var funding = node.OpenWallet(treasury, new MemoryJournal());
+            await funding.Pay("coins", new WalletOrder(Enumerable.Repeat(new Payee(key.Address, Coin), coins)));
+            using var wallet = node.OpenWallet(key, new MemoryJournal());
+            var watch = Stopwatch.StartNew();
+            await Task.WhenAll(orders.Select((order, number) => wallet.Pay($"{number}", order)));
+            return watch.Elapsed.TotalSeconds;
+        }
+    }
+}
