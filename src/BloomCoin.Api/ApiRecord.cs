@@ -39,13 +39,17 @@ public abstract record ApiRecord : IJsonOnDeserialized
         if (!type.Type.IsSubclassOf(typeof(ApiRecord)) || type.Properties.FirstOrDefault(one => one.IsExtensionData) is not { } rest)
             return;
         type.Properties.Remove(rest);
-        var comparison = type.Options.PropertyNameCaseInsensitive ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
+        var options = type.Options;
+        var comparison = options.PropertyNameCaseInsensitive ? StringComparison.OrdinalIgnoreCase : StringComparison.Ordinal;
         foreach (var property in type.Type.GetProperties())
         {
-            var name = type.Options.PropertyNamingPolicy?.ConvertName(property.Name) ?? property.Name;
+            var name = options.PropertyNamingPolicy?.ConvertName(property.Name) ?? property.Name;
             if (type.Properties.Any(known => known.Name.Equals(name, comparison))) continue;
-            var alias = type.CreateJsonPropertyInfo(property.PropertyType, name);
-            alias.Set = property.CanWrite ? property.SetValue : null;
+
+            // With the property's own type, the serializer would bind the alias to the constructor's parameter too.
+            var alias = type.CreateJsonPropertyInfo(typeof(JsonElement), name);
+            if (property.CanWrite)
+                alias.Set = (owner, json) => property.SetValue(owner, ((JsonElement)json!).Deserialize(property.PropertyType, options));
             type.Properties.Add(alias);
         }
     }

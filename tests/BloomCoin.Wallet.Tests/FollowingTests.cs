@@ -22,6 +22,15 @@ public sealed class FollowingTests
         Assert.Equal($"/bloom/api/v1/addresses/{TestBlocks.Bob}/payments", streams.Asked[0].AbsolutePath);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_node_that_is_down_at_the_start_is_awaited_only_on_request(bool waits)
+    {
+        using var streams = new Streams(null, null, "data: {\"state\": \"final\"}\n\n");
+        using var api = new NodeApi(new Uri("http://127.0.0.1/"), token: null, new SkippingTime(), streams) { WaitsForNode = waits };
+        var failure = await Record.ExceptionAsync(async () => await api.FollowPayments(TestBlocks.Bob).FirstAsync());
+        Assert.Equal(waits ? null : typeof(NodeException), failure?.GetType());
+    }
+
     /// <summary>Answers each request with the next stream, or not at all in place of a null; and then with 409.</summary>
     private sealed class Streams(params string?[] streams) : HttpMessageHandler
     {

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
+using System.Text.Json.Serialization;
 
 namespace BloomCoin.Chain.Finality;
 
@@ -18,6 +19,13 @@ public sealed class SealerList
         BinaryPrimitives.WriteInt32LittleEndian(counts, quorum);
         BinaryPrimitives.WriteInt32LittleEndian(counts[sizeof(int)..], _sealers.Length);
         Hash = new Hash256(SHA256.HashData([.. counts, .. Hash256.Join(_sealers), .. parent?.ToArray() ?? []]));
+    }
+
+    /// <summary>Restores a list from its properties.</summary>
+    [JsonConstructor]
+    public SealerList(IReadOnlyList<Hash256> sealers, int quorum, Hash256? parent)
+        : this(quorum, sealers, parent)
+    {
     }
 
     /// <summary>The number of sealers whose votes make a block final.</summary>

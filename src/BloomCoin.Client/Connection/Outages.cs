@@ -6,10 +6,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace BloomCoin.Client.Connection;
 
 /// <summary>Continues a follower after an outage of the node or its database, however long the outage lasts.</summary>
-internal sealed partial class Outages(TimeProvider time, ILogger<IBloomClient> log)
+internal sealed partial class Outages(TimeProvider time, ILogger<Outages> log)
 {
     /// <summary>For clients without a log.</summary>
-    public static readonly Outages Unlogged = new(TimeProvider.System, NullLogger<IBloomClient>.Instance);
+    public static readonly Outages Unlogged = new(TimeProvider.System, NullLogger<Outages>.Instance);
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1), LogEvery = TimeSpan.FromMinutes(1);
 

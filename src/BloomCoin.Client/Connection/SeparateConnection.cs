@@ -31,7 +31,7 @@ internal sealed partial class SeparateConnection : IHostedService, IClientConnec
     {
         var options = host.GetRequiredService<IOptions<BloomClientOptions>>();
         (_options, _time, _waitsForNode) = (options.Value, host.GetRequiredService<TimeProvider>(), waitsForNode);
-        _log = host.GetRequiredService<ILogger<IBloomClient>>();
+        _log = host.GetRequiredService<ILogger<SeparateConnection>>();
         own.AddSingleton(options).AddSingleton(_time).AddMetrics();
         own.AddSingleton<ILoggerFactory>(_ => new PrefixedLogs(host.GetRequiredService<ILoggerFactory>()));
         own.Insert(0, ServiceDescriptor.Singleton<IOutgoingGrainCallFilter, EmptyContext>());

@@ -35,8 +35,7 @@ internal static class ApiSchemas
         options.AddOperationTransformer((operation, context, _) =>
         {
             AddResponses(operation, context);
-            if (operation.Parameters?.FirstOrDefault(parameter => parameter.Name == "sort")?.Schema is OpenApiSchema order)
-                order.Type = JsonSchemaType.String | JsonSchemaType.Integer;   // the name or the number of a PeerOrder
+            DescribeParameters(operation);
             return Task.CompletedTask;
         });
         options.AddDocumentTransformer((document, _, _) =>
@@ -53,6 +52,18 @@ internal static class ApiSchemas
             if (property.IsGetNullable) schema.Required?.Remove(property.Name);   // a property without a value is omitted
             if (Choices.TryGetValue((type.Type, property.Name), out var values) && schema.Properties?[property.Name] is OpenApiSchema text)
                 text.Enum = List(values);
+        }
+    }
+
+    /// <summary>Describes the parameters that routes take as text, so that they can say what they accept.</summary>
+    private static void DescribeParameters(OpenApiOperation operation)
+    {
+        foreach (var parameter in operation.Parameters ?? [])
+        {
+            if (parameter.Schema is not OpenApiSchema schema) continue;
+            var place = (operation.OperationId, parameter.Name);
+            if (place is ("listPeers", "sort")) schema.Type = JsonSchemaType.String | JsonSchemaType.Integer;
+            if (place is ("exportStatement" or "exportHistory", "from" or "to")) schema.Format = "date";
         }
     }
 

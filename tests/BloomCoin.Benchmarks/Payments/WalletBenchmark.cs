@@ -21,6 +21,7 @@ internal static class WalletBenchmark
         var network = new NetworkDefinition("bench", now, Deployment.BlockTime, [sealer.Address], Changes: [], Seeds: [])
         {
             Quorum = 1,
+            Reward = 0,
             Allocations = [new(1_000_000 * Coin, sealer.Address)],
         };
         var folder = Directory.CreateTempSubdirectory("bloom-bench-");

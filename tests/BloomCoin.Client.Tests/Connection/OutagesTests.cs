@@ -11,7 +11,7 @@ public sealed class OutagesTests
     {
         Exception[] kinds = [new NodeUnreachableException(), new StoreUnavailableException(), new OperationCanceledException()];
         var (starts, seen) = (0, new List<int>());
-        var items = new Outages(new PauseSkippingTime(TimeSpan.FromSeconds(10)), NullLogger<IBloomClient>.Instance).Follow(
+        var items = new Outages(new PauseSkippingTime(TimeSpan.FromSeconds(10)), NullLogger<Outages>.Instance).Follow(
             _ => ++starts < 20 ? Task.FromException<int>(kinds[0]) : Task.FromResult(0), Read, item => item, default);
 
         await Assert.ThrowsAsync<ChainReorganisedException>(async () =>

@@ -8,9 +8,14 @@ internal sealed class FakePeersGrain(FakeNode node) : Grain, IPeersGrain
 {
     public Task<PeerList> List(PeerOrder order, bool descending, int count) => node.GetPeers(order, descending, count, CancellationToken.None);
 
-    public Task<PeerList> ListPage(PeerOrder order, bool descending, int offset, int count) => throw new NotSupportedException();
+    public async Task<PeerList> ListPage(PeerOrder order, bool descending, int offset, int count)
+    {
+        var first = await List(order, descending, offset + count);
+        return first with { Peers = [.. first.Peers.Skip(offset)] };
+    }
 
-    public Task<ReputationList> ListScores(bool descending, int offset, int count) => throw new NotSupportedException();
+    public async Task<ReputationList> ListScores(bool descending, int offset, int count) =>
+        new([.. (await node.GetBans(offset, count)).Select(ban => new AddressReputation(ban.Address, 0, ban))], node.Bans.Count);
 
     public Task<GatewayLoad[]> GetLoads() => node.GetLoads();
 

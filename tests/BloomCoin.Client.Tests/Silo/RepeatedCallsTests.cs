@@ -35,6 +35,7 @@ public sealed class RepeatedCallsTests
             () => node.Mempool.List(1), () => node.Mempool.Find([transaction.Id], 1),
             () => node.Mempool.FindSpent([]), () => node.Mempool.FindContested([]), () => node.Mempool.FindPaying(TestBlocks.Bob), () => node.Phases.GetRound(), () => node.Phases.GetMerged(), () => node.Miners.GetState(0), () => node.Sync.GetStatus(), () => node.Addresses.List(0, 1),
             () => node.Peers.List(PeerOrder.Age, false, 1), () => node.Peers.GetState(new(IPAddress.Loopback, 1)), () => node.Silos.ListGateways(), () => node.Reputation.GetBans(0, 1),
+            () => node.Peers.ListPage(PeerOrder.Age, false, 1, 1), () => node.Reputation.List(false, 0, 1),
             () => node.Reputation.Ban("203.0.113.7", TimeSpan.FromHours(1), "loud"),
             () => node.Events.GetPosition(), () => node.Events.Read(default(EventPosition)).FirstAsync().AsTask(),
         ];

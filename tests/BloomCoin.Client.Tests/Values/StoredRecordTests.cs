@@ -25,7 +25,7 @@ public sealed class StoredRecordTests
     [Fact]
     public void With_the_modifier_the_options_of_the_program_apply_to_both_spellings()
     {
-        const string Present = """{"amount":3,"address":"ab","reference":null}""";
+        const string Present = """{"amount":3,"address":"ab","change":false,"reference":null}""";
         var output = new OutputFacts(300_000_000, "ab");
         Assert.Equal(Present, JsonSerializer.Serialize(output, Own));
         Assert.Equal(output, JsonSerializer.Deserialize<OutputFacts>(Present, Own));

@@ -128,6 +128,7 @@ internal sealed class ApiDocument(JsonNode root)
             "peer" => "203.0.113.7:8333",
             "sort" => "Bytes",
             "q" => "1",
+            _ when (string?)Schema["format"] == "date" => "2026-03-01",
             "to" => Payee,
             "link" => $"bloom:{Payee}",
             "amount" => "1.5",
