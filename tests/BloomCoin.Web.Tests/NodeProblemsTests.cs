@@ -32,7 +32,7 @@ public sealed class NodeProblemsTests
 
     [Theory]
     [InlineData("/api/v1/peers?limit=many", "limit is missing or does not match the schema in /openapi/v1.json")]
-    [InlineData("/api/v1/peers?sort=colour", "sort is missing or does not match the schema in /openapi/v1.json")]
+    [InlineData("/api/v1/peers?descending=colour", "descending is missing or does not match the schema in /openapi/v1.json")]
     [InlineData("/api/v1/peers?limit=0", "The field limit must be between 1 and 1000")]
     public async Task An_invalid_parameter_is_reported_without_its_type(string path, string detail)
     {
