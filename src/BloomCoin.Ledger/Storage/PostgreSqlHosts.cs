@@ -92,7 +92,6 @@ internal sealed class PostgreSqlHosts : DbDataSource
 
         // The call is left to its timeout. To cancel it, Npgsql would connect to the server that does not answer.
         if (await Task.WhenAny(running, replaced) == running) return await running;
-        running.Ignore();
         throw PostgreSqlFailure.Wrap(new TimeoutException($"another server has replaced the primary at {host.Name}"));
 
         async Task<T> Call()

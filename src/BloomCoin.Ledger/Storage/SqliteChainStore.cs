@@ -172,12 +172,10 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
         return null;
     }
 
-    public override Task<(long Size, long? Free)> ReadSpace() => Task.Run(() =>
-    {
-        var folder = new FileInfo(source.Path).Directory!;
-        var size = folder.EnumerateFiles().Where(file => file.Extension is ".db" or ".db-wal").Sum(file => file.Length);
-        return (size, (long?)new DriveInfo(folder.FullName).AvailableFreeSpace);
-    });
+    /// <remarks>Leaves out the write-ahead log, which fills after each start and would look like growth.</remarks>
+    public override Task<(long Size, long? Free)> ReadSpace() => Read(db => db.First(
+        "SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()",
+        row => (row.GetInt64(0), (long?)new DriveInfo(Path.GetDirectoryName(source.Path)!).AvailableFreeSpace)), CancellationToken.None);
 
     public void Dispose() => _writer.Dispose();
 
