@@ -98,6 +98,7 @@ var benchmarks = new Dictionary<string, Func<Task>>(StringComparer.Ordinal)
         await PaymentRateBenchmark.Run();
     },
     ["join"] = JoinBenchmark.Run,
+    ["wallet"] = WalletBenchmark.Run,
 };
 
 // --quick runs only the benchmarks that take seconds, with fewer repetitions. Do not use its figures in docs/performance.md.
