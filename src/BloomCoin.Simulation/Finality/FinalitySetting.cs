@@ -1,3 +1,5 @@
+using BloomCoin.Simulation.Finality.Liveness;
+
 namespace BloomCoin.Simulation.Finality;
 
 /// <summary>The faults of a schedule.</summary>
@@ -140,6 +142,11 @@ internal sealed record FinalitySetting(string Name, Faults Faults, RuleOfFinalit
         new("amend-parent", Amended | Faults.LostSealers),
         new("amend-old", Amended | Faults.Liars | Faults.OldNodes),
         new("combined", Faults.None) { IsCombined = true },
+        new("false-phases", Faults.Liars) { Tactics = Tactics.FalsePhases },
+        new("twins", Faults.Liars) { Tactics = Tactics.Twins },
+        new("rivals", Faults.Liars) { Tactics = Tactics.Rivals },
+        new("late-quorums", Faults.Liars) { Tactics = Tactics.Rivals | Tactics.LateQuorums },
+        new("cartel", Faults.Liars) { Tactics = Tactics.All },
     ];
 
     /// <summary>For each rule, schedules without it.</summary>
@@ -166,6 +173,9 @@ internal sealed record FinalitySetting(string Name, Faults Faults, RuleOfFinalit
 
     /// <summary>Whether each seed draws its own faults, shape and kinds of nodes.</summary>
     public bool IsCombined { get; init; }
+
+    /// <summary>What liars do that never stop. With <see cref="Tactics.All"/>, each seed draws some of the tactics.</summary>
+    public Tactics Tactics { get; init; }
 
     public Shape Shape { get; init; }
 
@@ -211,7 +221,7 @@ internal sealed record FinalityResult(int Seed, string? Fault, int Blocks, int? 
     /// <summary>The number of amendments that nodes have adopted.</summary>
     public int Amendments { get; init; }
 
-    /// <summary>The time from the end of the faults until every accepted payment was final or lost.</summary>
+    /// <summary>The time from the end of the faults until every accepted payment was final or lost; beside a cartel, of the slowest.</summary>
     public double Seconds { get; init; }
 
     public bool IsStuck => Fault is null && Recovery is null;

@@ -3,6 +3,7 @@ using BloomCoin.Chain.Finality;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Peering;
+using BloomCoin.Simulation.Finality.Liveness;
 using BloomCoin.Simulation.Finality.Nodes;
 using static System.FormattableString;
 
@@ -38,10 +39,14 @@ internal sealed class NodeSchedule : IDisposable
         (_seed, _world) = (seed, new World(seed, tellsStory));
         _setting = setting = setting.Draw(_world);
         var payer = NewKey();
+
+        // A change comes at a height, and false phases raise the difficulty only while blocks are due.
+        var isBusy = setting.Has(Faults.Changes) || setting.Tactics == Tactics.FalsePhases
+            || (setting.Tactics == Tactics.All && _world.Chance(0.5));
         _files = new SealerFiles(setting, _world.Random, () => NewKey().Address, file => file with
         {
             GenesisTime = (uint)World.Start.ToUnixTimeSeconds() - 60,
-            IdleTime = setting.Has(Faults.Changes) ? null : 300,   // a change comes at a height
+            IdleTime = isBusy ? null : 300,
             Reward = setting.Has(Faults.Amendments) ? _world.Pick([0ul, 50ul]) : 0,
             Allocations = [.. Enumerable.Repeat(new TransactionOutput(Payers.Coin, payer.Address), Payers.Coins)],
         });
@@ -77,6 +82,7 @@ internal sealed class NodeSchedule : IDisposable
     {
         foreach (var term in _files.SelectMany(file => SealerSchedule.Of(file).Terms).DistinctBy(one => (one.From, one.List.Hash)))
             _world.Story?.Tell("", $"FROM HEIGHT {term.From}, {term.List.Quorum} of {string.Join(" ", term.List.Sealers)} must vote");
+        if (_setting.Tactics != Tactics.None) return RunBesideCartel();
         if (_setting.Has(Faults.Liars)) _liars.Begin();
         _troubles.Begin();
         if (_setting.Has(Faults.Amendments)) _operators.Begin();
@@ -110,6 +116,20 @@ internal sealed class NodeSchedule : IDisposable
     }
 
     public void Dispose() => _keys.ForEach(key => key.Dispose());
+
+    private FinalityResult RunBesideCartel()
+    {
+        var check = new LivenessCheck(_world, _nodes[0].Links, _nodes, _payers, _setting.Tactics);
+        var stuck = check.Run();
+        if (stuck is not null) _world.Story?.Tell("FAILED", stuck);
+        return new FinalityResult(_seed, _world.Fault, _judge.Blocks, stuck is null ? 0 : null, NeededParent: false)
+        {
+            Stuck = stuck,
+            Payments = _payers.Accepted,
+            Amendments = _judge.Amendments,
+            Seconds = check.Slowest.TotalSeconds,
+        };
+    }
 
     private void DrawNodes(int readers)
     {

@@ -137,7 +137,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
     /// <summary>Sends a message. Its handler gets the other end.</summary>
     public void Send(MessageType type, Func<Connection, Task> arrives, VoteKind? kind = null)
     {
-        if (!IsOpen || !AccessRules.MaySend(type, _access, AccessRules.Judge(_own.Keys, Key))) return;
+        if (!IsOpen || Node.IsMute || !AccessRules.MaySend(type, _access, AccessRules.Judge(_own.Keys, Key))) return;
         if (!_other.Silo.IsUp || Node.Links.Delay(Node.Number, Remote.Number, kind) is not { } delay)
         {
             Close();
@@ -228,7 +228,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
         void Fail() => answer.TrySetException(new PeerUnavailableException("the connection has ended"));
     }
 
-    private Task Receive(MessageType type, ReadOnlySpan<byte> payload)
+    public Task Receive(MessageType type, ReadOnlySpan<byte> payload)
     {
         var relay = _own.Relay;
         if (_own.Drops()) return Task.CompletedTask;
@@ -241,7 +241,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
         return Task.CompletedTask;
     }
 
-    private async Task OnBlock(Block block)
+    public async Task OnBlock(Block block)
     {
         AppendReport? report = null;
         KnownBlocks.Add(block.Hash);
@@ -251,7 +251,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
         if (report is not { Refusal: null }) await OnAnnounced(block.Hash, _height);
     }
 
-    private Task OnAnnounced(Hash256 block, int height)
+    public Task OnAnnounced(Hash256 block, int height)
     {
         KnownBlocks.Add(block);
         (_announced, _height) = (block, Math.Max(_height, height));

@@ -29,6 +29,9 @@ internal sealed class Links
     /// <summary>The probability that a gateway loses a peer's message or a push of its silo, without anybody noticing.</summary>
     public double DropRate { get; set; }
 
+    /// <summary>Whether a liar's phases, which are all equal, decide every merge.</summary>
+    public bool HasFalsePhases { get; set; }
+
     /// <summary>Sees every vote that a node casts.</summary>
     public Action<Silo, VoteSet>? OnVote { get; set; }
 

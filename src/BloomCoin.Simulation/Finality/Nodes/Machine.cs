@@ -61,6 +61,9 @@ internal sealed class Machine
 
     public bool IsLiar { get; set; }
 
+    /// <summary>Whether its silo keeps its connections, but sends nothing.</summary>
+    public bool IsMute { get; set; }
+
     /// <summary>Whether another node has its key.</summary>
     public bool HasTwin { get; set; }
 

@@ -110,6 +110,7 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         Every(TimeSpan.FromSeconds(1), FollowFile);
         Every(new MempoolLimits().Upkeep, Pool.Upkeep);
         Every(Parameters.BlockTime, Pool.Retry);
+        if (!Machine.Seals) return;
         while (!Parameters.Definition!.MaySeal(_key.Address)) await Task.Delay(TimeSpan.FromSeconds(1), Time);
         var rules = (SealedRules)Parameters.Rules;
         await new MinerLoop("its miner", _miner, this, end => new BlockTemplate(end, rules, _key), new MinerFigures(), Time, _log)
@@ -197,7 +198,9 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
     Task<AppendReport> IMinerHost.Append(BlockBatch blocks) => Writer.Append(blocks);
 
     Task<MergedPhases> IMinerHost.Contribute(int height, string miner, float coherence, byte[] phases) =>
-        Task.FromResult(new MergedPhases(height, Contributors: 1, coherence, phases));
+        Task.FromResult(Machine.Links.HasFalsePhases
+            ? new MergedPhases(height, Contributors: 2, 1, new byte[phases.Length])
+            : new MergedPhases(height, Contributors: 1, coherence, phases));
 
     Task IWriterFence.Confirm() => _store.Confirm(Epoch);
 

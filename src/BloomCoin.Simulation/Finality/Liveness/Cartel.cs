@@ -1,0 +1,131 @@
+using BloomCoin.Chain;
+using BloomCoin.Chain.Finality;
+using BloomCoin.Peering.Protocol;
+using BloomCoin.Simulation.Finality.Nodes;
+
+namespace BloomCoin.Simulation.Finality.Liveness;
+
+/// <summary>Liars that act together to stop payments. They see every honest node, and their messages arrive when they wish.</summary>
+internal sealed class Cartel(World world, Links links, List<Machine> liars, List<Machine> honest, Tactics tactics)
+{
+    private const int TwinsOfHeight = 100;
+
+    private readonly Forger _forger = new(world, liars, tactics.HasFlag(Tactics.Dates));
+    private readonly HashSet<Hash256> _tips = [];
+
+    /// <summary>A ballot for each honest prepare that the liars have not answered yet.</summary>
+    private readonly List<Ballot> _prepares = [];
+
+    private int _twinHeight, _preparedHeight;
+    private bool _isGone;
+
+    public void Begin()
+    {
+        world.Story?.Tell("", $"LIARS {string.Concat(liars.Select(liar => liar.Name))}: {tactics}");
+        foreach (var liar in liars) (liar.IsLiar, liar.Seals, liar.IsMute) = (true, false, tactics.HasFlag(Tactics.WithheldBodies));
+        foreach (var node in honest.Where(_ => tactics.HasFlag(Tactics.Dates))) node.ClockError = world.Between(0, 0.3);
+        links.HasFalsePhases = tactics.HasFlag(Tactics.FalsePhases);
+        links.OnTip += OnTip;
+        links.OnVote += (_, vote) => OnVote(vote.Ballot);
+        if (tactics.HasFlag(Tactics.WithheldBodies)) AnnounceNothing();
+    }
+
+    public void Leave()
+    {
+        (_isGone, links.HasFalsePhases) = (true, false);
+        foreach (var liar in liars) liar.Crash(TimeSpan.MaxValue);
+    }
+
+    private void OnTip(Silo silo)
+    {
+        if (_isGone || silo.Machine.IsLiar || silo.Database.State.Tip is not { Height: > 0 } tip || !_tips.Add(tip.Hash)) return;
+        var (network, others) = (silo.Parameters.Definition!, Shuffle().FindAll(node => node != silo.Machine));
+        var isHonest = !liars.Exists(liar => liar.Key.Address == tip.Stored.Block.Sealer);
+        if (tactics.HasFlag(Tactics.Rivals) && isHonest && _forger.Forge(tip.Chain[^2], network, 30) is [var rival, ..])
+        {
+            // With the liars' prepares, these sealers are a quorum.
+            foreach (var node in others.Take(liars.Count + 1)) Send(node, rival);
+        }
+
+        if (tactics.HasFlag(Tactics.Overtaking) && world.Chance(0.6))
+        {
+            foreach (var (node, block) in Shuffle().Zip(_forger.Forge(tip, network, world.Random.Next(1, honest.Count + 1))))
+                world.Time.Schedule(world.Between(0, world.Pick([0, 0.3, 3])), () => Send(node, tip.Stored.Block, block));
+        }
+
+        if (tactics.HasFlag(Tactics.Twins) && tip.Height >= _twinHeight && _forger.Forge(tip, network, TwinsOfHeight) is [_, ..] twins)
+        {
+            _twinHeight = tip.Height + 1;
+            foreach (var (index, node) in Shuffle().Index()) Send(node, tip.Stored.Block, twins[index % 2]);
+            SendTwins(twins, next: 2, _twinHeight);
+        }
+    }
+
+    private void SendTwins(List<Block> twins, int next, int height) => world.Time.Schedule(TimeSpan.FromSeconds(0.5), () =>
+    {
+        if (next == twins.Count || honest.TrueForAll(node => node.Database.State.Tip?.Height > height)) return;
+        foreach (var node in honest) Send(node, twins[next]);
+        SendTwins(twins, next + 1, height);
+    });
+
+    private void OnVote(Ballot ballot)
+    {
+        if (ballot.Kind != VoteKind.Prepare) return;
+        _prepares.Add(ballot);
+        if (ballot.Height <= _preparedHeight) return;
+        _preparedHeight = ballot.Height;
+        if (tactics.HasFlag(Tactics.LateQuorums)) CompleteQuorum(below: ballot.Height);
+        if (!tactics.HasFlag(Tactics.DoubleVotes)) return;
+        foreach (var node in honest)
+        {
+            world.Time.Schedule(world.Between(0, world.Pick([0, 1, 4])), () =>
+            {
+                var height = ballot.Height + world.Random.Next(2);
+                var known = node.Database.State.Arrivals.Where(block => block.Height == height).Select(block => block.Hash);
+                Vote(node, ballot with { Height = height, Block = world.Pick([InventHash(), .. known]) });
+            });
+        }
+    }
+
+    private void CompleteQuorum(int below)
+    {
+        var reachable = _prepares.Where(ballot => ballot.Height < below).CountBy(ballot => ballot)
+            .Where(one => one.Value > liars.Count).Select(one => one.Key).ToList();
+        if (reachable is not [.., var late]) return;
+        _prepares.RemoveAll(ballot => ballot.Height <= late.Height);
+        foreach (var node in Shuffle().Take(world.Pick([1, honest.Count]))) Vote(node, late);
+    }
+
+    private void AnnounceNothing()
+    {
+        foreach (var node in honest) Deliver(node, from => from.OnAnnounced(InventHash(), node.Database.State.Tip!.Height + 2));
+        if (!_isGone) world.Time.Schedule(world.Between(0, 2), AnnounceNothing);
+    }
+
+    private void Send(Machine node, params Block[] blocks) => Deliver(node, async from =>
+    {
+        foreach (var block in blocks) await from.OnBlock(block);
+    });
+
+    private void Vote(Machine node, Ballot ballot) => Deliver(node, from =>
+    {
+        node.Tell($"GETS THE LIARS' PREPARES for {ballot.Height}, {ballot.Block}");
+        return from.Receive(MessageType.Votes, new VoteSet(ballot, liars.Select(liar => liar.Key.Vote(ballot, liar.Genesis))).ToArray());
+    });
+
+    /// <summary>Lets a message arrive at once, on one of the node's connections with a liar.</summary>
+    private void Deliver(Machine node, Func<Connection, Task> arrives)
+    {
+        if (!_isGone && node.Running?.Connections.FindAll(peer => peer.Remote.IsLiar) is [_, ..] connections)
+            node.Running.Begin(() => arrives(world.Pick(connections)));
+    }
+
+    private List<Machine> Shuffle() => [.. honest.OrderBy(_ => world.Random.Next())];
+
+    private Hash256 InventHash()
+    {
+        Span<byte> bytes = stackalloc byte[Hash256.Length];
+        world.Random.NextBytes(bytes);
+        return new Hash256(bytes);
+    }
+}

@@ -1,0 +1,34 @@
+namespace BloomCoin.Simulation.Finality.Liveness;
+
+/// <summary>What a <see cref="Cartel"/> does beside withholding its votes.</summary>
+[Flags]
+internal enum Tactics
+{
+    None = 0,
+
+    /// <summary>Sends equal phases, so that every miner blooms at once and the difficulty rises.</summary>
+    FalsePhases = 1,
+
+    /// <summary>Splits the prepares with two blocks, and then sends a twin with a lower hash twice a second.</summary>
+    Twins = 2,
+
+    /// <summary>Gets a rival of each honest block to some sealers first. The rival loses, so the spacing never bars its sealer.</summary>
+    Rivals = 4,
+
+    /// <summary>Puts blocks on an honest one before that is committed.</summary>
+    Overtaking = 8,
+
+    /// <summary>Completes an old quorum of prepares just when the honest sealers begin to vote on a higher block.</summary>
+    LateQuorums = 16,
+
+    /// <summary>Sends different prepares to different sealers, some of them for blocks that do not exist.</summary>
+    DoubleVotes = 32,
+
+    /// <summary>Dates blocks as early or as late as the rules allow, while the clocks differ.</summary>
+    Dates = 64,
+
+    /// <summary>Announces blocks, and answers no request.</summary>
+    WithheldBodies = 128,
+
+    All = 255,
+}
