@@ -11,13 +11,15 @@ public sealed record VoteScope(int FinalHeight, Hash256 FinalBlock, SealerList? 
     public const int Window = 100;
 
     /// <summary>
-    /// Returns the lists in charge of a block: the one that made the final block final, and all from there up to the block.
+    /// Returns the lists in charge of a block: the one that made the final block final, and all later ones up to the block's. That includes
+    /// a late entry whose heights are all final here, because its sealers may have gone on elsewhere.
     /// </summary>
     public IReadOnlyList<SealerList> InCharge(NetworkDefinition network, int height)
     {
         var schedule = SealerSchedule.Of(network);
         if (schedule.Terms is [.., var last] && last.From <= FinalHeight && last.List.Hash == FinalList?.Hash) return [FinalList];
-        var later = schedule.Between(FinalHeight + 1, height).Select(term => term.List);
+        var committed = schedule.Terms.LastOrDefault(term => term.From <= FinalHeight && term.List.Hash == FinalList?.Hash);
+        var later = schedule.Between(committed?.From ?? FinalHeight + 1, height).Select(term => term.List);
         return [.. (FinalList is null ? later : later.Prepend(FinalList)).DistinctBy(list => list.Hash)];
     }
 

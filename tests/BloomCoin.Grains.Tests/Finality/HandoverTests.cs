@@ -45,6 +45,21 @@ public sealed class HandoverTests
         Assert.Equal((Commit, next.Hash), node.OwnVotes.Last());
     }
 
+    [Fact]   // its sealers may have made another block 3 final, with a file that lacks the second entry
+    public async Task A_late_entry_whose_heights_are_all_final_still_has_to_hand_over()
+    {
+        await using var node = await VotingScene.Start("bcd");
+        var blocks = await node.Add(node.Genesis, "bc");
+        await node.Commit(blocks[1], "bc");
+        await node.Redefine(new(2, node.Keys("bcdeg")) { Quorum = 3 }, new(3, node.Keys("abcdefg")) { Quorum = 4 });
+        var third = (await node.Add(blocks[1], "f"))[0];
+
+        await node.Prepare(third, "bcf");
+        Assert.Equal(2, node.State.Anchor.Height);
+        await node.Prepare(third, "e");
+        Assert.Equal(third.Hash, node.State.Anchor.Hash);
+    }
+
     [Fact]
     public async Task A_late_file_keeps_the_anchor_but_the_sealer_does_not_commit_it_under_the_new_list()
     {
