@@ -99,6 +99,10 @@ public sealed record ChainEnd(
     /// <summary>Whether the chain has a stop block that is not final, so that the next block must be an attempt.</summary>
     [Id(11)]
     public bool IsStopped { get; init; }
+
+    /// <summary>The height on which the sealers vote after a split vote (spec/finality 2.4); otherwise null.</summary>
+    [Id(12)]
+    public int? Round { get; init; }
 }
 
 /// <summary>Whether a sealed chain goes on as it should.</summary>

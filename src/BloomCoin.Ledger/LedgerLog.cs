@@ -80,4 +80,7 @@ internal static partial class LedgerLog
 
     [LoggerMessage(2044, LogLevel.Warning, "The mempool gave {Miner} no transactions; its next block is empty")]
     public static partial void MinesWithoutMempool(this ILogger log, Exception exception, string miner);
+
+    [LoggerMessage(2045, LogLevel.Warning, "{Miner} could not share its phases, and goes on with its own: {Reason}")]
+    public static partial void MinesWithoutPhases(this ILogger log, string miner, string reason);
 }

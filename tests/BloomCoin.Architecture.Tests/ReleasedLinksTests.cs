@@ -18,7 +18,7 @@ public sealed class ReleasedLinksTests
         "bloomcallsslow", "bloomdeepreorganisation", "bloomfilesnearlimit", "bloominternalerrors", "bloommanybans", "bloommanyviolations",
         "bloommemorynearlimit", "bloommempoolfull", "bloomminingstopped", "bloomneedsattention", "bloomnopeers", "bloomnosilo",
         "bloomnowriter", "bloomqueuedropping", "bloomqueuenearbound", "bloomsilodown", "bloomsilolost", "bloomsilonotready",
-        "bloomsilosdisagree", "bloomstoreerrors", "bloomstoreslow", "bloomsyncstuck", "bloomtiptooold",
+        "bloomsilosdisagree", "bloomstoreerrors", "bloomstoreslow", "bloomsyncstuck", "bloomtiptooold", "bloombandwidthnearlimit",
     ];
 
     [Theory, MemberData(nameof(Pages))]

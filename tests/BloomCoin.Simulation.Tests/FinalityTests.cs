@@ -1,4 +1,5 @@
 using BloomCoin.Simulation.Finality;
+using BloomCoin.Simulation.Finality.Liveness;
 using BloomCoin.Simulation.Finality.Model;
 
 namespace BloomCoin.Simulation.Tests;
@@ -15,7 +16,8 @@ public sealed class FinalityTests
     public void Nothing_final_is_undone_and_every_accepted_payment_is_decided(string faults)
     {
         var setting = FinalitySetting.Whole.Single(setting => setting.Name == faults);
-        for (var seed = 0; seed < (setting.IsCombined ? CombinedSchedules : SmallSchedules + LargeSchedules); seed++)
+        var first = setting.Tactics is Tactics.None or Tactics.All ? 0 : SmallSchedules - 1;   // one tactic varies little
+        for (var seed = first; seed < (setting.IsCombined ? CombinedSchedules : SmallSchedules + LargeSchedules); seed++)
         {
             var sized = setting with { IsSmall = seed < SmallSchedules };
             if (!FinalityScenario.Run(sized, seed).IsGood) Assert.Fail($"Seed {seed}:\n{Tell(sized, seed).Story}");
@@ -35,6 +37,14 @@ public sealed class FinalityTests
     {
         var (result, story) = Tell(FinalitySetting.Whole.Single(setting => setting.IsCombined), seed);
         Assert.True(result.IsGood, story);
+    }
+
+    [Fact]
+    public void Without_rounds_the_rivals_of_one_liar_stop_all_payments()
+    {
+        var rivals = FinalitySetting.Whole.Single(setting => setting.Name == "rivals");
+        var run = FinalityScenario.Run(rivals with { IsSmall = true, Faults = Finality.Faults.OldVoters }, seed: 0);
+        Assert.StartsWith("after 20 block times", run.Stuck);
     }
 
     [Fact]

@@ -30,17 +30,19 @@ internal sealed record BestChain(BlockId Tip, IReadOnlyList<BlockId> Dropped)
     /// <param name="tree">The stored blocks.</param>
     /// <param name="network">The definition.</param>
     /// <param name="anchor">The block that the chain must contain.</param>
+    /// <param name="descendants">The blocks to choose from, parents before their children.</param>
     /// <param name="now">The time.</param>
     /// <param name="competes">A further condition for each block.</param>
     public static async Task<BestChain> Find(
-        IBlockTree tree, NetworkDefinition network, BlockId anchor, DateTimeOffset now, Func<TreeBlock, Task<bool>>? competes = null)
+        IBlockTree tree, NetworkDefinition network, BlockId anchor, IReadOnlyList<TreeBlock> descendants, DateTimeOffset now,
+        Func<TreeBlock, Task<bool>> competes)
     {
         var (best, dropped, early) = (anchor, new List<BlockId>(), new List<TreeBlock>());
         var allowed = new Dictionary<Hash256, TreeBlock> { [anchor.Hash] = (await tree.Find(anchor.Hash))! };
-        foreach (var block in await tree.ReadDescendants(anchor))
+        foreach (var block in descendants)
         {
             if (!allowed.ContainsKey(block.Parent)) continue;
-            if (await IsAllowed(block) && (competes is null || await competes(block)))
+            if (await IsAllowed(block) && await competes(block))
             {
                 allowed[block.Id.Hash] = block;
                 if (IsEarly(block, network, now)) early.Add(block);

@@ -7,18 +7,19 @@ namespace BloomCoin.Chain.Finality;
 /// <remarks>
 /// Why no two final blocks disagree: a quorum that commits B at height h shares an honest sealer with every quorum that prepares a block
 /// at h or above. That sealer prepared one block at h (<see cref="Prepare"/>), and nothing higher before it committed
-/// (<see cref="Commit"/>). From then on its anchor is B or a higher prepared block (<see cref="RaiseAnchor"/>), which by induction descends
-/// from B, and it prepares only on top of its anchor (<see cref="ChooseChain"/>).
+/// (<see cref="Commit"/>). From then on it prepares only on top of B or of a higher prepared block (<see cref="ChooseChain"/>,
+/// <see cref="MayPrepare"/>), which by induction descends from B. tests/proof proves this, with actions that are named like these methods.
 /// </remarks>
-internal sealed class Decision(
+internal sealed partial class Decision(
     NetworkDefinition network, IBlockTree tree, FinalityState before, Dictionary<Ballot, Vote[]> votes, VoteSigner? signer,
-    Safeguards without, StopBlocks? stops)
+    Safeguards without, StopBlocks? stops, Round? lastRound)
 {
     private readonly SealerSchedule _schedule = SealerSchedule.Of(network);
     private readonly List<VoteSet> _cast = [], _quorums = [];
     private FinalityState _state = before;
     private BlockId _tip = tree.Tip;
-    private BlockId? _wanted;
+    private BlockId? _wanted, _recommended;
+    private Round? _round = lastRound;
     private IReadOnlyList<BlockId>? _dropped;
     private int? _staysFinal;
     private IReadOnlyList<TreeBlock> _early = [];
@@ -56,8 +57,9 @@ internal sealed class Decision(
                 if (mustChooseChain || anchor != _state.Anchor) await ChooseChain(mustChooseChain, circumstances.Now);
                 mustChooseChain = false;
                 await EndWait(circumstances);
+                _round = circumstances.Uptime is { } uptime ? Round.Find(_round, network, Scope, votes, uptime) : null;
             }
-            while (MayVote() && (Commit() || await Prepare()));
+            while (MayVote() && (Commit(circumstances) || await Prepare(circumstances)));
 
             var stop = await FindStop(_state.Anchor) is { Height: var height } ? new TermId(height, _schedule.At(height)!.Hash) : null;
             if (stop != _state.Stop) _state = _state with { Stop = stop };
@@ -66,6 +68,8 @@ internal sealed class Decision(
         return new FinalityStep(_state, _tip, _cast, _quorums)
         {
             Wanted = _wanted,
+            Round = _round,
+            Recommended = _recommended,
             Dropped = _dropped,
             Early = _early,
             StaysFinal = _staysFinal,
@@ -92,7 +96,7 @@ internal sealed class Decision(
     {
         var common = Math.Min(_state.Final.Height, parent.Height);
         while (common > 0 && await Ancestor(_state.Final, common) != await Ancestor(parent, common)) common--;
-        _staysFinal = common;
+        (_staysFinal, _round) = (common, null);
         _state = new FinalityState(parent, parent)
         {
             Key = _state.Key,
@@ -202,8 +206,7 @@ internal sealed class Decision(
             root = await FindStop(root) ?? root;
         }
 
-        var best = await BestChain.Find(
-            tree, network, root, now, stops is null ? null : block => stops.Allows(network, _state.Final, block));
+        var best = await BestChain.Find(tree, network, root, await tree.ReadDescendants(root), now, Competes);
         (_tip, _dropped, _early) = (best.Tip, best.Dropped, best.Early);
     }
 
@@ -213,49 +216,7 @@ internal sealed class Decision(
 
     private async Task<BlockId?> FindStop(BlockId block) => stops is null ? null : await stops.Find(network, _state.Final, block);
 
-    private bool MayVote() => signer is not null && _state.Wait is null && !IsHalted;
-
-    /// <summary>Rule 1: prepares the tip, if it is higher than the final block and than every block that the sealer has prepared.</summary>
-    private async Task<bool> Prepare()
-    {
-        if (_tip.Height <= Math.Max(_state.Final.Height, HeightOf(_state.OwnPrepare))) return false;
-
-        // A commit that it had forgotten binds the sealer to a block that it may still have to fetch.
-        if (FindOwnLock() is { } own && !tree.IsIgnored(own.Hash) && !await tree.Has(own)) return false;
-        if (Cast(VoteKind.Prepare, _tip) is not { } vote) return false;
-        _state = _state with { OwnPrepare = vote };
-        return true;
-    }
-
-    /// <summary>
-    /// Rule 2: commits the anchor, if it is higher than the final block and than every block that the sealer has committed, and the sealer
-    /// has prepared no higher block.
-    /// </summary>
-    private bool Commit()
-    {
-        var anchor = _state.Anchor;
-        if (anchor.Height <= Math.Max(_state.Final.Height, HeightOf(_state.OwnCommit))) return false;
-        if (HeightOf(_state.OwnPrepare) > anchor.Height && !without.HasFlag(Safeguards.NoHigherBlock)) return false;
-
-        // An anchor outlives the definition under which it was prepared. New sealers must not finalise it without a handover.
-        if (!IsAnchorPrepared() && !without.HasFlag(Safeguards.PreparedUnderThisFile)) return false;
-        if (Cast(VoteKind.Commit, anchor) is not { } vote) return false;
-        _state = _state with { OwnCommit = vote };
-        return true;
-    }
-
-    /// <summary>Signs a vote; null if the key is in no list in charge of the block.</summary>
-    private VoteSet? Cast(VoteKind kind, BlockId block)
-    {
-        if (_schedule.At(block.Height) is not { } list || !Scope.InCharge(network, block.Height).Any(one => one.Contains(signer!.Key)))
-            return null;
-        var ballot = new Ballot(kind, block.Height, block.Hash, list.Hash);
-        var vote = signer!.Sign(ballot);
-        votes[ballot] = [.. votes.GetValueOrDefault(ballot, []).Where(other => other.Key != vote.Key), vote];
-        MarkUsed(block.Height);
-        _cast.Add(new VoteSet(ballot, vote));
-        return _cast[^1];
-    }
+    private Task<bool> Competes(TreeBlock block) => stops?.Allows(network, _state.Final, block) ?? Task.FromResult(true);
 
     /// <summary>Counts votes of the own key that the state lacks as the sealer's own (section 4).</summary>
     private void AdoptOwnVotes(DateTimeOffset now)

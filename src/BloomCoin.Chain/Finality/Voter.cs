@@ -29,6 +29,7 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
     private NetworkDefinition? _chosenUnder;
 
     private IReadOnlyList<BlockId> _dropped = [];
+    private Round? _round;
 
     /// <summary>The stored state.</summary>
     public FinalityState State => _state;
@@ -61,7 +62,10 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
         if (verdict == VoteVerdict.PastQuorum) return new VoteCount([], NeedsDecision: true, proofs);
         if (added.Count == 0) return new VoteCount([], NeedsDecision: false, proofs);
 
-        var matters = added.Any(vote => vote.Key == signer?.Key) || scope.IsQuorum(network, ballot, all.Select(vote => vote.Key));
+        var movesRound = signer is not null && ballot.Kind == VoteKind.Prepare && _round?.Height >= scope.FinalHeight + Round.WithoutLeader
+            && ballot.Height >= scope.FinalHeight + Round.WithoutLeader;
+        var matters = movesRound || added.Any(vote => vote.Key == signer?.Key)
+            || scope.IsQuorum(network, ballot, all.Select(vote => vote.Key));
         return new VoteCount(isQuorum ? [counted] : VotePool.Split(ballot, added), matters, proofs);
     }
 
@@ -69,7 +73,7 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
     public async Task<FinalityStep> Decide(NetworkDefinition network, IBlockTree tree, Circumstances circumstances)
     {
         var votes = _pool.Sweep(network, _state.ScopeAt(tree.Tip));
-        var decision = new Decision(network, tree, _state, votes, signer, Without, Stops);
+        var decision = new Decision(network, tree, _state, votes, signer, Without, Stops, _round);
         return await decision.Make(circumstances, mustChooseChain: !ReferenceEquals(_chosenUnder, network));
     }
 
@@ -77,7 +81,7 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
     /// <returns>Proofs that this node's key has voted elsewhere for other blocks.</returns>
     public IReadOnlyList<DoubleVote> Apply(NetworkDefinition network, FinalityStep step)
     {
-        (_state, Wanted) = (step.State, step.Wanted);
+        (_state, Wanted, _round) = (step.State, step.Wanted, step.Round);
         if (step.Dropped is { } dropped) (_chosenUnder, _dropped, Early) = (step.Early.Count > 0 ? null : network, dropped, step.Early);
         var proofs = new List<DoubleVote>();
         foreach (var own in (VoteSet?[])[.. step.Votes, _state.OwnPrepare, _state.OwnCommit])
@@ -128,6 +132,9 @@ internal sealed record VoteSigner(Hash256 Key, Func<Ballot, Vote> Sign);
 /// <param name="Peers">How far it has come with other nodes. It matters only while the sealer waits.</param>
 internal sealed record Circumstances(DateTimeOffset Now, PeerContact Peers)
 {
+    /// <summary>The time of a clock that never jumps; null for a node without rounds, as those up to version 0.5.0.</summary>
+    public TimeSpan? Uptime { get; init; }
+
     /// <summary>Why the sealer may have forgotten something since the last step; null if there is no reason.</summary>
     public WaitCause? Doubt { get; init; }
 
@@ -143,7 +150,7 @@ internal sealed record Circumstances(DateTimeOffset Now, PeerContact Peers)
 
 /// <summary>The result of counting a message.</summary>
 /// <param name="Relay">The votes to pass on to peers; none if nothing was new.</param>
-/// <param name="NeedsDecision">Whether a quorum is complete, or a vote of the own key has arrived.</param>
+/// <param name="NeedsDecision">Whether a quorum is complete, the round may move, or a vote of the own key has arrived.</param>
 /// <param name="Proofs">Keys that have now voted twice.</param>
 internal sealed record VoteCount(IReadOnlyList<VoteSet> Relay, bool NeedsDecision, IReadOnlyList<DoubleVote> Proofs);
 
@@ -156,6 +163,12 @@ internal sealed record FinalityStep(FinalityState State, BlockId Tip, IReadOnlyL
 {
     /// <inheritdoc cref="Voter.Wanted"/>
     public BlockId? Wanted { get; init; }
+
+    /// <inheritdoc cref="Finality.Round.Find"/>
+    public Round? Round { get; init; }
+
+    /// <summary>A block that the sealer would prepare if it were stored; null if there is none.</summary>
+    public BlockId? Recommended { get; init; }
 
     /// <summary>The result of <see cref="BestChain.Dropped"/>; null if the best chain was not chosen anew.</summary>
     public IReadOnlyList<BlockId>? Dropped { get; init; }

@@ -1,4 +1,5 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Grains.Events;
@@ -53,20 +54,12 @@ internal sealed class ReplicaHost(
 
     public void Fetch(BlockId block) => Sync.Fetch(block.Height, block.Hash).Ignore();
 
+    public void FetchFromSealers(Hash256 block) => Sync.FetchFromSealers(block).Ignore();
+
     public void ExaminePeers() => Sync.Reconsider().Ignore();
 
     /// <remarks>An activation cannot end while a timer waits, and the sync stops together with the chain.</remarks>
-    public async Task<SyncStatus> ReadSync()
-    {
-        try
-        {
-            return await Sync.GetNews().WaitAsync(silo.ApplicationStopping);
-        }
-        catch (Exception failure) when (failure is not (OperationCanceledException or TimeoutException))
-        {
-            return await grains.GetGrain<ISyncGrain>(0).GetStatus().WaitAsync(silo.ApplicationStopping);   // all that version 0.3.0 has
-        }
-    }
+    public Task<SyncStatus> ReadSync() => Sync.GetNews().WaitAsync(silo.ApplicationStopping);
 
     public async Task<bool> HasAddresses() =>
         await grains.GetGrain<IAddressBookGrain>(IAddressBookGrain.Key).GetStatistics() is var known && known.Tried + known.New > 0;

@@ -14,6 +14,10 @@ internal interface ISyncFeed : IGrainWithIntegerKey
     [Alias("fetch"), OneWay]
     Task Fetch(int height, Hash256 block);
 
+    /// <summary>Asks the other sealers for a block that their votes recommend. A silo of version 0.5.0 drops the call.</summary>
+    [Alias("fetch.sealers"), OneWay]
+    Task FetchFromSealers(Hash256 block);
+
     /// <summary>
     /// Examines the chains of all peers again, because the tip may have become worse: by votes, or by a loss of the store.
     /// </summary>

@@ -50,6 +50,12 @@ internal sealed class SyncGrain : Grain, ISyncGrain, ISyncFeed, IDisposable
         return Task.CompletedTask;
     }
 
+    public Task FetchFromSealers(Hash256 block)
+    {
+        _coordinator.FetchFromSealers(block);
+        return Task.CompletedTask;
+    }
+
     public Task Reconsider()
     {
         _coordinator.Reconsider();

@@ -30,6 +30,7 @@ internal sealed class ChainReplica : IChainLink, IDisposable
     private readonly ReplicaSetup _setup;
     private readonly IReplicaHost _host;
     private readonly ILogger _log;
+    private volatile bool _isDisposed;
 
     public ChainReplica(ReplicaSetup setup, IReplicaHost host, ILogger log)
     {
@@ -37,7 +38,11 @@ internal sealed class ChainReplica : IChainLink, IDisposable
         var (parameters, key, time) = (setup.Parameters, setup.Miner?.Key, setup.Time);
         var mayVote = parameters.Definition is not null && parameters != ChainParameters.Devnet;
         var votes = !mayVote ? null
-            : new ChainVotes(setup.Chain, setup.Votes, parameters, key, time, setup.KnowsAmendments) { Miner = setup.Miner };
+            : new ChainVotes(setup.Chain, setup.Votes, parameters, key, time, setup.KnowsAmendments)
+            {
+                Miner = setup.Miner,
+                KnowsRounds = setup.KnowsRounds,
+            };
         Watch = new ChainWatch(parameters, setup.Chain, setup.Conditions, time, setup.WatchLog, setup.Miner);
         Writer = new ChainWriter(setup.Chain, setup.Coins, parameters, setup.Metrics, Watch.Keys, time, log, Publish, votes)
         {
@@ -92,7 +97,11 @@ internal sealed class ChainReplica : IChainLink, IDisposable
         return new Ancestry(new HeaderRange(header.Height + 1 - (headers.Length / BlockHeader.Length), headers), header.Work);
     }
 
-    public void Dispose() => Writer.Dispose();
+    public void Dispose()
+    {
+        _isDisposed = true;
+        Writer.Dispose();
+    }
 
     private void Repeat(TimeSpan delay, Func<TimeSpan> pause, Func<Task> call, Action<Exception> logFailure) =>
         _host.Repeat(delay, async cancellation =>
@@ -125,6 +134,20 @@ internal sealed class ChainReplica : IChainLink, IDisposable
         await votes.Evidence.Save();
     }
 
+    /// <summary>Takes a step between two ticks. After a failure, the next tick takes it.</summary>
+    private async Task StepAfter(TimeSpan delay)
+    {
+        try
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(delay.TotalMilliseconds))), _setup.Time);
+            if (!_isDisposed) await Writer.Settle();
+        }
+        catch (Exception failure)
+        {
+            if (!_isDisposed) _log.FinalityDelayed(failure.Message);
+        }
+    }
+
     private async Task Publish(TipChange change)
     {
         await _host.PublishTip(change);
@@ -134,6 +157,8 @@ internal sealed class ChainReplica : IChainLink, IDisposable
     private void Publish(FinalityNews news)
     {
         if (news.Votes is { } votes) _host.SendVotes(votes);
+        if (news.Recommended is { } recommended) _host.FetchFromSealers(recommended.Hash);
+        if (news.NextStepIn is { } delay) _ = StepAfter(delay);
         if (news.Change is not { } change) return;
         _host.PublishFinality(change);
         if (change.Adopted is not null) _host.ExaminePeers();   // the writer may have refused later blocks
@@ -166,4 +191,7 @@ internal sealed record ReplicaSetup(
 
     /// <summary>False only where the simulation plays a node of version 0.3.0.</summary>
     public bool KnowsAmendments { get; init; } = true;
+
+    /// <summary>False only where the simulation plays a sealer up to version 0.5.0, which always prepares its tip at once.</summary>
+    public bool KnowsRounds { get; init; } = true;
 }

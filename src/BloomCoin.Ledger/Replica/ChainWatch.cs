@@ -21,7 +21,7 @@ internal sealed class ChainWatch(
     [
         ConditionKind.TooFewSealers, ConditionKind.NotSealing, ConditionKind.SealerKeyTwice, ConditionKind.ConfirmedBlockUndone,
         ConditionKind.BlocksLost, ConditionKind.FinalityStalled, ConditionKind.SealerNotVoting, ConditionKind.SealerWaits,
-        ConditionKind.FinalityContradicted, ConditionKind.ParentNeeded, ConditionKind.ClockDiffers,
+        ConditionKind.FinalityContradicted, ConditionKind.ParentNeeded, ConditionKind.ClockDiffers, ConditionKind.VotesSplit,
     ];
 
     private readonly PaceWatch _pace = new(time);
@@ -47,7 +47,10 @@ internal sealed class ChainWatch(
     public async Task Look(ChainWriter chain, ChainVotes? votes, Func<Task<SyncStatus>> sync, Func<Task<bool>> hasPayments)
     {
         ReportFinality(chain, votes, time.GetUtcNow());
-        if (parameters.Definition is { } network) await JudgePace(network, chain, sync, hasPayments);
+        if (parameters.Definition is not { } network) return;
+        if (votes is not null)
+            conditions.Report(ConditionKind.VotesSplit, await votes.Splits.Describe(network, votes.State.Final.Height, chain.Tip.Height));
+        await JudgePace(network, chain, votes, sync, hasPayments);
     }
 
     /// <summary>Ends the conditions, because another activation reports them from now on.</summary>
@@ -69,6 +72,7 @@ internal sealed class ChainWatch(
             Stop = votes.Stop,
             AwaitsChain = votes.AwaitsChain(chain.Tip.Height),
             Proofs = parameters.Proofs,
+            IsRunning = key => votes.IsRunning(key) || HasSealedLately(chain.End, key),
         };
         conditions.Report(ConditionKind.SealerKeyTwice, report.DescribeEvidence(votes.Evidence.Recent) ?? Keys.Describe());
         var jump = Own is null ? null : votes.FindClockJump(chain.Stored.Best.Timestamp);
@@ -81,29 +85,34 @@ internal sealed class ChainWatch(
     }
 
     /// <summary>Reports whether the chain stands still, or goes on without this node.</summary>
-    private async Task JudgePace(NetworkDefinition network, ChainWriter chain, Func<Task<SyncStatus>> sync, Func<Task<bool>> hasPayments)
+    private async Task JudgePace(
+        NetworkDefinition network, ChainWriter chain, ChainVotes? votes, Func<Task<SyncStatus>> sync, Func<Task<bool>> hasPayments)
     {
         if (!HasSecretKeys && Own is null) return;   // on the devnet only a node that mines expects blocks
 
         var (end, before) = (chain.End, Pace);
         Pace = await _pace.Judge(network, end, hasPayments, async () => await sync() is { Source: not null });
         if (Pace is { State: PaceState.Idle, NextBlockBy: { } latest } && before?.State != PaceState.Idle) log.ChainIdle(Stall.Format(latest));
-        conditions.Report(ConditionKind.TooFewSealers, _pace.LacksBlocks ? await DescribeStall(network, chain) : null);
+        conditions.Report(ConditionKind.TooFewSealers, _pace.LacksBlocks ? await DescribeStall(network, chain, votes) : null);
         if (_turns is null) return;
         var ageAtArrival = time.GetUtcNow() - time.GetElapsedTime(chain.Stored.Since) - DateTimeOffset.FromUnixTimeSeconds(end.Timestamp);
         var wasNews = ageAtArrival <= PaceWatch.LongestWait(network) && !end.IsSealingHeld;   // a sealer that must wait misses no turn
         conditions.Report(ConditionKind.NotSealing, _turns.Describe(end.Tip.Height, new SealerHistory(end.Sealers), wasNews));
     }
 
-    private async Task<string> DescribeStall(NetworkDefinition network, ChainWriter chain)
+    private async Task<string> DescribeStall(NetworkDefinition network, ChainWriter chain, ChainVotes? votes)
     {
         var height = chain.Tip.Height;
         var start = Math.Max(1, height + 1 - SealerHistory.Length);
         var last = await store.ReadOutlines(start, height + 1 - start);
         SealedBlock[] blocks = [.. last.Select(block => new SealedBlock(block.Sealer, TimeOf(block)))];
-        return Stall.Describe(network, height + 1, blocks, Own, chain.HasRefusedEarlyBlock)
+        return Stall.Describe(network, height + 1, blocks, Own, key => votes?.IsRunning(key) ?? key == Own, chain.HasRefusedEarlyBlock)
             + Stall.AdviseOnNewKeys(network, chain.End.FinalHeight);
     }
+
+    /// <summary>Returns whether a key has had its turn among the last blocks, while blocks still come.</summary>
+    private bool HasSealedLately(ChainEnd end, Hash256 key) =>
+        Pace?.State != PaceState.Stalled && end.Sealers.TakeLast(parameters.Definition!.SealersAt(end.Tip.Height).Count).Contains(key);
 
     private static DateTimeOffset TimeOf(BlockOutline block) => DateTimeOffset.FromUnixTimeSeconds(BlockHeader.Read(block.Header).Timestamp);
 }

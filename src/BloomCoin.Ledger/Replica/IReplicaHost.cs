@@ -1,4 +1,5 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Ledger.Blocks;
@@ -23,6 +24,9 @@ internal interface IReplicaHost
 
     /// <summary>Lets the sync fetch a block, even if it is not better than the tip.</summary>
     void Fetch(BlockId block);
+
+    /// <summary>Lets the sync ask the other sealers for a block, even if it is on nobody's best chain.</summary>
+    void FetchFromSealers(Hash256 block);
 
     /// <summary>Lets the sync examine the chains of all peers again.</summary>
     void ExaminePeers();

@@ -31,8 +31,14 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// <summary>The same for the milliseconds that the mempool takes to answer, by which a sealer knows that it is overloaded.</summary>
     private const int DelayPerWait = 50;
 
-    /// <summary>Must be above 1. Otherwise blocks would come too early on average, and the difficulty would rise without end.</summary>
-    private const double LateBlockTimes = 1.25;
+    /// <summary>
+    /// The block times after which a bloom is late. All must be above 1, or blocks would come too early on average, and the difficulty
+    /// would rise without end.
+    /// </summary>
+    private const double LateWithoutHope = 1.25, LateWithPayments = 2, LateWithoutPayments = 3;
+
+    /// <summary>The difficulty at which the coupling is too weak for any synchronisation. Only false phases raise it so far.</summary>
+    private const double HopelessDifficulty = 12;
 
     private const uint Version = 1;
 
@@ -59,13 +65,15 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// <summary>Whether it is one of the first two blocks of the sealers that an amendment has put in charge.</summary>
     public bool FollowsAmendment => _network.Amendments is [.., var last] && Parent.Tip.Height <= last.Commits.Ballot.Height + 1;
 
-    /// <summary>
-    /// The time after which payments should not wait for the bloom any longer; null if other miners share their phases, which keeps blooms
-    /// short. The devnet's miners all have the same key.
-    /// </summary>
-    public TimeSpan? LateAfter => _network.SealersAt(Height) is [var only] && !NetworkKeys.IsPublic(only)
-        ? TimeSpan.FromSeconds(LateBlockTimes * _network.BlockTime)
-        : null;
+    /// <summary>Returns the time at this height after which a due block no longer waits for a paced bloom; null on the devnet.</summary>
+    /// <remarks>A lone sealer has no phases to adopt, so many of its blooms are long.</remarks>
+    public TimeSpan? LateAfter(bool hasPayments) => TimeSpan.FromSeconds(_network.BlockTime) * _network.SealersAt(Height) switch
+    {
+        [var only] when NetworkKeys.IsPublic(only) => (double?)null,
+        [_] when hasPayments => LateWithoutHope,
+        _ when CompactTarget.DifficultyOf(Parent.Difficulty) > HopelessDifficulty => LateWithoutHope,
+        _ => hasPayments ? LateWithPayments : LateWithoutPayments,
+    };
 
     /// <inheritdoc cref="Capacity"/>
     public static int CapacityOf(NetworkDefinition network) => (int)Math.Min(MaxTransactionBytes, (long)network.BlockTime * BytesPerSecond);

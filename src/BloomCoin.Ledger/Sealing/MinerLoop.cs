@@ -9,7 +9,7 @@ namespace BloomCoin.Ledger.Sealing;
 
 /// <summary>Mines until it is stopped. Independent of Orleans.</summary>
 /// <remarks>
-/// Each iteration runs the rounds that are due. A new tip brings a new template, a due gossip round merges the phases with those of the
+/// Each iteration runs the rounds that are due. A new height brings new oscillators, a due gossip round merges the phases with those of the
 /// peers, and a complete bloom makes a block, which goes to the chain. Before that the miner waits until a block is due, and then for
 /// sealers with a higher priority. It goes on sharing its phases meanwhile. While only others may seal, its oscillators go on, because
 /// their phases help the others. News of the mempool end every pause at once.
@@ -25,7 +25,7 @@ internal sealed class MinerLoop(
     string name, MinerSettings settings, IMinerHost host, Func<ChainEnd, BlockTemplate> template, MinerFigures figures, TimeProvider time,
     ILogger log)
 {
-    /// <summary>The pause after a failure of the chain or the phases.</summary>
+    /// <summary>The pause after a failure of the chain.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>The longest pause of a miner that holds a bloom. It bounds the delay after the clock was corrected.</summary>
@@ -34,9 +34,7 @@ internal sealed class MinerLoop(
     /// <summary>How long a block waits for its payments.</summary>
     private static readonly TimeSpan MempoolTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>
-    /// The rounds of an iteration, a few milliseconds' worth, while payments wait for a late bloom or for a change of the sealers.
-    /// </summary>
+    /// <summary>The rounds of an iteration, a few milliseconds' worth, while a block waits for a late bloom.</summary>
     private const int HurriedRounds = 5_000;
 
     private readonly WorkReader _news = new(host);
@@ -48,8 +46,14 @@ internal sealed class MinerLoop(
 
     private long _blocks, _merges;
 
-    /// <summary>When the current run began, and so since when its parent is the tip at least.</summary>
+    /// <summary>Since when the tip has its height. A rival of the tip restarts no wait, or a liar's rivals could prevent all blocks.</summary>
     private long _begun;
+
+    /// <summary>The last height up to the tip's that the votes have reached, and since when. The pause counts from then.</summary>
+    private (int Height, long Since) _voted;
+
+    /// <summary>The open gossip round, for which nothing waits; null if there is none.</summary>
+    private Task<MergedPhases?>? _merging;
 
     /// <summary>Since when the current run has a bloom and its block is due; null before that.</summary>
     private long? _readySince;
@@ -86,7 +90,7 @@ internal sealed class MinerLoop(
             try
             {
                 var next = await Tick();
-                pause = Task.WhenAny(_news.Changed, Task.Delay(next, time, stopping));
+                pause = Task.WhenAny(_news.Changed, _merging ?? _news.Changed, Task.Delay(next, time, stopping));
             }
             catch (Exception exception)
             {
@@ -121,23 +125,20 @@ internal sealed class MinerLoop(
             run = Begin(work.End);
         }
 
-        run.Retarget(time.GetUtcNow());
-
+        AdoptMerge(run);
+        var untilDue = UntilDue(run.Template, work);
         if (!run.IsBloomed)
         {
-            var before = run.Rounds;
-            var isLate = work.HasPayments && time.GetElapsedTime(_begun) >= run.Template.LateAfter;
-            if (run.Template.Wait is not null && (isLate || run.Template.FollowsAmendment || work.End.Approved is not null))
-                due = Math.Max(due, HurriedRounds);
+            var (before, isLate) = (run.Rounds, run.Template.Wait is not null && IsLate(run.Template, work, untilDue));
+            run.Retarget(time.GetUtcNow(), isLate);
+            if (isLate) due = Math.Max(due, HurriedRounds);
             if (_pacer.IsPaced ? run.Advance(due) : await Task.Run(() => run.Advance(due))) figures.Bloomed();
             figures.Ran(run.Rounds - before, run.Oscillators.R);
         }
 
-        var untilDue = run.Template.UntilDue(work.End, work.HasPayments, time.GetUtcNow());
-        var held = work.End.IsSealingHeld ? LongestPause : run.Template.GetPause(work.End) - time.GetElapsedTime(_begun);
-        if (held > untilDue) untilDue = held;
         if (run.IsBloomed && IsTimeToSeal(run.Template, isDue: untilDue == TimeSpan.Zero)) await Seal(run, work.End);
-        else if (_gossip.IsDue(run.Template.Height, run.Oscillators.R)) await Gossip(run);
+        else if (_gossip.IsDue(run.Template.Height, run.Oscillators.R)) _merging ??= Contribute(run);
+        AdoptMerge(run);
 
         if (!run.IsBloomed) return _pacer.Pause;
         var rest = untilDue == TimeSpan.Zero ? RoundPacer.Tick : new[] { untilDue, _gossip.UntilDue, LongestPause }.Min();
@@ -147,9 +148,34 @@ internal sealed class MinerLoop(
     private MiningRun Begin(ChainEnd end)
     {
         var next = template(end);
-        (_begun, _readySince, _wait, _isSealed) = (time.GetTimestamp(), null, next.Wait, false);
+        (_wait, _isSealed) = (next.Wait, false);
+        if (_run is { Template.Parent.Tip: var former } && former.Height == end.Tip.Height && former.Hash != end.Tip.Hash)
+        {
+            _run.Template = next;
+            return _run;
+        }
+
+        (_begun, _readySince, _merging) = (time.GetTimestamp(), null, null);
+        _voted = (end.Tip.Height, _begun);
         return _run = new MiningRun(next, settings.Profile, time.GetUtcNow(), FirstAttempt);
     }
+
+    /// <summary>Returns the time until the block is due and the pause for the votes is over (spec/finality 2.3).</summary>
+    private TimeSpan UntilDue(BlockTemplate next, MiningWork work)
+    {
+        var voted = Math.Min(work.End.Round ?? int.MaxValue, work.End.Tip.Height);
+        if (voted != _voted.Height) _voted = (voted, time.GetTimestamp());
+        var pause = work.End.IsSealingHeld ? LongestPause
+            : work.End.Round > next.Height ? TimeSpan.Zero   // the votes are past this block too
+            : next.GetPause(work.End) - time.GetElapsedTime(_voted.Since);
+        var untilDue = next.UntilDue(work.End, work.HasPayments, time.GetUtcNow());
+        return pause > untilDue ? pause : untilDue;
+    }
+
+    /// <summary>Returns whether an amendment, a round of votes, or a block that has taken too long waits for the bloom.</summary>
+    private bool IsLate(BlockTemplate next, MiningWork work, TimeSpan untilDue) =>
+        next.FollowsAmendment || work.End.Approved is not null
+        || (untilDue == TimeSpan.Zero && (work.End.Round >= next.Height || time.GetElapsedTime(_begun) >= next.LateAfter(work.HasPayments)));
 
     /// <summary>Returns whether the block is due, and the wait for other sealers is over.</summary>
     private bool IsTimeToSeal(BlockTemplate next, bool isDue)
@@ -160,11 +186,25 @@ internal sealed class MinerLoop(
 
     private bool HasWaited() => _readySince is { } since && time.GetElapsedTime(since) >= _wait;
 
-    /// <summary>Runs a gossip round: contributes this miner's phases and adopts their merge with those of its peers (spec/chain 9).</summary>
-    private async Task Gossip(MiningRun run)
+    /// <summary>Contributes this miner's phases, and returns their merge with those of its peers; null if that fails (spec/chain 9).</summary>
+    private async Task<MergedPhases?> Contribute(MiningRun run)
     {
-        var merged = await host.Contribute(run.Template.Height, name, (float)run.Oscillators.R, Quantized(run));
-        if (merged.Contributors <= 1 || _run != run || !run.Adopt(merged.Quantized)) return;
+        try
+        {
+            return await host.Contribute(run.Template.Height, name, (float)run.Oscillators.R, Quantized(run));
+        }
+        catch (Exception exception)
+        {
+            log.MinesWithoutPhases(name, exception.Message);
+            return null;
+        }
+    }
+
+    private void AdoptMerge(MiningRun run)
+    {
+        if (_merging is not { IsCompleted: true } answered) return;
+        _merging = null;
+        if (answered.GetAwaiter().GetResult() is not { Contributors: > 1 } merged || !run.Adopt(merged.Quantized)) return;
         _merges++;
         figures.Merged();
     }

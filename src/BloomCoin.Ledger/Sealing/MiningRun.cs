@@ -29,7 +29,8 @@ internal sealed class MiningRun
         Oscillators = template.Begin(Nonce, profile, _difficulty);
     }
 
-    public BlockTemplate Template { get; }
+    /// <summary>The block. Another one of the same height can take its place, because no rule ties a bloom to a parent.</summary>
+    public BlockTemplate Template { get; set; }
 
     public KuramotoOscillators Oscillators { get; private set; }
 
@@ -63,9 +64,11 @@ internal sealed class MiningRun
     }
 
     /// <summary>Adapts the coupling of the oscillators to the difficulty, which falls with every second.</summary>
-    public void Retarget(DateTimeOffset now)
+    /// <param name="now">The current time.</param>
+    /// <param name="isLate">Whether to use the strongest coupling instead. No rule checks the coupling.</param>
+    public void Retarget(DateTimeOffset now, bool isLate = false)
     {
-        var difficulty = Template.DifficultyAt(now);
+        var difficulty = isLate ? Constants.EasiestDifficulty : Template.DifficultyAt(now);
         if (difficulty == _difficulty) return;
         _difficulty = difficulty;
         Oscillators.SetDifficulty(CompactTarget.DifficultyOf(difficulty));

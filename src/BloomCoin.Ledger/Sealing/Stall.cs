@@ -17,18 +17,26 @@ internal static class Stall
     /// <param name="height">The height of the next block.</param>
     /// <param name="last">The last blocks, oldest first, without the genesis block.</param>
     /// <param name="own">The key of this node; null if it has none.</param>
+    /// <param name="isRunning">Returns whether a sealer is known to run.</param>
     /// <param name="hasRefusedEarly">Whether this node has refused a block on this tip because it was dated too far ahead.</param>
-    public static string Describe(NetworkDefinition network, int height, IReadOnlyList<SealedBlock> last, Hash256? own, bool hasRefusedEarly)
+    public static string Describe(
+        NetworkDefinition network, int height, IReadOnlyList<SealedBlock> last, Hash256? own, Func<Hash256, bool> isRunning,
+        bool hasRefusedEarly)
     {
         var (sealers, history) = (network.SealersAt(height), new SealerHistory(last.Select(block => block.Sealer)));
         var others = SealedRules.OthersBetween(sealers.Count);
-        var awaited = sealers.Where(sealer => history.BlocksSince(sealer) >= others).OrderBy(history.BlocksSince).ToList();
-        var named = awaited.Take(MostNamed).Select(sealer => $"{Short(sealer)} ({(sealer == own ? "this node, " : "")}{LastBlockOf(sealer)})");
-        var rest = awaited.Count > MostNamed ? $" and {awaited.Count - MostNamed} more" : "";
+        var awaited = sealers.Where(sealer => history.BlocksSince(sealer) >= others).OrderBy(history.BlocksSince).ToLookup(isRunning);
         var since = last.Count > 0 ? last[^1].Time : DateTimeOffset.FromUnixTimeSeconds(network.GenesisTime);
-        return $"No block since {Format(since)}, because the chain waits for another sealer: {others + 1} of {sealers.Count} must run. "
-            + $"Start one of these, or connect this node to it: {string.Join(", ", named)}{rest}"
+        return $"No block since {Format(since)}, because the chain waits for another sealer: {others + 1} of {sealers.Count} must run"
+            + List("One of these must run, and be connected to this node", [.. awaited[false]])
+            + List("These run but do not seal, and bloom status at their nodes says why", [.. awaited[true]])
             + (hasRefusedEarly ? ". Or the clock of this machine is behind: it has refused a block that is dated ahead" : "");
+
+        string List(string advice, Hash256[] keys) => keys.Length == 0 ? ""
+            : $". {advice}: {string.Join(", ", keys.Take(MostNamed).Select(Name))}"
+                + (keys.Length > MostNamed ? $" and {keys.Length - MostNamed} more" : "");
+
+        string Name(Hash256 sealer) => $"{Short(sealer)} ({(sealer == own ? "this node, " : "")}{LastBlockOf(sealer)})";
 
         string LastBlockOf(Hash256 sealer) => history.BlocksSince(sealer) is var since && since < last.Count ? $"last block {Format(last[^(since + 1)].Time)}" : "no block lately";
     }

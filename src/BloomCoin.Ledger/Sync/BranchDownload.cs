@@ -45,6 +45,9 @@ internal sealed class BranchDownload(
     /// <summary>The time of the last appended block, as a timestamp of the clock; null before the first.</summary>
     public long? LastAppend { get; private set; }
 
+    /// <summary>The number of appended blocks that were not stored before.</summary>
+    public int NewBlocks { get; private set; }
+
     /// <summary>True if every block with a known header is stored.</summary>
     public bool IsDone => _window.Appended == hashes.End;
 
@@ -124,6 +127,7 @@ internal sealed class BranchDownload(
     {
         var deliverer = _used[_window.Ready!.Deliverer!];
         Tip = report.Tip;
+        NewBlocks += report.New;
         if (report.Accepted > 0) LastAppend = time.GetTimestamp();
         _window.Append(report.Accepted);
         hashes.DropBelow(_window.Appended);

@@ -23,6 +23,8 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
     /// <summary>The number of nodes; two trusted nodes that dial each other have two connections.</summary>
     public int Count { get; private set; }
 
+    public IEnumerable<SyncCandidate> All => _candidates.Values;
+
     /// <summary>The peers to download blocks from: all that are not avoided, or all if there are no others.</summary>
     public IReadOnlyCollection<SyncCandidate> Deliverers
     {

@@ -37,6 +37,7 @@ internal sealed class SyncCoordinator
     private readonly ILogger _log;
     private readonly SyncCandidates _candidates;
     private readonly WantedBlock _wanted;
+    private readonly SealerFetch _sealers;
     private readonly PeerVerdicts _verdicts;
     private readonly HeaderScouts _scouts;
     private readonly BlockRequestSize _size = new();
@@ -54,6 +55,7 @@ internal sealed class SyncCoordinator
         (_chain, _parameters, _definition, _time, _log) = (chain, parameters, parameters.Definition, time, log);
         _candidates = new SyncCandidates(peers, time);
         _wanted = new WantedBlock(time);
+        _sealers = new SealerFetch(chain, store, parameters, time, log);
         _verdicts = new PeerVerdicts(log);
         _scouts = new HeaderScouts(_candidates, Start, _verdicts, log);
 
@@ -87,7 +89,8 @@ internal sealed class SyncCoordinator
         HasAllChains = _round is null && _candidates.AreTried && _candidates.AreExamined,
         HasConfiguredPeers = _candidates.Reports.All(report => report.HasConfiguredPeers),
         Examined = _candidates.FindExamined(),
-        IsBehind = _round is { IsCatchingUp: true } current && current.Source.Branch.Height > _height,
+        IsBehind = _round is { IsCatchingUp: true } current && current.Source.Branch.Height > _height
+            && current.Download.NewBlocks >= CountLiars(),   // with the branch's first block, more than liars can make alone
         MissingBlocks = Math.Max(
             _wanted.CountMissing(_height), _round?.CountMissing(_height) ?? (_height == 0 ? _candidates.HighestOpenClaim : 0)),
         IsClockAhead = _candidates.Reports.Any() && _candidates.Reports.All(report => report.IsClockAhead),
@@ -99,7 +102,14 @@ internal sealed class SyncCoordinator
     public async Task ReadTip() => _height = (await _chain.GetTip()).Height;
 
     /// <summary>Takes over a gateway's report of its peers.</summary>
-    public void Update(GatewayPeers peers) => _candidates.Update(peers);
+    public void Update(GatewayPeers peers)
+    {
+        _candidates.Update(peers);
+        _sealers.Update(_candidates.All, _height);
+    }
+
+    /// <inheritdoc cref="SealerFetch.Fetch(Hash256)"/>
+    public void FetchFromSealers(Hash256 block) => _sealers.Fetch(block);
 
     /// <summary>Notes a block for which the chain has seen a quorum. Returns whether the peers must be examined again for it.</summary>
     public bool Want(BlockId block)
@@ -133,6 +143,8 @@ internal sealed class SyncCoordinator
             _scouts.Clear();
         }
     }
+
+    private int CountLiars() => _definition is null ? 0 : Round.CountLiars(SealerList.At(_definition, _height + 1));
 
     private IEnumerable<Task> InFlight()
     {

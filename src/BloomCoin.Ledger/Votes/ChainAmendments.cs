@@ -100,4 +100,8 @@ internal sealed class ChainAmendments(IVoteStore store, ChainParameters paramete
 /// <param name="Stop">The stop block of which it is an attempt; null if there is none.</param>
 /// <param name="HasRoom">False if no further attempt can follow.</param>
 /// <param name="Approved">What it must carry; null if no open proposal has a quorum.</param>
-internal sealed record NextBlock(BlockId? Stop, bool HasRoom, Proposal? Approved);
+internal sealed record NextBlock(BlockId? Stop, bool HasRoom, Proposal? Approved)
+{
+    /// <inheritdoc cref="Abstractions.ChainEnd.Round"/>
+    public int? Round { get; init; }
+}

@@ -25,9 +25,13 @@ internal sealed class ChainVotes(
     IChainStore chain, IVoteStore store, ChainParameters parameters, PrivateKey? key, TimeProvider time, bool knowsAmendments = true)
     : IFinality
 {
+    /// <summary>By how much a timer can be early. A step that comes so shortly before its time asks for another one.</summary>
+    private static readonly TimeSpan TimerError = TimeSpan.FromMilliseconds(20);
+
     private readonly VoteFence _fence = new(store);
     private readonly SealerClock _clock = new(time);
     private readonly DateTimeOffset _started = time.GetUtcNow();
+    private readonly long _created = time.GetTimestamp();
 
     /// <summary>Blocks that do not descend from the final one. A quorum of commits for one proves that finality is broken.</summary>
     private readonly RecentSet<Hash256> _ignored = new(Refusals.MaxCondemned);
@@ -43,6 +47,9 @@ internal sealed class ChainVotes(
 
     /// <summary>What the last step has decided about the next block.</summary>
     private volatile NextBlock _next = new(null, HasRoom: true, null);
+
+    /// <summary>The uptime for which the host was last asked for a step; null if the round needs none.</summary>
+    private TimeSpan? _nextStepAt;
 
     private WaitCause? _doubt;
     private bool _isResumed;
@@ -71,11 +78,20 @@ internal sealed class ChainVotes(
     /// <summary>The settings of the sealer; null if the node has none.</summary>
     public MinerSettings? Miner { get; init; }
 
+    /// <inheritdoc cref="Replica.ReplicaSetup.KnowsRounds"/>
+    public bool KnowsRounds { get; init; } = true;
+
+    /// <summary>Sees each step before it is stored, with its definition and the state before it. Only the simulation looks.</summary>
+    public Action<NetworkDefinition, FinalityState, FinalityStep>? OnSaving { get; set; }
+
     /// <summary>The keys that are in two places. Thread-safe.</summary>
     public EvidenceBook Evidence { get; } = new(store, time);
 
     /// <summary>Which sealers vote. Thread-safe.</summary>
     public Turnout Turnout { get; } = new();
+
+    /// <summary>Whose blocks split the votes.</summary>
+    public SplitVotes Splits { get; } = new(chain, time);
 
     /// <summary>The stored state. May be read on any thread.</summary>
     public FinalityState State => Voter.State;
@@ -86,11 +102,16 @@ internal sealed class ChainVotes(
 
     private bool IsSealingHeld => IsUnsettled || _news.IsBehind || _news.IsClockAhead || !_next.HasRoom || !Voter.MaySeal(Network);
 
+    private TimeSpan Uptime => time.GetElapsedTime(_created);
+
     private NetworkDefinition Network => parameters.Definition!;
 
     /// <summary>Returns how far the clock has jumped ahead, for which the node does not seal; null if it has not. Thread-safe.</summary>
     public TimeSpan? FindClockJump(uint tipTimestamp) =>
         _clock.FindJump(DateTimeOffset.FromUnixTimeSeconds(tipTimestamp) + parameters.BlockTime);
+
+    /// <summary>Returns whether a sealer is known to run: it is this node's, or its node is connected. Thread-safe.</summary>
+    public bool IsRunning(Hash256 sealer) => sealer == Key || _news.Examined.Contains(sealer.ToString(), StringComparer.Ordinal);
 
     /// <summary>Gives the next steps the latest news of peers.</summary>
     public void ReportPeers(PeerNews news) => _reported = news;
@@ -155,6 +176,7 @@ internal sealed class ChainVotes(
             IsBlockRequested = _news.IsBlockRequested,
             IsStopped = next.Stop is not null,
             Approved = next.Approved,
+            Round = next.Round,
         };
     }
 
@@ -217,7 +239,7 @@ internal sealed class ChainVotes(
 
     public async Task<IPendingStep?> Decide(StoredTip tip)
     {
-        var (network, news, now, tree) = (Network, _reported, time.GetUtcNow(), TreeOf(tip));
+        var (network, news, now, uptime, tree) = (Network, _reported, time.GetUtcNow(), Uptime, TreeOf(tip));
         news = news.Under(network, State.Wait);
         if (!ReferenceEquals(Interlocked.Exchange(ref _ignoredUnder, network), network)) _ignored.Clear();
         await Amendments.LoadApprovals(network);
@@ -230,6 +252,7 @@ internal sealed class ChainVotes(
         var isShared = news.IsKeyShared && !_news.IsKeyShared && network.HasVotes;
         var circumstances = new Circumstances(now, contact)
         {
+            Uptime = KnowsRounds && key is not null ? uptime : null,
             Doubt = isShared ? WaitCause.SharedKey : _doubt,
             IsResumed = _isResumed,
             AwaitsChain = AwaitsChain(tree.Tip.Height),
@@ -244,7 +267,6 @@ internal sealed class ChainVotes(
             step = await Voter.Decide(network, tree, circumstances with { Peers = PeerContact.Trying, HasChainsOfPeers = false });
         }
 
-
         step = step! with { State = Annotate(step.State, network, step.Tip, news, now) };
         StepInvariants.Assert(State, step);
         var proofs = Amendments.Unsaved.Append(adopted).OfType<AmendmentProof>().ToList();
@@ -253,12 +275,14 @@ internal sealed class ChainVotes(
         {
             Proofs = proofs,
             Adopted = adopted,
+            NextStepAt = step.Round?.FindNextTime(uptime),
         };
     }
 
     private Task<int?> Save(PendingStep pending)
     {
         var step = pending.Step;
+        OnSaving?.Invoke(pending.Network, State, step);
         var quorums = _fence.IsUnsaved && step.State.Commits is { } commits ? [.. step.Quorums, commits] : step.Quorums;
         return _fence.Save(pending.Stored.Best.Hash, new(FinalityJson.Write(step.State), step.State.Final.Height, step.Tip.Hash, quorums)
         {
@@ -275,11 +299,15 @@ internal sealed class ChainVotes(
         Amendments.NoteStored(pending.Proofs);
         foreach (var proof in Voter.Apply(network, step)) Evidence.Add(proof);
         (_published, _settledUnder, _doubt, _isResumed, _news, Amendments.Offered) = (step.State, network, null, false, pending.News, null);
-        _next = Amendments.FindNext(network, step, tip.Best.Timestamp, time.GetUtcNow());
+        _next = Amendments.FindNext(network, step, tip.Best.Timestamp, time.GetUtcNow()) with { Round = FindContestedRound(step) };
+        var isNewTime = pending.NextStepAt != _nextStepAt || pending.NextStepAt - Uptime < TimerError;
+        _nextStepAt = pending.NextStepAt;
 
         var final = step.State.Final == before.Final ? null : step.State.Commits ?? pending.Adopted?.Commits;
         foreach (var votes in step.Votes) Turnout.Add(votes);
         if (final is not null) Turnout.CountFinal(final);
+        foreach (var votes in step.Votes) Splits.Add(votes.Ballot);
+        if (final is not null) Splits.NoteCommitted(final.Ballot.Height);
         var sealingChanged = (IsSealingHeld, _news.IsBlockRequested, _next) != sealing;
         var change = new FinalityChange(before, step.State, tip.Best.Tip, step.StaysFinal, sealingChanged)
         {
@@ -292,8 +320,18 @@ internal sealed class ChainVotes(
         return new FinalityNews(
             step.Votes.Count > 0 || step.State.Final != before.Final ? news : null,
             !ReferenceEquals(step.State, before) || change.Wanted != wanted || sealingChanged || change.Adopted is not null
-                ? change : null);
+                ? change : null)
+        {
+            Recommended = step.Recommended,
+            NextStepIn = isNewTime ? _nextStepAt - Uptime : null,
+        };
     }
+
+    /// <summary>Returns the round for the miners. They are not woken for the votes on a single block that go well.</summary>
+    private static int? FindContestedRound(FinalityStep step) =>
+        step.Round?.Height is { } round && round > step.State.Final.Height + 1
+        && !(step.State.Anchor == step.Tip && round == step.Tip.Height + 1 && step.Tip.Height == step.State.Final.Height + 1)
+            ? round : null;
 
     /// <summary>Adds what a later writer needs to notice that it may have forgotten, and to know whom to wait for.</summary>
     private FinalityState Annotate(FinalityState state, NetworkDefinition network, BlockId tip, PeerNews news, DateTimeOffset now)
@@ -330,6 +368,8 @@ internal sealed class ChainVotes(
         public required IReadOnlyList<AmendmentProof> Proofs { get; init; }
 
         public required AmendmentProof? Adopted { get; init; }
+
+        public required TimeSpan? NextStepAt { get; init; }
 
         public Hash256 Tip => Step.Tip.Hash;
 

@@ -27,6 +27,9 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     /// <inheritdoc cref="Circumstances.AwaitsChain"/>
     public bool AwaitsChain { get; init; }
 
+    /// <summary>Returns whether a sealer is known to run.</summary>
+    public required Func<Hash256, bool> IsRunning { get; init; }
+
     private IReadOnlyList<SealerList> InCharge(int height) => state.ScopeAt(tip).InCharge(network, height);
 
     /// <summary>Says why the sealer neither seals nor votes, and what ends that.</summary>
@@ -78,8 +81,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     {
         if (state.FinalList is not { } list || turnout.FindSilent(list) is not { Count: > 0 } silent) return null;
         return $"Blocks become final without a vote of {Name(silent)}. {list.Quorum} of {list.Sealers.Count} sealers must vote, so "
-            + $"{Math.Max(0, list.MayFail - silent.Count)} more may fail. Start the sealer, and check its status: it needs this version, "
-            + "this definition and a connection to the others";
+            + $"{Math.Max(0, list.MayFail - silent.Count)} more may fail. {Advise(silent)}";
     }
 
     /// <summary>Names the sealers whose votes are missing while no block becomes final.</summary>
@@ -96,8 +98,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         var start = $"No block has become final since height {state.Final.Height}, although the tip is at {tip.Height}: "
             + $"{current.Quorum} of {current.Sealers.Count} sealers must vote. ";
         return start + (absent.Count > 0
-            ? $"There is no vote of {Name(absent)}. Start them, connect this node to them, and check that they have this version and "
-                + $"definition{Stall.AdviseOnNewKeys(network, state.Final.Height)}"
+            ? $"There is no vote of {Name(absent)}. {Advise(absent)}{Stall.AdviseOnNewKeys(network, state.Final.Height)}"
             : "All of them vote, but too late or for different blocks. Check the connections between them");
     }
 
@@ -136,8 +137,8 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         // Once a later block is final, the new sealers have taken over, and a stall has another cause.
         if (state.Misfit is { } misfit && misfit.Height >= state.Final.Height)
         {
-            return $"The definition came too late: a quorum had voted for block {misfit.Height} under the earlier one. Start all sealers "
-                + $"with this definition. If no block becomes final then: {WriteParent}";
+            return $"The definition came too late: a quorum had voted for block {misfit.Height} under the earlier one. Give all sealers "
+                + $"this definition. If no block becomes final then: {WriteParent}";
         }
 
         if (InCharge(tip.Height) is not { Count: > 1 } lists) return null;
@@ -145,7 +146,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         var lacking = lists.SkipLast(1).FirstOrDefault(list => FindAbsent(turnout, list).Count > list.MayFail);
         return lacking is null ? null
             : $"The handover to the new sealers cannot succeed: it needs {lacking.Quorum} of the {lacking.Sealers.Count} former sealers, "
-                + $"and there is no vote of {Name(FindAbsent(turnout, lacking))}. Start them with the new definition. If they are lost: "
+                + $"and there is no vote of {Name(FindAbsent(turnout, lacking))}. They must run with the new definition. If they are lost: "
                 + WriteParent;
     }
 
@@ -177,12 +178,17 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
             + "or replace the key if it was stolen. Until then the key counts among the sealers that lie";
     }
 
+    /// <summary>Says what to do about sealers that do not vote.</summary>
+    private string Advise(IReadOnlyList<Hash256> silent) => string.Join(". ", silent.GroupBy(IsRunning).Select(keys => keys.Key
+        ? $"Running, but not voting: {Name([.. keys])}. Run bloom status there, and remove a key that withholds its votes"
+        : $"No sign of life: {Name([.. keys])}. A sealer must run with this definition, and reach the others"));
+
     private string NameKnownNodes() => new Witnesses(network, state).Known is not { Count: > 0 } known ? ""
         : $" (connected before: {string.Join(", ", known.Take(MostNamed).Select(node => node.Name))}"
             + (known.Count > MostNamed ? $" and {known.Count - MostNamed} more)" : ")");
 
     private IReadOnlyList<Hash256> FindAbsent(Turnout turnout, SealerList list) =>
-        turnout.FindAbsent(list, Math.Max(state.Final.Height + 1, tip.Height - 1));
+        turnout.FindAbsent(list, Math.Max(state.Final.Height + 1, tip.Height - 1 - Round.CountLiars(list)));
 
     private string Name(IReadOnlyList<Hash256> keys, int most = MostNamed) =>
         string.Join(", ", keys.Take(most).Select(key => Stall.Short(key) + (key == own ? " (this node)" : "")))

@@ -89,7 +89,14 @@ internal interface IPendingStep
 /// <summary>What the rest of the node must learn.</summary>
 /// <param name="Votes">For the gateways; null if there is nothing to send.</param>
 /// <param name="Change">A step that has changed something; null if there is none.</param>
-internal sealed record FinalityNews(VoteNews? Votes, FinalityChange? Change);
+internal sealed record FinalityNews(VoteNews? Votes, FinalityChange? Change)
+{
+    /// <inheritdoc cref="FinalityStep.Recommended"/>
+    public BlockId? Recommended { get; init; }
+
+    /// <summary>The time after which the round needs a step; null if that is no news.</summary>
+    public TimeSpan? NextStepIn { get; init; }
+}
 
 /// <summary>A stored step of finality.</summary>
 /// <param name="Before">The state before.</param>

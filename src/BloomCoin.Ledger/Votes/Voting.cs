@@ -37,6 +37,7 @@ internal sealed class Voting(
         var count = votes.Voter.Count(Network, writer.Stored.Best.Id, received);
         foreach (var proof in count.Proofs) votes.Evidence.Add(proof);
         foreach (var news in count.Relay) votes.Turnout.Add(news);
+        if (count.Relay.Count > 0) votes.Splits.Add(received.Ballot);
         if (count.Relay.Count > 0) writer.PublishFinality(new FinalityNews(new VoteNews(Scope, [.. count.Relay], null, source), null));
         if (count.NeedsDecision) await writer.Settle();
         return count.Relay.Count > 0;

@@ -74,6 +74,9 @@ internal enum Faults
     /// <summary>The network is private at some time, and amendments change its members.</summary>
     Members = 2_097_152,
 
+    /// <summary>About half of the sealers vote without rounds, as those of version 0.5.0; beside a cartel, all of them.</summary>
+    OldVoters = 4_194_304,
+
     /// <summary>The faults by which a sealer forgets what it has signed.</summary>
     Forgetting = Restores | Failovers | Copies,
 }
@@ -135,6 +138,7 @@ internal sealed record FinalitySetting(string Name, Faults Faults, RuleOfFinalit
         new("lost-sealers", Faults.Links | Faults.LostSealers),
         new("mixed", Machines | Faults.Liars | Faults.Forgetting),
         new("mixed-changes", Machines | Faults.Liars | Late | Faults.MovedEntries),
+        new("old-voters", Faults.Links | Faults.Crashes | Faults.Liars | Faults.OldVoters),
         new("amendments", Faults.Amendments),
         new("amend-mixed", Amended | Machines | Faults.Liars),
         new("amend-restores", Amended | Faults.Forgetting),

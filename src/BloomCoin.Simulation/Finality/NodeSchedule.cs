@@ -60,8 +60,11 @@ internal sealed class NodeSchedule : IDisposable
         var links = new Links();
         _nodes = [.. keys.Select((key, number) => new Machine(_world, links, number, key, first))];
         if (setting.IsCombined) DrawNodes(readers);
+        foreach (var node in _nodes.Where(_ => setting.Has(Faults.OldVoters)))
+            node.KnowsRounds = setting.Tactics == Tactics.None && _world.Chance(0.5);
         Topology.Connect(setting.Shape, _world, _nodes);
         _judge = new Judge(setting, _world, _nodes);
+        links.OnStep = new ModelConditions(_world, _nodes).Check;
         links.OnVote = (silo, vote) =>
         {
             _world.Story?.Tell(silo.Process.Name, $"votes: {vote.Ballot.Kind} {vote.Ballot.Height}, {vote.Ballot.Block}");

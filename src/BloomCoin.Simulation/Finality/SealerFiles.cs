@@ -17,7 +17,8 @@ internal sealed class SealerFiles : List<NetworkDefinition>
     /// <param name="complete">Adds to the first definition what is not about its sealers.</param>
     public SealerFiles(FinalitySetting setting, Random random, Func<Hash256> newKey, Func<NetworkDefinition, NetworkDefinition> complete)
     {
-        var (size, quorum) = setting.Tactics == Tactics.None ? PickSize() : setting.IsSmall ? (4, 3) : Pick([(4, 3), (7, 5), (7, 5)]);
+        var needsRounds = setting.Tactics != Tactics.None || setting.Has(Faults.OldVoters);
+        var (size, quorum) = !needsRounds ? PickSize() : setting.IsSmall ? (4, 3) : Pick([(4, 3), (7, 5), (7, 5)]);
         var first = complete(new NetworkDefinition("simulated", 0, 2, NewKeys(size), [], []) { Quorum = quorum });
         if (setting.Has(Faults.Changes) && random.Next(6) == 0) first = first with { Quorum = null };   // the change switches votes on
         Add(first);

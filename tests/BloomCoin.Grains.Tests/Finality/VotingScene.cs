@@ -25,13 +25,13 @@ using Orleans.Core;
 namespace BloomCoin.Grains.Tests.Finality;
 
 /// <summary>
-/// The replica of one node without its timers, on SQLite and a simulated clock. Keys are letters, and the node has the key a. The
-/// test plays all other sealers.
+/// The replica of one node without its timers, on SQLite and a simulated clock. Keys are letters in ascending order, and the node has
+/// the key a. The test plays all other sealers.
 /// </summary>
 internal sealed class VotingScene : IReplicaHost, IStorage<ChainIncidents>, IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-votes-");
-    private readonly PrivateKey[] _keys = [.. "abcdefg".Select(_ => PrivateKey.Generate())];
+    private readonly PrivateKey[] _keys = [.. "abcdefg".Select(_ => PrivateKey.Generate()).OrderBy(key => key.Address)];
     private readonly Dictionary<Hash256, SealedBlocks.ChainEnd> _ends = [];
     private readonly List<ChainStorage> _opened = [];
     private readonly IChainStore _chain = DispatchProxy.Create<IChainStore, ReplaceableStore>();
@@ -76,6 +76,9 @@ internal sealed class VotingScene : IReplicaHost, IStorage<ChainIncidents>, IAsy
 
     /// <summary>What the node has given to its gateways.</summary>
     public List<VoteNews> Sent { get; } = [];
+
+    /// <summary>The blocks for which the node has asked the other sealers.</summary>
+    public List<Hash256> Fetched { get; } = [];
 
     public List<TipChange> Tips { get; } = [];
 
@@ -258,6 +261,8 @@ internal sealed class VotingScene : IReplicaHost, IStorage<ChainIncidents>, IAsy
     void IReplicaHost.SendApprovals(Proposal proposal, Guid? source) { }
 
     void IReplicaHost.Fetch(BlockId block) { }
+
+    void IReplicaHost.FetchFromSealers(Hash256 block) => Fetched.Add(block);
 
     void IReplicaHost.ExaminePeers() { }
 

@@ -35,6 +35,9 @@ internal sealed class Link : IAsyncDisposable
     /// <summary>Connections are closed at once until <see cref="Dials"/> has passed this number.</summary>
     public int RefusesUpTo { get; set; }
 
+    /// <summary>The least time for which bytes are under way.</summary>
+    public TimeSpan Delay { get; set; }
+
     /// <summary>Loses all further packets of the open connections, as a firewall does that has forgotten them. New ones work.</summary>
     public void Silence() => Volatile.Write(ref _silenced, Dials);
 
@@ -100,6 +103,7 @@ internal sealed class Link : IAsyncDisposable
         await using var output = new NetworkStream(to);
         while (await from.ReceiveAsync(buffer, reset) is > 0 and var count)
         {
+            await Task.Delay(Delay, TimeProvider.System, reset);
             await _up.Task.WaitAsync(reset);
             if (!IsSilent(number)) await output.WriteAsync(buffer.AsMemory(0, count), reset);
         }

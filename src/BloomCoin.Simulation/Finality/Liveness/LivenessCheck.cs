@@ -75,7 +75,8 @@ internal sealed class LivenessCheck(World world, Links links, List<Machine> node
             if (_open is not [var (name, since, _), ..]) continue;
             var age = world.Time.Elapsed - since;
             if (age > Slowest) Slowest = age;
-            if (age.TotalSeconds > blockTimes * _network.BlockTime) _late = Invariant($"after {blockTimes} block times, {name} is not final");
+            if (age.TotalSeconds > blockTimes * _network.BlockTime)
+                _late = Invariant($"after {blockTimes} block times, {name} is not final");
             _open.RemoveAll(one => Honest.TrueForAll(one.IsDone));
         }
     }

@@ -35,6 +35,9 @@ internal sealed class Links
     /// <summary>Sees every vote that a node casts.</summary>
     public Action<Silo, VoteSet>? OnVote { get; set; }
 
+    /// <summary>Sees every step of finality that a database has stored, with its definition and the state before it.</summary>
+    public Action<Machine, NetworkDefinition, FinalityState, FinalityStep>? OnStep { get; set; }
+
     /// <summary>Sees every new tip of a node.</summary>
     public Action<Silo>? OnTip { get; set; }
 

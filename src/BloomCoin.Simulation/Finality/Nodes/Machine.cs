@@ -54,6 +54,9 @@ internal sealed class Machine
     /// <summary>Whether its next silo does not know amendments, as those of version 0.3.0.</summary>
     public bool IsOld { get; set; }
 
+    /// <summary>False if its next silo votes as those of version 0.5.0 do.</summary>
+    public bool KnowsRounds { get; set; } = true;
+
     public Database Database { get; } = new();
 
     /// <summary>How far its clock is ahead.</summary>

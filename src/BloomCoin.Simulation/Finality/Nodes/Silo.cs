@@ -43,7 +43,9 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         var (cores, verified, meters) = (new VirtualCores(process), new VerifiedTransactions(), NoMeters.Instance);
         _miner = new(machine.Seals ? key : null, KuramotoProfile.Standard, RoundsPerSecond, GossipInterval: TimeSpan.FromSeconds(1));
         var setup = new ReplicaSetup(_store, _store, _store, parameters, Time, verified, new(meters, Time), Conditions, _log, _miner);
-        _replica = new ChainReplica(setup with { Cores = cores, KnowsAmendments = !machine.IsOld }, this, _log);
+        setup = setup with { Cores = cores, KnowsAmendments = !machine.IsOld, KnowsRounds = machine.KnowsRounds && !machine.IsOld };
+        _replica = new ChainReplica(setup, this, _log);
+        Votes.OnSaving = (network, before, step) => _store.OnSaved = () => machine.Links.OnStep?.Invoke(machine, network, before, step);
         _sync = new SyncCoordinator(FindPeer, _replica, _store, parameters, Time, _log);
         Nonce = ((ulong)Time.GetUtcNow().ToUnixTimeSeconds() << 32) | (uint)process.World.Random.Next();
         Pool = new Mempool(
@@ -236,6 +238,8 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
     {
         if (_sync.Want(block)) StartSync();
     });
+
+    void IReplicaHost.FetchFromSealers(Hash256 block) => Process.After(TimeSpan.Zero, () => _sync.FetchFromSealers(block));
 
     void IReplicaHost.ExaminePeers() => Process.After(TimeSpan.Zero, () =>
     {

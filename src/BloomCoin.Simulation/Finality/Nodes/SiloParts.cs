@@ -17,6 +17,9 @@ internal sealed class StoreConnection(Database database, VirtualProcess process)
     private readonly Database _database = database;
     private readonly World _world = process.World;
 
+    /// <summary>Runs when this connection has stored a step of finality, whether or not the process learns of that.</summary>
+    public Action? OnSaved { get; set; }
+
     protected override Task<T> Call<T>(Func<T> transaction)
     {
         var answer = new TaskCompletionSource<T>();
@@ -25,7 +28,8 @@ internal sealed class StoreConnection(Database database, VirtualProcess process)
             try
             {
                 if (_world.Time.Elapsed < _database.DownUntil || _world.Chance(_database.FailureRate)) throw Failure("the database fails");
-                var result = transaction();
+                var (before, result) = (_database.State.Finality, transaction());
+                if (before != _database.State.Finality) OnSaved?.Invoke();
                 if (_world.Chance(_database.FailureRate)) throw Failure("the answer of the database is lost");
                 process.After(NextDelay(), () => answer.SetResult(result));
             }

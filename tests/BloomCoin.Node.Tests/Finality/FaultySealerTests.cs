@@ -1,0 +1,113 @@
+using System.Runtime.Versioning;
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Node.Tests.Cluster;
+using BloomCoin.Node.Tests.Processes;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace BloomCoin.Node.Tests.Finality;
+
+/// <summary>spec/finality 2.4 on three real sealers of four. The simulation checks the times.</summary>
+[UnsupportedOSPlatform("windows"), Trait("Needs", "Time")]   // a key file is protected by its mode
+public sealed class FaultySealerTests
+{
+    private static readonly int[] Honest = [0, 1, 2];
+
+    [Fact]
+    public async Task Blocks_go_on_after_false_phases_have_raised_the_difficulty_beyond_any_bloom()
+    {
+        await using var network = new RelayedNetwork(nodes: 4, all => all with { IdleTime = null });
+        await network.Start(Honest);
+        await using (await FaultySealer.Join(network, Misbehaviour.FalsePhases))
+            await Eventually.True("the difficulty is high", () => DifficultyOf(network[0]) > 50);
+
+        var height = FaultySealer.EndOf(network[0]).Tip.Height;
+        await Eventually.True("a block follows without them", () => FaultySealer.EndOf(network[0]).Tip.Height > height + 1);
+        Assert.True(DifficultyOf(network[0]) > 8);   // the block has not waited for the difficulty to fall
+        await Pay(network);
+    }
+
+    [Fact]
+    public async Task A_chain_that_the_previous_release_has_left_stuck_goes_on_after_the_upgrade()
+    {
+        await using var network = new RelayedNetwork(nodes: 4, all => all with { GenesisTime = all.GenesisTime - 200 });
+        var (parameters, blocks) = (ChainParameters.Sealed(network.Files.Definition), new BlockBatchBuilder());
+        var end = new SealedBlocks.ChainEnd(parameters.GenesisHash, 0, parameters.Genesis.Header.Timestamp, Constants.EasiestDifficulty);
+        while (end.Height < 150)
+        {
+            var block = SealedBlocks.Bare(parameters, end, network.Files.Keys[end.Height % 4], end.Timestamp + 1, carried: null);
+            blocks.Add(block.Bytes.Span);
+            end = end.After(block);
+        }
+
+        var released = await ReleasedBuild.ProgramOf(UpgradeTests.PreviousRelease);
+        foreach (var node in Honest) network[node] = await NodeProcess.Start(network.SettingsOf(node) with { Program = released });
+        await using (var client = await Bloom.Connect(network[0])) await client.Node.Chain.Append(blocks.Build());
+        await Eventually.True("the chain is final", async () =>
+        {
+            foreach (var node in Honest) await Bloom.Run(network[node], "resume");   // the test has sealed with their keys
+            return await network.TipOf(0) is { Height: 150, Confirmations.Final: true };
+        });
+
+        foreach (var node in Honest) await network.Stop(node);
+        await network.Start(Honest);
+        await network.Pay(Honest);
+    }
+
+    [Fact]
+    public async Task Payments_become_final_while_twins_with_ever_lower_hashes_replace_the_tip()
+    {
+        await using var network = await StartDistant();
+        await using var faulty = await FaultySealer.Join(network, Misbehaviour.Twins);
+        await Pay(network);
+        Assert.True(faulty is { Splits: > 0, IsConnected: true });
+    }
+
+    [Fact]
+    public async Task Payments_become_final_while_a_sealer_splits_every_height_and_status_names_the_key_and_the_others_remove_it()
+    {
+        await using var network = await StartDistant();
+        await using var faulty = await FaultySealer.Join(network, Misbehaviour.Rivals | Misbehaviour.FalsePhases);
+        var key = network.Files.Keys[3].Address.ToString();
+        var named = network.AwaitReason(0, $"a rival was sealed by {key[..12]}.");
+        while (!named.IsCompleted) await Pay(network, count: 1);
+        await named;
+        Assert.True(faulty.IsConnected);
+
+        foreach (var node in Honest)
+        {
+            var (code, output) = await Bloom.Run(network[node], "network", "propose", "--remove", key, "--quorum", "2");
+            Assert.True(code == 0, output);
+            await Eventually.True("the next node has the proposal", async () => node == 2 || (await ViewOf(network[node + 1])).Open is [_]);
+        }
+
+        var parameters = ((HostedNode)network[0]).Services.GetRequiredService<ChainParameters>();
+        await Eventually.True("the key is removed", () => parameters.Definition!.SealersAt(int.MaxValue).Count == 3);
+        await network.Pay(Honest);
+        foreach (var node in Honest) await network.Judge.Verify(network[node]);
+    }
+
+    private static double DifficultyOf(TestNode node) => CompactTarget.DifficultyOf(FaultySealer.EndOf(node).Difficulty);
+
+    private static Task<AmendmentView> ViewOf(TestNode node) =>
+        ((HostedNode)node).Services.GetRequiredService<IGrainFactory>().GetGrain<IAmendmentGrain>(0).GetAmendments();
+
+    private static async Task<RelayedNetwork> StartDistant()
+    {
+        var network = new RelayedNetwork(nodes: 4);
+        await network.Start(Honest);
+        await network.Pay(Honest);
+        foreach (var link in network.Links) link.Delay = TimeSpan.FromMilliseconds(150);
+        return network;
+    }
+
+    private static async Task Pay(RelayedNetwork network, int count = 3)
+    {
+        for (var payment = 0; payment < count; payment++)
+        {
+            var start = TimeProvider.System.GetTimestamp();
+            await network.Pay(Honest);
+            TestContext.Current.SendDiagnosticMessage($"final after {TimeProvider.System.GetElapsedTime(start)}");
+        }
+    }
+}
