@@ -54,6 +54,8 @@ public static class GrainsServices
         var services = silo.Services;
         SteadyClock.Use(services);
         services.AddSingleton<IConfigureGrainContextProvider, UnlockedStart>();
+        services.AddSingleton<DeadlockWatch>().AddHostedService(provider => provider.GetRequiredService<DeadlockWatch>());
+        services.AddSingleton<IConfigureGrainContextProvider>(provider => provider.GetRequiredService<DeadlockWatch>());
         services.TryAddSingleton<MempoolLimits>();
         services.TryAddSingleton<Random, UnpredictableRandom>();
         services.AddMetrics();

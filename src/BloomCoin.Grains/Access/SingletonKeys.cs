@@ -20,6 +20,8 @@ internal static class SingletonKeys
         ["gatewaydirectory"] = IGatewayDirectoryGrain.Key,
     };
 
+    public static bool IsSingleton(GrainType type) => ByType.ContainsKey($"{type}");
+
     /// <exception cref="ArgumentException">The grain is a singleton, and has another key.</exception>
     public static void Check(GrainId grain)
     {

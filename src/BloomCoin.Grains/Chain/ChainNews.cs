@@ -15,14 +15,19 @@ namespace BloomCoin.Grains.Chain;
 /// later by itself.
 /// </remarks>
 internal sealed class ChainNews(
-    IGrainFactory grains, LocalChain local, GatewayClient gateways, EventPublisher events, ILogger<ChainNews> log)
+    IGrainFactory grains, LocalChain local, GatewayClient gateways, EventPublisher events, TimeProvider time, ILogger<ChainNews> log)
 {
+    /// <summary>How long a block waits for the segments. A segment can be on a silo that hangs, or busy with the reads of peers.</summary>
+    private static readonly TimeSpan SegmentTimeout = TimeSpan.FromMilliseconds(50);
+
     public async Task Publish(TipChange change)
     {
         using var span = Instrumentation.Source.StartActivity("bloom.chain.publish");
         local.Mempool.Value?.Enqueue(change);
         var (first, last) = (change.From / IChainSegmentGrain.Heights, change.To / IChainSegmentGrain.Heights);
-        await Task.WhenAll(Enumerable.Range(first, last - first + 1).Select(segment => Invalidate(segment, change.From)));
+        await Task.WhenAll(Enumerable.Range(first, last - first + 1).Select(segment => Invalidate(segment, change.From)))
+            .WaitAsync(SegmentTimeout, time)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
         grains.GetGrain<IMempoolGrain>(0).OnTip().Ignore();
 

@@ -23,13 +23,14 @@ internal sealed class ComputeFilter() : PlacementFilterStrategy(order: 0)
 
 /// <summary>Selects the live silos that are known to have the compute role. If there are none, the call fails and the caller repeats it.</summary>
 /// <remarks>
-/// Chain, Mempool and Miner start on the oldest of them, so that they hand each other blocks in memory. A silo that joins is younger, and
-/// when the oldest ends, all three move to the next one. They also work apart, as they may be after an upgrade. While only some silos have
-/// the sealer's key, as in the rollout that adds it, the oldest of those is chosen: blocks and votes need the key.
+/// Chain, Mempool and Miner start on the oldest of them, so that they hand each other blocks in memory. So do Sync and EventLog, so that a
+/// payment depends on no other compute silo. A silo that joins is younger, and when the oldest ends, all move to the next one. They also
+/// work apart, as they may be after an upgrade. While only some silos have the sealer's key, as in the rollout that adds it, the oldest of
+/// those is chosen: blocks and votes need the key.
 /// </remarks>
 internal sealed class ComputeFilterDirector(ISiloMetadataCache metadata) : IPlacementFilterDirector
 {
-    private static readonly GrainType[] Together = [GrainType.Create("chain"), GrainType.Create("mempool"), GrainType.Create("miner")];
+    private static readonly GrainType[] Together = Array.ConvertAll(["chain", "mempool", "miner", "sync", "eventlog"], GrainType.Create);
 
     public IEnumerable<SiloAddress> Filter(PlacementFilterStrategy filterStrategy, PlacementTarget target, IEnumerable<SiloAddress> silos)
     {

@@ -12,8 +12,15 @@ namespace BloomCoin.Grains.Workers;
 /// The cache pays off because peers that download the chain request the same blocks one after the other.
 /// </remarks>
 [StatelessWorker]
-internal sealed class BlockReaderGrain(IChainStore store, BlockGathering bodies) : Grain, IBlockReaderGrain, IIncomingGrainCallFilter
+internal sealed class BlockReaderGrain(IChainStore store, BlockGathering bodies, TimeProvider time)
+    : Grain, IBlockReaderGrain, IIncomingGrainCallFilter
 {
+    /// <summary>How long a request for a few blocks waits for its segment before it goes to the store. Payments may wait for them.</summary>
+    private static readonly TimeSpan SegmentTimeout = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The most blocks of such a request. Longer ones are downloads, which a busy segment should slow down.</summary>
+    private const int MaxUrgent = 8;
+
     public Task Invoke(IIncomingGrainCallContext context) => ReaderQueue.AsReader(context.Invoke);
 
     /// <summary>
@@ -30,9 +37,18 @@ internal sealed class BlockReaderGrain(IChainStore store, BlockGathering bodies)
         var part = request with { Hashes = request.Hashes[..(run * Hash256.Length)] };
         if (segment is not { } key) return await bodies.Gather(part);
 
-        var answer = await GrainFactory.GetGrain<IChainSegmentGrain>(key).GetBlocks(part);
-        bodies.CacheAnswer(part, answer);
-        return answer;
+        var asked = GrainFactory.GetGrain<IChainSegmentGrain>(key).GetBlocks(part);
+        asked.Ignore();   // it may fail after the wait has ended
+        try
+        {
+            var answer = await asked.WaitAsync(request.Count <= MaxUrgent ? SegmentTimeout : Timeout.InfiniteTimeSpan, time);
+            bodies.CacheAnswer(part, answer);
+            return answer;
+        }
+        catch (TimeoutException)
+        {
+            return await bodies.Gather(part);
+        }
     }
 
     /// <summary>

@@ -159,7 +159,7 @@ internal sealed class NodeHost : IAsyncDisposable
 
         // What calls grains is registered after the silo, so that it starts later and stops earlier.
         builder.Services.AddHealthChecks().AddCheck<ReadyCheck>("ready", timeout: ReadyCheck.Timeout).AddCheck<ConditionsCheck>("conditions");
-        builder.Services.AddSingleton<SyncLag>().AddHealthChecks().AddCheck<SyncLag>("sync");
+        builder.Services.AddSingleton<SyncLag>().AddHealthChecks().AddCheck<SyncLag>("sync").AddCheck<LiveCheck>(LiveCheck.Name);
         builder.Services.AddBloomCoinSiloClient();
         builder.Services.AddSingleton(storage.State).AddSingleton(configuration.Bind<StorageOptions>(StorageOptions.Section))
             .AddHostedService<DatabaseWatch>();
@@ -188,7 +188,7 @@ internal sealed class NodeHost : IAsyncDisposable
         adjust?.Invoke(builder.Services);
         var application = builder.Build();
         calls = application.Services.GetRequiredService<StoreMetrics>().Calls;
-        application.MapHealthChecks("/health/live", new HealthCheckOptions { Predicate = _ => false }).AllowAnonymous();
+        application.MapHealthChecks("/health/live", new() { Predicate = check => check.Name == LiveCheck.Name }).AllowAnonymous();
         application.MapHealthChecks("/health/ready", new HealthCheckOptions { ResponseWriter = ReadyCheck.WriteReason }).AllowAnonymous();
         application.MapBloomMetrics();
         application.MapBloomCoinWeb();
