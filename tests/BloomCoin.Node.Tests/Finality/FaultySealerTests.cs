@@ -45,7 +45,7 @@ public sealed class FaultySealerTests
         await using (var client = await Bloom.Connect(network[0])) await client.Node.Chain.Append(blocks.Build());
         await Eventually.True("the chain is final", async () =>
         {
-            foreach (var node in Honest) await Bloom.Run(network[node], "resume");   // the test has sealed with their keys
+            foreach (var node in Honest) await Bloom.Run(network[node], "resume", "--yes");   // the test has sealed with their keys
             return await network.TipOf(0) is { Height: 150, Confirmations.Final: true };
         });
 
