@@ -149,6 +149,10 @@ public sealed record NetworkFacts(
     [JsonPropertyName("idle_time")]
     public uint? IdleTime { get; init; }
 
+    /// <summary>The milliseconds between two blocks while payments wait; null on a network without fast blocks.</summary>
+    [JsonPropertyName("min_block_time_ms")]
+    public uint? MinBlockTimeMs { get; init; }
+
     /// <summary>The least fee that mempools accept, in units a byte, until a change replaces it; null if the network sets none.</summary>
     [JsonPropertyName("fee_rate")]
     public ulong? FeeRate { get; init; }

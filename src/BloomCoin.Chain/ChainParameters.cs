@@ -32,6 +32,9 @@ public sealed class ChainParameters
     /// <summary>The time between two blocks while there is nothing to confirm; null if blocks never pause. A policy of sealers, not a rule.</summary>
     public TimeSpan? IdleTime => Definition?.IdleTime is { } seconds ? TimeSpan.FromSeconds(seconds) : null;
 
+    /// <summary>The time between two blocks while payments wait; null on a network without fast blocks.</summary>
+    public TimeSpan? MinBlockTime => Definition?.MinBlockTimeMs is { } fast ? TimeSpan.FromMilliseconds(fast) : null;
+
     /// <summary>What people read after amounts.</summary>
     public string Symbol => Definition?.Symbol ?? NetworkDefinition.DefaultSymbol;
 
@@ -61,6 +64,9 @@ public sealed class ChainParameters
 
     /// <summary>The file from which the host has read the definition; null if it is built in.</summary>
     public string? File { get; set; }
+
+    /// <summary>Returns the most heights that the chain grows in some seconds. Without fast blocks, each block takes a second.</summary>
+    public int Heights(int seconds) => (int)Math.Ceiling(seconds * 1000.0 / (Definition?.MinBlockTimeMs ?? 1000));
 
     /// <summary>Replaces the definition by a newer one of the same network (spec/networks 1.5). It holds for all blocks that are checked from now on.</summary>
     /// <exception cref="ArgumentException">The definition has another identity.</exception>

@@ -17,6 +17,9 @@ public sealed record NetworkDefinition(
     /// <summary>The shortest and the longest block time, in seconds.</summary>
     public const uint MinBlockTime = 2, MaxBlockTime = 3600;
 
+    /// <summary>The range of <see cref="MinBlockTimeMs"/>.</summary>
+    public const uint ShortestFastBlockMs = 100, LongestFastBlockMs = 1000;
+
     /// <summary>The largest number of sealers.</summary>
     public const int MaxSealers = NetworkLimits.MaxSealers;
 
@@ -61,6 +64,15 @@ public sealed record NetworkDefinition(
     /// <summary>The seconds between two blocks while there is nothing to confirm; null if blocks never pause.</summary>
     public uint? IdleTime { get; init; }
 
+    /// <summary>
+    /// The milliseconds between two blocks while payments wait; null on a network without fast blocks (spec/fast-blocks). It needs a
+    /// <see cref="Quorum"/>, and is part of the identity.
+    /// </summary>
+    public uint? MinBlockTimeMs { get; init; }
+
+    /// <summary>The time between two blocks while blocks do not pause. The height of a planned change is counted in it.</summary>
+    public TimeSpan BusyBlockTime => TimeSpan.FromMilliseconds(MinBlockTimeMs ?? (BlockTime * 1000L));
+
     /// <summary>What people read after amounts.</summary>
     public string Symbol { get; init; } = DefaultSymbol;
 
@@ -97,6 +109,12 @@ public sealed record NetworkDefinition(
 
         foreach (var sealer in Sealers.Order()) hash.AppendData(sealer.ToArray());
         if (Reward is { } reward) AppendCoins(hash, reward);
+        if (MinBlockTimeMs is { } fast)
+        {
+            BinaryPrimitives.WriteUInt32LittleEndian(number, fast);
+            hash.AppendData(number);
+        }
+
         return new Hash256(hash.GetHashAndReset());
     }
 

@@ -57,6 +57,7 @@ internal static class NetworkFile
             definition.Name,
             definition.GenesisTime,
             definition.BlockTime,
+            definition.MinBlockTimeMs,
             ToText(definition.Sealers),
             definition.Members is null ? null : ToText(definition.Members),
             definition.Quorum,
@@ -84,7 +85,7 @@ internal static class NetworkFile
     {
         var fields = new Fields(
             file, "", ["name", "genesisTime", "blockTime", "sealers"],
-            ["changes", "seeds", "reward", "allocations", "idleTime", "symbol", "quorum", "feeRate", "members"]);
+            ["changes", "seeds", "reward", "allocations", "idleTime", "symbol", "quorum", "feeRate", "members", "minBlockTimeMs"]);
         var genesisTime = ReadNumber(fields["genesisTime"], "genesisTime", 0, uint.MaxValue, $"0 to {uint.MaxValue} seconds since 1970, as a whole number");
         var blockTime = ReadNumber(fields["blockTime"], "blockTime", NetworkDefinition.MinBlockTime, NetworkDefinition.MaxBlockTime, $"{NetworkDefinition.MinBlockTime} to {NetworkDefinition.MaxBlockTime} seconds, as a whole number");
         var sealers = ReadSealers(fields["sealers"], "sealers");
@@ -100,6 +101,7 @@ internal static class NetworkFile
         {
             Members = fields.Has("members") ? ReadMembers(fields["members"]) : null,
             Quorum = quorum,
+            MinBlockTimeMs = ReadMinBlockTime(fields),
             FeeRate = ReadFeeRate(fields, ""),
             Reward = reward,
             Allocations = allocations,
@@ -142,6 +144,16 @@ internal static class NetworkFile
         }
 
         return changes;
+    }
+
+    private static uint? ReadMinBlockTime(Fields fields)
+    {
+        const string Name = "minBlockTimeMs";
+        const uint Least = NetworkDefinition.ShortestFastBlockMs, Most = NetworkDefinition.LongestFastBlockMs;
+        if (!fields.Has(Name)) return null;
+        return fields.Has("quorum")
+            ? (uint)ReadNumber(fields[Name], Name, Least, Most, $"{Least} to {Most} milliseconds, as a whole number")
+            : throw new FormatException($"quorum is missing: {Name} needs votes");
     }
 
     private static int? ReadQuorum(Fields fields, string path, int sealers) => fields.Has("quorum")
@@ -301,8 +313,9 @@ internal static class NetworkFile
 
 /// <summary>The definition file as it is written.</summary>
 internal sealed record WrittenDefinition(
-    string Name, uint GenesisTime, uint BlockTime, string[] Sealers, string[]? Members, int? Quorum, ulong? FeeRate, decimal? Reward,
-    WrittenAllocation[]? Allocations, uint? IdleTime, string? Symbol, WrittenChange[]? Changes, IReadOnlyList<string>? Seeds);
+    string Name, uint GenesisTime, uint BlockTime, uint? MinBlockTimeMs, string[] Sealers, string[]? Members, int? Quorum,
+    ulong? FeeRate, decimal? Reward, WrittenAllocation[]? Allocations, uint? IdleTime, string? Symbol, WrittenChange[]? Changes,
+    IReadOnlyList<string>? Seeds);
 
 /// <summary>An entry of <c>allocations</c> in the definition file.</summary>
 internal sealed record WrittenAllocation(string Address, decimal Amount);

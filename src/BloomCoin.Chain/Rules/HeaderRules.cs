@@ -14,7 +14,7 @@ public static class HeaderRules
         CheckLink(header, parent)
         ?? header.CheckFinite()
         ?? CertificateRules.CheckHeaderAlone(header)
-        ?? CheckLater(header, parent)
+        ?? CheckLater(header, parent, rules)
         ?? CheckDifficulty(header, parent, rules)
         ?? CheckNotAhead(header, rules.MaxSecondsAhead, now);
 
@@ -28,8 +28,8 @@ public static class HeaderRules
         header.PrevHash == parent.Hash ? null : RuleViolation.Of(
             Fault.DoesNotLink, $"the parent is {header.PrevHash}, the block at height {parent.Height} is {parent.Hash}");
 
-    private static RuleViolation? CheckLater(in BlockHeader header, HeaderWindow parent) =>
-        header.Timestamp > parent.Timestamp ? null : RuleViolation.Of(
+    private static RuleViolation? CheckLater(in BlockHeader header, HeaderWindow parent, IRuleSet rules) =>
+        (long)header.Timestamp - parent.Timestamp >= rules.MinSecondsLater ? null : RuleViolation.Of(
             Fault.TimestampNotLater, $"the timestamp is {header.Timestamp}, the parent's {parent.Timestamp}");
 
     private static RuleViolation? CheckDifficulty(in BlockHeader header, HeaderWindow parent, IRuleSet rules)

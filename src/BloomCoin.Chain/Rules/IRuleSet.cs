@@ -9,6 +9,9 @@ public interface IRuleSet
     /// <summary>How far a block's timestamp may be ahead of the clock, in seconds (rule 4).</summary>
     int MaxSecondsAhead { get; }
 
+    /// <summary>How far a block's timestamp must be after its parent's, in seconds (rule 4).</summary>
+    int MinSecondsLater => 1;
+
     /// <summary>How many earlier sealers <see cref="CheckTurn"/> and the miners need to know; 0 on mainnet.</summary>
     int SealersKept { get; }
 

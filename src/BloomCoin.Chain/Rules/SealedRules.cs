@@ -30,6 +30,8 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
 
     public int MaxSecondsAhead => 15;
 
+    public int MinSecondsLater => Network.MinBlockTimeMs is null ? 1 : 0;
+
     public int SealersKept => SealerHistory.Length;
 
     /// <summary>
@@ -38,8 +40,9 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     public uint NextDifficulty(HeaderWindow parent, uint timestamp) => NextDifficulty(parent.Difficulty, (long)timestamp - parent.Timestamp);
 
     /// <summary>Returns the difficulty of a block whose timestamp is <paramref name="elapsed"/> seconds after its parent's.</summary>
-    public uint NextDifficulty(uint parentDifficulty, long elapsed) =>
-        Retarget.Next(parentDifficulty, Retarget.Millionths(Network.BlockTime, elapsed), unit: 1_000_000);
+    public uint NextDifficulty(uint parentDifficulty, long elapsed) => Network.MinBlockTimeMs is null
+        ? Retarget.Next(parentDifficulty, Retarget.Millionths(Network.BlockTime, elapsed), unit: 1_000_000)
+        : Constants.EasiestDifficulty;
 
     /// <summary>Returns 1. Work by difficulty would reward blocks that are dated back.</summary>
     public ChainWork WorkOf(uint difficulty) => new(1);
@@ -95,7 +98,7 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     {
         var sealers = Network.SealersAt(height);
         if (!sealers.Contains(sealer) || before.BlocksSince(sealer) < OthersBetween(sealers.Count)) return null;
-        var courtesy = TimeSpan.FromSeconds(Network.BlockTime) / 5;
+        var courtesy = TimeSpan.FromSeconds(Network.MinBlockTimeMs is null ? Network.BlockTime : NetworkDefinition.MinBlockTime) / 5;
         var own = AgeOf(sealer);
         var older = sealers.Count(
             other => AgeOf(other) is var age && (age > own || (age == own && other < sealer)) && age < 2 * sealers.Count);

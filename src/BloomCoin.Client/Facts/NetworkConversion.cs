@@ -23,6 +23,7 @@ public static class NetworkConversion
             Reward = network.Definition?.Reward,
             Allocations = network.GenesisTransaction?.Outputs.Select(output => new AllocationFacts(output.Address.ToString(), output.Amount)).ToList(),
             IdleTime = network.Definition?.IdleTime,
+            MinBlockTimeMs = network.Definition?.MinBlockTimeMs,
             FeeRate = network.Definition?.FeeRate,
         };
     }
