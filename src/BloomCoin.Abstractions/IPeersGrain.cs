@@ -16,14 +16,6 @@ public interface IPeersGrain : IGrainWithIntegerKey
     [Alias("list"), Needs(Right.Read)]
     Task<PeerList> List(PeerOrder order, bool descending, int count);
 
-    /// <summary>Returns the peers that follow the first <paramref name="offset"/> ones in an order.</summary>
-    [Alias("page"), Needs(Right.Read)]
-    Task<PeerList> ListPage(PeerOrder order, bool descending, int offset, int count);
-
-    /// <summary>Returns up to <see cref="Limit"/> of the addresses that have a score or a ban, connected or not, by score.</summary>
-    [Alias("scores"), Needs(Right.Read)]
-    Task<ReputationList> ListScores(bool descending, int offset, int count);
-
     /// <summary>Returns the load of each gateway that answers, sorted by name.</summary>
     [Alias("loads"), Needs(Right.Read)]
     Task<GatewayLoad[]> GetLoads();

@@ -58,21 +58,14 @@ public abstract record ApiRecord : IJsonOnDeserialized
     {
         if (UnmatchedJson is not { } members) return;
         UnmatchedJson = null;
-        var (properties, hasOtherNames) = (GetType().GetProperties(), false);
+        var properties = GetType().GetProperties();
         foreach (var (spelling, value) in members)
         {
             var name = string.Concat(spelling.Split('_', '-'));
             var property = Array.Find(properties, property => property.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
-            if (property is not { CanWrite: true }) continue;
-            property.SetValue(this, value.Deserialize(property.PropertyType, Fallback));
-            hasOtherNames = true;
+            if (property is { CanWrite: true }) property.SetValue(this, value.Deserialize(property.PropertyType, Fallback));
         }
-
-        if (hasOtherNames && !IsComplete()) throw new JsonException($"the stored {GetType().Name} lacks a part");
     }
-
-    /// <summary>Returns whether a record that was stored under other names has all the parts without which it is useless.</summary>
-    private protected virtual bool IsComplete() => true;
 
     /// <summary>Leaves <see cref="UnmatchedJson"/> out of the text of a record.</summary>
     protected virtual bool PrintMembers(StringBuilder builder) => false;

@@ -22,10 +22,6 @@ public sealed record Receipt(
     /// <summary>The proofs of earlier amendments as hexadecimal digits, oldest first; null if there are none.</summary>
     [JsonPropertyName("amendments"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Amendments { get; init; }
-
-    private protected override bool IsComplete() =>
-        this is { Network: not null, Transaction: not null, Path: not null, Headers: not null, Height: > 0, Votes: not null }
-        && Votes.All(vote => vote is { Key: not null, Signature: not null });
 }
 
 /// <summary>A sealer's commit.</summary>

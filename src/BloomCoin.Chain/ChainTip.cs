@@ -62,5 +62,5 @@ public readonly record struct ChainWork(BigInteger Value) : IComparable<ChainWor
     }
 
     static ChainWork ITextValue<ChainWork>.ReadFormer(FormerJson json) =>
-        json.Has(nameof(Value)) ? new(json.Read<BigInteger>(nameof(Value))) : FormerJson.Lost<ChainWork>();
+        json.Has(nameof(Value)) ? new(json.Read<BigInteger>(nameof(Value))) : json.Lost<ChainWork>(nameof(Value));
 }

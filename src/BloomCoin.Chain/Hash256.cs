@@ -1,13 +1,14 @@
 using System.Buffers.Binary;
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.Serialization;
 using System.Security.Cryptography;
 using System.Text.Json.Serialization;
 
 namespace BloomCoin.Chain;
 
 /// <summary>A 32-byte hash, txid or address. Its hexadecimal form has the bytes in stored order, not reversed as in Bitcoin.</summary>
-[JsonConverter(typeof(TextJsonConverter<Hash256>)), TypeConverter(typeof(TextTypeConverter<Hash256>))]
+[JsonConverter(typeof(TextJsonConverter<Hash256>)), TypeConverter(typeof(TextTypeConverter<Hash256>)), DataContract]
 public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>, ITextValue<Hash256>
 {
     /// <summary>32 bytes.</summary>
@@ -111,13 +112,18 @@ public readonly struct Hash256 : IEquatable<Hash256>, IComparable<Hash256>, ITex
 
     static string ITextValue<Hash256>.Form => "64 hexadecimal digits, in one case or in the mixed case of an address";
 
-    static bool ITextValue<Hash256>.WasOpaque => true;
+    /// <summary>The member in which Json.NET stores the value.</summary>
+    [DataMember]
+    private string Text
+    {
+        get => ToString();
+        init => this = (Hash256)new TextTypeConverter<Hash256>().ConvertFromInvariantString(value)!;
+    }
 
     static bool IParsable<Hash256>.TryParse(string? s, IFormatProvider? provider, out Hash256 result) =>
         AddressText.TryParse(s, out result, out _);
 
-    static Hash256 ITextValue<Hash256>.ReadFormer(FormerJson json) =>
-        json.Has(nameof(IsZero)) && json.Read<bool>(nameof(IsZero)) ? default : FormerJson.Lost<Hash256>();
+    static Hash256 ITextValue<Hash256>.ReadFormer(FormerJson json) => json.Lost<Hash256>(nameof(IsZero));
 }
 
 /// <summary>The SHA-256 of a SHA-256, which identifies blocks, transactions and merkle nodes as in Bitcoin.</summary>

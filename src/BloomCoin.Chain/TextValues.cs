@@ -13,9 +13,6 @@ public interface ITextValue<TSelf> : IParsable<TSelf>
     /// <summary>The accepted text, as the end of the sentence "... is not".</summary>
     static abstract string Form { get; }
 
-    /// <summary>Whether versions up to 0.5.0 showed serializers nothing of the value.</summary>
-    static virtual bool WasOpaque => false;
-
     /// <summary>Reads the JSON object that versions up to 0.5.0 wrote for the value.</summary>
     static abstract TSelf ReadFormer(FormerJson json);
 
@@ -52,9 +49,8 @@ public sealed class TextTypeConverter<T> : TypeConverter
 {
     public override bool CanConvertFrom(ITypeDescriptorContext? context, Type sourceType) => sourceType == typeof(string);
 
-    /// <summary>Json.NET, which stores the state of grains, uses strings if this is true, and then refuses stored objects.</summary>
-    public override bool CanConvertTo(ITypeDescriptorContext? context, Type? destinationType) =>
-        destinationType == typeof(string) && T.WasOpaque && !FormerJson.ReadsZeros;
+    /// <summary>Returns false. Otherwise Json.NET, which stores the state of grains, would refuse the objects that it has stored.</summary>
+    public override bool CanConvertTo(ITypeDescriptorContext? context, Type? destinationType) => false;
 
     public override object? ConvertFrom(ITypeDescriptorContext? context, CultureInfo? culture, object value) =>
         value is string text ? T.Parse(text.Trim(), culture) : base.ConvertFrom(context, culture, value);
@@ -64,14 +60,10 @@ public sealed class TextTypeConverter<T> : TypeConverter
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class FormerJson
 {
-    private const string ZeroSwitch = "BloomCoin.ReadLostValuesAsZero";
-
     private readonly JsonElement _json;
     private readonly JsonSerializerOptions _options;
 
     internal FormerJson(JsonElement json, JsonSerializerOptions options) => (_json, _options) = (json, options);
-
-    internal static bool ReadsZeros => AppContext.TryGetSwitch(ZeroSwitch, out var isSet) && isSet;
 
     /// <summary>Returns whether a member has a value. A lost value is an object, and does not count.</summary>
     public bool Has(string name) => Find(name).ValueKind is not (JsonValueKind.Undefined or JsonValueKind.Null or JsonValueKind.Object);
@@ -92,11 +84,20 @@ public sealed class FormerJson
         return converter.Read(ref reader, typeof(T), _options);
     }
 
-    /// <summary>Throws for an object that never contained the value, unless the application has asked for zeros.</summary>
-    public static T Lost<T>()
-        where T : struct => ReadsZeros ? default : throw new JsonException(
-            $"the JSON has an object instead of a {typeof(T).Name}: versions up to 0.5.0 did not write the value. "
-            + $"To read the rest of such JSON, set the AppContext switch {ZeroSwitch}");
+    /// <summary>Returns the zero that those versions read from an object which never contained the value.</summary>
+    /// <param name="member">The only member that they wrote; null if they wrote none.</param>
+    /// <exception cref="JsonException">They wrote no such object.</exception>
+    public T Lost<T>(string? member)
+        where T : struct, ITextValue<T>
+    {
+        var isAsWritten = _json.GetPropertyCount() switch
+        {
+            0 => member is null || IsOmitted(member) || _options.IgnoreReadOnlyProperties,
+            1 => member is not null && Find(member).ValueKind is JsonValueKind.True or JsonValueKind.False or JsonValueKind.Object,
+            _ => false,
+        };
+        return isAsWritten ? default : throw new JsonException($"the value is not a string with {T.Form}");
+    }
 
     private static JsonException Invalid(string name) => new($"the member {name} is missing or invalid");
 

@@ -9,10 +9,14 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 // Prints the state of a node and then its events, until Ctrl+C or until --blocks=N changes of the tip.
+// With --background=true the events go on after an outage of the node, as a service needs it.
 // With --peer=ADDRESS:PORT it calls the grains directly instead, and prints what they know about the tip and that peer.
 var builder = Host.CreateApplicationBuilder(args);
 builder.Logging.SetMinimumLevel(LogLevel.Warning);
-builder.Services.AddBloomCoinClient(builder.Configuration);
+if (builder.Configuration["background"] is "true")
+    builder.Services.AddBloomCoinBackgroundClient(builder.Configuration);
+else
+    builder.Services.AddBloomCoinClient(builder.Configuration);
 builder.Services.AddTransient<Overview>().AddTransient<Follower>().AddTransient<GrainTour>();
 IPEndPoint? peer = null;
 if (builder.Configuration["peer"] is { } text && !PeerAddress.TryParsePeer(text, out peer))

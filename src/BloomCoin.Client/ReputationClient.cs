@@ -45,7 +45,7 @@ public interface IReputationClient
 internal sealed class ReputationClient(IGrainFactory grains, NodeCalls calls) : IReputationClient
 {
     public Task<ReputationList> List(bool descending, int offset, int count, CancellationToken cancellation = default) =>
-        calls.RetrySince("0.6.0", () => grains.GetGrain<IPeersGrain>(0).ListScores(descending, offset, count), cancellation);
+        calls.RetrySince("0.6.0", () => PeersClient.PagesOf(grains).ListScores(descending, offset, count), cancellation);
 
     public Task<AddressBan[]> GetBans(int offset, int count, CancellationToken cancellation = default) =>
         calls.Retry(() => grains.GetGrain<IBanListGrain>(IBanListGrain.Key).List(offset, count), cancellation);

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Runtime.Serialization;
 using System.Security.Cryptography;
 using System.Text.Json.Serialization;
 using BloomCoin.Chain;
@@ -204,7 +205,7 @@ public sealed record PaymentOrder(Hash256 Recipient, ulong Amount, PaymentFee Fe
 }
 
 /// <summary>The miner's fee for a payment: a fixed amount, or an amount per byte of the signed transaction.</summary>
-[JsonConverter(typeof(TextJsonConverter<PaymentFee>)), TypeConverter(typeof(TextTypeConverter<PaymentFee>))]
+[JsonConverter(typeof(TextJsonConverter<PaymentFee>)), TypeConverter(typeof(TextTypeConverter<PaymentFee>)), DataContract]
 public readonly record struct PaymentFee : ITextValue<PaymentFee>
 {
     private readonly ulong _fixed;
@@ -226,7 +227,13 @@ public readonly record struct PaymentFee : ITextValue<PaymentFee>
 
     static string ITextValue<PaymentFee>.Form => "a fee, such as 500 units or 2 units/byte";
 
-    static bool ITextValue<PaymentFee>.WasOpaque => true;
+    /// <summary>The member in which Json.NET stores the value.</summary>
+    [DataMember]
+    private string Text
+    {
+        get => ToString();
+        init => this = (PaymentFee)new TextTypeConverter<PaymentFee>().ConvertFromInvariantString(value)!;
+    }
 
     static bool IParsable<PaymentFee>.TryParse(string? s, IFormatProvider? provider, out PaymentFee result)
     {
@@ -237,7 +244,7 @@ public readonly record struct PaymentFee : ITextValue<PaymentFee>
         return true;
     }
 
-    static PaymentFee ITextValue<PaymentFee>.ReadFormer(FormerJson json) => FormerJson.Lost<PaymentFee>();
+    static PaymentFee ITextValue<PaymentFee>.ReadFormer(FormerJson json) => json.Lost<PaymentFee>(member: null);
 }
 
 /// <summary>The reason why an order cannot be paid.</summary>

@@ -1,13 +1,11 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
-using System.Text.Json.Serialization;
 using static BloomCoin.Chain.Amendments.ByteReader;
 
 namespace BloomCoin.Chain.Amendments;
 
 /// <summary>A change of a network that its sealers can approve (spec/amendments 1). Immutable.</summary>
-[JsonConverter(typeof(HexJsonConverter<Amendment>))]
-public sealed class Amendment : IEncodedValue<Amendment>
+public sealed class Amendment
 {
     /// <summary>The length of the longest amendment.</summary>
     public const int MaxLength = ChangeAt + 21 + ((NetworkLimits.MaxSealers + NetworkLimits.MaxMembers) * Hash256.Length);

@@ -8,7 +8,7 @@ namespace BloomCoin.Grains.Workers;
 
 /// <inheritdoc cref="IPeersGrain"/>
 [StatelessWorker]
-internal sealed class PeersGrain(GatewayClient gateways, StoredScores stored) : Grain, IPeersGrain
+internal sealed class PeersGrain(GatewayClient gateways, StoredScores stored) : Grain, IPeersGrain, IPeerPagesGrain
 {
     public Task<PeerList> List(PeerOrder order, bool descending, int count) => ListPage(order, descending, offset: 0, count);
 

@@ -4,7 +4,7 @@ using Orleans.Concurrency;
 namespace BloomCoin.Client.Tests.Fakes;
 
 [StatelessWorker]
-internal sealed class FakePeersGrain(FakeNode node) : Grain, IPeersGrain
+internal sealed class FakePeersGrain(FakeNode node) : Grain, IPeersGrain, IPeerPagesGrain
 {
     public Task<PeerList> List(PeerOrder order, bool descending, int count) => node.GetPeers(order, descending, count, CancellationToken.None);
 

@@ -2,6 +2,8 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using BloomCoin.Api;
+using BloomCoin.Chain;
+using BloomCoin.Wallet;
 
 namespace BloomCoin.Client.Tests.Values;
 
@@ -16,10 +18,12 @@ public sealed class StoredRecordTests
     };
 
     [Fact]
-    public void Numbers_as_strings_are_read_and_an_incomplete_receipt_is_refused()
+    public void Numbers_as_strings_are_read_and_an_incomplete_receipt_loads_but_proves_nothing()
     {
         Assert.Equal(300ul, JsonSerializer.Deserialize<OutputFacts>("""{"Amount":"300","Address":"ab"}""")!.Amount);
-        Assert.Throws<JsonException>(() => JsonSerializer.Deserialize<Receipt>("""{"Network":"ab","Height":3}"""));
+        var receipt = JsonSerializer.Deserialize<Receipt>($$"""{"Network":"{{ChainParameters.Devnet.GenesisHash}}","Height":3}""")!;
+        Assert.Equal(3, receipt.Height);
+        Assert.False(receipt.TryVerify(ChainParameters.Devnet, out _, out _));
     }
 
     [Fact]

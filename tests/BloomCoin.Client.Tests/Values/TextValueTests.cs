@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Client.Tests.Fakes;
 using BloomCoin.Keys;
 using BloomCoin.Wallet;
@@ -12,6 +13,7 @@ namespace BloomCoin.Client.Tests.Values;
 public sealed partial class TextValueTests
 {
     private static readonly Hash256 Bob = TestBlocks.Bob;
+    private static readonly JsonSerializerOptions Sparse = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault };
 
     [Fact]
     public void A_value_has_one_text_in_JSON_configuration_and_logs_and_other_text_is_refused()
@@ -42,30 +44,30 @@ public sealed partial class TextValueTests
     }
 
     [Fact]
-    public void An_address_that_the_JSON_lacks_becomes_zeros_only_with_the_switch()
+    public void A_value_that_version_0_5_0_did_not_write_is_zero_as_in_that_version()
     {
-        const string Stored = """{"Address":{"IsZero":false},"Amount":5}""", Switch = "BloomCoin.ReadLostValuesAsZero";
+        const string Lost = """{"IsZero":false}""", Stored = $$"""{"Address":{{Lost}},"Amount":5}""";
+        var order = new WalletOrder(new Payee(default, 5)) { Fee = default(PaymentFee) };
+        Assert.Equal(order, Read<WalletOrder>($$"""{"Fee":{},"Payees":[{{Stored}}]}"""));
+        Assert.Equal(order, Newtonsoft.Json.JsonConvert.DeserializeObject<WalletOrder>($$"""{"Fee":{},"Payees":[{{Stored}}]}"""));
+        Assert.Equal(new(default, 7, default), Read<ChainTip>($$"""{"Hash":{{Lost}},"Work":{"Value":{"Sign":1} },"Height":7}"""));
+        Assert.Equal(4ul, Read<Amendment>($$"""{"Genesis":{{Lost}},"Change":{"FeeRate":4},"End":9}""")!.Change.FeeRate);
+        Assert.Equal(default, JsonSerializer.Deserialize<Hash256>("{}", Sparse));
+
         Assert.Throws<JsonException>(() => Read<Payee>("""{"Amount":5}"""));
-        Assert.Contains(Switch, Assert.Throws<JsonException>(() => Read<Payee>(Stored)).Message, StringComparison.Ordinal);
-        AppContext.SetSwitch(Switch, isEnabled: true);
-        try
-        {
-            Assert.Equal(new Payee(default, 5), Read<Payee>(Stored));
-        }
-        finally
-        {
-            AppContext.SetSwitch(Switch, isEnabled: false);
-        }
+        Assert.All(
+            ["{}", """{"IsZero":"ab"}""", """{"IsZero":false,"Hex":"ab"}"""],
+            json => Assert.Throws<JsonException>(() => Read<Hash256>(json)));
     }
 
     [Fact]
-    public void A_generated_serializer_keeps_an_order_and_the_serializer_of_grain_state_keeps_a_payee()
+    public void A_generated_serializer_and_the_serializer_of_grain_state_keep_an_order()
     {
         var payee = new Payee(Bob, 5, "INV-1");
         var order = WalletOrder.All(payee) with { Fee = PaymentFee.PerByte(2) };
         var type = OutboxJson.Default.WalletOrder;
         Assert.Equal(order, JsonSerializer.Deserialize(JsonSerializer.Serialize(order, type), type));
-        Assert.Equal(payee, Newtonsoft.Json.JsonConvert.DeserializeObject<Payee>(Newtonsoft.Json.JsonConvert.SerializeObject(payee)));
+        Assert.Equal(order, Newtonsoft.Json.JsonConvert.DeserializeObject<WalletOrder>(Newtonsoft.Json.JsonConvert.SerializeObject(order)));
     }
 
     [Fact]
@@ -81,7 +83,7 @@ public sealed partial class TextValueTests
         Assert.Equal((text, $"\"{text}\""), ($"{value}", JsonSerializer.Serialize(value)));
         Assert.Equal((value, value, value), (T.Parse(text, null), Read<T>($"\"{text}\""), Bind<T>(text)));
         Assert.Equal(1, Read<Dictionary<T, int>>(JsonSerializer.Serialize(new Dictionary<T, int> { [value] = 1 }))![value]);
-        Assert.All(["null", "{}", "[]", "true", "\"\"", $"\"{text}?\""], json => Assert.Throws<JsonException>(() => Read<T>(json)));
+        Assert.All(["null", "{\"a\":1}", "[]", "true", "\"\"", $"\"{text}?\""], json => Assert.Throws<JsonException>(() => Read<T>(json)));
         Assert.All(["", $"-{text}"], wrong => Assert.Throws<InvalidOperationException>(() => Bind<T>(wrong)));
 
         var random = new Random(1);

@@ -76,10 +76,10 @@ public sealed class PeersGrainTests
         await using var cluster = await Start();
         cluster.Peers.Listed.AddRange(Enumerable.Range(1, 2997).Select(port => Three[0] with { Address = $"10.1.0.{port % 7}:{port}" }));
         var listed = new List<PeerView>();
-        while (await Peers(cluster).ListPage(order, descending: false, listed.Count, 900) is { Peers: [_, ..] page }) listed.AddRange(page);
+        while (await Pages(cluster).ListPage(order, descending: false, listed.Count, 900) is { Peers: [_, ..] page }) listed.AddRange(page);
 
         Assert.Equal(cluster.Peers.Listed.Select(peer => peer.Address).Order(), listed.Select(peer => peer.Address).Order());
-        Assert.Empty((await Peers(cluster).ListPage(order, descending: false, int.MaxValue, 900)).Peers);
+        Assert.Empty((await Pages(cluster).ListPage(order, descending: false, int.MaxValue, 900)).Peers);
     }
 
     [Fact]
@@ -90,9 +90,9 @@ public sealed class PeersGrainTests
         await cluster.Storage.Reputation.SaveScores([new("10.2.0.1", 1.5, now), new("10.2.0.2", 0.5, now)]);
         await Reputation(cluster, "10.2.0.3").Ban(TimeSpan.FromHours(1), "floods us");
 
-        var (worst, total) = await Peers(cluster).ListScores(descending: false, offset: 0, count: 2);
+        var (worst, total) = await Pages(cluster).ListScores(descending: false, offset: 0, count: 2);
         Assert.Equal([("10.2.0.2", null), ("10.2.0.3", "floods us")], worst.Select(one => (one.Address, one.Ban?.Reason)));
-        Assert.Equal((3, "10.2.0.2"), (total, Assert.Single((await Peers(cluster).ListScores(descending: true, 2, 2)).Addresses).Address));
+        Assert.Equal((3, "10.2.0.2"), (total, Assert.Single((await Pages(cluster).ListScores(descending: true, 2, 2)).Addresses).Address));
     }
 
     [Fact]
@@ -126,6 +126,8 @@ public sealed class PeersGrainTests
     }
 
     private static IPeersGrain Peers(ChainCluster cluster) => cluster.Grains.GetGrain<IPeersGrain>(0);
+
+    private static IPeerPagesGrain Pages(ChainCluster cluster) => cluster.Grains.GetGrain<IPeerPagesGrain>(0);
 
     private static IReputationGrain Reputation(ChainCluster cluster, string address) =>
         cluster.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(address));

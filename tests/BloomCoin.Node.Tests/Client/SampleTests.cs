@@ -9,12 +9,12 @@ namespace BloomCoin.Node.Tests.Client;
 /// <summary>The sample application with a mining node.</summary>
 public sealed class SampleTests
 {
-    [Fact]
-    public async Task The_sample_prints_an_overview_and_then_events_until_the_requested_number_of_blocks()
+    [Theory, InlineData("false"), InlineData("true")]
+    public async Task The_sample_prints_an_overview_and_then_events_until_the_requested_number_of_blocks(string background)
     {
         using var store = NodeStore.Sqlite();
         await using var node = await HostedNode.Start(new NodeSettings(store, Network: "devnet", RoundsPerSecond: 100));
-        await using var sample = Sample.Launch([node], "--blocks=2");
+        await using var sample = Sample.Launch([node], "--blocks=2", $"--background={background}");
         Assert.Equal(0, await sample.Exit());
 
         var lines = sample.Output.ToList();
