@@ -1,6 +1,5 @@
 using BloomCoin.Simulation.Finality;
 using BloomCoin.Simulation.Finality.Liveness;
-using BloomCoin.Simulation.Finality.Model;
 
 namespace BloomCoin.Simulation.Tests;
 
@@ -65,32 +64,6 @@ public sealed class FinalityTests
         Assert.Contains(
             Enumerable.Range(0, 200).Select(seed => FinalityScenario.Run(setting, seed)),
             run => run.Fault?.Contains("is final on another branch", StringComparison.Ordinal) == true);
-    }
-
-    // Each seed is the first that breaks its rule. After a change of the simulation, --csv of a long run has new ones.
-    [Theory]
-    [InlineData(nameof(RuleOfFinality.SecondVote), 20)]
-    [InlineData(nameof(RuleOfFinality.AnchorInBestChain), 0)]
-    [InlineData(nameof(RuleOfFinality.NoHigherBlock), 584)]
-    [InlineData(nameof(RuleOfFinality.Handover), 157)]
-    [InlineData(nameof(RuleOfFinality.ListHash), 352)]
-    [InlineData(nameof(RuleOfFinality.PreparedUnderThisFile), 232)]
-    [InlineData(nameof(RuleOfFinality.ParentForMovedEntry), 830)]
-    [InlineData(nameof(RuleOfFinality.StoreBeforeSending), 705)]
-    [InlineData(nameof(RuleOfFinality.WaitAfterRestore), 185)]
-    [InlineData(nameof(RuleOfFinality.ClockMargin), 1177)]
-    public void Without_a_rule_a_final_block_is_undone_in_a_schedule_that_all_rules_survive(string rule, int seed)
-    {
-        var setting = FinalitySetting.Weakened.Single(setting => setting.Without == Enum.Parse<RuleOfFinality>(rule));
-        Assert.NotNull(new FaultSchedule(setting, seed).Run().Fault);
-        Assert.Null(new FaultSchedule(setting with { Without = RuleOfFinality.None }, seed).Run().Fault);
-    }
-
-    [Fact]
-    public void Without_the_growing_pause_slow_votes_stop_finality()
-    {
-        var setting = FinalitySetting.Weakened.Single(setting => setting.Without == RuleOfFinality.GrowingPause);
-        Assert.Contains(Enumerable.Range(0, 5).Select(seed => new FaultSchedule(setting, seed).Run()), run => run.IsStuck);
     }
 
     [Theory, InlineData(3), InlineData(7), InlineData(21)]

@@ -70,11 +70,11 @@ internal sealed partial class Decision
     {
         var anchor = _state.Anchor;
         if (anchor.Height <= Math.Max(_state.Final.Height, HeightOf(_state.OwnCommit))) return false;
-        if (HeightOf(_state.OwnPrepare) > anchor.Height && !without.HasFlag(Safeguards.NoHigherBlock)) return false;
+        if (HeightOf(_state.OwnPrepare) > anchor.Height) return false;
         if (anchor.Height < _round?.Height && circumstances.Uptime >= _round.Opens) return false;   // the leader may not know this anchor
 
         // An anchor outlives the definition under which it was prepared. New sealers must not finalise it without a handover.
-        if (!IsAnchorPrepared() && !without.HasFlag(Safeguards.PreparedUnderThisFile)) return false;
+        if (!IsAnchorPrepared()) return false;
         if (Cast(VoteKind.Commit, anchor) is not { } vote) return false;
         _state = _state with { OwnCommit = vote };
         return true;

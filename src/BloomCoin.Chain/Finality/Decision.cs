@@ -12,7 +12,7 @@ namespace BloomCoin.Chain.Finality;
 /// </remarks>
 internal sealed partial class Decision(
     NetworkDefinition network, IBlockTree tree, FinalityState before, Dictionary<Ballot, Vote[]> votes, VoteSigner? signer,
-    Safeguards without, StopBlocks? stops, Round? lastRound)
+    StopBlocks? stops, Round? lastRound)
 {
     private readonly SealerSchedule _schedule = SealerSchedule.Of(network);
     private readonly List<VoteSet> _cast = [], _quorums = [];
@@ -194,7 +194,7 @@ internal sealed partial class Decision(
     /// <summary>Moves the tip to the best chain that contains the anchor, if it is not on such a chain.</summary>
     private async Task ChooseChain(bool evenIfContained, DateTimeOffset now)
     {
-        var root = without.HasFlag(Safeguards.AnchorInBestChain) ? _state.Final : _state.Anchor;
+        var root = _state.Anchor;
         if (!evenIfContained && await tree.Descends(_tip, root)) return;
         if (root.Height == 0 && _state.Restarts.Count == 0)
         {
@@ -314,8 +314,7 @@ internal sealed partial class Decision(
     private bool IsAnchorPrepared() =>
         _state.Prepares is [var first, ..] && IsQuorum(first.Ballot, _state.Prepares.SelectMany(part => part.Keys));
 
-    private bool IsQuorum(Ballot ballot, IEnumerable<Hash256> keys) =>
-        Scope.IsQuorum(network, without.HasFlag(Safeguards.Handover) ? ballot with { Kind = VoteKind.Commit } : ballot, keys);
+    private bool IsQuorum(Ballot ballot, IEnumerable<Hash256> keys) => Scope.IsQuorum(network, ballot, keys);
 
     private void Want(BlockId block) => _wanted = _wanted?.Height >= block.Height ? _wanted : block;
 

@@ -43,9 +43,6 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
     /// <summary>The number of votes in memory.</summary>
     public int Votes => _pool.Count;
 
-    /// <summary>Rules that are left out, by which the simulation shows that each is needed. A node leaves out none.</summary>
-    public Safeguards Without { get; init; }
-
     /// <summary>Finds stop blocks; null for a node that does not know amendments, as those of version 0.3.0.</summary>
     public StopBlocks? Stops { get; init; }
 
@@ -73,7 +70,7 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
     public async Task<FinalityStep> Decide(NetworkDefinition network, IBlockTree tree, Circumstances circumstances)
     {
         var votes = _pool.Sweep(network, _state.ScopeAt(tree.Tip));
-        var decision = new Decision(network, tree, _state, votes, signer, Without, Stops, _round);
+        var decision = new Decision(network, tree, _state, votes, signer, Stops, _round);
         return await decision.Make(circumstances, mustChooseChain: !ReferenceEquals(_chosenUnder, network));
     }
 
@@ -105,8 +102,7 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
             if (await tree.Descends(parent, dropped)) return BranchStanding.Side;
         }
 
-        var root = Without.HasFlag(Safeguards.AnchorInBestChain) ? _state.Final : _state.Anchor;
-        return await tree.Descends(parent, root) ? BranchStanding.Competes : BranchStanding.Side;
+        return await tree.Descends(parent, _state.Anchor) ? BranchStanding.Competes : BranchStanding.Side;
     }
 
     /// <summary>Returns whether the node may seal the next block, as far as finality decides that.</summary>
@@ -200,23 +196,4 @@ internal enum BranchStanding
 
     /// <summary>It does not descend from the final block, and is not stored.</summary>
     Ignored,
-}
-
-/// <summary>Rules without which finality breaks.</summary>
-[Flags]
-internal enum Safeguards
-{
-    None = 0,
-
-    /// <summary>Only chains that contain the anchor compete.</summary>
-    AnchorInBestChain = 1,
-
-    /// <summary>A sealer commits only while it has prepared no higher block.</summary>
-    NoHigherBlock = 2,
-
-    /// <summary>A prepared block needs a quorum of each list in charge, not only of its own.</summary>
-    Handover = 4,
-
-    /// <summary>A sealer commits only an anchor that is prepared under its present definition.</summary>
-    PreparedUnderThisFile = 8,
 }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using BloomCoin.Simulation.Finality.Model;
 using Spectre.Console;
 using Spectre.Console.Rendering;
 using static System.FormattableString;
@@ -10,10 +9,7 @@ namespace BloomCoin.Simulation.Finality;
 public sealed class FinalityScenario : IScenario
 {
     /// <summary>Times vary only with the places of the sealers, so they need few runs.</summary>
-    private const int MaxTimedRuns = 100;
-
-    /// <summary>The model gets this many schedules for each of the node's: it is fast, and some rules fail only rarely.</summary>
-    private const int ModelRuns = 10;
+    private const int MaxTimedRuns = 10;
 
     private const int MostNamed = 20;
 
@@ -22,8 +18,8 @@ public sealed class FinalityScenario : IScenario
     public string Name => "finality";
 
     public string Description => """
-        Runs the node's own replica, relay, sync, mempool and miner through random schedules of faults, and a model with each rule left
-        out. Measures the time until a block is final. Exits with 1, and tells the story, if a schedule of the node fails.
+        Runs the node's own replica, relay, sync, mempool and miner through random schedules of faults. Measures the time until a block
+        is final. Exits with 1, and tells the story, if a schedule of the node fails.
         """;
 
     public int DefaultRuns => 100;
@@ -41,10 +37,8 @@ public sealed class FinalityScenario : IScenario
         List<IRenderable> results = [new Text(Invariant($"{input.Runs} schedules each, seed {input.Seed}\n")), TabulateFaults(runs)];
         if (chosen is null)
         {
-            var (many, timed) = (input with { Runs = ModelRuns * input.Runs }, input with { Runs = Math.Min(input.Runs, MaxTimedRuns) });
-            var weakened = FinalitySetting.Weakened.Zip(many.RunAll(FinalitySetting.Weakened, Run, cancellation)).ToList();
-            runs.AddRange(weakened);
-            results.AddRange(TabulateRules(weakened), TabulateTimes(timed.RunAll(TimedSealers, RoundTrips.Measure, cancellation)));
+            var timed = input with { Runs = Math.Min(input.Runs, MaxTimedRuns) };
+            results.Add(TabulateTimes(timed.RunAll(TimedSealers, RoundTrips.Measure, cancellation)));
         }
 
         if (input.Csv is { } csv) Write(csv, runs);
@@ -63,10 +57,8 @@ public sealed class FinalityScenario : IScenario
         return int.TryParse(parts[1], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var seed) ? (setting, seed) : null;
     }
 
-    /// <summary>Runs a schedule: with the node's own code, or with the model if it leaves out a rule.</summary>
     internal static FinalityResult Run(FinalitySetting setting, int seed)
     {
-        if (setting.Without != RuleOfFinality.None) return new FaultSchedule(setting, seed).Run();
         using var schedule = new NodeSchedule(setting, seed, tellsStory: false);
         return schedule.Run();
     }
@@ -95,14 +87,6 @@ public sealed class FinalityScenario : IScenario
         return table;
     }
 
-    private static Table TabulateRules(IEnumerable<(FinalitySetting Setting, FinalityResult[] Runs)> rows)
-    {
-        var table = new Table().AddColumns("without the rule", "unsafe", "stuck");
-        foreach (var (setting, runs) in rows)
-            table.AddRow(setting.Name, Format(runs.Count(run => run.Fault is not null)), Format(runs.Count(run => run.IsStuck)));
-        return table;
-    }
-
     private static Table TabulateTimes(RoundTrips[][] times)
     {
         var table = new Table().AddColumns("sealers", "mean round trip, ms", "sealed until final, ms: median (95 %)", "in round trips");
@@ -121,14 +105,14 @@ public sealed class FinalityScenario : IScenario
 
     private static void Write(TextWriter csv, IEnumerable<(FinalitySetting Setting, FinalityResult[] Runs)> rows)
     {
-        csv.WriteLine("faults,without,seed,blocks,recovery,needed_parent,fault");
+        csv.WriteLine("faults,without,seed,blocks,recovery,needed_parent,fault");   // "without" stays for scripts that count columns
         foreach (var (setting, runs) in rows)
         {
             foreach (var run in runs)
             {
                 var fault = (run.Fault ?? run.Stuck)?.Split('\n')[0].Replace(',', ';');
                 csv.WriteLine(Invariant(
-                    $"\"{setting.Faults}\",{setting.Without},{run.Seed},{run.Blocks},{run.Recovery},{run.NeededParent},{fault}"));
+                    $"\"{setting.Faults}\",None,{run.Seed},{run.Blocks},{run.Recovery},{run.NeededParent},{fault}"));
             }
         }
     }

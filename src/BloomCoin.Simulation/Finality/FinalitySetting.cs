@@ -89,28 +89,10 @@ internal enum Shape
     Line,
 }
 
-/// <summary>A rule that the nodes of a schedule leave out. Those that are in <c>Safeguards</c> too have the same name there.</summary>
-internal enum RuleOfFinality
-{
-    None,
-    SecondVote,
-    AnchorInBestChain,
-    NoHigherBlock,
-    Handover,
-    ListHash,
-    PreparedUnderThisFile,
-    ParentForMovedEntry,
-    StoreBeforeSending,
-    WaitAfterRestore,
-    ClockMargin,
-    GrowingPause,
-}
-
 /// <summary>A kind of schedule.</summary>
-/// <param name="Name">What happens in it, or the rule that it leaves out.</param>
+/// <param name="Name">What happens in it.</param>
 /// <param name="Faults">Its faults.</param>
-/// <param name="Without">The rule that it leaves out.</param>
-internal sealed record FinalitySetting(string Name, Faults Faults, RuleOfFinality Without = RuleOfFinality.None)
+internal sealed record FinalitySetting(string Name, Faults Faults)
 {
     private const Faults Late = Faults.Changes | Faults.LateFiles;
 
@@ -153,24 +135,8 @@ internal sealed record FinalitySetting(string Name, Faults Faults, RuleOfFinalit
         new("cartel", Faults.Liars) { Tactics = Tactics.All },
     ];
 
-    /// <summary>For each rule, schedules without it.</summary>
-    public static IReadOnlyList<FinalitySetting> Weakened { get; } =
-    [
-        new("the second vote", Faults.None, RuleOfFinality.SecondVote),
-        new("the anchor in the best chain", Faults.None, RuleOfFinality.AnchorInBestChain),
-        new("no commit below a prepared block", Faults.None, RuleOfFinality.NoHigherBlock),
-        new("the handover", Faults.Changes, RuleOfFinality.Handover),
-        new("the list hash", Late, RuleOfFinality.ListHash),
-        new("commit only what this definition has prepared", Late, RuleOfFinality.PreparedUnderThisFile),
-        new("a moved entry needs parent", Faults.Changes | Faults.MovedEntries, RuleOfFinality.ParentForMovedEntry),
-        new("store a vote before it leaves", Faults.Crashes, RuleOfFinality.StoreBeforeSending),
-        new("the wait after a restore", Faults.Restores, RuleOfFinality.WaitAfterRestore),
-        new("15 s for clocks in that wait", Faults.Restores, RuleOfFinality.ClockMargin),
-        new("the growing pause", Faults.SlowVotes, RuleOfFinality.GrowingPause),
-    ];
-
     /// <summary>Whether lists have at most four sealers. Such schedules are quick, and hit a weakness most often.</summary>
-    public bool IsSmall { get; init; } = Without != RuleOfFinality.None;
+    public bool IsSmall { get; init; }
 
     /// <summary>Whether databases go back without any sign of it, as with the snapshot of a whole disk. No rule survives that.</summary>
     public bool KeepsPlace { get; init; }
@@ -216,7 +182,7 @@ internal sealed record FinalitySetting(string Name, Faults Faults, RuleOfFinalit
 /// <param name="NeededParent">Whether the operators had to write <c>parent</c>.</param>
 internal sealed record FinalityResult(int Seed, string? Fault, int Blocks, int? Recovery, bool NeededParent)
 {
-    /// <summary>What was still open when the time was over; null if nothing was, or if the schedule does not say.</summary>
+    /// <summary>What was still open when the time was over; null if nothing was.</summary>
     public string? Stuck { get; init; }
 
     /// <summary>The number of payments that nodes have accepted.</summary>

@@ -148,9 +148,7 @@ internal sealed class NodeSchedule : IDisposable
 
     private PrivateKey NewKey()
     {
-        Span<byte> seed = stackalloc byte[PrivateKey.SeedLength];
-        _world.Random.NextBytes(seed);
-        _keys.Add(PrivateKey.FromSeed(seed));
+        _keys.Add(_world.NewKey());
         return _keys[^1];
     }
 

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using BloomCoin.Chain;
+using BloomCoin.Keys;
 using static System.FormattableString;
 
 namespace BloomCoin.Simulation.Finality;
@@ -25,6 +26,13 @@ internal sealed class World(int seed, bool tellsStory)
     {
         if (Fault is null) Story?.Tell("FAILED", fault);
         Fault ??= fault;
+    }
+
+    public PrivateKey NewKey()
+    {
+        Span<byte> bytes = stackalloc byte[PrivateKey.SeedLength];
+        Random.NextBytes(bytes);
+        return PrivateKey.FromSeed(bytes);
     }
 
     public bool Chance(double probability) => probability > 0 && Random.NextDouble() < probability;
