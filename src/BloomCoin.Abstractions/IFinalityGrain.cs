@@ -64,7 +64,7 @@ public sealed record FinalityView(
     [Id(5)]
     public int ProposalsVersion { get; init; }
 
-    /// <summary>False if the chain is on a silo of version 0.3.0, which logs an error for each call about amendments.</summary>
+    /// <summary>True since version 0.4.0. Silos of version 0.5.0 follow no amendment without it.</summary>
     [Id(6)]
     public bool KnowsAmendments { get; init; }
 

@@ -1,4 +1,3 @@
-using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -12,9 +11,6 @@ internal sealed class AmendmentFollower(
 {
     /// <summary>The least time between two calls that bring no proof, and between two looks at where the chain is.</summary>
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-
-    /// <summary>False until the chain is known not to be on a silo of version 0.3.0, and after each failed call.</summary>
-    private bool _isAnswered;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -37,8 +33,6 @@ internal sealed class AmendmentFollower(
     {
         try
         {
-            _isAnswered = _isAnswered || (await grains.GetGrain<IFinalityGrain>(0).GetView()).KnowsAmendments;
-            if (!_isAnswered) return false;
             var proofs = await grains.GetGrain<IChainFeed>(0).WaitForProofs([.. parameters.Proofs.Select(proof => proof.Block)]);
             parameters.Adopt(proofs);
             return proofs.Length > 0;
@@ -46,7 +40,7 @@ internal sealed class AmendmentFollower(
         catch (Exception exception)
         {
             log.AmendmentsNotFollowed(exception);
-            return _isAnswered = false;
+            return false;
         }
     }
 }

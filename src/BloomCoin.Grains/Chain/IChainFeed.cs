@@ -16,7 +16,7 @@ internal interface IChainFeed : IGrainWithIntegerKey
 
     /// <summary>
     /// Returns the proofs of amendments that the caller lacks, as soon as there are any; none after two seconds. Every other silo has one
-    /// such call open. Silos of version 0.3.0 refuse it.
+    /// such call open.
     /// </summary>
     /// <param name="known">The hashes of the stop blocks whose proofs the caller has.</param>
     [Alias("proofs")]

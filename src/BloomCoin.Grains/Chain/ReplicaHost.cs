@@ -49,7 +49,7 @@ internal sealed class ReplicaHost(
         if (news.Final is { } commits) activity.NoteFinal(commits);
     }
 
-    /// <remarks>Gateways of version 0.4.0 know no other call for approvals.</remarks>
+    /// <remarks>Gateways of version 0.5.0 know no other call for approvals.</remarks>
     public void SendApprovals(Proposal proposal, Guid? source) => SendVotes(new(scope(), [], null, source) { Approved = proposal });
 
     public void Fetch(BlockId block) => Sync.Fetch(block.Height, block.Hash).Ignore();

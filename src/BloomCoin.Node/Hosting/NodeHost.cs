@@ -38,6 +38,7 @@ internal sealed class NodeHost : IAsyncDisposable
         try
         {
             await node.Application.StartAsync();
+            await RunningSilos.RequireSupportedVersions(node.Application, TimeProvider.System);
             return node;
         }
         catch (Exception exception)

@@ -3,10 +3,11 @@ using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using BloomCoin.Node.Configuration;
+using Orleans.Runtime.MembershipService.SiloMetadata;
 
 namespace BloomCoin.Node.Hosting;
 
-/// <summary>Compares a starting silo with those that run on its PostgreSQL database, before it writes to the membership table.</summary>
+/// <summary>Compares a starting silo with those that run on its PostgreSQL database.</summary>
 /// <remarks>
 /// The table also lists silos that were killed. A silo counts as running only if it renews its sign of life while this one watches.
 /// </remarks>
@@ -79,6 +80,24 @@ internal static class RunningSilos
             }
 
             return true;
+        }
+    }
+
+    /// <summary>Stops a node that has joined a silo older than 0.5.0. The table has no versions, so this cannot be known earlier.</summary>
+    /// <exception cref="StartupException">Such a silo runs.</exception>
+    public static async Task RequireSupportedVersions(IHost node, TimeProvider time)
+    {
+        var silos = node.Services.GetRequiredService<ISiloStatusOracle>();
+        var (metadata, start) = (node.Services.GetRequiredService<ISiloMetadataCache>(), time.GetTimestamp());
+        foreach (var silo in silos.GetApproximateSiloStatuses(onlyActive: true).Keys.Except([silos.SiloAddress]))
+        {
+            while (metadata.GetSiloMetadata(silo).Metadata.Count == 0 && time.GetElapsedTime(start) < AnswerTimeout)
+                await Task.Delay(Period, time);
+            var published = metadata.GetSiloMetadata(silo).Metadata;
+            if (published.Count == 0 || published.ContainsKey(SharedSettings.ServiceIdKey)) continue;
+            await node.StopAsync();
+            throw new StartupException($"the silo at {silo.Endpoint} is older than version 0.5.0, and cannot run beside this one: "
+                + "stop all old silos first, or upgrade them to 0.5.0");
         }
     }
 

@@ -9,6 +9,9 @@ namespace BloomCoin.Node.Hosting;
 /// <summary>The settings in which silos may differ only during a rollout, because the node would change whenever a grain moves.</summary>
 internal static class SharedSettings
 {
+    /// <summary>Every silo since version 0.5.0 publishes this setting, and no earlier silo does.</summary>
+    public const string ServiceIdKey = "Bloom:Cluster:ServiceId";
+
     /// <summary>Returns the keys that matter for this silo's roles, with values that everybody may read.</summary>
     public static Dictionary<string, string> In(IConfiguration configuration, ChainParameters network, Hash256? nodeKey)
     {
@@ -16,7 +19,7 @@ internal static class SharedSettings
         var cluster = configuration.Bind<ClusterOptions>(ClusterOptions.Section);
         var shared = new Dictionary<string, string>(StringComparer.Ordinal)
         {
-            ["Bloom:Cluster:ServiceId"] = cluster.ServiceId,
+            [ServiceIdKey] = cluster.ServiceId,
             ["Bloom:Cluster:ClientRights"] = $"{cluster.ClientRights}",
         };
 

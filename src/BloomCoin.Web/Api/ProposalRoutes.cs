@@ -54,7 +54,7 @@ internal static class ProposalRoutes
         }
         catch (Exception failure) when (!cancellation.IsCancellationRequested && failure is not OutOfMemoryException)
         {
-            return [];   // health says why, or the chain runs on a silo of version 0.3.0
+            return [];   // health says why
         }
     }
 

@@ -3,6 +3,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Keys;
+using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Verbs;
 
@@ -65,6 +66,15 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
         await Task.WhenAll(PayTheShop(cluster["gateway-2"].Node), Stop(oldGateway));
         await using var connection = await Bloom.Connect(cluster["gateway-2"].Node);
         Assert.Equal((ulong)_payments * Price, (await connection.Node.Ledger.GetBalance(_shop.Address)).Total);
+    }
+
+    [Fact]
+    public async Task A_silo_refuses_to_run_beside_one_of_0_4_0()
+    {
+        using var store = NodeStore.PostgreSql(await server.CreateDatabase());
+        await using var old = await NodeProcess.Start(new NodeSettings(store) { Program = await ReleasedBuild.ProgramOf(Version040) });
+        var refusal = await Assert.ThrowsAsync<StartupException>(() => HostedNode.Start(new NodeSettings(store)));
+        Assert.Contains("is older than version 0.5.0", refusal.Message, StringComparison.Ordinal);
     }
 
     public void Dispose()
