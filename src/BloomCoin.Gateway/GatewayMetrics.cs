@@ -1,6 +1,4 @@
 using System.Diagnostics.Metrics;
-using BloomCoin.Gateway.Blocks;
-using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Phases;
 using BloomCoin.Gateway.Sessions;
@@ -15,14 +13,14 @@ internal sealed class GatewayMetrics
 {
     private readonly GatewayContext _context;
     private readonly SessionRegistry _sessions;
-    private readonly BlockRelay _blocks;
     private readonly TransactionRelay _transactions;
     private readonly PhaseGossip _phases;
 
     public GatewayMetrics(
-        IMeterFactory meters, GatewayContext context, SessionRegistry sessions, Admission admission, BlockRelay blocks, TransactionRelay transactions, PhaseGossip phases)
+        IMeterFactory meters, GatewayContext context, SessionRegistry sessions, Admission admission, TransactionRelay transactions,
+        PhaseGossip phases)
     {
-        (_context, _sessions, _blocks, _transactions, _phases) = (context, sessions, blocks, transactions, phases);
+        (_context, _sessions, _transactions, _phases) = (context, sessions, transactions, phases);
         var meter = meters.CreateBloomMeter();
         meter.CreateObservableGauge("bloom.gateway.connections", Connections, "{connection}", "Established connections, by direction.");
         meter.CreateObservableCounter("bloom.gateway.refusals", () => admission.Refusals.Measure(), "{connection}", "Refused inbound connections, by reason.");
@@ -46,23 +44,23 @@ internal sealed class GatewayMetrics
 
     private static long? Limit(GatewayQueue queue) => queue switch
     {
-        GatewayQueue.Transactions => TransactionInbox.MaxWaiting,
-        GatewayQueue.TransactionBytes => TransactionInbox.MaxWaitingBytes,
+        GatewayQueue.Transactions => Bounds.InboxOfStrangers,
+        GatewayQueue.TransactionBytes => Bounds.InboxBytes,
         GatewayQueue.PhaseBatches => PhaseGathering.MaxBatches,
-        GatewayQueue.UnaskedBlockBytes => UnaskedBlocks.MaxBytes,
-        GatewayQueue.LentBlockBytes => LentBlocks.MaxBytes,
-        GatewayQueue.UnsentBytes => SharedCapacity.MaxUnsent,
-        GatewayQueue.ReceivedBytes => SharedCapacity.MaxReceived,
-        _ => TransactionAnnouncer.MaxBehind,
+        GatewayQueue.UnaskedBlockBytes => Bounds.IncomingBlocks,
+        GatewayQueue.LentBlockBytes => Bounds.SharedBlocksOfStrangers,
+        GatewayQueue.UnsentBytes => Bounds.Unsent,
+        GatewayQueue.ReceivedBytes => Bounds.Received,
+        _ => Bounds.Announcements,
     };
 
     private long? Length(GatewayQueue queue) => queue switch
     {
         GatewayQueue.Transactions => _transactions.Inbox.Waiting.Count,
         GatewayQueue.TransactionBytes => _transactions.Inbox.Waiting.Bytes,
-        GatewayQueue.PhaseBatches => _phases.Inbox.Batches,
-        GatewayQueue.UnaskedBlockBytes => _blocks.Unasked.Bytes,
-        GatewayQueue.LentBlockBytes => _blocks.Lent.Bytes,
+        GatewayQueue.PhaseBatches => _phases.Inboxes.Max(inbox => inbox.Batches),
+        GatewayQueue.UnaskedBlockBytes => _context.Capacity.IncomingBlocks.Bytes,
+        GatewayQueue.LentBlockBytes => _context.Capacity.SharedBlocks.Bytes,
         GatewayQueue.UnsentBytes => _context.Capacity.Unsent.Bytes,
         GatewayQueue.ReceivedBytes => _context.Capacity.Received.Bytes,
         _ => _transactions.Announcer.Spread.Waiting,
@@ -71,7 +69,7 @@ internal sealed class GatewayMetrics
     private long? Dropped(GatewayQueue queue) => queue switch
     {
         GatewayQueue.Transactions => _transactions.Inbox.Dropped,
-        GatewayQueue.PhaseBatches => _phases.Inbox.Dropped,
+        GatewayQueue.PhaseBatches => _phases.Inboxes.Sum(inbox => inbox.Dropped),
         GatewayQueue.UnsentBytes => _context.Capacity.Unsent.Evicted,
         GatewayQueue.ReceivedBytes => _context.Capacity.Received.Evicted,
         _ => null,

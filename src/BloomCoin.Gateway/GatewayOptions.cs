@@ -76,7 +76,7 @@ public sealed class GatewayOptions
     public long? BandwidthLimit { get; init; }
 
     /// <summary>
-    /// The messages of each type that one peer may send in a minute, and that all peers of one address may send together. Messages over the limit
+    /// The messages of each type that one peer may send in a minute. The budget of an address follows from them. Messages over the limit
     /// are dropped; more than three times the limit closes the connection. Answers to requests do not count.
     /// </summary>
     /// <value>0 (unlimited) or more for each message type; by default the limits of spec/wire-protocol 6.3 and spec/networks 5.</value>

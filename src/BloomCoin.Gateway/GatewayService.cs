@@ -138,7 +138,7 @@ internal sealed class ConnectedPeers(GatewayContext context, SessionRegistry ses
     /// <summary>Names the trusted contributors. Everybody may read the names, so they contain no network address.</summary>
     public PhaseRound NameContributors(PhaseRound round)
     {
-        var sealers = sessions.AllEstablished.Where(session => session.Trust.Role == KeyRole.Sealer)
+        var sealers = sessions.AllEstablished.Where(session => session.Rank == PeerRank.Sealer)
             .ToLookup(session => phases.Peers.Find(session)?.Key, session => session.Trust.Key);
         return round with { Contributors = Array.ConvertAll(round.Contributors, one => one.IsTrusted ? Named(one) : one) };
 

@@ -65,7 +65,7 @@ internal sealed class KeyConditions(
     private DuplicateKey? FindDuplicate(NetworkKeys keys)
     {
         var sealers = sessions.KnownEstablished
-            .Where(session => session.Trust.Role == KeyRole.Sealer && keys.RoleOf(session.Trust.Key) == KeyRole.Sealer).ToList();
+            .Where(session => session.Rank == PeerRank.Sealer && keys.RoleOf(session.Trust.Key) == KeyRole.Sealer).ToList();
         var suspects = Find(sealers).SelectMany(duplicate => sealers.Where(session => session.Trust.Key == duplicate.Key)).ToList();
         foreach (var session in suspects.Where(session => session.Connection.Silence >= PingAfter)) session.Keepalive.Ping();
         return Find(suspects.Where(KeepsAnswering)).FirstOrDefault();

@@ -41,7 +41,7 @@ internal sealed class PeerConditions(
         var seeds = outbound.Seeds.Others.ToList();
         var connected = Math.Max(sessions.Nodes.Take(seeds.Count).Count(), admission.Others);
         var hasFailedOnce = outbound.Seeds.Missing.Any(seed => !seed.IsRepeated);
-        var awaitsSeeds = seeds.Count > sessions.KnownNodes.Count(session => session.IsChosen)
+        var awaitsSeeds = seeds.Count > sessions.KnownNodes.Count(session => session.Rank.IsChosen())
             && context.Time.GetElapsedTime(_started) < (hasFailedOnce ? Patience : Dialer.Timeout + Margin);
         return (configured.IsDialling || awaitsSeeds, configured.Missing.Any(), connected < seeds.Count);
     }
@@ -60,7 +60,7 @@ internal sealed class PeerConditions(
 
     /// <summary>Only trusted peers count, because the answer keeps the sealer from sealing.</summary>
     private bool IsClockAhead() => ClockDifference.Judge(
-        sessions.KnownNodes.Where(session => session.IsTrusted).Select(session => session.Clock?.CertainLead).OfType<TimeSpan>(),
+        sessions.KnownNodes.Where(session => session.Rank.IsTrusted()).Select(session => session.Clock?.CertainLead).OfType<TimeSpan>(),
         TimeSpan.FromSeconds(context.Network.Rules.MaxSecondsAhead))?.Lead < TimeSpan.Zero;
 
     private string? DescribeClock()
@@ -86,7 +86,7 @@ internal sealed class PeerConditions(
              where !session.MayHaveAdopted
              where sealer is not null && !definition.MaySeal(sealer.Key) && context.Time.GetElapsedTime(sealer.At) < SealersCount
              group (session, sealer) by sealer.Key into same
-             where same.Any(one => one.session.IsTrusted) || same.DistinctBy(one => one.session.Account).Count() > 1
+             where same.Any(one => one.session.Rank.IsTrusted()) || same.DistinctBy(one => one.session.Account).Count() > 1
              select (Key: $"{same.Key}"[..8] + "...", Height: same.Min(one => one.sealer.Height))).OrderBy(one => one.Height).ToList();
         if (unknown.Count == 0) return null;
         var file = context.Network.File is { } path ? $"definition {path}" : "definition";
@@ -101,9 +101,9 @@ internal sealed class PeerConditions(
     {
         if (context.Network.Definition is not { } definition) return null;
         var other = sessions.KnownEstablished.Where(session => !session.MayHaveAdopted)
-            .Select(session => (Session: session, votes.FindVotes(session)?.OtherList))
+            .Select(session => (Session: session, OtherList: votes.FindOtherList(session)))
             .Where(peer => peer.OtherList?.IsCurrent(context.Finality?.FinalHeight ?? 0, definition) == true).ToList();
-        if (!other.Exists(peer => peer.Session.IsTrusted) && other.DistinctBy(peer => peer.Session.Account).Count() < 2) return null;
+        if (!other.Exists(peer => peer.Session.Rank.IsTrusted()) && other.DistinctBy(peer => peer.Session.Account).Count() < 2) return null;
         var file = context.Network.File is { } path ? $"definition {path}" : "definition";
         return $"other nodes vote with other sealers or another quorum at height {other.Min(peer => peer.OtherList!.Height)} than this node's {file}, "
             + "so their votes do not count here: compare the files, and give every node the newest one (bloom network export)";

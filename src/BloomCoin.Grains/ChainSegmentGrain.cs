@@ -41,14 +41,14 @@ internal sealed class ChainSegmentGrain(IChainStore store, BlockGathering bodies
         if (from is < 0 or >= IChainSegmentGrain.Heights || count < 1) return new HeaderRange(start, default);
 
         var to = (int)Math.Min(IChainSegmentGrain.Heights, from + (long)count);
-        if ((to > Cached && !_isComplete) || time.GetElapsedTime(_readAt) >= CacheLifetime) await ReadMore();
+        if ((to > Cached && !_isComplete) || time.GetElapsedTime(_readAt) >= CacheLifetime) await ReaderQueue.AsReader(ReadMore);
 
         to = Math.Min(to, Cached);
         if (from >= to) return new HeaderRange(start, default);
         return new HeaderRange(start, _headers.AsMemory((from * BlockHeader.Length)..(to * BlockHeader.Length)));
     }
 
-    public Task<BlockAnswer> GetBlocks(BlockRequest request) => bodies.Gather(request);
+    public Task<BlockAnswer> GetBlocks(BlockRequest request) => ReaderQueue.AsReader(() => bodies.Gather(request));
 
     async Task<SegmentSummary> IChainSegmentView.GetState() => SegmentSummary.Of(await GetHeaders(First, IChainSegmentGrain.Heights));
 

@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Reflection;
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 
 namespace BloomCoin.Architecture.Tests;
@@ -22,10 +24,40 @@ public sealed partial class LimitsPageTests
         Assert.Equal(ValueOf(number.Groups["constant"].Value), ValueInUnits(number));
     });
 
+    [Fact]
+    public void All_bounds_of_a_gateway_fit_into_the_heap_of_its_pod()
+    {
+        const double HeapShare = 0.75;   // the default of .NET in a container
+        var settings = JsonNode.Parse(
+            Read("appsettings/appsettings.Cluster.json"), documentOptions: new() { CommentHandling = JsonCommentHandling.Skip });
+        var peers = (int)settings!["Bloom"]!["Gateway"]!["MaxConnections"]! + ValueOf("Bounds.Lobby");
+        var rows = Read("docs/limits.md").Split("## One gateway")[1].Split("\n#")[0].Split('\n')
+            .Where(line => line.EndsWith("--> |", StringComparison.Ordinal));
+        var sum = rows.Sum(row => BytesOf(row.Split('|')[^2].Trim(), peers));
+
+        var limit = Read("deploy/kubernetes/base/gateway.yaml").Split("limits:")[1].Split("memory:")[1].Split("Mi")[0];
+        Assert.InRange(sum / (1 << 20), 1024, HeapShare * int.Parse(limit, CultureInfo.InvariantCulture));
+    }
+
+    private static string Read(string path) => File.ReadAllText(Path.Combine(Repository.Root.FullName, path));
+
+    /// <summary>Returns the bytes in a cell of the column "size", for all peers or streams if it has those of one.</summary>
+    private static double BytesOf(string size, double peers)
+    {
+        if (size.StartsWith('-')) return 0;
+        var number = Number().Match(size);
+        Assert.True(number.Index == 0 && number.Groups["unit"].Success, $"the size must begin with bytes or a dash: {size}");
+        if (number.Groups["constant"].Success) Assert.Equal(ValueOf(number.Groups["constant"].Value), ValueInUnits(number));
+        var count = size.Contains("each peer", StringComparison.Ordinal) ? peers
+            : size.Contains("each stream", StringComparison.Ordinal) ? ValueOf("WebSettings.DefaultStreams")
+            : 1;
+        return count * ValueInUnits(number);
+    }
+
     private static double ValueInUnits(Match number)
     {
         var value = double.Parse(number.Groups["value"].Value.Replace(" ", "", StringComparison.Ordinal), CultureInfo.InvariantCulture);
-        return value * number.Groups["unit"].Value switch { "KiB" => 1 << 10, "MiB" => 1 << 20, "MB" => 1_000_000, _ => 1 };
+        return value * number.Groups["unit"].Value switch { "KiB" => 1 << 10, "MiB" => 1 << 20, "KB" => 1000, "MB" => 1_000_000, _ => 1 };
     }
 
     /// <summary>Returns the value of "Type.Member": a constant, a static field, or the default of a property. Times are in seconds.</summary>
@@ -40,6 +72,8 @@ public sealed partial class LimitsPageTests
         return value is TimeSpan time ? time.TotalSeconds : Convert.ToDouble(value, CultureInfo.InvariantCulture);
     }
 
-    [GeneratedRegex(@"(?<value>\d+(?: \d{3})*(?:\.\d+)?)(?: (?<unit>KiB|MiB|MB|s)\b)?(?:<!-- (?<constant>[\w.]+) -->)?", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        @"(?<value>\d+(?: \d{3})*(?:\.\d+)?)(?: (?<unit>KiB|MiB|KB|MB|s)\b)?(?:<!-- (?<constant>[\w.]+) -->)?",
+        RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Number();
 }

@@ -37,4 +37,5 @@ spec:
               memory: 512Mi
             limits:
               cpu: "2"
-              memory: 1Gi
+              # Enough for all bounds at once (docs/limits.md).
+              memory: 2560Mi

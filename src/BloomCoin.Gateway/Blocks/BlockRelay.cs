@@ -11,11 +11,8 @@ using Microsoft.Extensions.Options;
 namespace BloomCoin.Gateway.Blocks;
 
 /// <summary>The gateway's part in the exchange of blocks and headers (spec/wire-protocol 5): it serves, requests, announces, and receives pushed blocks.</summary>
-internal sealed class BlockRelay : IPeerFeature, IDisposable
+internal sealed class BlockRelay : IPeerFeature
 {
-    /// <summary>The time in which a peer must read 1 MiB of a long block while others wait for the memory that the block holds.</summary>
-    private static readonly TimeSpan PaceWhileOthersWait = TimeSpan.FromSeconds(30);
-
     private readonly GatewayContext _context;
     private readonly SessionRegistry _sessions;
     private readonly SyncDownloads _downloads = new();
@@ -28,31 +25,30 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
     public BlockRelay(GatewayContext context, SessionRegistry sessions, IOptions<GossipOptions> options)
     {
         (_context, _sessions, _isSealed) = (context, sessions, context.Network.Definition is not null);
-        Peers = new PeerState<PeerBlocks>(peer => new PeerBlocks(peer, sessions, Unasked, _downloads));
-        _newest = new NewestHeaders(context.Tip);
+        Unasked = new UnaskedBlocks(context.Capacity.IncomingBlocks);
+        Peers = new PeerState<PeerBlocks>(peer => new PeerBlocks(peer, sessions, _downloads));
+        _newest = new NewestHeaders(context.Tip, context.Time);
         _fetch = new DirectFetch(context, sessions, _downloads, Unasked);
         _heartbeat = new SyncHeartbeat(context, sessions, Peers, _fetch, OnTip);
-        _announcement = new TipAnnouncement(sessions, Peers, Lent, options.Value.Fanout, context.Random);
+        _announcement = new TipAnnouncement(context, sessions, Peers, options.Value.Fanout);
     }
 
     public PeerState<PeerBlocks> Peers { get; }
 
     /// <summary>Blocks that peers send without a request.</summary>
-    public UnaskedBlocks Unasked { get; } = new();
-
-    /// <summary>Long blocks that are being sent to peers.</summary>
-    public LentBlocks Lent { get; } = new();
+    public UnaskedBlocks Unasked { get; }
 
     public void Register(MessageTable messages)
     {
         messages.Add(Peers);
         messages.On<BlockMessage>(OnBlock);
         messages.On<HeadersMessage>(OnHeaders);
-        messages.OnRequest<GetBlocksMessage>((peer, asked) => peer.Answers.Add(new BlocksAnswer(peer, Lent, _announcement.Newest, asked.Hashes.Bytes.ToArray())));
+        messages.OnRequest<GetBlocksMessage>(
+            (peer, asked) => peer.Answers.Add(new BlocksAnswer(peer, _announcement.Newest, asked.Hashes.Bytes.ToArray())));
         messages.OnRequest<GetHeadersMessage>(
             (peer, asked) => peer.Answers.Add(new HeadersAnswer(peer, _newest, asked.StartHeight, (int)asked.Count)));
         messages.OnNotFound(MessageType.Block, (peer, hashes) => Peers[peer].BlockRequests.Missing(hashes.Bytes));
-        messages.Filter(MessageType.Block, (peer, length, payload) => Peers[peer].Unasked.Buffers(length, payload));
+        messages.Filter(MessageType.Block, (peer, length, payload) => Peers[peer].Incoming.Buffers(length, payload));
     }
 
     /// <summary>Announces a new tip to peers.</summary>
@@ -77,7 +73,7 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
         if (cause.Reason == DisconnectReason.RemoteClosed && blocks.BlockRequests.Any) peer.Note(PeerEvent.Disconnect, 1);
         blocks.HeaderRequests.Abandon(cause);
         blocks.BlockRequests.Abandon(cause);
-        blocks.Unasked.Release();
+        blocks.Incoming.Release();
     }
 
     public bool IsSettled(PeerSession peer) =>
@@ -92,16 +88,11 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
                 connection.Close(DisconnectReason.MessageTimeout, $"no answer for {connection.FrameAllowance.TotalSeconds:0} s");
             blocks.BlockRequests.Expire();
         }
-
-        if (connection.Waited >= PaceWhileOthersWait && connection.Unsent > LentBlocks.Least && Lent.AreAwaited)
-            connection.Close(DisconnectReason.SlowReader, $"less than 1 MiB of a block read in {PaceWhileOthersWait.TotalSeconds:0} s while others wait");
     }
 
     public Task Run(CancellationToken stopping) => _heartbeat.Run(stopping);
 
     public Task Drain() => _heartbeat.Withdraw();
-
-    public void Dispose() => Lent.Dispose();
 
     /// <summary>Handles a block that was requested, or that the peer pushes.</summary>
     private void OnBlock(PeerSession peer, BlockMessage block)
@@ -113,8 +104,8 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
 
         // A requested block counts in the peer's favour before it is validated, because a bad one closes the connection.
         var isRequested = blocks.BlockRequests.Deliver(hash, block);
-        var isAdmitted = isRequested || blocks.Unasked.Admits();
-        blocks.Unasked.Release();
+        var isAdmitted = isRequested || blocks.Incoming.Admits();
+        blocks.Incoming.Release();
         if (isRequested) peer.Merits.BroughtBlock();
         else if (isAdmitted) _ = Unasked.Offer(blocks, hash, block.Block);
         else blocks.Announce(hash);   // a block over the limit is dropped, but shows that the peer has it
@@ -152,12 +143,7 @@ internal sealed class BlockRelay : IPeerFeature, IDisposable
 /// Announces a new tip: sends the block to a few peers and its header to the others, by rank and otherwise at random (spec/wire-protocol
 /// 5.4).
 /// </summary>
-/// <param name="sessions">The gateway's sessions.</param>
-/// <param name="blocks">The state of each peer.</param>
-/// <param name="lent">The shared copies of long blocks.</param>
-/// <param name="fanout">The number of peers that receive the block.</param>
-/// <param name="random">Chooses them. A peer must not be able to predict whether it is among them.</param>
-internal sealed class TipAnnouncement(SessionRegistry sessions, PeerState<PeerBlocks> blocks, LentBlocks lent, int fanout, Random random)
+internal sealed class TipAnnouncement(GatewayContext context, SessionRegistry sessions, PeerState<PeerBlocks> blocks, int fanout)
 {
     private NewestBlock? _newest;
 
@@ -168,22 +154,22 @@ internal sealed class TipAnnouncement(SessionRegistry sessions, PeerState<PeerBl
     {
         using var span = Instrumentation.Source.StartActivity("bloom.tip.announce", ActivityKind.Producer);
         var tip = BlockHeader.HashOf(news.Headers[news.Headers.Count - 1]);
-        if (news.Block is { Length: <= LentBlocks.Least } newest) Volatile.Write(ref _newest, NewestBlock.Of(tip, newest));
+        if (news.Block is { Length: <= SharedBlocks.MinLength } newest) Volatile.Write(ref _newest, NewestBlock.Of(tip, newest));
 
         // One seed from the secure generator, because each of its numbers takes a microsecond.
-        var (order, pushes, told) = (new Random(random.Next()), fanout, 0);
+        var (order, pushes, told) = (new Random(context.Random.Next()), fanout, 0);
         foreach (var rank in Enum.GetValues<PeerRank>())
         {
             var peers = (rank == PeerRank.Stranger ? sessions.AllEstablished : sessions.KnownEstablished)
-                .Where(session => session.Connection.Rank == rank && session.Connection.Id != news.Source)
+                .Where(session => session.Rank == rank && session.Connection.Id != news.Source)
                 .Select(session => blocks[session])
                 .Where(peer => peer.Known.Add(tip) || news.IsByVotes)
                 .ToArray();
             told += peers.Length;
             pushes -= new BlockSpread(pushes, order).Send(
                 peers,
-                peer => news.Block is { } block && HasRoom(peer.Session.Connection, block.Length) && peer.Pushes.TryTake()
-                    && TryPush(peer.Session, tip, block),
+                peer => news.Block is { } block && HasRoom(peer.Session.Connection, block.Length)
+                    && peer.Session.SendLimits.TryTake(MessageType.Block) && TryPush(peer.Session, tip, block),
                 peer => peer.Session.Send(new HeadersMessage((uint)news.Headers.Start, new HeaderList(news.Headers.Blob.Span))));
         }
 
@@ -193,7 +179,9 @@ internal sealed class TipAnnouncement(SessionRegistry sessions, PeerState<PeerBl
     /// <summary>Sends a block. Returns false if it is a long one and there is no memory for another shared copy.</summary>
     private bool TryPush(PeerSession peer, Hash256 hash, byte[] block)
     {
-        var shared = Newest is { } newest && newest.Hash == hash ? newest.Frame : lent.Borrow(hash, block, peer.Connection.Rank);
+        var shared = Newest is { } newest && newest.Hash == hash
+            ? newest.Frame
+            : context.Capacity.SharedBlocks.Borrow(hash, block, peer.Rank);
         if (shared is null) return false;
         peer.Connection.Send(shared);
         return true;
@@ -204,14 +192,14 @@ internal sealed class TipAnnouncement(SessionRegistry sessions, PeerState<PeerBl
     /// connected.
     /// </summary>
     private static bool HasRoom(PeerConnection connection, int length) =>
-        connection.Unsent < SendQueue.LowWater || connection.Unsent + length < SendQueue.MaxBytes / 2;
+        connection.Unsent < SendQueue.LowWater || connection.Unsent + length < Bounds.UnsentPerPeer / 2;
 }
 
 /// <summary>A block that was just announced, as the one frame that all its receivers share.</summary>
 internal sealed record NewestBlock(Hash256 Hash, SharedFrame Frame)
 {
     public static NewestBlock Of(Hash256 hash, byte[] block) =>
-        new(hash, new ConstantFrame(FrameHeader.For(MessageType.Block, block), block));
+        new(hash, new SharedFrame(FrameHeader.For(MessageType.Block, block), block));
 }
 
 /// <summary>

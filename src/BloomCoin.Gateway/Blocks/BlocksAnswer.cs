@@ -12,14 +12,15 @@ namespace BloomCoin.Gateway.Blocks;
 /// from a copy that all peers share.
 /// </remarks>
 /// <param name="Peer">The peer.</param>
-/// <param name="Lent">The shared copies.</param>
 /// <param name="Newest">The last new block; null if there is none.</param>
 /// <param name="Hashes">1 to 500 hashes of 32 bytes.</param>
-internal sealed record BlocksAnswer(PeerSession Peer, LentBlocks Lent, NewestBlock? Newest, byte[] Hashes) : IAnswer
+internal sealed record BlocksAnswer(PeerSession Peer, NewestBlock? Newest, byte[] Hashes) : IAnswer
 {
     public SendLane Lane => SendLane.Chain;
 
     public int RequestBytes => Hashes.Length;
+
+    private SharedBlocks Copies => Peer.Context.Capacity.SharedBlocks;
 
     public async Task Send()
     {
@@ -36,7 +37,7 @@ internal sealed record BlocksAnswer(PeerSession Peer, LentBlocks Lent, NewestBlo
 
             using var held = connection.UnsentMemory.Lease(piece.Found.Blob.Length);
             if (piece.Shared is { } block) connection.Send(block);
-            else if (piece.Awaited > 0) await Lent.WaitForRoom(piece.Awaited, connection.Closing);
+            else if (piece.Awaited > 0) await Copies.WaitForRoom(piece.Awaited, Peer.Rank, connection.Closing);
             foreach (var found in piece.Found.Split())
             {
                 await connection.WaitForRoom();
@@ -51,33 +52,35 @@ internal sealed record BlocksAnswer(PeerSession Peer, LentBlocks Lent, NewestBlo
     }
 
     /// <summary>
-    /// Reads the next blocks. A long block is returned as the shared copy (<see cref="LentBlocks"/>), because the peer may take minutes to read the
-    /// frames before it.
+    /// Reads the next blocks. A long block is returned as the shared copy (<see cref="SharedBlocks"/>), because the peer may take
+    /// minutes to read the frames before it.
     /// </summary>
     private async Task<Piece> ReadNext(int offset)
     {
         var first = new Hash256(Hashes.AsSpan(offset));
         if (first == Newest?.Hash) return new Piece(BlockBatch.Empty, 1, [], Newest.Frame);
-        await Lent.Reads.WaitAsync(Peer.Connection.Closing);
+        var reads = Peer.Context.Capacity.BlockReadsOf(Peer.Rank);
+        await reads.WaitAsync(Peer.Connection.Closing);   // another peer may read the same long block meanwhile
         try
         {
-            if (Lent.Borrow(first) is { } held) return new Piece(BlockBatch.Empty, 1, [], held);
+            if (Copies.Borrow(first) is { } held) return new Piece(BlockBatch.Empty, 1, [], held);
             var request = new BlockRequest(Hashes[offset..], Peer.Context.Capacity.PieceBytes);
             var answer = await Peer.Context.Grains.GetGrain<IBlockReaderGrain>(0).Read(request);
             var blocks = answer.Found.Split();
-            if (blocks.Count == 0 || blocks[^1].Length <= LentBlocks.Least) return new Piece(answer.Found, answer.Answered, answer.Missing);
+            if (blocks.Count == 0 || blocks[^1].Length <= SharedBlocks.MinLength)
+                return new Piece(answer.Found, answer.Answered, answer.Missing);
 
             // The reader stops at the block that reaches the requested size, so only the last one can be long. If others come before it, it is
             // left out here and read again as the first of the next piece.
             var before = answer.Found.Blob.Length - BlockBatch.PrefixLength - blocks[^1].Length;
             if (answer.Answered > 1) return new Piece(new BlockBatch(answer.Found.Blob[..before]), answer.Answered - 1, answer.Missing);
-            return Lent.Borrow(first, blocks[0], Peer.Connection.Rank) is { } block
+            return Copies.Borrow(first, blocks[0], Peer.Rank) is { } block
                 ? new Piece(BlockBatch.Empty, 1, [], block)
                 : new Piece(BlockBatch.Empty, 0, [], Awaited: blocks[0].Length);
         }
         finally
         {
-            Lent.Reads.Release();
+            reads.Release();
         }
     }
 
@@ -85,17 +88,6 @@ internal sealed record BlocksAnswer(PeerSession Peer, LentBlocks Lent, NewestBlo
     /// <param name="Answered">The number of hashes that this piece answers.</param>
     /// <param name="Missing">The hashes among them that are unknown here.</param>
     /// <param name="Shared">A longer block, or the newest one.</param>
-    /// <param name="Awaited">The length of a longer block that cannot be lent yet; otherwise 0.</param>
+    /// <param name="Awaited">The length of a longer block that cannot be shared yet; otherwise 0.</param>
     private sealed record Piece(BlockBatch Found, int Answered, byte[] Missing, SharedFrame? Shared = null, int Awaited = 0);
-}
-
-/// <summary>The shared copy of a long block.</summary>
-internal sealed class LentBlock(LentBlocks owner, Hash256 hash, FrameHeader header, ReadOnlyMemory<byte> block) : SharedFrame(header, block)
-{
-    public Hash256 Hash => hash;
-
-    /// <summary>The number of peers that the block is being sent to. Guarded by the owner's lock.</summary>
-    public int Borrowers { get; set; } = 1;
-
-    public override void Return() => owner.Return(this);
 }

@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Protocol;
 
@@ -17,7 +18,7 @@ namespace BloomCoin.Gateway.Blocks;
 /// </remarks>
 internal sealed class DirectFetch(GatewayContext context, SessionRegistry sessions, SyncDownloads downloads, UnaskedBlocks unasked)
 {
-    private readonly BlockSources<PeerBlocks> _sources = new(peer => peer.Session.IsTrusted, context.Random);
+    private readonly BlockSources<PeerBlocks> _sources = new(peer => peer.Session.Rank.IsTrusted(), context.Random);
 
     /// <summary>Returns whether a block is being requested or validated. The sync must not download it too.</summary>
     public bool IsUnderWay(Hash256 block) => _sources.Contains(block) || unasked.IsValidating(block);

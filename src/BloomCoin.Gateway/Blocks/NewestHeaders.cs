@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
 
 namespace BloomCoin.Gateway.Blocks;
 
@@ -11,13 +12,12 @@ namespace BloomCoin.Gateway.Blocks;
 /// Each header is the parent of the next, and they are used only while the last one is the gateway's tip. So a lost or late push of the
 /// chain leads to a call, and never to headers of two branches.
 /// </remarks>
-internal sealed class NewestHeaders(TipView tip)
+internal sealed class NewestHeaders(TipView tip, TimeProvider time)
 {
     /// <summary>The most headers that are cached.</summary>
     public const int Limit = 64;
 
-    private readonly Lock _lock = new();
-    private readonly Dictionary<(Hash256 Tip, int Start, int Count), Task<HeaderRange>> _calls = [];
+    private readonly SingleFlight<(Hash256 Tip, int Start, int Count), HeaderRange> _calls = new(Bounds.Reads, TimeSpan.Zero, time);
     private volatile Cached? _cached;
 
     /// <summary>Adds consecutive headers if they end with the tip. Keeps the cached ones that lead to them.</summary>
@@ -41,29 +41,13 @@ internal sealed class NewestHeaders(TipView tip)
     /// <summary>
     /// Calls for headers that are not cached, or joins the same call of another peer: after a late push, all of them ask.
     /// </summary>
-    public async Task<HeaderRange> Share(int start, int count, Func<Task<HeaderRange>> call)
-    {
-        var key = (tip.Current.Hash, start, count);
-        Task<HeaderRange>? shared;
-        bool isFirst;
-        lock (_lock)
+    public Task<HeaderRange> Share(int start, int count, Func<Task<HeaderRange>> call) =>
+        _calls.Run((tip.Current.Hash, start, count), async () =>
         {
-            isFirst = !_calls.TryGetValue(key, out shared);
-            if (isFirst) _calls[key] = shared = call();
-        }
-
-        if (!isFirst) return await shared!;
-        try
-        {
-            var headers = await shared!;
+            var headers = await call();
             if (headers.Count <= Limit) Add(headers);   // a new gateway has had no push yet
             return headers;
-        }
-        finally
-        {
-            lock (_lock) _calls.Remove(key);
-        }
-    }
+        });
 
     private ReadOnlySpan<byte> AncestorsOf(HeaderRange newest)
     {

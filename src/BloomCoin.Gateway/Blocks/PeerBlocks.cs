@@ -21,11 +21,10 @@ internal sealed class PeerBlocks
     private HeaderRequests? _headerRequests;
     private BlockRequests? _blockRequests;
 
-    public PeerBlocks(PeerSession session, SessionRegistry sessions, UnaskedBlocks unasked, SyncDownloads downloads)
+    public PeerBlocks(PeerSession session, SessionRegistry sessions, SyncDownloads downloads)
     {
         (Session, _sessions, _downloads) = (session, sessions, downloads);
-        Unasked = new UnaskedAllowance(this, unasked);
-        Pushes = new PushAllowance(session.Context.PeerRates, session.Context.Time);
+        Incoming = new IncomingBlock(this);
     }
 
     public PeerSession Session { get; }
@@ -44,11 +43,7 @@ internal sealed class PeerBlocks
     /// <summary>Blocks that the peer has.</summary>
     public KnownHashes Known { get; } = new(BlockSpread.MaxKnown);
 
-    /// <summary>Limits the unsolicited blocks that the peer sends.</summary>
-    public UnaskedAllowance Unasked { get; }
-
-    /// <summary>Limits the unsolicited blocks that are sent to the peer. Used by <see cref="TipAnnouncement"/> only.</summary>
-    public PushAllowance Pushes { get; }
+    public IncomingBlock Incoming { get; }
 
     /// <summary>The sealer of the last block from a chosen peer that this node's definition of the network does not know; null if there is none.</summary>
     public UnknownSealer? UnknownSealer { get; set; }
@@ -170,12 +165,12 @@ internal sealed class BlockRequests(PeerSession session, SyncDownloads downloads
     /// <summary>The maximum duration of a request. It then completes with the blocks that have arrived, and the rest is requested from other peers.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(90);
 
-    /// <summary>The GET_BLOCKS that the peer accepts; further requests wait before they are sent (spec/wire-protocol 5 and 6).</summary>
-    private readonly TokenBucket _pace = new(MessageRates.OfSync(MessageType.GetBlocks, session.OffersFastSync), session.Context.Time);
-
     private readonly Lock _lock = new();
     private readonly List<PendingBlocks> _pending = [];
     private long _progress;
+
+    /// <summary>The GET_BLOCKS that the peer accepts; further requests wait before they are sent (spec/wire-protocol 5 and 6).</summary>
+    private SendRate Rate => SendRate.PerMinute(MessageRates.OfSync(MessageType.GetBlocks, session.OffersFastSync));
 
     /// <summary>True while a request is pending.</summary>
     public bool Any
@@ -229,7 +224,8 @@ internal sealed class BlockRequests(PeerSession session, SyncDownloads downloads
         answer = pending.Answer;
         lock (_lock)
         {
-            if (_pending.Count(one => one.IsAnnounced) >= BlockSources<PeerBlocks>.MaxUnanswered || !_pace.TryTake()) return false;
+            if (_pending.Count(one => one.IsAnnounced) >= BlockSources<PeerBlocks>.MaxUnanswered) return false;
+            if (!session.SendLimits.TryTake(MessageType.GetBlocks, Rate)) return false;
             Add(pending);
         }
 
@@ -310,8 +306,7 @@ internal sealed class BlockRequests(PeerSession session, SyncDownloads downloads
     /// <summary>Waits until the peer accepts another request.</summary>
     private async Task Pace()
     {
-        TimeSpan wait;
-        lock (_lock) wait = _pace.Reserve();
+        var wait = session.SendLimits.Reserve(MessageType.GetBlocks, Rate);
         if (wait == TimeSpan.Zero) return;
         try
         {

@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Blocks;
@@ -82,10 +83,10 @@ internal sealed class SyncHeartbeat(
     /// <summary>Returns the peers for the sync. Without news the oldest come first, because it asks each new one for headers.</summary>
     private IEnumerable<SyncPeer> Candidates()
     {
-        var best = new PriorityQueue<PeerSession, (bool, bool, uint, long)>();
+        var best = new PriorityQueue<PeerSession, (int, bool, uint, long)>();
         foreach (var session in sessions.AllEstablished.Where(session => session.Peer!.Services.HasFlag(NodeServices.Blocks)))
         {
-            var rank = (session.IsTrusted, session.Outbound, HasNews(session) ? session.ClaimedHeight : 0, -session.EstablishedAt!.Value);
+            var rank = (-(int)session.Rank, session.Outbound, HasNews(session) ? session.ClaimedHeight : 0, -session.EstablishedAt!.Value);
             if (best.Count < GatewayPeers.Limit) best.Enqueue(session, rank);
             else best.EnqueueDequeue(session, rank);
         }
@@ -103,11 +104,11 @@ internal sealed class SyncHeartbeat(
     {
         var (height, announced) = (session.ClaimedHeight, blocks.Find(session)?.Announced);
         if (announced is { } block && fetch.IsUnderWay(block)) (height, announced) = (Math.Min(height, (uint)context.Tip.Height), null);
-        return new SyncPeer(session.Key, session.Connection.Id, height, announced, session.IsTrusted)
+        return new SyncPeer(session.Key, session.Connection.Id, height, announced, session.Rank.IsTrusted())
         {
             Node = session.IsIdentified ? session.Node : null,
             Name = session.Trust.Key?.ToString() ?? session.Account,
-            IsChosen = session.IsChosen,
+            IsChosen = session.Rank.IsChosen(),
             OffersFastSync = session.OffersFastSync,
         };
     }

@@ -14,11 +14,8 @@ namespace BloomCoin.Gateway.Blocks;
 /// Blocks that peers push, and those that were requested as soon as a peer announced them. Each block is offered to the chain once, whoever sends it, and
 /// the memory for all of them is limited. Blocks of trusted peers are never evicted or refused (spec/networks 4.1); the others get what they leave.
 /// </summary>
-internal sealed class UnaskedBlocks
+internal sealed class UnaskedBlocks(MemoryBudget memory)
 {
-    /// <summary>The maximum size of the blocks being validated and of the long ones that are arriving, in bytes: two blocks of the maximum length.</summary>
-    public const long MaxBytes = 2L * Constants.MaxBlockLength;
-
     /// <summary>The number of accepted blocks that are remembered, so that the same block from many peers costs one call.</summary>
     private const int Remembered = 256;
 
@@ -30,37 +27,7 @@ internal sealed class UnaskedBlocks
     /// <summary>Hashes of the blocks that are being validated.</summary>
     private readonly List<Hash256> _judged = [];
 
-    /// <summary>Untrusted peers whose long block is arriving: at most one block for each connection.</summary>
-    private readonly List<UnaskedAllowance> _arriving = [];
-
-    private long _arrived, _validating;
-
-    /// <summary>The size of the blocks that are arriving or being validated.</summary>
-    public long Bytes => Interlocked.Read(ref _arrived) + Interlocked.Read(ref _validating);
-
-    /// <summary>Reserves memory for the part of a long block that has arrived. Returns false if the block was evicted and the rest must be skipped.</summary>
-    public bool TryHold(UnaskedAllowance peer, int arrived)
-    {
-        lock (_lock)
-        {
-            if (peer.IsEvicted) return false;
-            if (peer.Held == 0 && !peer.IsTrusted) _arriving.Add(peer);
-            _arrived += arrived - peer.Held;
-            peer.Held = arrived;
-            EvictUntil(MaxBytes - _validating);
-            return !peer.IsEvicted;
-        }
-    }
-
-    /// <summary>Releases the memory that <see cref="TryHold"/> has reserved.</summary>
-    public void EndArrival(UnaskedAllowance peer)
-    {
-        lock (_lock)
-        {
-            if (peer.Held > 0) Release(peer);
-            peer.IsEvicted = false;
-        }
-    }
+    private readonly MemoryAccount _validating = memory.Open(holder: null);
 
     /// <summary>Returns whether a block is being validated.</summary>
     public bool IsValidating(Hash256 hash)
@@ -87,7 +54,7 @@ internal sealed class UnaskedBlocks
             return Task.CompletedTask;
         }
 
-        if (!TryReserve(block.Length, peer.Session.IsTrusted))
+        if (!TryReserve(block.Length, peer.Session.Rank.IsTrusted()))
         {
             End(hash, isAccepted: false);
             peer.Session.Context.Log.UnaskedBlockLeft(peer.Session.Key, "too many others are being validated");
@@ -129,7 +96,7 @@ internal sealed class UnaskedBlocks
         }
         finally
         {
-            Interlocked.Add(ref _validating, BlockBatch.PrefixLength - block.Blob.Length);
+            _validating.Add(BlockBatch.PrefixLength - block.Blob.Length);
         }
     }
 
@@ -139,7 +106,7 @@ internal sealed class UnaskedBlocks
         if (refusal.Kind == RefusalKind.UnknownSealer) peer.Session.NoteOtherDefinition();
         switch (refusal.Kind)
         {
-            case RefusalKind.UnknownSealer when peer.Session.IsChosen:
+            case RefusalKind.UnknownSealer when peer.Session.Rank.IsChosen():
                 peer.UnknownSealer = UnknownSealer.Of(block.Split()[0], peer.Session.Context.Time.GetTimestamp());
                 peer.Announce(hash);   // the sync requests it again until the definition has changed
                 break;
@@ -183,32 +150,10 @@ internal sealed class UnaskedBlocks
     {
         lock (_lock)
         {
-            if (!isTrusted && _validating + length > MaxBytes) return false;
-            Interlocked.Add(ref _validating, length);
-            EvictUntil(MaxBytes - _validating);
+            if (!isTrusted && _validating.Bytes + length > Bounds.IncomingBlocks) return false;
+            _validating.Add(length);
             return true;
         }
-    }
-
-    /// <summary>
-    /// Evicts arriving blocks of untrusted peers until the others fit into <paramref name="available"/> bytes, starting with the one that holds most.
-    /// Every peer thus gets an equal share, and a block that never completes cannot keep memory from another.
-    /// </summary>
-    private void EvictUntil(long available)
-    {
-        while (_arrived > available && _arriving.MaxBy(peer => peer.Held) is { } largest)
-        {
-            Release(largest);
-            largest.IsEvicted = true;
-            largest.Interrupt();
-        }
-    }
-
-    private void Release(UnaskedAllowance peer)
-    {
-        _arriving.Remove(peer);
-        _arrived -= peer.Held;
-        peer.Held = 0;
     }
 
     private bool TryBegin(Hash256 hash)
@@ -230,58 +175,4 @@ internal sealed class UnaskedBlocks
             if (isAccepted) _accepted.Add(hash);
         }
     }
-}
-
-/// <summary>
-/// Limits the blocks that one peer sends without a request: their number in a minute (spec/wire-protocol 6.3), and the memory of a long one
-/// while it arrives.
-/// </summary>
-/// <remarks>A block that is skipped is not lost: the 92 bytes of its header announce it as HEADERS would, and the sync requests it.</remarks>
-internal sealed class UnaskedAllowance(PeerBlocks peer, UnaskedBlocks all)
-{
-    /// <summary>The length up to which a BLOCK frame needs no reservation: a connection may buffer this much of any frame.</summary>
-    public const int OwnBytes = ReceiveBuffer.Ahead;
-
-    private bool _isCounted, _isLong;
-
-    /// <summary>True if the operator trusts the peer.</summary>
-    public bool IsTrusted => peer.Session.IsTrusted;
-
-    /// <summary>The bytes of a long block that have arrived and are reserved. Guarded by the lock of <see cref="UnaskedBlocks"/>.</summary>
-    public int Held { get; set; }
-
-    /// <summary>True if the arriving block was evicted. Guarded by the lock of <see cref="UnaskedBlocks"/>.</summary>
-    public bool IsEvicted { get; set; }
-
-    /// <summary>Returns whether to buffer more of a BLOCK frame; see <see cref="MessageTable.FrameFilter"/>.</summary>
-    public bool Buffers(int length, ReadOnlySpan<byte> payload)
-    {
-        if (length <= OwnBytes || payload.Length < HeaderLayout.Size || FrameHeader.Size + payload.Length == length) return true;
-        var hash = BlockHeader.HashOf(payload[..HeaderLayout.Size]);
-        if (peer.BlockRequests.Wants(hash)) return true;
-        if (peer.BlockRequests.WantsAnnounced(hash) || Admits())
-        {
-            _isLong = true;
-            if (all.TryHold(this, payload.Length)) return true;
-        }
-
-        Release();
-        peer.BlockRequests.Missing(hash.ToArray());
-        peer.Known.Add(hash);
-        peer.Announce(hash);
-        return false;
-    }
-
-    /// <summary>Counts the current block once, and returns false if the peer has sent too many.</summary>
-    public bool Admits() => _isCounted || (_isCounted = peer.Session.Limits.Admits(MessageType.Block));
-
-    /// <summary>Releases the reservation of the current block, which is complete or will never be.</summary>
-    public void Release()
-    {
-        if (_isLong) all.EndArrival(this);
-        _isCounted = _isLong = false;
-    }
-
-    /// <summary>Interrupts the connection's wait for the rest of an evicted block, so that its buffer is released at once.</summary>
-    public void Interrupt() => peer.Session.Connection.AskAgain();
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Numerics;
+using BloomCoin.Chain;
 
 namespace BloomCoin.Gateway.Connections;
 
@@ -15,8 +16,12 @@ internal static class FrameMemory
     /// <summary>A pool for each size. One pool for all would lend the next larger size when the arrays of a size are in use.</summary>
     private static readonly ArrayPool<byte> Short = Create(MaxPooled / 4), Medium = Create(MaxPooled / 2), Long = Create(MaxPooled);
 
-    /// <summary>Returns an array of at least this length. Its length is a power of two, so a buffer that grows is copied rarely.</summary>
-    public static byte[] Rent(int length) => PoolOf(length).Rent((int)BitOperations.RoundUpToPowerOf2((uint)length));
+    /// <summary>Returns an array of at least this length.</summary>
+    public static byte[] Rent(int length) => PoolOf(length).Rent(SizeFor(length));
+
+    /// <summary>Returns the size of that array: a power of two, so that a growing buffer is copied rarely, or the longest frame.</summary>
+    public static int SizeFor(int length) =>
+        Math.Min((int)BitOperations.RoundUpToPowerOf2((uint)length), Math.Max(length, Constants.MaxBlockLength + MaxShared));
 
     /// <summary>Takes back an array of <see cref="Rent"/>, or an empty one.</summary>
     public static void Return(byte[] bytes) => PoolOf(bytes.Length).Return(bytes);

@@ -4,23 +4,24 @@ namespace BloomCoin.Gateway.Connections;
 
 /// <summary>One bound for the memory that all connections of a gateway hold for one purpose. Thread-safe.</summary>
 /// <remarks>
-/// Over the bound, connections that hold more than an equal share are closed until a quarter is free: strangers first, and among them the
-/// largest. So a peer can lose its connection only through its own backlog.
+/// Over the bound, holders of more than an equal share are evicted until a quarter is free: the last rank first, and within a rank the
+/// largest. So a peer can be evicted only for its own backlog.
 /// </remarks>
 /// <param name="limit">The bound in bytes.</param>
 internal sealed class MemoryBudget(long limit) : IThreadPoolWorkItem
 {
-    private readonly Lock _lock = new();
+    private readonly Lock _lock = new(), _trimming = new();
     private readonly HashSet<MemoryAccount> _accounts = [];
     private long _bytes, _evicted;
     private bool _isEvicting;
 
     public long Bytes => Interlocked.Read(ref _bytes);
 
-    /// <summary>The number of connections that were closed to keep the bound.</summary>
+    /// <summary>The number of holders that were evicted to keep the bound.</summary>
     public long Evicted => Interlocked.Read(ref _evicted);
 
-    public MemoryAccount Open(IMemoryHolder holder)
+    /// <summary>Opens an account. One without a holder is never evicted, and lowers the share of the others.</summary>
+    public MemoryAccount Open(IMemoryHolder? holder)
     {
         var account = new MemoryAccount(this, holder);
         lock (_lock) _accounts.Add(account);
@@ -32,41 +33,51 @@ internal sealed class MemoryBudget(long limit) : IThreadPoolWorkItem
         lock (_lock) _accounts.Remove(account);
     }
 
-    /// <summary>Counts memory. Connections are closed right after the caller's work, because the caller may hold their locks.</summary>
+    /// <summary>Counts memory. Holders are evicted right after the caller's work, because the caller may hold their locks.</summary>
     public void Add(long bytes)
     {
         if (Interlocked.Add(ref _bytes, bytes) > limit && !Interlocked.Exchange(ref _isEvicting, true))
             ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: true);
     }
 
-    void IThreadPoolWorkItem.Execute()
+    /// <summary>Evicts holders now if the bound is exceeded.</summary>
+    public void Trim()
     {
-        MemoryAccount[] all;
-        lock (_lock) all = [.. _accounts];
+        using var trimming = _trimming.EnterScope();
+        if (Bytes <= limit) return;
+        ILookup<bool, MemoryAccount> hasHolder;
+        lock (_lock) hasHolder = _accounts.ToLookup(account => account.Holder is not null);
         var target = limit / 4 * 3;
-        var largest = all.Where(account => account.Bytes > target / all.Length)
-            .OrderByDescending(account => (account.Holder.Rank, account.Bytes));
+        var share = Math.Max(0, target - hasHolder[false].Sum(account => account.Bytes)) / Math.Max(1, hasHolder[true].Count());
+        var largest = hasHolder[true].Where(account => account.Bytes > share)
+            .OrderByDescending(account => (account.Holder!.Rank, account.Bytes));
         foreach (var account in largest.TakeWhile(_ => Bytes > target))
         {
             Interlocked.Increment(ref _evicted);
-            account.Holder.Evict(account);
+            account.Holder!.Evict(account);
             account.Close();
         }
+    }
 
+    void IThreadPoolWorkItem.Execute()
+    {
+        Trim();
         Volatile.Write(ref _isEvicting, false);
-        Add(0);
+        Trim();   // for what was added meanwhile
     }
 }
 
 /// <summary>The part of a <see cref="MemoryBudget"/> that one connection holds. Thread-safe.</summary>
-internal sealed class MemoryAccount(MemoryBudget budget, IMemoryHolder holder)
+internal sealed class MemoryAccount(MemoryBudget budget, IMemoryHolder? holder)
 {
     /// <summary>So low that no later change makes the count positive again.</summary>
     private const long Closed = long.MinValue / 2;
 
     private long _bytes;
 
-    public IMemoryHolder Holder => holder;
+    public IMemoryHolder? Holder => holder;
+
+    public bool IsClosed => Interlocked.Read(ref _bytes) < 0;
 
     public long Bytes => Math.Max(0, Interlocked.Read(ref _bytes));
 
@@ -97,11 +108,11 @@ internal readonly struct MemoryLease(MemoryAccount account, long bytes) : IDispo
     public void Dispose() => account.Add(-bytes);
 }
 
-/// <summary>A connection, as a <see cref="MemoryBudget"/> sees it.</summary>
+/// <summary>A connection or an arriving block, as a <see cref="MemoryBudget"/> sees it.</summary>
 internal interface IMemoryHolder
 {
     PeerRank Rank { get; }
 
-    /// <summary>Closes the connection because an account holds too much.</summary>
+    /// <summary>Gives up the memory of an account that holds too much.</summary>
     void Evict(MemoryAccount account);
 }

@@ -103,14 +103,14 @@ internal sealed partial class PeerConnection
     {
         buffer.ShrinkTo(buffer.Received.Length + ReceiveBuffer.Ahead);
         buffer.Room(_needed);
-        return ReceivedMemory.Lease(Math.Min(buffer.Capacity, 2 * ReceiveBuffer.Ahead));
+        return ReceivedMemory.Lease(Math.Min(buffer.Capacity, ReceiveBuffer.Counted));
     }
 
     /// <summary>Waits with a buffer that just fits, because thousands of peers that reconnect can wait at once.</summary>
     private async Task WaitForSink(IFrameSink sink, ReceiveBuffer buffer)
     {
         buffer.ShrinkTo(buffer.Received.Length);
-        using var held = ReceivedMemory.Lease(Math.Min(buffer.Capacity, 2 * ReceiveBuffer.Ahead));
+        using var held = ReceivedMemory.Lease(Math.Min(buffer.Capacity, ReceiveBuffer.Counted));
         await sink.Ready;
     }
 
@@ -313,6 +313,9 @@ internal sealed class ReceiveBuffer : IDisposable
 
     /// <summary>The maximum number of bytes rented beyond those that have arrived.</summary>
     public const int Ahead = 256 * 1024;
+
+    /// <summary>The most bytes of the array that count for the connection. The rest counts for the block that arrives in it.</summary>
+    public const int Counted = 2 * Ahead;
 
     private byte[] _bytes = [];
     private int _start, _end;

@@ -108,10 +108,6 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     /// <summary>True while an announcement of transactions would only wait in the queue, and become stale there.</summary>
     public bool IsCongested => _queue.BulkMemory > BacklogBytes || _capacity.IsShortFor(Rank);
 
-    /// <summary>True if the peer does not read its backlog, while others wait for that memory.</summary>
-    public bool HoldsOthersUp =>
-        _capacity.IsShortFor(Rank) && UnsentMemory.Bytes >= BacklogBytes / 2 && Waited >= SharedCapacity.ReadTimeout;
-
     /// <summary>The timestamp at which the connection was opened.</summary>
     public long Opened { get; }
 
@@ -199,6 +195,16 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     /// <summary>Completes when the peer has read most of what is queued. Await it before each message of a long answer.</summary>
     public Task WaitForRoom() => _queue.WaitForRoom(Closing);
 
+    /// <summary>Closes the connection if the peer reads below the least rate, which rises while others wait for its memory.</summary>
+    public void CheckReadRate()
+    {
+        var (waited, allowed) =
+            _capacity.IsShortFor(Rank) && UnsentMemory.Bytes >= BacklogBytes / 2 ? (Waited, Bounds.BacklogTimeout)
+            : _capacity.SharedBlocks.AreAwaited && Unsent > SharedBlocks.MinLength ? (Waited, TimePerMiB)
+            : (SendAge ?? TimeSpan.Zero, Bounds.StallTimeout);
+        if (waited >= allowed) Close(DisconnectReason.SlowReader, $"less than 1 MiB read in {allowed.TotalSeconds:0} s");
+    }
+
     /// <summary>Closes the connection at once. Calls after the first have no effect.</summary>
     public void Close(DisconnectReason reason, string detail) => Close(new CloseCause(reason, detail));
 
@@ -236,7 +242,7 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     }
 
     /// <summary>How long this node has waited for the peer to read the current MiB. Waiting for bandwidth does not count.</summary>
-    public TimeSpan Waited => TimeSpan.FromTicks(Interlocked.Read(ref _waited)) + (SendAge ?? TimeSpan.Zero);
+    private TimeSpan Waited => TimeSpan.FromTicks(Interlocked.Read(ref _waited)) + (SendAge ?? TimeSpan.Zero);
 
     /// <summary>Sends queued messages until the connection ends. After <see cref="Finish"/>, closes this side when everything is sent.</summary>
     private async Task SendAll()

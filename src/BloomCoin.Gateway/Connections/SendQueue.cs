@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Threading.Tasks.Sources;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Connections;
@@ -20,9 +21,6 @@ namespace BloomCoin.Gateway.Connections;
 /// </remarks>
 internal sealed class SendQueue(TimeProvider time, TrafficCounts? traffic = null, MemoryAccount? memory = null)
 {
-    /// <summary>The maximum number of unsent bytes (spec/wire-protocol 6).</summary>
-    public const int MaxBytes = 4 * 1024 * 1024;
-
     /// <summary>The number of unsent bytes below which more of a long answer may be queued.</summary>
     public const int LowWater = 256 * 1024;
 
@@ -183,7 +181,7 @@ internal sealed class SendQueue(TimeProvider time, TrafficCounts? traffic = null
 
     private bool Fits(int length)
     {
-        if (_queued + length <= MaxBytes + _oversize) return true;
+        if (_queued + length <= Bounds.UnsentPerPeer + _oversize) return true;
         if (_queued >= LowWater) return false;
         _oversize = length;
         return true;
@@ -351,11 +349,11 @@ internal static class SendLanes
 }
 
 /// <summary>A frame whose payload several connections send from the same memory. Each connection that receives it returns it once.</summary>
-internal abstract class SharedFrame
+internal class SharedFrame
 {
     /// <param name="header">The header of the payload.</param>
     /// <param name="payload">Array memory that is not written to any more.</param>
-    protected SharedFrame(FrameHeader header, ReadOnlyMemory<byte> payload)
+    public SharedFrame(FrameHeader header, ReadOnlyMemory<byte> payload)
     {
         Header = header;
         if (!MemoryMarshal.TryGetArray(payload, out var bytes)) throw new ArgumentException("the payload is not backed by an array", nameof(payload));
@@ -374,13 +372,7 @@ internal abstract class SharedFrame
     public int Weight => Header.Type == MessageType.Block ? Math.Min(Length, SharedCapacity.LargePiece) : 0;
 
     /// <summary>Ends a connection's use of the payload, sent or not.</summary>
-    public abstract void Return();
-}
-
-/// <summary>A shared frame whose memory the garbage collector releases.</summary>
-internal sealed class ConstantFrame(FrameHeader header, ReadOnlyMemory<byte> payload) : SharedFrame(header, payload)
-{
-    public override void Return()
+    public virtual void Return()
     {
     }
 }

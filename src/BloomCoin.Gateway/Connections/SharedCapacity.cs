@@ -11,50 +11,44 @@ namespace BloomCoin.Gateway.Connections;
 /// <param name="time">The clock.</param>
 internal sealed class SharedCapacity(long bandwidth, TimeProvider time) : IDisposable
 {
-    /// <summary>The bounds of <see cref="Unsent"/> and <see cref="Received"/>, in bytes.</summary>
-    public const int MaxUnsent = 128 << 20, MaxReceived = 64 << 20;
-
-    /// <summary>The unsent bytes from which on memory is short for strangers, and for trusted peers.</summary>
-    public const int ShortForStrangers = 48 << 20, ShortForTrusted = 80 << 20;
-
-    /// <summary>The most reads for the answers to strangers at a time. Trusted peers have as many.</summary>
-    public const int MaxReads = 16;
-
-    /// <summary>How long an answer waits for its turn. The peer is then told to ask others.</summary>
-    public static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(5);
-
-    /// <summary>The time in which a peer must read 1 MiB of its backlog while memory is short.</summary>
-    public static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(3);
-
     /// <summary>The values of <see cref="PieceBytes"/>.</summary>
     public const int LargePiece = 1 << 20, SmallPiece = 64 << 10;
 
     private static readonly TimeSpan MemoryCheck = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>The turns of each rank. Never disposed of, because answers can outlive the gateway.</summary>
-    private readonly SemaphoreSlim[] _reads = [new(int.MaxValue), new(MaxReads), new(MaxReads)];
+    /// <summary>The reads of each tier. Never disposed of, because answers can outlive the gateway.</summary>
+    private readonly SemaphoreSlim[] _reads = [new(int.MaxValue), new(Bounds.Reads), new(Bounds.Reads)];
+    private readonly SemaphoreSlim[] _blockReads = [.. Enumerable.Range(0, 3).Select(_ => new SemaphoreSlim(Environment.ProcessorCount))];
 
     private readonly WakeQueue _strangers = new(WakeQueue.ScheduleInPool);
 
     public RankedBandwidth Bandwidth { get; } = new(bandwidth, time);
 
     /// <summary>The send queues, and the parts of answers that wait for room in them.</summary>
-    public MemoryBudget Unsent { get; } = new(MaxUnsent);
+    public MemoryBudget Unsent { get; } = new(Bounds.Unsent);
 
     /// <summary>Frames that have partly arrived, and requests that wait for their answers.</summary>
-    public MemoryBudget Received { get; } = new(MaxReceived);
+    public MemoryBudget Received { get; } = new(Bounds.Received);
+
+    /// <summary>New blocks that are arriving or being validated.</summary>
+    public MemoryBudget IncomingBlocks { get; } = new(Bounds.IncomingBlocks);
+
+    public SharedBlocks SharedBlocks { get; } = new();
 
     /// <summary>The bytes of a long answer to read at once. They are fewer while many peers are being served.</summary>
-    public int PieceBytes => Unsent.Bytes < ShortForStrangers / 4 ? LargePiece : SmallPiece;
+    public int PieceBytes => Unsent.Bytes < Bounds.ShortForStrangers / 4 ? LargePiece : SmallPiece;
 
     /// <summary>Returns where the send loops of a rank wait for a thread; null for the thread pool itself.</summary>
     public WakeQueue? WakeQueueOf(PeerRank rank) => rank == PeerRank.Stranger ? _strangers : null;
 
     /// <summary>Returns whether answers and announcements for a rank must wait.</summary>
     public bool IsShortFor(PeerRank rank) =>
-        rank != PeerRank.Backbone && Unsent.Bytes >= (rank == PeerRank.Trusted ? ShortForTrusted : ShortForStrangers);
+        rank != PeerRank.Sealer && Unsent.Bytes >= (rank.IsChosen() ? Bounds.ShortForOthers : Bounds.ShortForStrangers);
 
-    /// <summary>Reads a part of an answer when its rank has a turn and memory. Returns null after <see cref="TurnTimeout"/>.</summary>
+    /// <summary>Returns the limit of a rank's concurrent reads of blocks: the number of workers of the block reader.</summary>
+    public SemaphoreSlim BlockReadsOf(PeerRank rank) => _blockReads[rank.Tier()];
+
+    /// <summary>Reads a part of an answer when its rank has a turn and memory; null after <see cref="Bounds.AnswerTimeout"/>.</summary>
     /// <param name="rank">The peer's rank.</param>
     /// <param name="waitsSince">When the peer began to wait. Its requests share one timeout, so no backlog outlasts a load.</param>
     /// <param name="read">Reads the part.</param>
@@ -62,14 +56,14 @@ internal sealed class SharedCapacity(long bandwidth, TimeProvider time) : IDispo
     public async Task<T?> ReadInTurn<T>(PeerRank rank, long waitsSince, Func<Task<T>> read, CancellationToken closing)
         where T : class
     {
-        var (turns, start) = (_reads[(int)rank], time.GetTimestamp());
+        var (turns, start) = (_reads[rank.Tier()], time.GetTimestamp());
         await turns.WaitAsync(closing);
         try
         {
-            while (time.GetElapsedTime(start) < TurnTimeout)
+            while (time.GetElapsedTime(start) < Bounds.AnswerTimeout)
             {
                 if (!IsShortFor(rank)) return await read();
-                if (time.GetElapsedTime(waitsSince) >= TurnTimeout) break;
+                if (time.GetElapsedTime(waitsSince) >= Bounds.AnswerTimeout) break;
                 await Task.Delay(MemoryCheck, time, closing);
             }
 

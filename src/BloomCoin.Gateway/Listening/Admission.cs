@@ -28,14 +28,6 @@ internal sealed class Admission(GatewayContext context, IOptions<GatewayOptions>
     /// </summary>
     public const int Sample = 128;
 
-    /// <summary>
-    /// The most connections in the lobby. A further one displaces the oldest, so that silent connections cannot block it.
-    /// </summary>
-    public const int MaxLobby = 256;
-
-    /// <summary>The most inbound connections of one key of the network. Each gateway of a cluster opens a few.</summary>
-    public const int MaxPerKey = 32;
-
     /// <summary>The number of connections up to which round trips cannot affect an eviction and need no PING.</summary>
     private const int Few = Eviction.ProtectedNetworks + Eviction.ProtectedByRoundTrip + Eviction.ProtectedByTransaction + Eviction.ProtectedByBlock;
 
@@ -47,7 +39,7 @@ internal sealed class Admission(GatewayContext context, IOptions<GatewayOptions>
     private readonly NetworkShares _shares = new();
     private readonly List<ConnectionSlot> _inbound = [];
 
-    /// <summary>Pending handshakes that hold no place, the oldest first.</summary>
+    /// <summary>Pending handshakes without a place. A further one displaces the oldest, so silent ones cannot block the lobby.</summary>
     private readonly List<ConnectionSlot> _lobby = [];
     private readonly EvictionCandidate[] _candidates = new EvictionCandidate[Sample];
     private readonly ulong _key = (ulong)context.Random.NextInt64();
@@ -144,13 +136,13 @@ internal sealed class Admission(GatewayContext context, IOptions<GatewayOptions>
             EndHandshake(slot);
             if (!wasInLobby) Vacate(slot);
             (slot.Network, slot.Key, slot.Refusal) = (NetworkGroup.None, key, null);
-            if (!slot.Outbound && _inbound.Where(other => other.Key == key).ToList() is { Count: >= MaxPerKey } same)
+            if (!slot.Outbound && _inbound.Where(other => other.Key == key).ToList() is { Count: >= Bounds.ConnectionsPerKey } same)
                 Release(oldest = same.MinBy(other => other.Number)!);
             if (wasInLobby && _inbound.Count >= _maxConnections && (victim = ChooseVictim()) is not null) Release(victim);
             Occupy(slot);
         }
 
-        oldest?.Session?.Connection.Close(DisconnectReason.Evicted, $"its key has {MaxPerKey} newer connections");
+        oldest?.Session?.Connection.Close(DisconnectReason.Evicted, $"its key has {Bounds.ConnectionsPerKey} newer connections");
         if (victim is not null) Evict(victim);
     }
 
@@ -293,7 +285,7 @@ internal sealed class Admission(GatewayContext context, IOptions<GatewayOptions>
     /// <summary>Adds a connection to the lobby, and returns the one that it displaces; null if there was room.</summary>
     private ConnectionSlot? EnterLobby(ConnectionSlot slot)
     {
-        var oldest = _lobby.Count >= MaxLobby ? _lobby[0] : null;
+        var oldest = _lobby.Count >= Bounds.Lobby ? _lobby[0] : null;
         if (oldest is not null) Release(oldest);
         _lobby.Add(slot);
         return oldest;

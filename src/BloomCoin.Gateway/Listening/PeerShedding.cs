@@ -25,5 +25,5 @@ internal sealed class PeerShedding(GatewayContext context, SessionRegistry sessi
             stranger.Connection.Close(DisconnectReason.Rebalanced, "another gateway of this node has far fewer peers");
     }
 
-    private static bool IsIdleStranger(PeerSession session) => !session.IsChosen && !session.IsIdentified && session.IsSettled;
+    private static bool IsIdleStranger(PeerSession session) => SessionRegistry.IsAnonymous(session) && session.IsSettled;
 }

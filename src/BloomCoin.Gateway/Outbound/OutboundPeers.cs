@@ -123,7 +123,7 @@ internal sealed class OutboundPeers
         if (!ReferenceEquals(_definition, _context.Network.Definition)) _backoffs.Clear();   // a new one may admit this node or its peers
         _definition = _context.Network.Definition;
         _policy.OnTip(_context.Tip.Height);
-        var hasPeer = _admission.Others > 0 || _sessions.KnownEstablished.Any(session => session.IsChosen);
+        var hasPeer = _admission.Others > 0 || _sessions.KnownEstablished.Any(session => session.Rank.IsChosen());
         _alone = hasPeer ? null : _alone ?? _context.Time.GetTimestamp();
         foreach (var dial in _dials.Values)
         {
@@ -160,7 +160,7 @@ internal sealed class OutboundPeers
     {
         while (_ended.TryDequeue(out var ended))
         {
-            if (ended.Dial.Session?.Trust.Role == KeyRole.Sealer) _sealers.Add(ended.Dial.Address);
+            if (ended.Dial.Session?.Rank == PeerRank.Sealer) _sealers.Add(ended.Dial.Address);
             if (!ended.Dial.Redefined.IsCompleted) BackOff(ended.Dial.Address, ended.Connected);
         }
     }
@@ -280,10 +280,10 @@ internal sealed class OutboundPeers
     /// <summary>Returns the networks of chosen and configured peers, except trusted ones: the sealers may all be in one network.</summary>
     private HashSet<ulong> TakenGroups() =>
     [
-        .. _sessions.Known.Where(session => session is { Outbound: true, IsTrusted: false })
+        .. _sessions.Known.Where(session => session.Rank == PeerRank.Outbound)
             .Select(session => session.Connection.Remote)
             .Where(remote => !_dials.TryGetValue(NetworkAddress.From(remote), out var dial) || dial.Kind == OutboundKind.Chosen)
-            .Concat(_dials.Values.Where(dial => dial.Kind == OutboundKind.Chosen && dial.Session?.IsTrusted != true)
+            .Concat(_dials.Values.Where(dial => dial.Kind == OutboundKind.Chosen && dial.Session?.Rank.IsTrusted() != true)
                 .Select(dial => dial.EndPoint))
             .Select(peer => NetworkGroup.Of(peer.Address, _context.Trusted))
             .Where(group => group != NetworkGroup.None),
@@ -309,7 +309,7 @@ internal sealed class OutboundPeers
         && !_context.Cluster.Addresses.Contains(address)
         && _admission.MayDial(address.Address)
         && (_context.Trusted.Contains(address.Address)
-            || !_sessions.AllEstablished.Any(session => !session.IsTrusted
+            || !_sessions.AllEstablished.Any(session => !session.Rank.IsTrusted()
                 && NetworkAddress.From(session.Connection.Remote).Address == NetworkAddress.From(address).Address));
 
     /// <summary>Where keys count, an address with an automatic ban is dialled, and must then prove a key of the network.</summary>

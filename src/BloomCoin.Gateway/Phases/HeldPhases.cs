@@ -20,7 +20,7 @@ internal sealed class HeldPhases(GatewayContext context)
 
     private readonly Lock _lock = new();
     private readonly PhaseHistory _history = new(context.Time);
-    private readonly Dictionary<uint, Pull> _pulls = [];
+    private readonly SingleFlight<uint, bool> _pulls = new(2 * PullsPerMinute, Fresh, context.Time);
     private MergedPhases? _newest;
     private readonly TokenBucket _others = new(PullsPerMinute, context.Time);
     private readonly OncePerMinute _logFailed = new(context.Time);
@@ -60,69 +60,38 @@ internal sealed class HeldPhases(GatewayContext context)
     /// <summary>Returns the merge of a height; null if there is none. Never fails: if the grain cannot be reached, the cached merge is returned.</summary>
     public async Task<HeldMerge?> Find(uint height)
     {
-        var isNew = false;
-        Pull? pull;
-        lock (_lock)
-        {
-            if (_history.Find(height, Fresh) is { } fresh) return fresh;
-            pull = _pulls.GetValueOrDefault(height);
-            if ((pull is null || IsOld(pull)) && MayPull(height))
-            {
-                _pulls[height] = pull = new Pull(context.Time.GetTimestamp());
-                isNew = true;
-            }
-        }
-
-        if (isNew) await Make(pull!, height);
-        else if (pull is not null) await pull.Done.Task;
-        lock (_lock) return _history.Find(height);
+        if (FindCached(height, Fresh) is { } fresh) return fresh;
+        if (!PhaseWindow.Contains(height, context.Tip.Height, context.Tip.HeaderHeight)) return FindCached(height, PhaseHistory.Ttl);
+        if (_pulls.Find(height) is not null || MayPull(height)) await _pulls.Run(height, () => TryPull(height));
+        return FindCached(height, PhaseHistory.Ttl);
     }
 
-    private async Task Make(Pull pull, uint height)
+    private HeldMerge? FindCached(uint height, TimeSpan age)
     {
-        try
-        {
-            var merged = await context.Grains.GetGrain<IPhaseHeightGrain>(height).GetMerged();
-            if (merged is not null) Take(merged);
-            else Forget(height, pull);
-        }
-        catch (Exception exception)
-        {
-            if (_logFailed.TryTake()) context.Log.PhasesUnavailable(exception, height);
-        }
-        finally
-        {
-            pull.Done.TrySetResult();
-        }
-    }
-
-    /// <summary>Removes the merge of a height whose grain holds none, unless it was cached after the call began.</summary>
-    private void Forget(uint height, Pull pull)
-    {
-        lock (_lock)
-        {
-            if (_history.Find(height, context.Time.GetElapsedTime(pull.Begun)) is null) _history.Remove(height);
-        }
+        lock (_lock) return _history.Find(height, age);
     }
 
     private bool MayPull(uint height)
     {
-        if (!PhaseWindow.Contains(height, context.Tip.Height, context.Tip.HeaderHeight)) return false;
-        foreach (var (old, pull) in _pulls)
-        {
-            if (IsOld(pull)) _pulls.Remove(old);
-        }
-
-        return height == WorkingHeight || _others.TryTake();
+        lock (_lock) return height == WorkingHeight || _others.TryTake();
     }
 
-    private bool IsOld(Pull pull) => context.Time.GetElapsedTime(pull.Begun) >= Fresh;
-
-    /// <summary>A call to a height's grain, which concurrent readers share.</summary>
-    private sealed class Pull(long begun)
+    /// <summary>Reads a merge from its grain. If the grain has none, a merge that was cached before the call is removed.</summary>
+    private async Task<bool> TryPull(uint height)
     {
-        public long Begun => begun;
-
-        public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var begun = context.Time.GetTimestamp();
+        try
+        {
+            var merged = await context.Grains.GetGrain<IPhaseHeightGrain>(height).GetMerged();
+            using var locked = _lock.EnterScope();
+            if (merged is not null) Take(merged);
+            else if (_history.Find(height, context.Time.GetElapsedTime(begun)) is null) _history.Remove(height);
+            return true;
+        }
+        catch (Exception exception)
+        {
+            if (_logFailed.TryTake()) context.Log.PhasesUnavailable(exception, height);
+            return false;
+        }
     }
 }

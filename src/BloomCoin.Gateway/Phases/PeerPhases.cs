@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Protocol;
@@ -20,7 +21,7 @@ internal sealed class PeerPhases : IGossipPeer
         Key = PhaseContribution.PeerOf(session.Node);
         Network = IsTrusted ? NetworkGroup.None : NetworkGroup.Of(session.Connection.Remote.Address, session.Context.Trusted);
         Tally = new PhaseTally(session);
-        Exchange = new PhaseExchange(session.Context.PeerRates, session.Context.Time);
+        Exchange = new PhaseExchange(session.SendLimits, session.Context.Time);
     }
 
     public PeerSession Session { get; }
@@ -35,7 +36,7 @@ internal sealed class PeerPhases : IGossipPeer
 
     public PhaseExchange Exchange { get; }
 
-    public bool IsTrusted => Session.Trust.MergesPhases;
+    public bool IsTrusted => Session.Rank.MergesPhases();
 
     public ulong Nonce => Session.Peer!.Nonce;
 

@@ -13,7 +13,7 @@ namespace BloomCoin.Gateway.Phases;
 /// The gateway's part in the gossip of phases (spec/wire-protocol 4): phases of peers are batched, merged and acknowledged, and merges go out
 /// in rounds.
 /// </summary>
-internal sealed class PhaseGossip : IPeerFeature, IDisposable
+internal sealed class PhaseGossip : IPeerFeature
 {
     private readonly GatewayContext _context;
     private readonly SessionRegistry _sessions;
@@ -29,6 +29,7 @@ internal sealed class PhaseGossip : IPeerFeature, IDisposable
         (_fanout, _isEager) = (options.Value.Fanout, options.Value.StrategyOn(context.Network) == GossipStrategies.Eager);
         Held = new HeldPhases(context);
         Inbox = new PhaseInbox(context, Held);
+        SealerInbox = new PhaseInbox(context, Held);
         _round = new(() => new GossipRound(GossipStrategies.Named(options.Value.StrategyOn(context.Network), options.Value.Fanout, context.Nonce, context.Random)));
     }
 
@@ -37,6 +38,11 @@ internal sealed class PhaseGossip : IPeerFeature, IDisposable
     public HeldPhases Held { get; }
 
     public PhaseInbox Inbox { get; }
+
+    /// <summary>Sealers have an inbox of their own, which no flood of others can fill.</summary>
+    public PhaseInbox SealerInbox { get; }
+
+    public PhaseInbox[] Inboxes => [SealerInbox, Inbox];
 
     public void Register(MessageTable messages)
     {
@@ -52,18 +58,18 @@ internal sealed class PhaseGossip : IPeerFeature, IDisposable
     public void CheckDeadlines(PeerSession peer) => Peers.Find(peer)?.Tally.Beat();
 
     /// <summary>Logs dropped phases.</summary>
-    public void Beat() => Inbox.Beat();
+    public void Beat() => Array.ForEach(Inboxes, inbox => inbox.Beat());
 
     public async Task Run(CancellationToken stopping)
     {
-        await Loops.Join([Inbox.Run(stopping), RunTimer(stopping), RunRounds(stopping)], stopping);
+        await Loops.Join([.. Inboxes.Select(inbox => inbox.Run(stopping)), RunTimer(stopping), RunRounds(stopping)], stopping);
         _context.Log.GossipEnded();
     }
 
     /// <summary>Merges the phases that wait in batches, so that their peers are still acknowledged.</summary>
     public Task Drain()
     {
-        Inbox.Flush();
+        foreach (var inbox in Inboxes) inbox.Flush();
         return Task.CompletedTask;
     }
 
@@ -74,12 +80,6 @@ internal sealed class PhaseGossip : IPeerFeature, IDisposable
         _due.Set();
     }
 
-    public void Dispose()
-    {
-        _due.Dispose();
-        Inbox.Dispose();
-    }
-
     /// <summary>Handles a peer's phases. Those of a height outside the window are ignored without a penalty.</summary>
     private void OnPhase(PeerSession session, PhaseMessage phase)
     {
@@ -87,7 +87,7 @@ internal sealed class PhaseGossip : IPeerFeature, IDisposable
         if (!peer.Exchange.TakeRequest(phase.Height) && !session.Limits.Admits(MessageType.Phase)) return;
         if (!PhaseWindow.Contains(phase.Height, _context.Tip.Height, _context.Tip.HeaderHeight)) return;
         peer.SetCoherence(phase.Coherence);
-        Inbox.Add(peer, phase);
+        (session.Rank == PeerRank.Sealer ? SealerInbox : Inbox).Add(peer, phase);
     }
 
     private void OnGetPhase(PeerSession session, GetPhaseMessage asked)
@@ -155,8 +155,8 @@ internal sealed class PhaseGossip : IPeerFeature, IDisposable
         HashSet<PeerSession> known = [.. _sessions.KnownNodes.Where(TakesPart)];
         var others = _sessions.InRandomOrder(_context.Random)
             .Where(session => SessionRegistry.IsAnonymous(session) ? TakesPart(session) : known.Contains(session))
-            .Where(session => !session.Trust.MergesPhases && Peers[session].Exchange.MayLack(merge));
-        return known.Where(session => session.Trust.MergesPhases).Concat(others.Take(_fanout));
+            .Where(session => !session.Rank.MergesPhases() && Peers[session].Exchange.MayLack(merge));
+        return known.Where(session => session.Rank.MergesPhases()).Concat(others.Take(_fanout));
     }
 }
 

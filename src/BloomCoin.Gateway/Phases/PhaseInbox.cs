@@ -12,7 +12,7 @@ namespace BloomCoin.Gateway.Phases;
 /// A PHASE is copied once and allocates nothing. While merging is slow, phases that do not fit are dropped; peers send them again in their next
 /// round.
 /// </remarks>
-internal sealed class PhaseInbox(GatewayContext context, HeldPhases held) : IDisposable
+internal sealed class PhaseInbox(GatewayContext context, HeldPhases held)
 {
     /// <summary>How long the first contribution of a batch waits for more.</summary>
     public static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(100);
@@ -78,8 +78,6 @@ internal sealed class PhaseInbox(GatewayContext context, HeldPhases held) : IDis
         context.Log.PhasesDropped(dropped - _logged, PhaseGathering.MaxBatches);
         _logged = dropped;
     }
-
-    public void Dispose() => _begun.Dispose();
 
     private void MergeRipe()
     {

@@ -24,7 +24,6 @@ internal sealed class AddressBudget(string account, AddressBudgets all)
 
     private static readonly TimeSpan RenewAfter = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RenewEmptyAfter = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan NoteAfter = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
 
@@ -36,7 +35,7 @@ internal sealed class AddressBudget(string account, AddressBudgets all)
 
     private Task _ready = Task.CompletedTask;
     private long _asked;
-    private long? _noted;
+    private OncePerMinute? _notes;
     private bool _isAsking;
 
     /// <summary>Whether the last call failed, or a type has no budget left. It is kept, so that a beat need not read each type.</summary>
@@ -98,12 +97,7 @@ internal sealed class AddressBudget(string account, AddressBudgets all)
     /// <summary>Returns true if the event rate_limited is due, at most once a minute (spec/wire-protocol 7.1).</summary>
     public bool MayNote()
     {
-        lock (_lock)
-        {
-            if (_noted is { } noted && all.Time.GetElapsedTime(noted) < NoteAfter) return false;
-            _noted = all.Time.GetTimestamp();
-            return true;
-        }
+        lock (_lock) return (_notes ??= new OncePerMinute(all.Time)).TryTake();
     }
 
     /// <summary>Renews or ends the lease if this is due. Called once a second.</summary>

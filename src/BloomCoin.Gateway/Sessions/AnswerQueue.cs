@@ -1,36 +1,31 @@
-using System.Diagnostics.CodeAnalysis;
 using BloomCoin.Gateway.Connections;
+using BloomCoin.Peering;
 
 namespace BloomCoin.Gateway.Sessions;
 
 /// <summary>The pending requests of one peer. Answers are prepared outside the receive loop, so that a PING never waits for a long answer.</summary>
 /// <remarks>
-/// The chain lane and the bulk lane are answered side by side, each in order. A lane takes memory only while it has requests, because most peers ask
-/// rarely. Together they hold at most <see cref="MaxOwed"/> requests; further ones are dropped (spec/wire-protocol 6.3 allows 20 GET_BLOCKS at once). An
-/// answer that fails is dropped and the connection stays open, because the cause is in this cluster and not at the peer.
+/// The chain lane and the bulk lane are answered side by side, each in order. Together they hold at most
+/// <see cref="Bounds.RequestsPerPeer"/> requests; further ones are dropped (spec/wire-protocol 6.3 allows 20 GET_BLOCKS at once). An answer
+/// that fails is dropped and the connection stays open, because the cause is in this cluster and not at the peer.
 /// </remarks>
 /// <param name="connection">The connection to the peer.</param>
 /// <param name="context">What all sessions share.</param>
 /// <param name="peer">The peer's name in the log.</param>
 internal sealed class AnswerQueue(PeerConnection connection, GatewayContext context, string peer)
 {
-    /// <summary>The maximum number of pending requests.</summary>
-    public const int MaxOwed = 32;
-
     /// <summary>How long a failing grain call is retried. A silo or database that restarts is usually back by then.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
-    private readonly Lock _lock = new();
-
-    /// <summary>The requests of each lane; null while there are none.</summary>
-    private Line? _chain, _bulk;
+    /// <summary>The last answer of each lane.</summary>
+    private Task _chain = Task.CompletedTask, _bulk = Task.CompletedTask;
 
     private int _waiting, _unfinished;
 
-    /// <summary>The timestamp from which all pending requests count <see cref="SharedCapacity.TurnTimeout"/>.</summary>
+    /// <summary>The timestamp from which all pending requests count <see cref="Bounds.AnswerTimeout"/>.</summary>
     private long _waitsSince;
 
     /// <summary>True when all answers are queued for sending.</summary>
@@ -42,27 +37,13 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
     /// <summary>Queues a request. Called by the receive loop only.</summary>
     public void Add(IAnswer answer)
     {
-        lock (_lock)
-        {
-            if (_waiting < MaxOwed)
-            {
-                _waiting++;
-                connection.ReceivedMemory.Add(answer.RequestBytes);
-                Interlocked.Increment(ref _unfinished);
-                _waitsSince = context.Time.GetTimestamp();
-                LineFor(answer.Lane).Enqueue(answer);
-                return;
-            }
-        }
-
-        context.Log.RequestDropped(peer, MaxOwed);
+        if (Waiting >= Bounds.RequestsPerPeer) context.Log.RequestDropped(peer, Bounds.RequestsPerPeer);
+        else if (answer.Lane == SendLane.Chain) _chain = SendAfter(_chain, answer);
+        else _bulk = SendAfter(_bulk, answer);
     }
 
     /// <summary>Completes when no answer is in progress any more. Call it after the connection has ended.</summary>
-    public Task End()
-    {
-        lock (_lock) return Task.WhenAll(_chain?.Answering ?? Task.CompletedTask, _bulk?.Answering ?? Task.CompletedTask);
-    }
+    public Task End() => Task.WhenAll(_chain, _bulk);
 
     /// <summary>
     /// Calls a grain for a part of an answer and retries while the call fails. Returns null if it still fails after <see cref="Patience"/>,
@@ -101,69 +82,31 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
         return Fetch(call);
     }
 
-    /// <summary>Returns the requests of a lane, and starts to answer them if there were none.</summary>
-    private Queue<IAnswer> LineFor(SendLane lane)
+    private async Task SendAfter(Task previous, IAnswer answer)
     {
-        ref var line = ref LineOf(lane);
-        line ??= new Line(new Queue<IAnswer>(), Task.Run(() => AnswerAll(lane)));
-        return line.Requests;
-    }
-
-    private ref Line? LineOf(SendLane lane) => ref lane == SendLane.Chain ? ref _chain : ref _bulk;
-
-    private async Task AnswerAll(SendLane lane)
-    {
+        using var request = connection.ReceivedMemory.Lease(answer.RequestBytes);
+        _waitsSince = context.Time.GetTimestamp();
+        Interlocked.Increment(ref _unfinished);
+        Interlocked.Increment(ref _waiting);
+        await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);   // leaves the receive loop
+        Interlocked.Decrement(ref _waiting);
         try
         {
-            while (TryTake(lane, out var answer))
-            {
-                connection.Closing.ThrowIfCancellationRequested();
-                await Send(answer);
-                connection.ReceivedMemory.Add(-answer.RequestBytes);
-                Interlocked.Decrement(ref _unfinished);
-            }
+            if (connection.IsOpen) await answer.Send();
         }
-        catch (Exception) when (!connection.IsOpen)
+        catch (Exception exception)
         {
-            context.Log.AnswersAbandoned(peer);
+            if (connection.IsOpen) LogFailure(exception);
+            else context.Log.AnswersAbandoned(peer);
         }
-    }
 
-    /// <summary>Takes the next request of a lane. Releases the lane if there is none.</summary>
-    private bool TryTake(SendLane lane, [NotNullWhen(true)] out IAnswer? answer)
-    {
-        lock (_lock)
-        {
-            ref var line = ref LineOf(lane);
-            if (line!.Requests.TryDequeue(out answer))
-            {
-                _waiting--;
-                return true;
-            }
-
-            line = null;
-            return false;
-        }
-    }
-
-    private async Task Send(IAnswer answer)
-    {
-        try
-        {
-            await answer.Send();
-        }
-        catch (Exception exception) when (connection.IsOpen)
-        {
-            LogFailure(exception);
-        }
+        Interlocked.Decrement(ref _unfinished);
     }
 
     private void LogFailure(Exception exception)
     {
         if (context.LogFailedAnswer.TryTake()) context.Log.AnswerFailed(exception, peer);
     }
-
-    private sealed record Line(Queue<IAnswer> Requests, Task Answering);
 }
 
 /// <summary>The answer to a peer's request.</summary>

@@ -32,11 +32,9 @@ internal sealed class GatewayContext : IDisposable
         Identity = new NetworkIdentity(network.Name, network.GenesisHash.ToArray());
         Log = loggers.CreateLogger(LogCategory);
         PeerRates = MessageRates.Of(network);
-        var configured = RateLimitsAttribute.Parse(options.Value.RateLimits);
-        Rates = PeerRates.With(configured);
-        var isRelayLimited = network.Definition is null || configured.Keys.Any(type => type is MessageType.Mempool or MessageType.GetTx);
-        FastRates = isRelayLimited ? null : Rates.WithFastRelay();
-        var ofAddress = network.Definition is null ? Rates : (FastRates ?? Rates).ForAddress().With(configured);
+        Rates = PeerRates.With(RateLimitsAttribute.Parse(options.Value.RateLimits));
+        FastRates = network.Definition is null ? null : Rates.WithFastRelay(PeerRates);
+        var ofAddress = network.Definition is null ? Rates : (FastRates ?? Rates).ForAddress(PeerRates);
         Budgets = new AddressBudgets(grains, silo, ofAddress, time, Log);
         Capacity = new SharedCapacity(options.Value.BandwidthOn(network), time);
         TlsPace = new TlsPace(trusted, time);
@@ -102,7 +100,7 @@ internal sealed class GatewayContext : IDisposable
     /// <summary>The messages that peers accept from this node in a minute: the network's limits, whatever is configured here.</summary>
     public MessageRates PeerRates { get; }
 
-    /// <summary>The limits for peers with <see cref="NodeServices.FastRelay"/>; null on mainnet, or if others are configured.</summary>
+    /// <summary>The limits for peers with <see cref="NodeServices.FastRelay"/>; null on mainnet, or if lower ones are set.</summary>
     public MessageRates? FastRates { get; }
 
     /// <summary>The messages that one address may send over all its connections.</summary>

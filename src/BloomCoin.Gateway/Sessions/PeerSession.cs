@@ -4,6 +4,7 @@ using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
+using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Sessions;
@@ -14,9 +15,6 @@ internal sealed class PeerSession : IFrameSink
     /// <summary>The services that this node offers (spec/wire-protocol 3).</summary>
     public const NodeServices OwnServices =
         NodeServices.Blocks | NodeServices.Phases | NodeServices.Mempool | NodeServices.Votes | NodeServices.Amendments;
-
-    /// <summary>The time after which a peer that reads nothing of a 64 KiB piece is disconnected.</summary>
-    public static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(90);
 
     /// <summary>The user agent that this node sends in VERSION (spec/wire-protocol 3.5).</summary>
     public static readonly byte[] UserAgent =
@@ -42,6 +40,8 @@ internal sealed class PeerSession : IFrameSink
         Key = PeerAddress.KeyOf(connection.Remote);
         Account = PeerAddress.AccountOf(connection.Remote.Address);
         Trust = new PeerTrust(connection, context);
+        AssignRank();
+        SendLimits = new SendLimits(context.PeerRates, context.Time);
         _handshake = new Handshake(outbound, context.Identity, context.IsOurs);
         States = new object?[messages.StateCount];
         Limits = new MessageLimits(this);
@@ -56,11 +56,10 @@ internal sealed class PeerSession : IFrameSink
     /// <summary>True if this node opened the connection.</summary>
     public bool Outbound { get; }
 
-    /// <summary>The key that the peer has proved, and what follows from it and from the peer's address.</summary>
+    /// <summary>The key that the peer has proved, and what the key allows.</summary>
     public PeerTrust Trust { get; }
 
-    /// <inheritdoc cref="PeerTrust.IsTrusted"/>
-    public bool IsTrusted => Trust.IsTrusted;
+    public PeerRank Rank => Connection.Rank;
 
     /// <summary>Called by the receive loop when the peer has proved any key, before the handshake is complete.</summary>
     public Action<PeerSession>? Identified { get; init; }
@@ -72,12 +71,6 @@ internal sealed class PeerSession : IFrameSink
     /// True if this node dialled plain and can prove its key to the peer, so that it dials again with TLS (spec/members 2).
     /// </summary>
     public bool WantsTls => Outbound && !Connection.IsEncrypted && !IsFeeler && OffersTls && Context.Membership.Credential is not null;
-
-    /// <summary>
-    /// True if the operator trusts the peer or this node dialled it. What such peers agree on can tell that this node is wrong; strangers can connect in any
-    /// number.
-    /// </summary>
-    public bool IsChosen => Outbound || IsTrusted;
 
     /// <summary>Whether the peer's VERSION has <see cref="NodeServices.FastSync"/>.</summary>
     public bool OffersFastSync => Peer?.Services.HasFlag(NodeServices.FastSync) == true;
@@ -114,11 +107,11 @@ internal sealed class PeerSession : IFrameSink
     /// itself.
     /// </summary>
     public string Node => Trust.Key is { } key ? $"node:{key}:{Peer?.Nonce:x16}"
-        : IsTrusted && Peer is { Nonce: not 0 } peer ? $"node:{peer.Nonce:x16}"
+        : Rank.IsTrusted() && Peer is { Nonce: not 0 } peer ? $"node:{peer.Nonce:x16}"
         : Key;
 
     /// <summary>True if other connections may belong to the same <see cref="Node"/>.</summary>
-    public bool IsIdentified => IsTrusted || Trust.Key is not null;
+    public bool IsIdentified => Rank.IsTrusted() || Trust.Key is not null;
 
     public bool IsEstablished => EstablishedAt is not null;
 
@@ -130,6 +123,9 @@ internal sealed class PeerSession : IFrameSink
 
     /// <summary>The limits on the messages that the peer sends without a request.</summary>
     public MessageLimits Limits { get; }
+
+    /// <summary>The limits that the peer applies to the messages of this node.</summary>
+    public SendLimits SendLimits { get; }
 
     /// <summary>
     /// The messages that all connections of the peer's address may send; null for a trusted peer, and before the first message that counts. Set by the receive
@@ -162,7 +158,7 @@ internal sealed class PeerSession : IFrameSink
     public KeyRole OwnRole => Context.Membership.Keys.RoleOf(_shown?.Key);
 
     public bool IsBetweenSealers =>
-        Trust.Role == KeyRole.Sealer && OwnRole == KeyRole.Sealer && Context.Network.Definition?.HasVotes == true;
+        Rank == PeerRank.Sealer && OwnRole == KeyRole.Sealer && Context.Network.Definition?.HasVotes == true;
 
     private bool OffersTls => Peer?.Services.HasFlag(NodeServices.Tls) == true;
 
@@ -246,9 +242,8 @@ internal sealed class PeerSession : IFrameSink
         {
             Peer = new PeerVersion(version.Version, version.Services, version.PrintableUserAgent(), version.Nonce);
             ClaimedHeight = version.StartHeight;
-            Connection.Rank = Outbound || Trust.Role == KeyRole.Sealer ? PeerRank.Backbone
-                : IsTrusted ? PeerRank.Trusted : PeerRank.Stranger;
-            Clock = IsChosen ? new PeerClock(Context.Time) : null;
+            AssignRank();
+            Clock = Rank.IsChosen() ? new PeerClock(Context.Time) : null;
             Clock?.Told(version.Timestamp);
             if (Trust.Key is not null) Identified?.Invoke(this);
             if (Trust.Role != KeyRole.Stranger)
@@ -283,9 +278,7 @@ internal sealed class PeerSession : IFrameSink
         if (Connection.FrameAge >= Connection.FrameAllowance)
             Connection.Close(DisconnectReason.MessageTimeout, $"a message is still arriving after {Connection.FrameAllowance.TotalSeconds:0} s");
         foreach (var feature in _messages.Features) feature.CheckDeadlines(this);
-        if (Connection.SendAge >= ReadTimeout)
-            Connection.Close(DisconnectReason.SlowReader, $"nothing read for {ReadTimeout.TotalSeconds:0} s");
-        if (Connection.HoldsOthersUp) Connection.Close(DisconnectReason.SlowReader, "it reads too slowly while others wait for memory");
+        Connection.CheckReadRate();
         if (Connection.IsOpen && Keepalive.IsLost(IsBetweenSealers))
             Connection.Close(DisconnectReason.KeepaliveTimeout, $"silent for {Connection.Silence.TotalSeconds:0} s");
     }
@@ -300,7 +293,8 @@ internal sealed class PeerSession : IFrameSink
         }
 
         // A PONG answers this node, so a peer that is idle needs no budget.
-        if (IsEstablished && !IsTrusted && type != MessageType.Pong && !(Budget ??= Context.Budgets.Join(Account)).TryBegin()) return FrameAdmission.Wait;
+        var needsBudget = IsEstablished && !Rank.IsTrusted() && type != MessageType.Pong;
+        if (needsBudget && !(Budget ??= Context.Budgets.Join(Account)).TryBegin()) return FrameAdmission.Wait;
         return _messages.Buffers(this, type, length, payload) ? FrameAdmission.Take : FrameAdmission.Skip;
     }
 
@@ -314,6 +308,8 @@ internal sealed class PeerSession : IFrameSink
     void IFrameSink.OnSkipped(MessageType type) => Context.Log.UnknownMessageSkipped((byte)type, Key);
 
     void IFrameSink.OnViolation(MessageType type, ProtocolViolation violation) => Violate(type, violation);
+
+    private void AssignRank() => Connection.Rank = PeerRanks.Of(Trust.Role, Context.Trusted.Contains(Connection.Remote.Address), Outbound);
 
     private bool IsRecent(long? timestamp) => timestamp is { } at && Context.Time.GetElapsedTime(at) < OtherDefinition.ProofTimeout;
 

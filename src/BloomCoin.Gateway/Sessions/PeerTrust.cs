@@ -20,7 +20,6 @@ namespace BloomCoin.Gateway.Sessions;
 /// <param name="context">What all sessions share.</param>
 internal sealed class PeerTrust(PeerConnection connection, GatewayContext context)
 {
-    private readonly bool _hasTrustedAddress = context.Trusted.Contains(connection.Remote.Address);
     private PeerCredential? _credential;
     private volatile CloseCause? _refusal;
     private volatile bool _isChecked;
@@ -28,17 +27,11 @@ internal sealed class PeerTrust(PeerConnection connection, GatewayContext contex
     /// <summary>The key that the peer has proved; null if it has proved none.</summary>
     public Hash256? Key => _credential?.Key;
 
-    /// <summary>What that key is in the network.</summary>
+    /// <summary>What that key is in the network. Features use the rank that follows from the role.</summary>
     public KeyRole Role { get; private set; }
 
     /// <summary>What that key allowed at the handshake.</summary>
     public PeerAccess Access { get; private set; }
-
-    /// <summary>True if the operator trusts the peer's address, or the peer has proved a key of the network (spec/networks 4).</summary>
-    public bool IsTrusted => _hasTrustedAddress || Role != KeyRole.Stranger;
-
-    /// <summary>True if the peer is trusted, and not just as a member.</summary>
-    public bool MergesPhases => _hasTrustedAddress || Role == KeyRole.Sealer;
 
     /// <summary>Why the peer must leave although its VERSION is valid; null if it may stay.</summary>
     public CloseCause? Refusal => Role == KeyRole.Stranger ? _refusal : null;

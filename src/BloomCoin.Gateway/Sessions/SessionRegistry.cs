@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Connections;
+using BloomCoin.Peering;
 
 namespace BloomCoin.Gateway.Sessions;
 
@@ -10,13 +11,13 @@ namespace BloomCoin.Gateway.Sessions;
 /// Nearly all of them are anonymous strangers, and <see cref="All"/> takes milliseconds. So what happens for each message or each second
 /// uses <see cref="Known"/> or <see cref="InRandomOrder"/>, where it can.
 /// </remarks>
-internal sealed class SessionRegistry : IDisposable
+internal sealed class SessionRegistry
 {
     /// <summary>The number of single draws after which <see cref="InRandomOrder"/> shuffles all remaining sessions.</summary>
     private const int Draws = 64;
 
     private readonly ConcurrentDictionary<Guid, PeerSession> _sessions = new(), _known = new();
-    private readonly SemaphoreSlim _changed = new(0, 1);
+    private readonly Signal _changed = new();
 
     /// <summary>Guards the list to draw from, and the index of each session in it.</summary>
     private readonly Lock _lock = new();
@@ -104,26 +105,15 @@ internal sealed class SessionRegistry : IDisposable
     /// </summary>
     public void SignalPresence(PeerSession session)
     {
-        if (Count <= GatewayPeers.Limit || session.IsChosen || session.ClaimedHeight > session.Context.Tip.Height) SignalChange();
+        if (Count <= GatewayPeers.Limit || session.Rank.IsChosen() || session.ClaimedHeight > session.Context.Tip.Height) SignalChange();
     }
 
     /// <summary>Ends the current <see cref="WaitForChange"/>: peers came or went, or one of them announced a block.</summary>
-    public void SignalChange()
-    {
-        try
-        {
-            if (_changed.CurrentCount == 0) _changed.Release();
-        }
-        catch (Exception exception) when (exception is SemaphoreFullException or ObjectDisposedException)
-        {
-            // Two sessions signalled at once, which needs one signal only; or the gateway has stopped, and nobody waits any more.
-        }
-    }
+    public void SignalChange() => _changed.Set();
 
     /// <summary>Completes at the next change, or after <paramref name="longest"/> with false.</summary>
-    public Task<bool> WaitForChange(TimeSpan longest, CancellationToken cancellation) => _changed.WaitAsync(longest, cancellation);
-
-    public void Dispose() => _changed.Dispose();
+    public Task<bool> WaitForChange(TimeSpan longest, CancellationToken cancellation) =>
+        _changed.Wait(longest, TimeProvider.System, cancellation);
 
     /// <summary>Returns any session; null if there are so few that a shuffle costs less.</summary>
     private PeerSession? Draw(Random random)

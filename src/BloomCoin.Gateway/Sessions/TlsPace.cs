@@ -2,6 +2,7 @@ using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
+using BloomCoin.Peering.Limits;
 
 namespace BloomCoin.Gateway.Sessions;
 
@@ -50,8 +51,7 @@ internal sealed class TlsPace(TrustedNetworks trusted, TimeProvider time)
         /// <summary>The handshakes of each network. The first network has the next turn.</summary>
         private readonly OrderedDictionary<ulong, List<TaskCompletionSource<bool>>> _waiting = [];
 
-        private double _allowed = PerSecond;
-        private long _counted = time.GetTimestamp();
+        private readonly TokenBucket _allowed = new(PerSecond, TimeSpan.FromSeconds(1), time);
         private bool _isServing;
 
         public async Task<bool> Await(ulong network, CancellationToken closing)
@@ -78,9 +78,7 @@ internal sealed class TlsPace(TrustedNetworks trusted, TimeProvider time)
         private bool GrantTurns()
         {
             using var locked = _lock.EnterScope();
-            var now = time.GetTimestamp();
-            (_allowed, _counted) = (Math.Min(PerSecond, _allowed + (time.GetElapsedTime(_counted, now) / Interval)), now);
-            for (; _allowed >= 1 && _waiting.Count > 0; _allowed--)
+            while (_waiting.Count > 0 && _allowed.TryTake())
             {
                 var (network, same) = _waiting.GetAt(0);
                 _waiting.RemoveAt(0);

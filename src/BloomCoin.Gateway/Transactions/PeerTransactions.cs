@@ -7,7 +7,7 @@ using BloomCoin.Peering.Transactions;
 namespace BloomCoin.Gateway.Transactions;
 
 /// <summary>The state of the transaction relay for one connected peer.</summary>
-internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(session.Context.PeerRates, session.Context.Time)
+internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(session.SendLimits, session.Context.Time)
 {
     private int _isInventoryPending;
 
@@ -20,7 +20,7 @@ internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(se
 
     public override bool IsOpen => session.Connection.IsOpen;
 
-    public override PeerRank Rank => session.Connection.Rank;
+    public override PeerRank Rank => session.Rank;
 
     public override bool IsCongested => session.Connection.IsCongested;
 
@@ -38,8 +38,6 @@ internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(se
             return sharesAddress ? RelayPace.Sharing(Math.Max(gateways, RelayPace.AssumedNeighbours)) : RelayPace.Ordinary;
         }
     }
-
-    public override int MaxWanted => session.IsTrusted ? TransactionRequests.MaxPerTrusted : TransactionRequests.MaxPerPeer;
 
     /// <summary>
     /// Whether the peer would take a late answer for a flood: it is of an earlier version, and can ask another gateway of this cluster

@@ -18,8 +18,7 @@ internal sealed class SharedReads(GatewayContext context)
     /// <summary>How long a read is shared. A transaction that leaves the mempool can be served for that long.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromMilliseconds(500);
 
-    private readonly Lock _lock = new();
-    private readonly List<Read> _reads = [];
+    private readonly SingleFlight<Read, FoundTransactions> _reads = new(Limit, Lifetime, context.Time);
 
     private IMempoolGrain Mempool => field ??= context.Grains.GetGrain<IMempoolGrain>(0);
 
@@ -27,25 +26,11 @@ internal sealed class SharedReads(GatewayContext context)
     public async Task<FoundTransactions> Find(ReadOnlyMemory<byte> txids)
     {
         var maxBytes = context.Capacity.PieceBytes;
-        var read = FindOrAdd(txids, maxBytes, out var isShared);
-        var found = await read.Result.Value;
+        var read = new Read(txids, maxBytes);
+        if (_reads.Find(read) is not { } shared) return await _reads.Run(read, () => Call(txids, maxBytes));
 
         // A transaction that was missing may have arrived since.
-        return isShared && !found.IsComplete ? await Call(txids, maxBytes) : found;
-    }
-
-    private Read FindOrAdd(ReadOnlyMemory<byte> txids, int maxBytes, out bool isShared)
-    {
-        lock (_lock)
-        {
-            _reads.RemoveAll(read => context.Time.GetElapsedTime(read.Begun) >= Lifetime || read.HasFailed);
-            var earlier = _reads.Find(read => read.MaxBytes == maxBytes && read.Txids.Span.SequenceEqual(txids.Span));
-            isShared = earlier is not null;
-            if (earlier is not null) return earlier;
-            if (_reads.Count == Limit) _reads.RemoveAt(0);
-            _reads.Add(new Read(txids, maxBytes, context.Time.GetTimestamp(), new(() => Call(txids, maxBytes))));
-            return _reads[^1];
-        }
+        return await shared is { IsComplete: true } found ? found : await Call(txids, maxBytes);
     }
 
     private async Task<FoundTransactions> Call(ReadOnlyMemory<byte> txids, int maxBytes)
@@ -61,9 +46,11 @@ internal sealed class SharedReads(GatewayContext context)
         return new FoundTransactions(frames, answer.Found.Blob.Length, IsComplete: missing.Count == 0);
     }
 
-    private sealed record Read(ReadOnlyMemory<byte> Txids, int MaxBytes, long Begun, Lazy<Task<FoundTransactions>> Result)
+    private readonly record struct Read(ReadOnlyMemory<byte> Txids, int MaxBytes)
     {
-        public bool HasFailed => Result is { IsValueCreated: true, Value: { IsCompleted: true, IsCompletedSuccessfully: false } };
+        public bool Equals(Read other) => MaxBytes == other.MaxBytes && Txids.Span.SequenceEqual(other.Txids.Span);
+
+        public override int GetHashCode() => Txids.Length;
     }
 }
 

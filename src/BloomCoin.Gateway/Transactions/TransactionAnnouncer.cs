@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Transactions;
 
 namespace BloomCoin.Gateway.Transactions;
@@ -8,13 +9,11 @@ namespace BloomCoin.Gateway.Transactions;
 /// <summary>Announces the mempool's transactions to peers, in MEMPOOL inventories that combine those of up to 100 ms.</summary>
 /// <remarks>
 /// The mempool is the queue of last resort. When a peer connects to a backlog, or the list of announcements overflows, the list is filled
-/// from the mempool again, part by part as blocks take the transactions.
+/// from the mempool again, part by part as blocks take the transactions. The mempool decides all other repetitions, which arrive as
+/// <see cref="TransactionNews.Again"/>. It cannot decide this one, because it knows neither the peers nor the list.
 /// </remarks>
-internal sealed class TransactionAnnouncer(GatewayContext context) : IDisposable
+internal sealed class TransactionAnnouncer(GatewayContext context)
 {
-    /// <summary>The number of announcements in memory: about 5 MB.</summary>
-    public const int MaxBehind = 50_000;
-
     /// <summary>The txids of a backlog that are read at once: more than blocks can take in <see cref="BacklogInterval"/>.</summary>
     public const int BacklogAtOnce = 40_000;
 
@@ -31,7 +30,7 @@ internal sealed class TransactionAnnouncer(GatewayContext context) : IDisposable
     private long _dropped;
 
     public TransactionSpread Spread { get; } =
-        new(MaxBehind, new AnnouncementBudget(context.Capacity.Bandwidth.Limit, context.Time), context.Time);
+        new(Bounds.Announcements, new AnnouncementBudget(context.Capacity.Bandwidth.Limit, context.Time), context.Time);
 
     public void Add(TransactionNews news)
     {
@@ -81,12 +80,6 @@ internal sealed class TransactionAnnouncer(GatewayContext context) : IDisposable
         Interlocked.Exchange(ref _block, null) is { } bytes && Block.TryParse(bytes, out var block, out _)
             ? block.Transactions.Select(transaction => transaction.Id).ToHashSet()
             : null);
-
-    public void Dispose()
-    {
-        _due.Dispose();
-        _backlog.Dispose();
-    }
 
     private async Task ReadBacklog()
     {

@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Transactions;
 
@@ -81,7 +82,7 @@ internal sealed record InventoryAnswer(PeerTransactions Peer, TransactionAnnounc
         var most = Peer.Pace.Txids?.Burst ?? MempoolMessage.MaxCount;
         if (await session.Answers.Fetch(() => mempool.GetInventory(most)) is not { } txids) return;
         Peer.SendInventory(txids);
-        if (session.IsChosen && txids.Length > GetTxMessage.MaxCount * Hash256.Length) Announcer.AnnounceBacklog();
+        if (session.Rank.IsChosen() && txids.Length > GetTxMessage.MaxCount * Hash256.Length) Announcer.AnnounceBacklog();
         foreach (var txid in Hash256.Split(txids).Take(TransactionPeer.MaxKnown)) Peer.Known.Add(txid);
     }
 }

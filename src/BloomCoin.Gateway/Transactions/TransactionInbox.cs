@@ -18,7 +18,7 @@ namespace BloomCoin.Gateway.Transactions;
 /// <param name="context">What all sessions share.</param>
 /// <param name="requests">The requests for announced transactions.</param>
 /// <param name="madeRoom">Called after the mempool has judged a batch.</param>
-internal sealed class TransactionInbox(GatewayContext context, TransactionRequests requests, Action madeRoom) : IDisposable
+internal sealed class TransactionInbox(GatewayContext context, TransactionRequests requests, Action madeRoom)
 {
     /// <summary>The number of transactions for which a batch waits. It takes more if more are pending, up to the maximum.</summary>
     public const int Enough = 100, MaxBatch = 500;
@@ -26,17 +26,9 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
     /// <summary>The size at which a batch is full, in bytes. Its last transaction may exceed it.</summary>
     public const int MaxBatchBytes = 1024 * 1024;
 
-    /// <summary>The number of transactions at which a line of strangers is full. Those that were requested before still join it.</summary>
-    public const int MaxWaiting = 2000;
-
-    /// <summary>The same for trusted and outbound peers.</summary>
-    public const int MaxWaitingTrusted = 20_000;
-
-    /// <summary>The maximum size of a line: eight batches. A requested transaction that exceeds it is requested again.</summary>
-    public const int MaxWaitingBytes = 8 * MaxBatchBytes;
-
     private readonly Lock _lock = new();
-    private readonly Line _chosen = new(MaxWaitingTrusted), _requested = new(MaxWaiting), _unasked = new(MaxWaiting);
+    private readonly Line _chosen = new(Bounds.InboxOfOthers);
+    private readonly Line _requested = new(Bounds.InboxOfStrangers), _unasked = new(Bounds.InboxOfStrangers);
     private readonly Signal _arrived = new();
     private readonly OncePerMinute _logDropped = new(context.Time);
     private TaskCompletionSource _full = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -64,7 +56,7 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
     /// <summary>Returns whether more transactions may be requested from a peer.</summary>
     public bool HasRoomFor(TransactionPeer peer)
     {
-        lock (_lock) return LineOf(peer.Rank, isRequested: true) is { IsFull: false, Bytes: < MaxWaitingBytes / 2 };
+        lock (_lock) return LineOf(peer.Rank, isRequested: true) is { IsFull: false, Bytes: < Bounds.InboxBytes / 2 };
     }
 
     /// <summary>Adds a transaction. Returns false if too many are pending and it was dropped.</summary>
@@ -72,8 +64,8 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
     {
         lock (_lock)
         {
-            var line = LineOf(session.Connection.Rank, isRequested);
-            if ((line.IsFull && !isRequested) || line.Bytes + transaction.Bytes.Length > MaxWaitingBytes)
+            var line = LineOf(session.Rank, isRequested);
+            if ((line.IsFull && !isRequested) || line.Bytes + transaction.Bytes.Length > Bounds.InboxBytes)
             {
                 _dropped++;
                 return false;
@@ -139,8 +131,6 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
         return true;
     }
 
-    public void Dispose() => _arrived.Dispose();
-
     private List<Arrival> TakeBatch()
     {
         var batch = new List<Arrival>();
@@ -182,7 +172,7 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
     {
         var dropped = Dropped;
         if (dropped == _logged || !_logDropped.TryTake()) return;
-        context.Log.TransactionsDropped(dropped - _logged, MaxWaiting);
+        context.Log.TransactionsDropped(dropped - _logged, Bounds.InboxOfStrangers);
         _logged = dropped;
     }
 

@@ -13,7 +13,7 @@ namespace BloomCoin.Gateway.Transactions;
 /// The gateway's part in the relay of transactions (spec/wire-protocol 5.5): peers announce them, this node requests them, the mempool
 /// validates them, and new ones are announced to other peers.
 /// </summary>
-internal sealed class TransactionRelay : IPeerFeature, IDisposable
+internal sealed class TransactionRelay : IPeerFeature
 {
     /// <summary>The number of blocks behind a peer's claimed height from which on its transactions are not requested: their inputs may be unknown here.</summary>
     public const int FarBehind = 100;
@@ -87,13 +87,6 @@ internal sealed class TransactionRelay : IPeerFeature, IDisposable
         _context.Grains.GetGrain<IMempoolGrain>(0).OnTip().Ignore();
         await Loops.Join([Inbox.Run(stopping), Announcer.Run(stopping), Announcer.RunBacklog(stopping), RunRequests(stopping)], stopping);
         _context.Log.RelayEnded();
-    }
-
-    public void Dispose()
-    {
-        _work.Dispose();
-        Inbox.Dispose();
-        Announcer.Dispose();
     }
 
     /// <summary>Handles a transaction, requested or not. An invalid one is dropped; only a bad signature is penalised.</summary>

@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Relay;
 
@@ -13,20 +14,20 @@ internal sealed class FinalityFeature : IPeerFeature
     private readonly PeerState<RelayPeer> _peers;
 
     /// <summary>Ends the wait for the next heartbeat.</summary>
-    private volatile TaskCompletionSource _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Signal _wake = new();
 
     public FinalityFeature(GatewayContext context, SessionRegistry sessions)
     {
         _peers = new(session => new SessionPeer(session, _host!));
-        _host = new RelayHost(context, sessions, _peers, () => _wake.TrySetResult());
+        _host = new RelayHost(context, sessions, _peers, _wake.Set);
         Relay = new FinalityRelay(_host);
         context.IsBlockRequested = () => Relay.Votes.Requests.IsBlockRequested;
     }
 
     public FinalityRelay Relay { get; }
 
-    /// <inheritdoc cref="RelayPeer.KnownVotes"/>
-    public PeerVotes? FindVotes(PeerSession peer) => _peers.Find(peer)?.KnownVotes;
+    /// <inheritdoc cref="RelayPeer.OtherList"/>
+    public OtherList? FindOtherList(PeerSession peer) => _peers.Find(peer)?.OtherList;
 
     public void Register(MessageTable messages)
     {
@@ -39,7 +40,7 @@ internal sealed class FinalityFeature : IPeerFeature
         messages.OnRequest<GetAmendmentMessage>((peer, asked) => Relay.Proofs.OnQuestion(_peers[peer], asked));
 
         // Strangers can connect in any number, so they get no more memory than for any other frame.
-        messages.Filter(MessageType.Amendment, (peer, length, _) => length <= ReceiveBuffer.Ahead || peer.IsChosen);
+        messages.Filter(MessageType.Amendment, (peer, length, _) => length <= ReceiveBuffer.Ahead || peer.Rank.IsChosen());
     }
 
     public void OnNews(VoteNews news)
@@ -71,7 +72,6 @@ internal sealed class FinalityFeature : IPeerFeature
     {
         while (!stopping.IsCancellationRequested)
         {
-            var wake = _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
             try
             {
                 await Relay.Votes.Refresh();
@@ -81,7 +81,7 @@ internal sealed class FinalityFeature : IPeerFeature
                 _host.LogVotesUnavailable(exception);
             }
 
-            await wake.Task.WaitAsync(VoteRelay.Period, _host.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await _wake.Wait(VoteRelay.Period, _host.Time, stopping);
         }
     }
 }

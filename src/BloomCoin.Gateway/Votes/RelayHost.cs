@@ -4,7 +4,6 @@ using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Keys;
-using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Relay;
 
 namespace BloomCoin.Gateway.Votes;
@@ -13,8 +12,6 @@ namespace BloomCoin.Gateway.Votes;
 internal sealed class RelayHost(GatewayContext context, SessionRegistry sessions, PeerState<RelayPeer> peers, Action refresh) : IRelayHost
 {
     public ChainParameters Network => context.Network;
-
-    public MessageRates PeerRates => context.PeerRates;
 
     public TimeProvider Time => context.Time;
 
@@ -40,9 +37,7 @@ internal sealed class RelayHost(GatewayContext context, SessionRegistry sessions
     public async Task<RelayView> ReadView()
     {
         var view = await Votes.GetView();
-        return new(
-            view.Scope, view.Greeting, view.IsTipFinal, view.NeedsBlock, view.NeedsProof, view.ProposalsVersion, view.KnowsAmendments,
-            view.BlockRequest);
+        return new(view.Scope, view.Greeting, view.IsTipFinal, view.NeedsBlock, view.NeedsProof, view.ProposalsVersion, view.BlockRequest);
     }
 
     public async Task<Proposal[]> ReadProposals() => (await Amendments.GetAmendments()).Open;

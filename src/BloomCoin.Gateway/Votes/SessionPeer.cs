@@ -1,13 +1,13 @@
-using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Relay;
 
 namespace BloomCoin.Gateway.Votes;
 
 /// <summary>A session as a peer of the relay.</summary>
-internal sealed class SessionPeer(PeerSession session, IRelayContext context) : RelayPeer(context)
+internal sealed class SessionPeer(PeerSession session, IRelayHost host) : RelayPeer(host, session.SendLimits)
 {
     public override Guid Id => session.Connection.Id;
 
@@ -15,9 +15,7 @@ internal sealed class SessionPeer(PeerSession session, IRelayContext context) : 
 
     public override long EstablishedAt => session.EstablishedAt!.Value;
 
-    public override bool IsChosen => session.IsChosen;
-
-    public override KeyRole Role => session.Trust.Role;
+    public override PeerRank Rank => session.Rank;
 
     public override bool KnowsVotes => session.Peer!.Services.HasFlag(NodeServices.Votes);
 
@@ -25,11 +23,11 @@ internal sealed class SessionPeer(PeerSession session, IRelayContext context) : 
 
     public override object? OtherDefinition => session.OtherDefinition;
 
-    public override double GetQueueLoad(int moreBytes) => (double)(session.Connection.Unsent + moreBytes) / SendQueue.MaxBytes;
+    public override double GetQueueLoad(int moreBytes) => (double)(session.Connection.Unsent + moreBytes) / Bounds.UnsentPerPeer;
 
     public override void Send<TMessage>(scoped TMessage message) => session.Send(message);
 
-    public override void Send(SharedMessage message) => session.Connection.Send(new ConstantFrame(message.Header, message.Payload));
+    public override void Send(SharedMessage message) => session.Connection.Send(new SharedFrame(message.Header, message.Payload));
 
     public override void Answer(MessageType type, Func<Task> answer) =>
         session.Answers.Add(new QueuedAnswer(session.Connection, type, answer));

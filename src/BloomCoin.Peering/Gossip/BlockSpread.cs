@@ -1,6 +1,4 @@
 using BloomCoin.Chain;
-using BloomCoin.Peering.Limits;
-using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Peering.Gossip;
 
@@ -34,23 +32,6 @@ public sealed class BlockSpread(int fanout, Random random)
 
         return fanout - pushes;
     }
-}
-
-/// <summary>
-/// Limits the blocks that one peer is sent without a request to those that it accepts in a minute (spec/wire-protocol 6.3). It would drop a
-/// further block unread and never learn of it, so it gets the header instead and requests the block.
-/// </summary>
-/// <param name="rates">The limits that the peer applies.</param>
-/// <param name="time">The clock.</param>
-public sealed class PushAllowance(MessageRates rates, TimeProvider time)
-{
-    private TokenBucket? _bucket;
-
-    /// <summary>One block less than the peer accepts: blocks can arrive closer together than they were sent, before the peer's bucket has refilled.</summary>
-    public int PerMinute => rates.PerMinute(MessageType.Block) - 1;
-
-    /// <summary>Returns whether a block may be sent, and counts it. Not thread-safe.</summary>
-    public bool TryTake() => (_bucket ??= new TokenBucket(PerMinute, time)).TryTake();
 }
 
 /// <summary>

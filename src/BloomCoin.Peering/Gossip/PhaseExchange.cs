@@ -8,10 +8,10 @@ namespace BloomCoin.Peering.Gossip;
 /// The state of the phase gossip with one peer: which merges it knows, which messages are expected from it, and how much it accepts. It does not depend on
 /// sockets, so the gateway and the simulation use the same code.
 /// </summary>
-/// <remarks>Methods that say so are called by one thread only; the others are thread-safe.</remarks>
-/// <param name="rates">The limits that the peer applies.</param>
+/// <remarks>Thread-safe.</remarks>
+/// <param name="limits">The limits that the peer applies.</param>
 /// <param name="time">The clock.</param>
-public sealed class PhaseExchange(MessageRates rates, TimeProvider time)
+public sealed class PhaseExchange(SendLimits limits, TimeProvider time)
 {
     /// <summary>
     /// The most heights to remember. It is larger than <see cref="PhaseHistory.MaxHeights"/>, so that a peer can request and acknowledge all of them. The
@@ -39,27 +39,23 @@ public sealed class PhaseExchange(MessageRates rates, TimeProvider time)
 
     private readonly Lock _lock = new();
     private readonly SortedList<uint, HeightState> _heights = [];
-    private readonly TokenBucket _pushes = new(rates.PerMinute(MessageType.Phase), time);
-    private readonly TokenBucket _announcements = new(rates.PerMinute(MessageType.Coherence), time);
-    private readonly TokenBucket _requests = new(rates.PerMinute(MessageType.GetPhase), time);
 
     /// <summary>The number of heights with a state.</summary>
     internal int Count => _heights.Count;
 
-    /// <summary>Returns whether to request the phases of an announced height, and records the request. Called by the receive loop only.</summary>
+    /// <summary>Returns whether to request the phases of an announced height, and records the request.</summary>
     public bool TryRequest(CoherencePair announced)
     {
-        if (!_requests.HasToken) return false;
         lock (_lock)
         {
             var state = At(announced.Height);
             if (IsWithin(state.Requested, RequestAgain) && MathF.Abs(state.Coherence - announced.Coherence) <= Tolerance) return false;
+            if (!limits.TryTake(MessageType.GetPhase)) return false;
             state.Coherence = announced.Coherence;
             state.Requested = time.GetTimestamp();
             Expect(ref state.Phases);
+            return true;
         }
-
-        return _requests.TryTake();
     }
 
     /// <summary>Returns whether a PHASE of this height was requested, and ends the request.</summary>
@@ -100,18 +96,18 @@ public sealed class PhaseExchange(MessageRates rates, TimeProvider time)
         }
     }
 
-    /// <summary>Returns whether the peer accepts a PHASE that it did not request, and counts it. Called by the gossip round only.</summary>
-    public bool TryPush() => _pushes.TryTake();
+    /// <summary>Returns whether the peer accepts a PHASE that it did not request, and counts it.</summary>
+    public bool TryPush() => limits.TryTake(MessageType.Phase);
 
     /// <summary>
-    /// Returns the merges that are new to the peer, and records their announcement; none if the peer accepts no further one. Called by the gossip round only.
+    /// Returns the merges that are new to the peer, and records their announcement; none if the peer accepts no further one.
     /// </summary>
     public HeldMerge[] TakeNews(HeldMerge[] held)
     {
         lock (_lock)
         {
             HeldMerge[] news = [.. held.Where(IsNews)];
-            if (news.Length == 0 || !_announcements.TryTake()) return [];
+            if (news.Length == 0 || !limits.TryTake(MessageType.Coherence)) return [];
             foreach (var merge in news) At(merge.Height).Announced = new Mark(merge.Digest, time.GetTimestamp());
             return news;
         }

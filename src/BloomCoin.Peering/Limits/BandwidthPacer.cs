@@ -35,9 +35,6 @@ public sealed class BandwidthPacer : IDisposable
         _timer = time.CreateTimer(pacer => ((BandwidthPacer)pacer!).Grant(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>The pacer of a gateway without a limit.</summary>
-    public static BandwidthPacer Unlimited { get; } = new(0, TimeProvider.System);
-
     public bool IsLimited => _budget is not null;
 
     /// <summary>Whether the debt of <see cref="Owe"/> is near its limit, beyond which bytes would not be counted.</summary>

@@ -1,11 +1,12 @@
 namespace BloomCoin.Peering.Limits;
 
 /// <summary>
-/// A gateway's outbound bandwidth, of which each <see cref="PeerRank"/> gets what the ranks before it leave. Thread-safe.
+/// A gateway's outbound bandwidth, of which each tier of ranks gets what the tiers before it leave. Thread-safe.
 /// </summary>
 /// <remarks>
-/// Each rank has its own pacer, so a sealer never waits behind a stranger. Sent bytes are also charged to the pacers of the later ranks.
-/// Each pacer allows a twentieth less than the next one, so no rank starves.
+/// Each tier has its own pacer. With a single one, a sealer's block would find the bucket emptied by strangers, and wait for the timer and
+/// for their debt of up to a second. Sent bytes are also charged to the later tiers. Each pacer allows a twentieth less than the next one,
+/// so no tier starves.
 /// </remarks>
 /// <param name="limit">The bytes a second; 0 means unlimited.</param>
 /// <param name="time">The clock.</param>
@@ -19,13 +20,13 @@ public sealed class RankedBandwidth(long limit, TimeProvider time) : IDisposable
     /// <summary>The bytes that all waiting connections have requested.</summary>
     public long AllWaiting => Enum.GetValues<BandwidthRank>().Sum(Waiting);
 
-    public BandwidthPacer PacerOf(PeerRank rank) => _pacers[(int)rank];
+    public BandwidthPacer PacerOf(PeerRank rank) => _pacers[rank.Tier()];
 
     /// <summary>Charges the bytes that a rank has sent to the later ranks.</summary>
     public void ChargeLaterRanks(PeerRank rank, int bytes)
     {
         if (limit == 0) return;
-        foreach (var pacer in _pacers.AsSpan((int)rank + 1)) pacer.Owe(bytes);
+        foreach (var pacer in _pacers.AsSpan(rank.Tier() + 1)) pacer.Owe(bytes);
     }
 
     /// <inheritdoc cref="BandwidthPacer.Waiting"/>

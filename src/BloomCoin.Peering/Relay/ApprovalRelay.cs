@@ -37,7 +37,7 @@ public sealed class ApprovalRelay(IRelayHost host, VoteRelay votes)
 
     public void OnEstablished(RelayPeer peer)
     {
-        if (peer.KnowsAmendments && _open.Length > 0) Repeat(peer.Approvals);
+        if (peer.KnowsAmendments && _open.Length > 0) Repeat(peer);
     }
 
     /// <summary>Sends a proposal that has got a new approval to all peers, except to the connection that delivered it.</summary>
@@ -50,17 +50,20 @@ public sealed class ApprovalRelay(IRelayHost host, VoteRelay votes)
             _version = null;
         }
 
+        // A sealer that lies can approve new amendments without end, so pushes leave enough of a peer's limit for a repetition.
         foreach (var peer in host.Peers.Where(peer => peer.KnowsAmendments && peer.Id != source))
-            peer.Approvals.Relay(news.Frame);
+        {
+            if (peer.Limits.Available(MessageType.Approvals) > MaxOpen && TryReserve(peer)) peer.Send(news.Frame);
+        }
     }
 
     public void Beat()
     {
         if (votes.View is { } view && _reading.IsCompleted) _reading = Read(view.ProposalsVersion);
         if (_open.Length == 0) return;
-        var due = host.Peers.Where(peer => peer.KnowsAmendments).Select(peer => peer.Approvals)
-            .Where(peer => peer.Repeated is not { } last || host.Time.GetElapsedTime(last) >= RepeatAfter)
-            .OrderByDescending(peer => peer.Session.Role == KeyRole.Sealer).ThenBy(peer => peer.Repeated);
+        var due = host.Peers.Where(peer => peer.KnowsAmendments)
+            .Where(peer => peer.LastProposals is not { } last || host.Time.GetElapsedTime(last) >= RepeatAfter)
+            .OrderByDescending(peer => peer.Rank == PeerRank.Sealer).ThenBy(peer => peer.LastProposals);
         foreach (var peer in due.Take(MaxRepeats)) Repeat(peer);
     }
 
@@ -81,7 +84,7 @@ public sealed class ApprovalRelay(IRelayHost host, VoteRelay votes)
         if (!Counts(received)) return;
         if (_seen.FindUnverified(received) is { } fresh && !AmendmentRules.IsSigned(fresh, host.Verifies))
             peer.Violate(MessageType.Approvals, "the signature of an approval is wrong");
-        else if (_seen.Record(received) && !IsOpen(received) && votes.View?.KnowsAmendments != false)
+        else if (_seen.Record(received) && !IsOpen(received))
             _ = Count(received, peer.Id);
     }
 
@@ -128,8 +131,14 @@ public sealed class ApprovalRelay(IRelayHost host, VoteRelay votes)
         }
     }
 
-    private void Repeat(PeerApprovals peer) => peer.Repeat(
-        _open.Where(open => Counts(open.Proposal)).OrderByDescending(open => open.Proposal.Approvals.Count).Select(open => open.Frame));
+    private void Repeat(RelayPeer peer)
+    {
+        peer.LastProposals = host.Time.GetTimestamp();
+        var proposals = _open.Where(open => Counts(open.Proposal)).OrderByDescending(open => open.Proposal.Approvals.Count);
+        foreach (var open in proposals.TakeWhile(_ => TryReserve(peer))) peer.Send(open.Frame);
+    }
+
+    private static bool TryReserve(RelayPeer peer) => peer.GetQueueLoad(0) < 0.25 && peer.Limits.TryTake(MessageType.Approvals);
 
     private sealed record OpenProposal(Proposal Proposal)
     {

@@ -65,13 +65,13 @@ public sealed class BlockRequestRelay(IRelayHost host)
         foreach (var peer in peers)
         {
             if (view.BlockRequest is { } request) peer.Send(new NeedBlockMessage(request));
-            if (view.NeedsBlock && peer.Role == KeyRole.Sealer) peer.Send(new GetVotesMessage(NewBlock));
+            if (view.NeedsBlock && peer.Rank == PeerRank.Sealer) peer.Send(new GetVotesMessage(NewBlock));
         }
     }
 
     internal void OnQuestion(RelayPeer peer, GetVotesMessage asked)
     {
-        if (asked.Height != NewBlock || peer.Role != KeyRole.Sealer) return;
+        if (asked.Height != NewBlock || peer.Rank != PeerRank.Sealer) return;
         lock (_lock) _requested = host.Time.GetTimestamp();
     }
 

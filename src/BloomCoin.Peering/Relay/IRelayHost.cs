@@ -5,8 +5,12 @@ using BloomCoin.Chain.Finality;
 namespace BloomCoin.Peering.Relay;
 
 /// <summary>The gateway around a <see cref="FinalityRelay"/>: its connections, and its calls to the node's replica.</summary>
-public interface IRelayHost : IRelayContext
+public interface IRelayHost
 {
+    ChainParameters Network { get; }
+
+    TimeProvider Time { get; }
+
     IEnumerable<RelayPeer> Peers { get; }
 
     int TipHeight { get; }
@@ -53,8 +57,6 @@ public interface IRelayHost : IRelayContext
 /// <param name="NeedsBlock">Whether the sealer waits for a new final block.</param>
 /// <param name="NeedsProof">Whether the node has a stop block that is not final.</param>
 /// <param name="ProposalsVersion">Changes with the open proposals; 0 while there are none.</param>
-/// <param name="KnowsAmendments">False for a replica of version 0.3.0.</param>
 /// <param name="BlockRequest">The payload of a NEED_BLOCK to send; null if there is none.</param>
 public sealed record RelayView(
-    VoteScope Scope, VoteSet[] Greeting, bool IsTipFinal, bool NeedsBlock, bool NeedsProof, int ProposalsVersion, bool KnowsAmendments,
-    byte[]? BlockRequest);
+    VoteScope Scope, VoteSet[] Greeting, bool IsTipFinal, bool NeedsBlock, bool NeedsProof, int ProposalsVersion, byte[]? BlockRequest);

@@ -31,7 +31,7 @@ internal sealed class MissingCommits(IRelayHost host, VoteAudience audience)
     {
         if (audience.Close is not { Count: > 0 } peers) return;
         var peer = peers[_turn = (_turn + 1) % peers.Count];
-        if (!view.IsTipFinal && view.Scope.TipHeight == _lastTip) peer.Request(_lastTip);
+        if (!view.IsTipFinal && view.Scope.TipHeight == _lastTip) peer.RequestVotes(_lastTip);
         _lastTip = view.Scope.TipHeight;
 
         var isDue = view.Scope.FinalHeight - _searchedAt >= Stretch
@@ -42,7 +42,7 @@ internal sealed class MissingCommits(IRelayHost host, VoteAudience audience)
             var missing = await host.FindMissing(from);
             _next = missing + Stretch;
             if (missing is null) break;
-            peer.Request(missing.Value);
+            peer.RequestVotes(missing.Value);
             _requested = host.Time.GetTimestamp();
         }
     }

@@ -1,6 +1,5 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
-using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Peering.Relay;
@@ -9,14 +8,12 @@ namespace BloomCoin.Peering.Relay;
 /// <remarks>
 /// Both stay within a share of the peer's limits. So a node that joins, and adopts hundreds of amendments, is slowed down and not punished.
 /// </remarks>
-internal sealed class PeerProofs(RelayPeer session)
+internal sealed class PeerProofs(RelayPeer session, IRelayHost host)
 {
     /// <summary>The time after which the same question is asked again.</summary>
     private static readonly TimeSpan AskAgainAfter = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
-    private readonly TokenBucket _questions = new(session.Context.PeerRates.PerMinute(MessageType.GetAmendment) / 2, session.Context.Time);
-    private readonly TokenBucket _pushes = new(session.Context.PeerRates.PerMinute(MessageType.Amendment) / 4, session.Context.Time);
 
     private (int Height, long At)? _asked;
 
@@ -55,7 +52,7 @@ internal sealed class PeerProofs(RelayPeer session)
     /// <summary>Asks if a question is waiting, or if the peer has shown that it may have another proof.</summary>
     public void AskIfDue()
     {
-        var (network, time) = (session.Context.Network.Definition!, session.Context.Time);
+        var (network, time) = (host.Network.Definition!, host.Time);
         using var locked = _lock.EnterScope();
         if (_delivered is not null && network.Amendments.LastOrDefault(proof => proof.Block == _delivered) is { } common)
             (_common, _delivered, _isDue) = (common.Height, null, true);
@@ -64,7 +61,7 @@ internal sealed class PeerProofs(RelayPeer session)
 
         var height = FindLastBeforeGap(network, _common);
         var isRepeated = _asked is { } asked && asked.Height == height && time.GetElapsedTime(asked.At) < AskAgainAfter;
-        if (!isRepeated && !_questions.TryTake()) return;
+        if (!isRepeated && !session.Limits.TryTake(MessageType.GetAmendment)) return;
         _isDue = false;
         if (isRepeated) return;
         _asked = (height, time.GetTimestamp());
@@ -77,7 +74,7 @@ internal sealed class PeerProofs(RelayPeer session)
         lock (_lock)
         {
             if (_shown >= proof.Height || session.GetQueueLoad(FrameHeader.Size + frame.Payload.Length) > 1) return;
-            if (!_pushes.TryTake()) return;
+            if (!session.Limits.TryTake(MessageType.Amendment)) return;
         }
 
         session.Send(frame);

@@ -37,7 +37,7 @@ public sealed class ProofRelay(IRelayHost host, VoteRelay votes)
         PushNew();
         foreach (var peer in Peers)
         {
-            if (peer.IsChosen) peer.Proofs.Ask();
+            if (peer.Rank.IsChosen()) peer.Proofs.Ask();
             else peer.Proofs.AskIfDue();
         }
     }
@@ -55,7 +55,7 @@ public sealed class ProofRelay(IRelayHost host, VoteRelay votes)
     {
         var isDue = votes.View?.NeedsProof == true
             || (++_beats % SearchPeriod == 0 && host.Network.Definition?.Changes.Count(entry => entry.Parent is not null) > Adopted.Count);
-        if (isDue && votes.Close.Where(peer => peer.KnowsAmendments).ToList() is { Count: > 0 } peers)
+        if (isDue && votes.Audience.Close.Where(peer => peer.KnowsAmendments).ToList() is { Count: > 0 } peers)
             peers[_turn = (_turn + 1) % peers.Count].Proofs.Ask();
     }
 
@@ -91,7 +91,7 @@ public sealed class ProofRelay(IRelayHost host, VoteRelay votes)
     private string? FindFault(RelayPeer peer, AmendmentProof proof)
     {
         var network = host.Network.Definition!;
-        if (proof.Amendment.Genesis != host.Network.GenesisHash || votes.View?.KnowsAmendments == false) return null;
+        if (proof.Amendment.Genesis != host.Network.GenesisHash) return null;
         if (network.Amendments.Any(adopted => adopted.Block == proof.Block)) return null;
         if (AmendmentRules.Apply(network, proof) is null)
         {

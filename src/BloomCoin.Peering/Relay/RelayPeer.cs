@@ -1,17 +1,15 @@
-using BloomCoin.Chain;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Peering.Relay;
 
 /// <summary>An established connection, as the <see cref="FinalityRelay"/> uses it, with the relay's state of it. Thread-safe.</summary>
-public abstract class RelayPeer(IRelayContext context)
+public abstract class RelayPeer(IRelayHost host, SendLimits limits)
 {
-    private PeerVotes? _votes;
     private PeerProofs? _proofs;
-    private PeerApprovals? _approvals;
+    private int _requested;
 
-    public IRelayContext Context => context;
+    public SendLimits Limits => limits;
 
     public abstract Guid Id { get; }
 
@@ -20,10 +18,7 @@ public abstract class RelayPeer(IRelayContext context)
     /// <summary>The timestamp at which the handshake was complete.</summary>
     public abstract long EstablishedAt { get; }
 
-    /// <summary>Whether the peer is trusted, or this node has dialled it.</summary>
-    public abstract bool IsChosen { get; }
-
-    public abstract KeyRole Role { get; }
+    public abstract PeerRank Rank { get; }
 
     public abstract bool KnowsVotes { get; }
 
@@ -32,14 +27,16 @@ public abstract class RelayPeer(IRelayContext context)
     /// <summary>A new object after each <see cref="NoteOtherDefinition"/>; null before the first.</summary>
     public abstract object? OtherDefinition { get; }
 
-    /// <summary>The state of the peer's single votes; null while it only gets the commits of final blocks.</summary>
-    public PeerVotes? KnownVotes => _votes;
+    /// <summary>The peer's last votes that had another list of sealers than this node; null if there were none.</summary>
+    public OtherList? OtherList { get; internal set; }
 
-    internal PeerVotes Votes => _votes ?? Interlocked.CompareExchange(ref _votes, new(this), null) ?? _votes;
+    /// <summary>The timestamp at which the peer last was the first to deliver a vote; 0 if it never was.</summary>
+    internal long LastFirstVote { get; set; }
 
-    internal PeerProofs Proofs => _proofs ?? Interlocked.CompareExchange(ref _proofs, new(this), null) ?? _proofs;
+    /// <summary>The timestamp at which the peer was last sent all open proposals; null if it never was.</summary>
+    internal long? LastProposals { get; set; }
 
-    internal PeerApprovals Approvals => _approvals ?? Interlocked.CompareExchange(ref _approvals, new(this), null) ?? _approvals;
+    internal PeerProofs Proofs => _proofs ?? Interlocked.CompareExchange(ref _proofs, new(this, host), null) ?? _proofs;
 
     /// <summary>Returns the share of the send queue that would be used with some more bytes.</summary>
     public abstract double GetQueueLoad(int moreBytes);
@@ -59,17 +56,15 @@ public abstract class RelayPeer(IRelayContext context)
 
     /// <summary>Notes that the peer has sent something that does not fit this node's definition.</summary>
     public abstract void NoteOtherDefinition();
-}
 
-/// <summary>What all connections of a relay share.</summary>
-public interface IRelayContext
-{
-    ChainParameters Network { get; }
+    internal void RequestVotes(int height)
+    {
+        Interlocked.Increment(ref _requested);
+        Send(new GetVotesMessage((uint)height));
+    }
 
-    /// <summary>The messages that peers accept from this node in a minute.</summary>
-    MessageRates PeerRates { get; }
-
-    TimeProvider Time { get; }
+    /// <summary>Returns true once for each <see cref="RequestVotes"/>. Called by the receive loop only.</summary>
+    internal bool CompleteRequest() => Volatile.Read(ref _requested) > 0 && Interlocked.Decrement(ref _requested) >= 0;
 }
 
 /// <summary>A long message that all peers are sent from the same memory.</summary>

@@ -16,12 +16,12 @@ public sealed class VoteAudience(IRelayHost host)
     private readonly Lock _lock = new();
 
     /// <summary>The peers that get single votes; null when they must be selected again.</summary>
-    private PeerVotes[]? _close;
+    private RelayPeer[]? _close;
 
     /// <summary>
-    /// Trusted and outbound peers, then the inbound ones that were last the first to deliver a vote, then the oldest ones.
+    /// All chosen peers by rank, then the strangers that were last the first to deliver a vote, then the oldest ones.
     /// </summary>
-    public IReadOnlyList<PeerVotes> Close
+    public IReadOnlyList<RelayPeer> Close
     {
         get
         {
@@ -29,17 +29,24 @@ public sealed class VoteAudience(IRelayHost host)
         }
     }
 
-    /// <summary>Reports that a peer has come or gone.</summary>
+    /// <summary>The close peers, and only then the thousands of others.</summary>
+    public IEnumerable<RelayPeer> All => Close.Union(host.Peers.Where(peer => peer.KnowsVotes));
+
+    /// <summary>Reports that a peer has come.</summary>
     public void Invalidate()
     {
         lock (_lock) _close = null;
     }
 
-    /// <summary>Records that a peer was the first to deliver a vote, which earns it a place.</summary>
-    public void Promote(RelayPeer session)
+    public void Remove(RelayPeer peer)
     {
-        var peer = session.Votes;
-        peer.LastFirst = host.Time.GetTimestamp();
+        lock (_lock) _close = _close?.Contains(peer) == true ? null : _close;
+    }
+
+    /// <summary>Records that a peer was the first to deliver a vote, which earns it a place.</summary>
+    public void Promote(RelayPeer peer)
+    {
+        peer.LastFirstVote = host.Time.GetTimestamp();
         if (!Close.Contains(peer)) Invalidate();
     }
 
@@ -48,21 +55,21 @@ public sealed class VoteAudience(IRelayHost host)
     {
         foreach (var payload in votes.Select(some => some.ToArray()))
         {
-            foreach (var peer in Close.Where(peer => peer.Session.Id != source)) peer.Send(payload);
+            foreach (var peer in Close.Where(peer => peer.Id != source && peer.Limits.TryTake(MessageType.Votes)))
+                peer.Send(new VotesMessage(payload));
         }
     }
 
     public void SendToAll(VoteSet commits)
     {
         var payload = commits.ToArray();
-        foreach (var session in host.Peers.Where(session => session.KnowsVotes)) session.Send(new VotesMessage(payload));
+        foreach (var peer in All) peer.Send(new VotesMessage(payload));
     }
 
-    private PeerVotes[] Select()
+    private RelayPeer[] Select()
     {
-        var isChosen = host.Peers.Where(session => session.IsOpen && session.KnowsVotes).ToLookup(session => session.IsChosen);
-        var inbound = isChosen[false].OrderByDescending(session => session.KnownVotes?.LastFirst ?? 0)
-            .ThenBy(session => session.EstablishedAt);
-        return [.. isChosen[true].Concat(inbound.Take(MaxInbound)).Select(session => session.Votes)];
+        var isChosen = host.Peers.Where(peer => peer.IsOpen && peer.KnowsVotes).ToLookup(peer => peer.Rank.IsChosen());
+        var inbound = isChosen[false].OrderByDescending(peer => peer.LastFirstVote).ThenBy(peer => peer.EstablishedAt);
+        return [.. isChosen[true].OrderBy(peer => peer.Rank), .. inbound.Take(MaxInbound)];
     }
 }

@@ -47,7 +47,7 @@ internal sealed class VoteInbox(IRelayHost host, Action<RelayPeer> delivered)
                 _ = Count(session, votes, scope.IsQuorum(network, votes.Ballot, votes.Keys));
                 break;
             case (VoteVerdict.PastQuorum, { } votes):
-                OnPastQuorum(session, votes, isRequested: session.KnownVotes?.CompleteRequest() == true);
+                OnPastQuorum(session, votes, isRequested: session.CompleteRequest());
                 break;
             case (VoteVerdict.OtherList, _) when !network.Amendments.Any(proof => proof.Amendment.Replaces == received.Ballot.List):
                 OnOtherList(session, received, network);
@@ -70,7 +70,7 @@ internal sealed class VoteInbox(IRelayHost host, Action<RelayPeer> delivered)
     private void OnOtherList(RelayPeer session, VoteSet votes, NetworkDefinition network)
     {
         session.NoteOtherDefinition();
-        if (session.IsChosen) session.Votes.OtherList = new OtherList(votes.Ballot.Height, network);
+        if (session.Rank.IsChosen()) session.OtherList = new OtherList(votes.Ballot.Height, network);
         if (!session.KnowsAmendments) return;
         _early.Enqueue((session, votes));
         if (_early.Count > MaxEarly) _early.TryDequeue(out _);

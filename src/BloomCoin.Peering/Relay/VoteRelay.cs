@@ -1,4 +1,3 @@
-using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Peering.Protocol;
 
@@ -17,7 +16,6 @@ public sealed class VoteRelay
 
     private readonly IRelayHost _host;
     private readonly VoteInbox _inbox;
-    private readonly VoteAudience _audience;
     private readonly MissingCommits _missing;
     private readonly Lock _lock = new();
 
@@ -33,9 +31,9 @@ public sealed class VoteRelay
     public VoteRelay(IRelayHost host)
     {
         (_host, Requests) = (host, new BlockRequestRelay(host));
-        _audience = new VoteAudience(host);
-        _inbox = new VoteInbox(host, _audience.Promote);
-        _missing = new MissingCommits(host, _audience);
+        Audience = new VoteAudience(host);
+        _inbox = new VoteInbox(host, Audience.Promote);
+        _missing = new MissingCommits(host, Audience);
     }
 
     public BlockRequestRelay Requests { get; }
@@ -43,8 +41,7 @@ public sealed class VoteRelay
     /// <inheritdoc cref="_view"/>
     public RelayView? View => _view;
 
-    /// <inheritdoc cref="VoteAudience.Close"/>
-    public IEnumerable<RelayPeer> Close => _audience.Close.Select(peer => peer.Session);
+    public VoteAudience Audience { get; }
 
     private bool HasVotes => _host.Network.Definition?.HasVotes == true;
 
@@ -66,25 +63,22 @@ public sealed class VoteRelay
     public void OnEstablished(RelayPeer peer)
     {
         if (!peer.KnowsVotes) return;
-        _audience.Invalidate();
+        Audience.Invalidate();
         var (final, greeting) = (_final, _view?.Greeting ?? []);
         if (final is not null) peer.Send(new VotesMessage(final.ToArray()));
         foreach (var votes in greeting.Where(votes => votes.Ballot != final?.Ballot)) peer.Send(new VotesMessage(votes.ToArray()));
 
         // The greeting is as old as the last heartbeat, and a sealer that reconnects in its new role may have missed the newest votes.
-        if (peer.Role == KeyRole.Sealer) _host.RefreshSoon();
+        if (peer.Rank == PeerRank.Sealer) _host.RefreshSoon();
     }
 
     public void OnRedefined()
     {
-        _audience.Invalidate();   // the votes may begin only now
+        Audience.Invalidate();   // the votes may begin only now
         _inbox.CountEarly();
     }
 
-    public void OnEnded(RelayPeer peer)
-    {
-        if (peer.KnownVotes is not null) _audience.Invalidate();
-    }
+    public void OnEnded(RelayPeer peer) => Audience.Remove(peer);
 
     /// <summary>Sends the votes that the chain has cast or counted.</summary>
     public void OnNews(VoteScope scope, VoteSet[] votes, VoteSet? final, Guid? source)
@@ -92,7 +86,7 @@ public sealed class VoteRelay
         lock (_lock)
         {
             (_host.Finality, _pushed) = (scope, _pushed + 1);
-            _audience.SendToClose(votes, source);
+            Audience.SendToClose(votes, source);
             Announce(final);
         }
     }
@@ -114,8 +108,8 @@ public sealed class VoteRelay
             }
         }
 
-        if (!view.IsTipFinal) _audience.SendToClose(view.Greeting, source: null);
-        BlockRequestRelay.Send(view, Close);
+        if (!view.IsTipFinal) Audience.SendToClose(view.Greeting, source: null);
+        BlockRequestRelay.Send(view, Audience.Close);
         await _missing.Request(view);
     }
 
@@ -124,6 +118,6 @@ public sealed class VoteRelay
     {
         if (final is null || final.Ballot == _final?.Ballot) return;
         _final = final;
-        _audience.SendToAll(final);
+        Audience.SendToAll(final);
     }
 }

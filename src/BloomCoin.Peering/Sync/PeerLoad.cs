@@ -11,7 +11,10 @@ public sealed class PeerLoad(string peer, TimeProvider time, bool offersFastSync
     /// <summary>The most block requests in flight to one peer (spec/wire-protocol 5.3).</summary>
     public const int MaxInFlight = 2;
 
-    /// <summary>The GET_BLOCKS that the peer accepts. They are counted here and not when they are sent, so that no deadline runs while a request waits.</summary>
+    /// <summary>
+    /// The GET_BLOCKS that the peer accepts. The gateway's <see cref="SendLimits"/> enforce the rate. The sync, which may run on another
+    /// silo, counts too, so that it chooses a peer at which no deadline runs while the request waits.
+    /// </summary>
     private readonly TokenBucket _pace = new(MessageRates.OfSync(MessageType.GetBlocks, offersFastSync), time);
 
     private readonly List<BlockAsk> _asks = [];

@@ -32,11 +32,6 @@ public readonly record struct RelayPace(SendRate Inventories, SendRate Requests)
     /// <summary>The longest random delay of a message.</summary>
     public TimeSpan Jitter { get; init; }
 
-    /// <summary>Returns the pace that uses a connection's limits to the full.</summary>
-    public static RelayPace Of(MessageRates rates) => new(
-        new(rates.PerMinute(MessageType.Mempool), TimeSpan.FromMinutes(1)),
-        new(rates.PerMinute(MessageType.GetTx), TimeSpan.FromMinutes(1)));
-
     /// <summary>Returns the pace between nodes with <see cref="NodeServices.FlowControl"/>. Strangers get longer inventories.</summary>
     public static RelayPace WithWindow(PeerRank rank) => new(rank == PeerRank.Stranger ? Slow : Fast, Fast) { HasWindow = true };
 
@@ -54,21 +49,5 @@ public readonly record struct RelayPace(SendRate Inventories, SendRate Requests)
         var burst = Math.Max(1, Slow.Burst / connections);
         var share = new SendRate(burst, Slow.Period * burst * connections / Slow.Burst);
         return new(share, share) { Txids = new(2000, TimeSpan.FromSeconds(1.25)), Jitter = TimeSpan.FromMilliseconds(200) };
-    }
-}
-
-/// <summary>A rate that a sender keeps to.</summary>
-/// <param name="Burst">The most items at once.</param>
-/// <param name="Period">The time in which as many are allowed again.</param>
-public readonly record struct SendRate(int Burst, TimeSpan Period)
-{
-    /// <summary>Returns the bucket that keeps this rate. The bucket of another rate is replaced, without a new burst.</summary>
-    internal TokenBucket Apply(ref TokenBucket? bucket, TimeProvider time)
-    {
-        if (bucket?.Size == Burst && bucket.Refill == Period) return bucket;
-        var left = bucket?.Whole ?? Burst;
-        bucket = new TokenBucket(Burst, Period, time);
-        bucket.Spend(Math.Max(0, Burst - left));
-        return bucket;
     }
 }

@@ -4,10 +4,10 @@ using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Peering.Transactions;
 
-/// <summary>The state of the transaction relay for one peer. Buckets are created on first use, because most connections are idle.</summary>
-/// <param name="rates">The limits that the peer applies.</param>
+/// <summary>The state of the transaction relay for one peer.</summary>
+/// <param name="limits">The limits that the peer applies.</param>
 /// <param name="time">The clock.</param>
-public abstract class TransactionPeer(MessageRates rates, TimeProvider time)
+public abstract class TransactionPeer(SendLimits limits, TimeProvider time)
 {
     /// <summary>
     /// The invalid transactions that a peer may deliver on request in a minute. An honest peer delivers some when a new tip conflicts with
@@ -23,7 +23,7 @@ public abstract class TransactionPeer(MessageRates rates, TimeProvider time)
 
     private static readonly TimeSpan IgnoredFor = TimeSpan.FromMinutes(1);
 
-    private TokenBucket? _inventories, _txids, _requests, _invalid;
+    private TokenBucket? _invalid;
     private long? _ignoredSince;
 
     /// <summary>The txids that were sent to the peer, and that it has not acknowledged.</summary>
@@ -32,15 +32,17 @@ public abstract class TransactionPeer(MessageRates rates, TimeProvider time)
     /// <summary>Each accepted transaction excuses an invalid one. In a backlog, children can overtake their parents.</summary>
     private int _accepted;
 
+    public SendLimits Limits => limits;
+
     /// <summary>Identifies the connection to the peer.</summary>
     public abstract Guid Connection { get; }
 
     public abstract bool IsOpen { get; }
 
-    public virtual PeerRank Rank => PeerRank.Backbone;
+    public virtual PeerRank Rank => PeerRank.Outbound;
 
     /// <summary>How fast transactions are announced to the peer, and requested from it.</summary>
-    public virtual RelayPace Pace => RelayPace.Of(rates);
+    public virtual RelayPace Pace => new(limits.RateOf(MessageType.Mempool), limits.RateOf(MessageType.GetTx));
 
     /// <summary>True while announcements would only wait in the peer's send queue.</summary>
     public virtual bool IsCongested => false;
@@ -54,8 +56,8 @@ public abstract class TransactionPeer(MessageRates rates, TimeProvider time)
     /// </summary>
     public int Wanted { get; internal set; }
 
-    /// <summary>The limit of <see cref="Wanted"/>. Further announcements are ignored.</summary>
-    public virtual int MaxWanted => TransactionRequests.MaxPerPeer;
+    /// <summary>Whether <see cref="Wanted"/> is below its limit. Further announcements are ignored.</summary>
+    internal bool MayWantMore => Wanted < (Rank.IsTrusted() ? Bounds.WantedPerTrusted : Bounds.WantedPerPeer);
 
     /// <summary>When the peer last delivered a requested transaction. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
     internal long LastDelivery { get; set; }
@@ -107,20 +109,27 @@ public abstract class TransactionPeer(MessageRates rates, TimeProvider time)
     internal int CountAcceptable()
     {
         var pace = Pace;
-        if (!pace.Inventories.Apply(ref _inventories, time).HasToken) return 0;
-        return pace.Txids is { } rate ? rate.Apply(ref _txids, time).Whole : Math.Max(0, Window - Volatile.Read(ref _inFlight));
+        if (limits.Available(MessageType.Mempool, pace.Inventories) == 0) return 0;
+        return pace.Txids is { } rate ? limits.Available(MessageType.Tx, rate) : Math.Max(0, Window - Volatile.Read(ref _inFlight));
     }
 
     /// <summary>Announces at most <see cref="CountAcceptable"/> txids.</summary>
     internal void AnnounceInPace(byte[] txids)
     {
-        _inventories!.Spend(1);
-        _txids?.Spend(txids.Length / HashLayout.Size);
+        var pace = Pace;
+        limits.Reserve(MessageType.Mempool, pace.Inventories);
+        if (pace.Txids is { } rate) limits.Reserve(MessageType.Tx, rate, txids.Length / HashLayout.Size);
         SendInventory(txids);
     }
 
-    /// <summary>Returns the GET_TX that the peer accepts. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
-    internal TokenBucket GetRequestTokens() => Pace.Requests.Apply(ref _requests, time);
+    /// <summary>Returns whether the peer accepts a GET_TX now.</summary>
+    internal bool AcceptsRequest() => limits.Available(MessageType.GetTx, Pace.Requests) > 0;
+
+    internal void RequestInPace(byte[] txids)
+    {
+        limits.Reserve(MessageType.GetTx, Pace.Requests);
+        Request(txids);
+    }
 
     /// <summary>Counts a requested transaction that was new and valid. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
     internal void DeliveredValid() => _accepted = Math.Min(Window, _accepted + 1);

@@ -15,18 +15,6 @@ namespace BloomCoin.Peering.Transactions;
 /// <param name="time">The clock.</param>
 public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown, TimeProvider time)
 {
-    /// <summary>The maximum number of transactions requested from one peer: one full inventory.</summary>
-    public const int MaxPerPeer = MempoolMessage.MaxCount;
-
-    /// <summary>The same for a trusted peer, which may be the only one that has a burst of payments.</summary>
-    public const int MaxPerTrusted = 20_000;
-
-    /// <summary>
-    /// The number of requested transactions from which on the announcements of strangers are ignored: about 10 MB of state. Other peers
-    /// may double it.
-    /// </summary>
-    public const int MaxInAll = 50_000;
-
     /// <summary>The most expired requests that one peer may still answer without a penalty. A node queues fewer for a peer.</summary>
     public const int MaxOverdue = 50_000;
 
@@ -43,7 +31,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     private readonly Dictionary<Hash256, WantedTransaction> _wanted = [];
 
     /// <summary>The transactions to request from each peer, in the order of its announcements, so that parents come first.</summary>
-    private readonly OrderedDictionary<TransactionPeer, Queue<WantedTransaction>> _unasked = [];
+    private readonly OrderedDictionary<TransactionPeer, LinkedList<WantedTransaction>> _unasked = [];
 
     /// <summary>Returns whether the mempool can take more transactions of a peer. Otherwise they wait at the peer.</summary>
     public Predicate<TransactionPeer> HasRoomFor { get; set; } = _ => true;
@@ -63,11 +51,11 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     {
         lock (_lock)
         {
-            var most = peer.Rank == PeerRank.Stranger ? MaxInAll : 2 * MaxInAll;
+            var most = peer.Rank == PeerRank.Stranger ? Bounds.Wanted : 2 * Bounds.Wanted;
             foreach (var id in Hash256.Split(peer.IsIgnored ? [] : txids))
             {
-                if (_wanted.TryGetValue(id, out var wanted)) wanted.AddAnnouncer(peer);
-                else if (peer.Wanted < peer.MaxWanted && _wanted.Count < most) Want(new WantedTransaction(id, peer));
+                if (_wanted.TryGetValue(id, out var wanted)) AddAnnouncer(wanted, peer);
+                else if (peer.MayWantMore && _wanted.Count < most) Want(new WantedTransaction(id, peer));
             }
 
             Acknowledge(peer, txids.Length / Hash256.Length);
@@ -189,25 +177,25 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     {
         while (SelectUnasked() is { Count: > 0 } turns)
         {
-            var txids = Hash256.Join([.. turns.SelectMany(turn => turn).Select(wanted => wanted.Id)]);
+            var txids = Hash256.Join([.. turns.SelectMany(turn => turn.Wanted).Select(wanted => wanted.Id)]);
             if (await findUnknown(txids) is not { } answer) return;
             HashSet<Hash256> unknown = [.. Hash256.Split(answer)];
-            lock (_lock) turns.ForEach(turn => Ask(turn, unknown));
+            lock (_lock) turns.ForEach(turn => Ask(turn.Peer, turn.Wanted, unknown));
         }
     }
 
     /// <summary>Returns the next transactions of the peers that can be asked now, as many as one call of the mempool takes.</summary>
-    private List<WantedTransaction[]> SelectUnasked()
+    private List<(TransactionPeer Peer, WantedTransaction[] Wanted)> SelectUnasked()
     {
-        var (turns, count) = (new List<WantedTransaction[]>(), 0);
+        var (turns, count) = (new List<(TransactionPeer Peer, WantedTransaction[] Wanted)>(), 0);
         lock (_lock)
         {
             foreach (var (peer, queue) in _unasked.OrderBy(one => one.Key.Rank))
             {
                 if (count + GetTxMessage.MaxCount > MempoolMessage.MaxCount) break;
-                if (peer.IsOpen && !(HasRoomFor(peer) && peer.GetRequestTokens().HasToken)) continue;
-                turns.Add([.. queue.Take(GetTxMessage.MaxCount)]);
-                count += turns[^1].Length;
+                if (peer.IsOpen && !(HasRoomFor(peer) && peer.AcceptsRequest())) continue;
+                turns.Add((peer, [.. queue.Take(GetTxMessage.MaxCount)]));
+                count += turns[^1].Wanted.Length;
             }
         }
 
@@ -215,22 +203,21 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     }
 
     /// <summary>Requests the unknown ones among the next transactions of a peer, and moves the peer behind the others.</summary>
-    private void Ask(WantedTransaction[] turn, HashSet<Hash256> unknown)
+    private void Ask(TransactionPeer peer, WantedTransaction[] turn, HashSet<Hash256> unknown)
     {
-        var (peer, now, asked) = (turn[0].From, time.GetTimestamp(), new List<Hash256>());
-        _unasked.Remove(peer, out var queue);
-        foreach (var wanted in turn)
+        var (now, asked) = (time.GetTimestamp(), new List<Hash256>());
+        if (!_unasked.Remove(peer, out var queue)) return;
+        foreach (var wanted in turn.Where(wanted => wanted.Place.List == queue))
         {
-            queue!.Dequeue();
+            queue.Remove(wanted.Place);
             (wanted.State, wanted.Since) = (WantedState.Asked, now);
             if (unknown.Contains(wanted.Id)) asked.Add(wanted.Id);
             else Remove(wanted);
         }
 
-        if (queue!.Count > 0) _unasked.Add(peer, queue);
+        if (queue.Count > 0) _unasked.Add(peer, queue);
         if (asked.Count == 0) return;
-        peer.GetRequestTokens().Spend(1);
-        peer.Request(Hash256.Join([.. asked]));
+        peer.RequestInPace(Hash256.Join([.. asked]));
     }
 
     private WantedTransaction? FindAsked(TransactionPeer peer, Hash256 id) =>
@@ -247,12 +234,25 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
             && (wanted.From.IsSilent || time.GetElapsedTime(Math.Max(wanted.Since, wanted.From.LastDelivery)) >= PatienceWithOthers);
     }
 
+    /// <summary>Records a further announcer. A transaction that still waits in a stranger's line moves to any other peer.</summary>
+    private void AddAnnouncer(WantedTransaction wanted, TransactionPeer peer)
+    {
+        var first = wanted.From;
+        wanted.AddAnnouncer(peer);
+        if (wanted.Place.List is not { } queue || first.Rank.IsChosen() || !peer.Rank.IsChosen() || !peer.MayWantMore) return;
+        queue.Remove(wanted.Place);
+        if (queue.Count == 0) _unasked.Remove(first);
+        Remove(wanted);
+        wanted.Repeat();
+        Want(wanted);
+    }
+
     private void Want(WantedTransaction wanted)
     {
         _wanted[wanted.Id] = wanted;
         wanted.From.Wanted++;
         if (!_unasked.TryGetValue(wanted.From, out var queue)) _unasked.Add(wanted.From, queue = new());
-        queue.Enqueue(wanted);
+        queue.AddLast(wanted.Place);
     }
 
     private void MoveOn(WantedTransaction wanted)
@@ -282,6 +282,9 @@ internal sealed class WantedTransaction(Hash256 id, TransactionPeer from)
     /// <summary>The peer from which the transaction is or will be requested.</summary>
     public TransactionPeer From { get; private set; } = from;
 
+    /// <summary>The node in the line of <see cref="From"/>, until the transaction is requested.</summary>
+    public LinkedListNode<WantedTransaction> Place => field ??= new(this);
+
     public WantedState State { get; set; }
 
     /// <summary>The timestamp of the last change of <see cref="State"/>.</summary>
@@ -290,11 +293,13 @@ internal sealed class WantedTransaction(Hash256 id, TransactionPeer from)
     /// <summary>Whether another announcer can be asked.</summary>
     public bool HasOthers => _others is { Count: > 0 };
 
-    /// <summary>Records another peer that announced the transaction.</summary>
+    /// <summary>Records another peer that announced the transaction, in the order of ranks.</summary>
     public void AddAnnouncer(TransactionPeer peer)
     {
-        if (peer == From || _others?.Count == MaxOthers || _others?.Contains(peer) == true) return;
-        (_others ??= []).Add(peer);
+        if (peer == From || _others?.Contains(peer) == true) return;
+        _others ??= [];
+        _others.Insert(_others.FindLastIndex(other => other.Rank <= peer.Rank) + 1, peer);
+        if (_others.Count > MaxOthers) _others.RemoveAt(MaxOthers);
     }
 
     /// <summary>Moves the request to the next announcer, or else repeats it.</summary>

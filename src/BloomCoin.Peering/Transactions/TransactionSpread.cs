@@ -44,7 +44,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     private byte[] _encoded = [];
 
     /// <summary>The peers of each rank in the order of their turns. Strangers are listeners unless they request transactions.</summary>
-    private readonly LinkedList<TransactionPeer> _backbone = [], _trusted = [], _fetchers = [], _listeners = [];
+    private readonly LinkedList<TransactionPeer> _sealers = [], _chosen = [], _fetchers = [], _listeners = [];
 
     /// <summary>The number of announcements that at least one peer may not have received.</summary>
     public int Waiting => _list.Count + _added.Count;
@@ -86,7 +86,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
         lock (_lock)
         {
             peer.AnnouncedUpTo = _end;
-            _moved.Enqueue((peer, peer.Rank switch { PeerRank.Backbone => _backbone, PeerRank.Trusted => _trusted, _ => _listeners }));
+            _moved.Enqueue((peer, peer.Rank switch { PeerRank.Sealer => _sealers, PeerRank.Stranger => _listeners, _ => _chosen }));
         }
     }
 
@@ -111,7 +111,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
         IsSaturated = false;
         if (_list.Count == 0) return;
 
-        var chosen = Math.Min(Serve(_backbone, 0), Serve(_trusted, 0));
+        var chosen = Math.Min(Serve(_sealers, 0), Serve(_chosen, 0));
         var fetchers = Serve(_fetchers, 0);
         IsSaturated = fetchers < _list.Count && budget.IsSpent;
         var now = time.GetTimestamp();

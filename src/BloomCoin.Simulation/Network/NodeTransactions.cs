@@ -177,7 +177,7 @@ internal sealed class NodeTransactions
 }
 
 /// <summary>A connection, as the relay of transactions uses it.</summary>
-internal abstract class TransactionLink(MessageRates rates, TimeProvider time) : TransactionPeer(rates, time)
+internal abstract class TransactionLink(SendLimits limits, TimeProvider time) : TransactionPeer(limits, time)
 {
     /// <summary>Counts a message that was not requested, and returns whether to handle it (spec/wire-protocol 6.3).</summary>
     public abstract bool Admits(MessageType type);

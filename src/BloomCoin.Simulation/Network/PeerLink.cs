@@ -12,7 +12,7 @@ namespace BloomCoin.Simulation.Network;
 /// <param name="latency">The time that a packet takes.</param>
 /// <param name="network">The network of both.</param>
 internal sealed class PeerLink(SimulatedNode from, SimulatedNode to, TimeSpan latency, NetworkContext network)
-    : TransactionLink(network.Rates, network.Time), IGossipPeer
+    : TransactionLink(new SendLimits(network.Rates, network.Time), network.Time), IGossipPeer
 {
     /// <summary>The time after which a node dials another peer for one that it has lost.</summary>
     private static readonly TimeSpan UntilDial = TimeSpan.FromSeconds(1);
@@ -57,12 +57,9 @@ internal sealed class PeerLink(SimulatedNode from, SimulatedNode to, TimeSpan la
     /// <summary>The blocks that the receiver has announced and not delivered on request.</summary>
     public List<Hash256> Unanswered { get; } = [];
 
-    /// <summary>Limits the blocks that are sent without a request.</summary>
-    public PushAllowance Pushes { get; } = new(network.Rates, network.Time);
-
     public ulong Nonce => to.Nonce;
 
-    public PhaseExchange Exchange => _exchange ??= new PhaseExchange(network.Rates, network.Time);
+    public PhaseExchange Exchange => _exchange ??= new PhaseExchange(Limits, network.Time);
 
     /// <summary>Connects two nodes, and returns the direction from the first to the second.</summary>
     public static PeerLink Connect(SimulatedNode one, SimulatedNode other, TimeSpan latency, NetworkContext network)

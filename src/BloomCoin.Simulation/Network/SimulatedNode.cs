@@ -129,7 +129,7 @@ internal sealed class SimulatedNode : IDisposable
             [.. Links.Where(link => link != source && link.IsOpen && link.Blocks.Add(block.Hash))],
             link =>
             {
-                if (Attack == Attack.Withholding || !link.Pushes.TryTake()) return false;
+                if (Attack == Attack.Withholding || !link.Limits.TryTake(MessageType.Block)) return false;
                 SendBlock(block, link);
                 return true;
             },

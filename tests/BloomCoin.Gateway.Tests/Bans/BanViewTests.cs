@@ -7,7 +7,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace BloomCoin.Gateway.Tests.Bans;
 
 /// <summary>Ban updates are numbered, so that a gateway that missed one detects the gap and requests the whole list (docs/architecture.md).</summary>
-public sealed class BanViewTests : IDisposable
+public sealed class BanViewTests
 {
     private static readonly Guid Epoch = Guid.NewGuid();
 
@@ -16,8 +16,6 @@ public sealed class BanViewTests : IDisposable
     private readonly BanView _view;
 
     public BanViewTests() => _view = new BanView(_sessions, TrustedNetworks.Parse("10.9.0.0/16,2001:db8::1/128"), _time);
-
-    public void Dispose() => _sessions.Dispose();
 
     [Fact]
     public void The_next_update_in_sequence_advances_the_version()

@@ -1,6 +1,7 @@
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
+using BloomCoin.Peering;
 
 namespace BloomCoin.Gateway.Tests.Connections;
 
@@ -41,7 +42,7 @@ public sealed class CapacityTests(ReferenceGateway gateway)
         {
             await other.ExpectAnswerToPing(nonce);
             Assert.True(session.Connection.IsOpen);
-            Assert.InRange(session.Connection.Unsent, 0, SendQueue.MaxBytes);
+            Assert.InRange(session.Connection.Unsent, 0, Bounds.UnsentPerPeer);
         }
     }
 

@@ -9,19 +9,17 @@ using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Connections;
 
-/// <summary>spec/wire-protocol 6.4: strangers neither delay the backbone nor exceed the gateway's memory. The clock stands still.</summary>
+/// <summary>spec/wire-protocol 6.4: strangers neither delay other peers nor exceed the gateway's memory. The clock stands still.</summary>
 public sealed class SaturationTests : IAsyncDisposable
 {
     private static readonly byte[] Long = new byte[65_000];
 
     private readonly SessionContext _limited = new(bandwidthLimit: 20_000_000), _unlimited = new();
-    private readonly List<SessionPair> _pairs = [];
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var pair in _pairs) await pair.DisposeAsync();
-        _limited.Dispose();
-        _unlimited.Dispose();
+        await _limited.DisposeAsync();
+        await _unlimited.DisposeAsync();
     }
 
     [Fact]
@@ -63,22 +61,22 @@ public sealed class SaturationTests : IAsyncDisposable
     public async Task While_shared_blocks_wait_for_bandwidth_all_requests_of_a_stranger_are_refused_after_one_timeout()
     {
         var (outbound, late) = (await Connect(_limited, outbound: true), await Connect(_limited));
-        var (hash, block, lent) = (new byte[Hash256.Length], new byte[8_000_000], _limited.Blocks.Lent);
+        var (hash, block, lent) = (new byte[Hash256.Length], new byte[8_000_000], _limited.Context.Capacity.SharedBlocks);
         foreach (var stranger in await ConnectStrangers(_limited, 100)) stranger.Connection.Send(lent.Borrow(new(hash), block)!);
 
-        for (var count = 0; count < 20; count++) late.Session.Answers.Add(new BlocksAnswer(late.Session, lent, Newest: null, hash));
-        await new BlocksAnswer(outbound.Session, lent, Newest: null, hash).Send();
+        for (var count = 0; count < 20; count++) late.Session.Answers.Add(new BlocksAnswer(late.Session, Newest: null, hash));
+        await new BlocksAnswer(outbound.Session, Newest: null, hash).Send();
         Assert.InRange(outbound.Connection.Unsent, 1_000_000, int.MaxValue);
         Assert.False(late.Session.Answers.IsIdle);
 
         var start = _limited.Time.GetTimestamp();
-        _limited.Time.Advance(SharedCapacity.TurnTimeout);
+        _limited.Time.Advance(Bounds.AnswerTimeout);
         await Eventually.True("the stranger's requests have ended", () =>
         {
             _limited.Time.Advance(TimeSpan.FromMilliseconds(5));
             return late.Session.Answers.IsIdle && late.Connection.Unsent == 0;
         });
-        Assert.InRange(_limited.Time.GetElapsedTime(start), SharedCapacity.TurnTimeout, 10 * SharedCapacity.TurnTimeout);
+        Assert.InRange(_limited.Time.GetElapsedTime(start), Bounds.AnswerTimeout, 10 * Bounds.AnswerTimeout);
         for (var count = 0; count < 20; count++) await late.Peer.Expect(MessageType.NotFound);
     }
 
@@ -90,12 +88,12 @@ public sealed class SaturationTests : IAsyncDisposable
         Queue(outbound, megabytes: 3);
         foreach (var stranger in strangers) Queue(stranger, megabytes: 2);
 
-        await Eventually.True("the bound holds", () => memory.Bytes <= SharedCapacity.MaxUnsent);
+        await Eventually.True("the bound holds", () => memory.Bytes <= Bounds.Unsent);
         Assert.Contains(strangers, stranger => stranger.Connection.Cause?.Reason == DisconnectReason.SlowReader);
         Assert.True(outbound.Connection.IsOpen);
         await reader.Peer.ExpectAnswerToPing();
 
-        _pairs.ForEach(pair => pair.Connection.Dispose());
+        _unlimited.Pairs.ForEach(pair => pair.Connection.Dispose());
         await Eventually.True("all memory is released", () => memory.Bytes == 0);
     }
 
@@ -107,14 +105,14 @@ public sealed class SaturationTests : IAsyncDisposable
         await Eventually.True("nobody reads", () => strangers.TrueForAll(stranger => stranger.Connection.SendAge is not null));
         var payment = TestTransactions.Make(1);
         _unlimited.Mempool.Hold(payment);
-        _unlimited.Time.Advance(SharedCapacity.ReadTimeout);
+        _unlimited.Time.Advance(Bounds.BacklogTimeout);
 
         await reader.Peer.Send(Wire.GetTx(payment.Id()));
         await reader.Peer.ExpectAnswerAmongOthers();
         Assert.False(reader.Session.Answers.IsIdle);
         await Eventually.True("the reader has its answer", () =>
         {
-            _pairs.ForEach(pair => pair.Session.CheckDeadlines());
+            _unlimited.Pairs.ForEach(pair => pair.Session.CheckDeadlines());
             _unlimited.Time.Advance(TimeSpan.FromMilliseconds(10));
             return reader.Session.Answers.IsIdle;
         });
@@ -138,13 +136,28 @@ public sealed class SaturationTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_sealer_gets_a_block_while_all_other_ranks_wait_for_their_reads()
+    {
+        var (sealer, capacity, hash) = (await Connect(_unlimited), _unlimited.Context.Capacity, new byte[Hash256.Length]);
+        sealer.Connection.Rank = PeerRank.Sealer;
+        foreach (var reads in Enum.GetValues<PeerRank>().Except([PeerRank.Sealer]).Select(capacity.BlockReadsOf))
+        {
+            while (reads.CurrentCount > 0) await reads.WaitAsync(TestContext.Current.CancellationToken);
+        }
+
+        capacity.SharedBlocks.Borrow(new(hash), Long);
+        await sealer.Peer.Send(Wire.GetBlocks(hash));
+        await sealer.Peer.Expect(MessageType.Block);
+    }
+
+    [Fact]
     public async Task Frames_that_never_end_stay_within_one_bound()
     {
         var (reader, memory) = (await Connect(_unlimited), _unlimited.Context.Capacity.Received);
         foreach (var stranger in await ConnectStrangers(_unlimited, 300))
             await stranger.Peer.Send(Wire.Header(MessageType.Mempool, MempoolMessage.MaxLength));
 
-        await Eventually.True("the bound holds", () => memory is { Evicted: > 0, Bytes: <= SharedCapacity.MaxReceived });
+        await Eventually.True("the bound holds", () => memory is { Evicted: > 0, Bytes: <= Bounds.Received });
         await reader.Peer.ExpectAnswerToPing();
     }
 
@@ -161,16 +174,16 @@ public sealed class SaturationTests : IAsyncDisposable
         for (var count = 0; count < 16 * megabytes; count++) pair.Session.Send(new TxMessage(Long));
     }
 
-    private async Task<SessionPair> Connect(SessionContext gateway, bool outbound = false)
+    private static async Task<SessionPair> Connect(SessionContext gateway, bool outbound = false)
     {
-        _pairs.Add(await SessionPair.Establish(gateway, receiveBuffer: 64 * 1024, outbound: outbound));
-        if (outbound) await _pairs[^1].Peer.Expect(MessageType.GetAddr);
-        return _pairs[^1];
+        var pair = await SessionPair.Establish(gateway, receiveBuffer: 64 * 1024, outbound: outbound);
+        if (outbound) await pair.Peer.Expect(MessageType.GetAddr);
+        return pair;
     }
 
-    private async Task<List<SessionPair>> ConnectStrangers(SessionContext gateway, int count)
+    private static async Task<List<SessionPair>> ConnectStrangers(SessionContext gateway, int count)
     {
         for (var number = 0; number < count; number++) await Connect(gateway);
-        return _pairs[^count..];
+        return gateway.Pairs[^count..];
     }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using BloomCoin.Gateway.Connections;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 using CsCheck;
 using Microsoft.Extensions.Time.Testing;
@@ -108,7 +109,7 @@ public sealed class SendLaneTests
     public void All_lanes_together_hold_at_most_4_MiB()
     {
         for (var count = 0; count < 30; count++) AddTx(100_000);
-        AddBlock((int)(SendQueue.MaxBytes - _queue.Queued) - FrameHeader.Size);
+        AddBlock((int)(Bounds.UnsentPerPeer - _queue.Queued) - FrameHeader.Size);
         Assert.False(_queue.TryAdd(new PongMessage(1)));
     }
 

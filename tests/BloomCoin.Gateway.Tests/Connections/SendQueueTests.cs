@@ -1,5 +1,6 @@
 using System.Buffers;
 using BloomCoin.Gateway.Connections;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 using CsCheck;
 using Microsoft.Extensions.Time.Testing;
@@ -18,7 +19,7 @@ public sealed class SendQueueTests
     {
         for (var count = 0; count < 3; count++) Assert.True(AddFrameOf(Mebibyte));
         Assert.True(AddFrameOf(Mebibyte));
-        Assert.Equal(SendQueue.MaxBytes, _queue.Queued);
+        Assert.Equal(Bounds.UnsentPerPeer, _queue.Queued);
         Assert.False(_queue.TryAdd(default(VerackMessage)));
 
         Take(_queue, Mebibyte);
@@ -40,7 +41,7 @@ public sealed class SendQueueTests
     public void A_large_frame_is_refused_at_the_low_water_mark()
     {
         Assert.True(AddFrameOf(SendQueue.LowWater));
-        Assert.False(AddFrameOf(SendQueue.MaxBytes));
+        Assert.False(AddFrameOf(Bounds.UnsentPerPeer));
     }
 
     [Fact]   // the extra allowance ends when the large frame is sent
@@ -98,7 +99,7 @@ public sealed class SendQueueTests
             var length = Math.Max(step, FrameHeader.Size + BlockMessage.MinLength);
             if (step % 3 == 0) Take(queue, (int)Math.Min(step, queue.Queued));
             else if (queue.TryAdd(new BlockMessage(new byte[length - FrameHeader.Size]))) largest = Math.Max(largest, length);
-            Assert.InRange(queue.Queued, 0, SendQueue.MaxBytes + (largest > SendQueue.MaxBytes - SendQueue.LowWater ? largest : 0));
+            Assert.InRange(queue.Queued, 0, Bounds.UnsentPerPeer + (largest > Bounds.UnsentPerPeer - SendQueue.LowWater ? largest : 0));
         }
     }, iter: 30);
 

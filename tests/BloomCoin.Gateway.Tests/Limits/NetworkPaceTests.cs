@@ -34,7 +34,21 @@ public sealed class NetworkPaceTests
         Assert.Equal((36, 120), (gateway.Context.Rates.PerMinute(MessageType.Block), gateway.Context.PeerRates.PerMinute(MessageType.Phase)));
         await using var pair = await SessionPair.Establish(gateway);
         Assert.Equal(36, Enumerable.Range(0, 100).Count(_ => pair.Session.Limits.Admits(MessageType.Block)));
-        Assert.Equal(35, Enumerable.Range(0, 100).Count(_ => pair.Blocks.Pushes.TryTake()));
+        Assert.Equal(35, Enumerable.Range(0, 100).Count(_ => pair.Session.SendLimits.TryTake(MessageType.Block)));
+    }
+
+    [Theory, InlineData(0, 0), InlineData(200, 1200), InlineData(5000, 5000), InlineData(99, null)]
+    public void Only_a_lowered_limit_switches_the_fast_relay_off(int configured, int? allowed)
+    {
+        using var gateway = new SessionContext(Slow, rateLimits: new() { ["MEMPOOL"] = configured, ["GET_TX"] = configured });
+        Assert.All([MessageType.Mempool, MessageType.GetTx], type => Assert.Equal(allowed, gateway.Context.FastRates?.PerMinute(type)));
+    }
+
+    [Theory, InlineData(0, 0), InlineData(200, 3200), InlineData(int.MaxValue, int.MaxValue), InlineData(7, 7)]
+    public void Only_a_lowered_limit_lowers_the_budget_of_an_address(int configured, int budget)
+    {
+        using var gateway = new SessionContext(Slow, rateLimits: new() { ["TX"] = configured });
+        Assert.Equal(budget, gateway.Context.Budgets.Rates.PerMinute(MessageType.Tx));
     }
 
     [Theory, InlineData(true, true, 1200), InlineData(true, false, 100), InlineData(false, true, 100)]

@@ -20,7 +20,6 @@ public sealed class PeerConditionsTests : IAsyncDisposable
     private readonly SessionContext _gateway = new(ChainParameters.Devnet, trusted: TrustedNetworks.Parse("127.1.0.0/16"));
     private readonly SiloConditions _conditions;
     private readonly CancellationTokenSource _stopping = new();
-    private readonly List<SessionPair> _peers = [];
     private ConfiguredPeers _configured = null!;
     private OutboundPeers _outbound = null!;
     private Task _dialling = Task.CompletedTask;
@@ -32,9 +31,8 @@ public sealed class PeerConditionsTests : IAsyncDisposable
         await _stopping.CancelAsync();
         foreach (var session in _gateway.Sessions.All) session.Connection.Close(DisconnectReason.ShuttingDown, "the test ends");
         await _dialling;
-        foreach (var peer in _peers) await peer.DisposeAsync();
         _stopping.Dispose();
-        _gateway.Dispose();
+        await _gateway.DisposeAsync();
     }
 
     [Theory]
@@ -75,7 +73,7 @@ public sealed class PeerConditionsTests : IAsyncDisposable
         var header = ChainParameters.Devnet.Genesis.Header with { Timestamp = (uint)_gateway.Time.GetUtcNow().ToUnixTimeSeconds() + 40 };
         var bytes = new byte[BlockHeader.Length];
         header.Write(bytes);
-        foreach (var peer in _peers)
+        foreach (var peer in _gateway.Pairs)
         {
             await peer.Peer.Send(Wire.Headers(1, bytes));
             await peer.Peer.ExpectAnswerAmongOthers();
@@ -101,9 +99,8 @@ public sealed class PeerConditionsTests : IAsyncDisposable
         {
             if (address is null) continue;
             var peer = await SessionPair.Establish(_gateway, from: address, outbound: outbound);
-            _peers.Add(peer);
             await peer.Peer.Send(Wire.Block(block.Bytes.Span));
-            if (peer.Session.IsChosen) await peer.Peer.ExpectAnswerAmongOthers();
+            if (peer.Session.Rank.IsChosen()) await peer.Peer.ExpectAnswerAmongOthers();
             else Assert.Equal(DisconnectReason.InvalidBlock, (await peer.Ended).Reason);
         }
 
@@ -112,7 +109,7 @@ public sealed class PeerConditionsTests : IAsyncDisposable
             isTold ? $"blocks of other nodes are sealed by {$"{sealer.Address}"[..8]}..., which is no sealer at height 900 in this node's "
                 + "definition: get the new file (bloom network export)" : null,
             TextOf(ConditionKind.DefinitionOutdated));
-        Assert.Equal(_peers.Any(peer => peer.Session.IsChosen), _gateway.Peers.Notes.IsEmpty);
+        Assert.Equal(_gateway.Pairs.Any(peer => peer.Session.Rank.IsChosen()), _gateway.Peers.Notes.IsEmpty);
     }
 
     [Fact]
@@ -192,7 +189,7 @@ public sealed class PeerConditionsTests : IAsyncDisposable
     }
 
     private async Task Connect(string from, int lead) =>
-        _peers.Add(await SessionPair.Establish(_gateway, from: from, time: _gateway.Time.GetUtcNow() + TimeSpan.FromSeconds(lead)));
+        await SessionPair.Establish(_gateway, from: from, time: _gateway.Time.GetUtcNow() + TimeSpan.FromSeconds(lead));
 
     /// <summary>Starts to dial, and creates the conditions of the gateway.</summary>
     private PeerConditions Make(GatewayOptions? options = null)

@@ -47,7 +47,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
             [(false, null, false), (true, Sealers[1].Address, true), (true, null, false), (true, Outsider.Address, false),
                 (true, null, false)],
             new[] { plain, sealer, keyless, outsider, devnet }
-                .Select(peer => (listed[peer.Key].IsEncrypted, listed[peer.Key].Key, node.Gateways[0].SessionOf(peer)!.IsTrusted)));
+                .Select(peer => (listed[peer.Key].IsEncrypted, listed[peer.Key].Key, node.Gateways[0].SessionOf(peer)!.Rank.IsTrusted())));
     }
 
     [Fact]
@@ -71,7 +71,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
         foreach (var left in (TimeSpan[])[TimeSpan.FromSeconds(-1), TimeSpan.FromDays(8.1)])
         {
             var peer = await Complete(await _network.Greet(node, Version(TestCertificate.Certify(Sealers[1], GenesisHash, left))));
-            Assert.True(node.Gateways[0].SessionOf(peer) is { IsTrusted: false, Trust.Key: null });
+            Assert.True(node.Gateways[0].SessionOf(peer) is { Rank: PeerRank.Stranger, Trust.Key: null });
         }
 
         Assert.Equal(2, node.Events.Clocks.Count);
@@ -83,8 +83,8 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
     {
         var first = await _network.Start(Open, Sealers[0]);
         var second = await _network.Start(Open, Sealers[1], [$"{first.EndPoint}"]);
-        Assert.True(await AwaitPeer(first, Sealers[1]) is { Outbound: false, IsTrusted: true, Connection.IsEncrypted: true });
-        Assert.True(await AwaitPeer(second, Sealers[0]) is { Outbound: true, IsTrusted: true, Connection.IsEncrypted: true });
+        Assert.True(await AwaitPeer(first, Sealers[1]) is { Outbound: false, Rank: PeerRank.Sealer, Connection.IsEncrypted: true });
+        Assert.True(await AwaitPeer(second, Sealers[0]) is { Outbound: true, Rank: PeerRank.Sealer, Connection.IsEncrypted: true });
         Assert.Equal(DisconnectReason.Reconnecting, Assert.Single(second.Events.Ends).Reason);
         foreach (var node in new[] { first, second })
             Assert.True(
@@ -105,7 +105,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
         node.Time.Advance(TimeSpan.FromSeconds(2));
         Assert.Single(node.Sessions.All).CheckDeadlines();
         await peer.ExpectAnswerAmongOthers();
-        Assert.True(Assert.Single(node.Sessions.All) is { IsTrusted: false, Connection.IsEncrypted: false });
+        Assert.True(Assert.Single(node.Sessions.All) is { Rank: >= PeerRank.Outbound, Connection.IsEncrypted: false });
     }
 
     [Fact]

@@ -44,7 +44,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
             await sealer.Grains.GetGrain<IPhaseHeightGrain>(1).ContributeOwn(MinerName.Of(0), own.Coherence, own.Phases);
             return (await height.GetMerged())?.Phases.SequenceEqual(own.Phases) == true;
         });
-        Assert.True(node.Gateways[0].SessionOf(member)!.IsTrusted);
+        Assert.Equal(PeerRank.Member, node.Gateways[0].SessionOf(member)!.Rank);
     }
 
     [Fact]   // spec/networks 5
@@ -55,7 +55,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
         var second = await _network.Start(network, Sealers[1], [$"{first.EndPoint}"]);
         foreach (var session in new[] { await AwaitPeer(first, Sealers[1]), await AwaitPeer(second, Sealers[0]) })
         {
-            Assert.Equal(RelayPace.WithWindow(PeerRank.Backbone), new PeerTransactions(session).Pace);
+            Assert.Equal(RelayPace.WithWindow(PeerRank.Sealer), new PeerTransactions(session).Pace);
             Assert.Equal(1000, Enumerable.Range(0, 1000).Count(_ => session.Limits.Admits(MessageType.Mempool)));
         }
     }
@@ -103,9 +103,9 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     {
         var node = await _network.Start(Open, Sealers[0]);
         var peers = new List<ScriptedPeer>();
-        for (var i = 0; i <= Admission.MaxPerKey; i++) peers.Add(await _network.Establish(node, Sealers[1], "127.7.0.1", nonce: 7));
+        for (var i = 0; i <= Bounds.ConnectionsPerKey; i++) peers.Add(await _network.Establish(node, Sealers[1], "127.7.0.1", nonce: 7));
         Assert.Equal(DisconnectReason.Evicted, await node.Events.EndOf(peers[0].Key));
-        Assert.Equal(Admission.MaxPerKey, node.Gateways[0].Admission.Connections);
+        Assert.Equal(Bounds.ConnectionsPerKey, node.Gateways[0].Admission.Connections);
 
         // The same key and nonce are one peer. A stranger who copies the nonce is another one.
         await _network.Establish(node, Outsider, nonce: 7);
@@ -121,7 +121,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
         for (var i = 0; i < 2000; i++)
         {
             await (await _network.Connect(node, $"127.{10 + (i % 100)}.0.{1 + (i / 100)}")).SendInVain(HalfHello);
-            Assert.InRange(admission.Handshakes, 0, Places + Admission.MaxLobby);
+            Assert.InRange(admission.Handshakes, 0, Places + Bounds.Lobby);
             if (i % 250 != 249) continue;
 
             // The sealer's handshake overlaps with more of the flood than there are places.
@@ -183,7 +183,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
         var peer = await _network.Establish(node, Outsider);
         node.Network.Redefine(Open with { Changes = [new(1000, [Outsider.Address])] });
         Assert.Equal(DisconnectReason.Reconnecting, await node.Events.EndOf(peer.Key));
-        Assert.True(node.Gateways[0].SessionOf(await _network.Establish(node, Outsider))!.Trust.MergesPhases);
+        Assert.True(node.Gateways[0].SessionOf(await _network.Establish(node, Outsider))!.Rank.MergesPhases());
     }
 
     private static async Task AnswerPing(ScriptedPeer peer)

@@ -120,6 +120,20 @@ public sealed class InboxTests() : PhaseSessions(new SessionContext(phasesPerMin
         Assert.False(log.TryTake());
     }
 
+    [Fact]
+    public async Task A_flood_of_phases_neither_displaces_nor_delays_those_of_a_sealer()
+    {
+        var (flooder, sealer, never) = (await Connect(), await Connect(), new TaskCompletionSource());
+        sealer.Connection.Rank = PeerRank.Sealer;
+        Gateway.Phases.BeforeMerge = () => never.Task;
+        await Deliver(flooder, [.. Enumerable.Repeat(Frame, 5000)]);
+
+        Gateway.Phases.BeforeMerge = () => Task.CompletedTask;
+        await Deliver(sealer, Frame);
+        await Gateway.Gossip.Drain();
+        await ExpectAcknowledgements(sealer, 1);
+    }
+
     [Fact]   // an idle connection uses little memory
     public async Task A_peer_has_no_phase_state_before_its_first_phase_message()
     {

@@ -11,8 +11,6 @@ public abstract class PhaseSessions : IAsyncLifetime
     /// <summary>The height of the block that is being mined.</summary>
     protected const uint Working = 501;
 
-    private readonly List<SessionPair> _pairs = [];
-
     private protected PhaseSessions(SessionContext? gateway = null)
     {
         Gateway = gateway ?? new SessionContext(trusted: TrustedNetworks.Loopback);
@@ -25,17 +23,12 @@ public abstract class PhaseSessions : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var pair in _pairs) await pair.DisposeAsync();
-        Gateway.Dispose();
+        await Gateway.DisposeAsync();
         GC.SuppressFinalize(this);
     }
 
-    private protected async Task<SessionPair> Connect(NodeServices services = NodeServices.Phases)
-    {
-        var pair = await SessionPair.Establish(Gateway, services);
-        _pairs.Add(pair);
-        return pair;
-    }
+    private protected Task<SessionPair> Connect(NodeServices services = NodeServices.Phases) =>
+        SessionPair.Establish(Gateway, services);
 
     private protected async Task<SessionPair[]> Connect(int count)
     {

@@ -33,7 +33,6 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
     private NetworkDefinition _theirs = FirstFile;
 
     private readonly SessionContext _gateway;
-    private readonly List<SessionPair> _pairs = [];
 
     public AmendmentRelayTests() => _gateway = new SessionContext(_network, pingsPerMinute: 0);
 
@@ -41,11 +40,7 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
 
     private uint Now => (uint)_gateway.Time.GetUtcNow().ToUnixTimeSeconds();
 
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var pair in _pairs) await pair.DisposeAsync();
-        _gateway.Dispose();
-    }
+    public ValueTask DisposeAsync() => _gateway.DisposeAsync();
 
     [Fact]
     public async Task Approvals_reach_the_chain_once_however_many_peers_repeat_them()
@@ -228,15 +223,6 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_chain_on_a_silo_of_0_3_0_gets_neither_approvals_nor_proofs()
-    {
-        Chain.View = Chain.View with { KnowsAmendments = false };
-        await _gateway.Votes.Relay.Votes.Refresh();
-        await Deliver(await Connect(), Frame(Approve(Amend(), 0)), Frame(Prove(5)));
-        Assert.Equal(0, Chain.Approved.Count + Chain.Proved.Count);
-    }
-
-    [Fact]
     public async Task A_node_that_has_seen_a_stop_block_asks_for_its_proof()
     {
         var peer = await Connect();
@@ -260,7 +246,7 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
         Assert.Equal(Keys[3].Address, Assert.Single(Chain.Added).Keys.Single());
         await peer.Peer.Send(Wire.Frame(MessageType.Votes, Votes(FirstFile, 6, 2).ToArray()));
         await peer.Peer.ExpectAnswerAmongOthers();
-        Assert.False(_gateway.Votes.FindVotes(peer.Session)!.OtherList!.IsCurrent(0, _network.Definition!));
+        Assert.False(_gateway.Votes.FindOtherList(peer.Session)!.IsCurrent(0, _network.Definition!));
     }
 
     [Theory, InlineData(RefusalKind.NotNews, true)]
@@ -346,15 +332,15 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
     private async Task<SessionPair> Connect(
         NodeServices services = Newer, bool outbound = false, int asked = 0, MessageType? greeting = null)
     {
-        _pairs.Add(await SessionPair.Establish(_gateway, services, from: $"127.0.1.{_pairs.Count + 1}", outbound: outbound));
+        var pair = await SessionPair.Establish(_gateway, services, from: $"127.0.1.{_gateway.Pairs.Count + 1}", outbound: outbound);
         MessageType?[] first = [MessageType.Headers, services == Newer ? MessageType.GetAmendment : null, greeting];
         for (var missing = first.OfType<MessageType>().ToList(); missing.Count > 0;)
         {
-            var (type, payload) = await _pairs[^1].Peer.Next();
+            var (type, payload) = await pair.Peer.Next();
             Assert.True(missing.Remove(type) || type == MessageType.GetAddr, $"{type}");
             if (type == MessageType.GetAmendment) Assert.Equal(asked, BinaryPrimitives.ReadInt32BigEndian(payload));
         }
 
-        return _pairs[^1];
+        return pair;
     }
 }

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace BloomCoin.Gateway.Tests.Propagation;
 
 /// <summary>spec/wire-protocol 5.4: a block whose announced header follows the tip is requested at once. Over sockets; the test controls the clock.</summary>
-public sealed class DirectFetchTests : IDisposable
+public sealed class DirectFetchTests : IAsyncDisposable
 {
     private const int Tip = 10, Next = Tip + 1, Mebibyte = 1 << 20, TimestampAt = 68, OrderParameterAt = 80;
 
@@ -21,11 +21,9 @@ public sealed class DirectFetchTests : IDisposable
         trusted: TrustedNetworks.Parse("127.77.0.1/32"),
         time: new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(BlockHeader.Read(ReferenceChain.Headers(Next, 1)).Timestamp)));
 
-    private readonly List<SessionPair> _peers = [];
-
     public DirectFetchTests() => _gateway.Tip.MoveTo(Tip, new Hash256(ReferenceChain.Hash(Tip)));
 
-    public void Dispose() => _gateway.Dispose();
+    public ValueTask DisposeAsync() => _gateway.DisposeAsync();
 
     [Fact]
     public async Task The_first_of_several_announcers_is_asked_and_its_block_offered_to_the_chain()
@@ -36,7 +34,6 @@ public sealed class DirectFetchTests : IDisposable
         await peers[0].Peer.Send(Wire.Block(ReferenceChain.Block(Next)));
         await Await(() => _gateway.Chain.Offers.Count == 1, "the block was not offered");
         Assert.Equal(ReferenceChain.Block(Next), _gateway.Chain.Offers.Single());
-        await End();
     }
 
     [Fact]   // its own side of the exchange: all peers that got the header ask at the same moment
@@ -47,7 +44,6 @@ public sealed class DirectFetchTests : IDisposable
         Assert.Equal(ReferenceChain.Block(Next), await peer.Peer.Expect(MessageType.Block));
         await peer.Peer.Send(Wire.GetBlocks(ReferenceChain.Hash(Next)));
         Assert.Equal(ReferenceChain.Block(Next), await peer.Peer.Expect(MessageType.Block));
-        await End();
     }
 
     [Fact]   // over the limit of unsolicited blocks (spec/wire-protocol 6.3)
@@ -59,7 +55,6 @@ public sealed class DirectFetchTests : IDisposable
         await ExpectRequest(peer);
         await peer.Peer.Send(Wire.Block(ReferenceChain.Block(Next)));
         await Await(() => _gateway.Chain.Offers.Count == 11, "the block was dropped");
-        await End();
     }
 
     [Fact]   // docs/scenarios 19
@@ -79,7 +74,6 @@ public sealed class DirectFetchTests : IDisposable
         await peers[4].Peer.Send(Wire.Block(ReferenceChain.Block(Next)));
         await peers[4].Peer.ExpectAnswerToPing();
         await Await(() => _gateway.Chain.Offers.Count == 1, "the late block was not offered");
-        await End();
         Assert.Single(_gateway.Chain.Offers);
     }
 
@@ -94,7 +88,6 @@ public sealed class DirectFetchTests : IDisposable
         Assert.Empty(_gateway.Peers.Noted(peer.Session.Key, PeerEvent.SlowResponse));
         _gateway.Time.Advance(TimeSpan.FromSeconds(0.1));
         await Await(() => _gateway.Peers.Noted(peer.Session.Key, PeerEvent.SlowResponse).SequenceEqual([1]), "the peer got no penalty");
-        await End();
     }
 
     [Fact]
@@ -111,7 +104,6 @@ public sealed class DirectFetchTests : IDisposable
 
         Assert.True(await _gateway.Sessions.WaitForChange(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken));
         Assert.All(peers, peer => Assert.Equal([1], _gateway.Peers.Noted(peer.Session.Key, PeerEvent.SlowResponse)));
-        await End();
     }
 
     [Fact]   // the hash covers neither certificate nor signatures
@@ -127,7 +119,6 @@ public sealed class DirectFetchTests : IDisposable
         await ExpectRequest(peers[1]);
         await peers[1].Peer.Send(Wire.Block(ReferenceChain.Block(Next)));
         await Await(() => _gateway.Chain.Offers.Count == 2, "the valid block was not offered");
-        await End();
     }
 
     [Fact]
@@ -143,7 +134,6 @@ public sealed class DirectFetchTests : IDisposable
         await Await(() => _gateway.Peers.Noted(peers[0].Session.Key, PeerEvent.ValidBlock).Length == 1, "the block was not accepted");
         await Announce(peers[2]);
         foreach (var peer in peers[1..]) await peer.Peer.ExpectAnswerToPing();
-        await End();
     }
 
     [Fact]
@@ -156,7 +146,6 @@ public sealed class DirectFetchTests : IDisposable
         await peers[1].Peer.ExpectAnswerToPing();
         await peers[0].Peer.Send(Wire.Block(ReferenceChain.Block(Next)));
         Assert.Equal(ReferenceChain.Batch(Next, 1).Blob, (await asked).Blob);
-        await End();
     }
 
     [Fact]   // headers cost nothing: two unanswered requests are all that an inventor of headers gets, and they do not delay the true block
@@ -175,7 +164,6 @@ public sealed class DirectFetchTests : IDisposable
         // spec/wire-protocol 6.2, message_timeout
         peers[0].Pass(30);
         Assert.Equal(DisconnectReason.MessageTimeout, (await peers[0].Ended).Reason);
-        await End();
     }
 
     [Theory, InlineData(OrderParameterAt, 0x3F000000u), InlineData(TimestampAt, uint.MaxValue), InlineData(4, 1u)]   // r = 0.5; in the future; another parent
@@ -185,7 +173,6 @@ public sealed class DirectFetchTests : IDisposable
         await peer.Peer.Send(Wire.Headers(Next, Changed(offset, value)));
         await peer.Peer.ExpectAnswerToPing();
         Assert.True(await _gateway.Sessions.WaitForChange(TimeSpan.Zero, TestContext.Current.CancellationToken));
-        await End();
     }
 
     [Fact]   // their headers prove nothing, so the memory for pushed blocks bounds them too
@@ -201,9 +188,11 @@ public sealed class DirectFetchTests : IDisposable
             await peers[i].Peer.Send(new byte[30 * Mebibyte]);
         }
 
-        await Await(() => _gateway.Blocks.Unasked.Bytes is > 0 and <= UnaskedBlocks.MaxBytes && peers.Count(peer => !peer.Blocks.BlockRequests.Any) == 1, "no block was evicted");
+        await Await(
+            () => _gateway.Context.Capacity.IncomingBlocks.Bytes is > 0 and <= Bounds.IncomingBlocks
+                && peers.Count(peer => !peer.Blocks.BlockRequests.Any) == 1,
+            "no block was evicted");
         Assert.All(peers, peer => Assert.True(peer.Connection.IsOpen));
-        await End();
     }
 
     private static Task Announce(SessionPair peer) => peer.Peer.Send(Wire.Headers(Next, ReferenceChain.Headers(Next, 1)));
@@ -238,17 +227,8 @@ public sealed class DirectFetchTests : IDisposable
         return peers;
     }
 
-    private async Task<SessionPair> Establish(string from)
-    {
-        var peer = await SessionPair.Establish(_gateway, NodeServices.Blocks, from: from);
-        _peers.Add(peer);
-        return peer;
-    }
-
-    private async Task End()
-    {
-        foreach (var peer in _peers) await peer.DisposeAsync();
-    }
+    private Task<SessionPair> Establish(string from) =>
+        SessionPair.Establish(_gateway, NodeServices.Blocks, from: from);
 
     private static Task Await(Func<bool> condition, string failure) => GatewayCluster.Until(() => Task.FromResult(condition()), failure);
 }

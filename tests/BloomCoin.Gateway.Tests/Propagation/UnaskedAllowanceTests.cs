@@ -4,6 +4,7 @@ using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Gateway.Tests.Propagation;
 
@@ -35,21 +36,22 @@ public sealed class UnaskedAllowanceTests : IDisposable
     {
         await using var peer = await SessionPair.Establish(_gateway);
         for (var piece = 1; piece < 1000; piece++) Assert.True(Holds(peer, piece * 1000));
-        peer.Blocks.Unasked.Release();
+        peer.Blocks.Incoming.Release();
         for (var i = 0; i < 9; i++) Assert.True(Arrives(peer));
         Assert.False(Arrives(peer));
     }
 
     [Fact]   // an announced length alone reserves no memory
-    public async Task Received_bytes_are_reserved_and_released_once()
+    public async Task The_whole_buffer_is_reserved_and_released_once()
     {
         await using var peer = await SessionPair.Establish(_gateway);
         Assert.True(Holds(peer, HeaderLayout.Size));
+        Assert.Equal(0, _gateway.Context.Capacity.IncomingBlocks.Bytes);
         Assert.True(Holds(peer, 5 * Mebibyte));
-        Assert.Equal(5 * Mebibyte, _gateway.Blocks.Unasked.Bytes);
-        peer.Blocks.Unasked.Release();
-        peer.Blocks.Unasked.Release();
-        Assert.Equal(0, _gateway.Blocks.Unasked.Bytes);
+        Assert.Equal((8 * Mebibyte) - ReceiveBuffer.Counted, _gateway.Context.Capacity.IncomingBlocks.Bytes);
+        peer.Blocks.Incoming.Release();
+        peer.Blocks.Incoming.Release();
+        Assert.Equal(0, _gateway.Context.Capacity.IncomingBlocks.Bytes);
     }
 
     [Fact]
@@ -58,18 +60,18 @@ public sealed class UnaskedAllowanceTests : IDisposable
         var peers = new SessionPair[5];
         for (var i = 0; i < peers.Length; i++) peers[i] = await SessionPair.Establish(_gateway);
         Assert.True(Holds(peers[0], 31 * Mebibyte));
-        Assert.True(Holds(peers[1], 30 * Mebibyte));
-        Assert.True(Holds(peers[2], 3 * Mebibyte));
-        Assert.True(Holds(peers[3], 2 * Mebibyte));   // 66 MiB in total: the longest block, that of the first peer, is evicted
-        Assert.Equal(35 * Mebibyte, _gateway.Blocks.Unasked.Bytes);
+        Assert.True(Holds(peers[1], 15 * Mebibyte));
+        Assert.True(Holds(peers[2], 15 * Mebibyte));
+        Assert.True(Holds(peers[3], 2 * Mebibyte));   // buffers of 68 MiB: the longest block, that of the first peer, is evicted
+        Assert.Equal((36 * Mebibyte) - (3 * ReceiveBuffer.Counted), _gateway.Context.Capacity.IncomingBlocks.Bytes);
         Assert.False(Holds(peers[0], 31 * Mebibyte + 1));
         Assert.False(Holds(peers[4], 31 * Mebibyte));   // refused, because it would be the longest block itself
 
         // A peer whose block was evicted may send another one.
         Assert.True(Holds(peers[0], Mebibyte));
-        Assert.True(Holds(peers[2], 4 * Mebibyte));
+        Assert.True(Holds(peers[3], 4 * Mebibyte));
         foreach (var peer in peers) await peer.DisposeAsync();
-        Assert.Equal(0, _gateway.Blocks.Unasked.Bytes);
+        Assert.Equal(0, _gateway.Context.Capacity.IncomingBlocks.Bytes);
     }
 
     [Fact]   // spec/networks 4.1
@@ -87,7 +89,7 @@ public sealed class UnaskedAllowanceTests : IDisposable
         Assert.All(friends, friend => Assert.True(Holds(friend, 32 * Mebibyte)));
 
         foreach (var friend in friends) await friend.DisposeAsync();
-        Assert.Equal(0, gateway.Blocks.Unasked.Bytes);
+        Assert.Equal(0, gateway.Context.Capacity.IncomingBlocks.Bytes);
     }
 
     [Fact]   // spec/wire-protocol 5: the header of a dropped block serves as its announcement
@@ -98,6 +100,23 @@ public sealed class UnaskedAllowanceTests : IDisposable
         await peer.Peer.ExpectAnswerToPing();
         Assert.Equal(10, _gateway.Chain.Offers.Count);
         Assert.Equal(new Hash256(ReferenceChain.Hash(11)), peer.Blocks.Announced);
+    }
+
+    [Fact]   // 17 MiB take a buffer of 32 MiB
+    public async Task The_buffers_of_arriving_blocks_stay_within_the_bound()
+    {
+        await using var gateway = new SessionContext();
+        for (var height = 1; height <= 3; height++)
+        {
+            var pair = await SessionPair.Establish(gateway);
+            await pair.Peer.Send(Wire.Header(MessageType.Block, 32 * Mebibyte), ReferenceChain.Headers(height, 1));
+            await pair.Peer.Send(new byte[17 * Mebibyte]);
+            await Eventually.True("the bytes have arrived", () => pair.Connection.BytesReceived > 17 * Mebibyte);
+        }
+
+        await Eventually.True(
+            "the bound holds", () => gateway.Pairs.Sum(pair => pair.Connection.BufferedCapacity) <= Bounds.IncomingBlocks + Mebibyte);
+        Assert.InRange(FrameMemory.SizeFor(FrameHeader.Size + Constants.MaxBlockLength), 32 * Mebibyte, 33 * Mebibyte);
     }
 
     [Fact]   // over sockets: three peers each send 30 MiB of a block and then stop
@@ -126,11 +145,11 @@ public sealed class UnaskedAllowanceTests : IDisposable
 
     private static bool Arrives(SessionPair peer)
     {
-        var taken = peer.Blocks.Unasked.Admits();
-        peer.Blocks.Unasked.Release();
+        var taken = peer.Blocks.Incoming.Admits();
+        peer.Blocks.Incoming.Release();
         return taken;
     }
 
     /// <summary>Reports whether the gateway continues to buffer a block of 32 MiB when this many bytes have arrived.</summary>
-    private static bool Holds(SessionPair peer, int arrived) => peer.Blocks.Unasked.Buffers(32 * Mebibyte, new byte[arrived]);
+    private static bool Holds(SessionPair peer, int arrived) => peer.Blocks.Incoming.Buffers(32 * Mebibyte, new byte[arrived]);
 }

@@ -9,7 +9,7 @@ using BloomCoin.Peering.Protocol;
 namespace BloomCoin.Gateway.Tests.Propagation;
 
 /// <summary>Few unsolicited blocks reach the chain grain: at most the limit of each peer, and each block once, however many peers send it.</summary>
-public sealed class UnaskedBlocksTests : IDisposable
+public sealed class UnaskedBlocksTests : IAsyncDisposable
 {
     private readonly SessionContext _gateway = new();
 
@@ -43,7 +43,6 @@ public sealed class UnaskedBlocksTests : IDisposable
         await Await(() => _gateway.Peers.Notes.Sum(note => note.Count) == 1);
         foreach (var pair in pairs[3..]) await Send(pair, ReferenceChain.Block(7));
         Assert.Single(_gateway.Chain.Offers);
-        foreach (var pair in pairs) await pair.DisposeAsync();
     }
 
     [Fact]   // spec/wire-protocol 7: the body of a known block is not validated, so it earns its sender nothing
@@ -83,7 +82,6 @@ public sealed class UnaskedBlocksTests : IDisposable
         await Send(pairs[2], good);
         Assert.Equal([good.Length + 1, good.Length], _gateway.Chain.Offers.Select(block => block.Length));
         await Await(() => _gateway.Peers.Notes.Sum(note => note.Count) == 2);   // one valid and one invalid block
-        foreach (var pair in pairs) await pair.DisposeAsync();
     }
 
     [Fact]   // 256 accepted blocks are remembered, including those that were rejected at first
@@ -106,7 +104,7 @@ public sealed class UnaskedBlocksTests : IDisposable
         Assert.Equal(257, _gateway.Chain.Offers.Count);
     }
 
-    public void Dispose() => _gateway.Dispose();
+    public ValueTask DisposeAsync() => _gateway.DisposeAsync();
 
     /// <summary>Returns a well-formed block whose parent does not exist.</summary>
     private static byte[] Orphan(int number)

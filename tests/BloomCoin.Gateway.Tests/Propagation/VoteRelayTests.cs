@@ -21,17 +21,12 @@ public sealed class VoteRelayTests : IAsyncDisposable
         new NetworkDefinition("own", 1_767_225_600, 2, [.. Keys[..3].Select(key => key.Address)], [], []) { Quorum = 2 });
 
     private readonly SessionContext _gateway;
-    private readonly List<SessionPair> _pairs = [];
 
     public VoteRelayTests() => _gateway = new SessionContext(_network);
 
     private ConcurrentQueue<VoteSet> Counted => _gateway.Finality.Added;
 
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var pair in _pairs) await pair.DisposeAsync();
-        _gateway.Dispose();
-    }
+    public ValueTask DisposeAsync() => _gateway.DisposeAsync();
 
     [Fact]
     public async Task A_vote_is_counted_once_a_second_however_many_peers_repeat_it()
@@ -127,16 +122,16 @@ public sealed class VoteRelayTests : IAsyncDisposable
         await Deliver(sealer, Frame(Votes(VoteKind.Prepare, 1, 0)));   // so it takes the place of the youngest of the first 32
 
         var (single, final) = (Votes(VoteKind.Commit, 1, 1), Votes(VoteKind.Commit, 1, 0, 1));
-        _gateway.Votes.OnNews(new VoteNews(ScopeOf(final), [single], final, Source: _pairs[0].Connection.Id));
-        foreach (var pair in _pairs)
+        _gateway.Votes.OnNews(new VoteNews(ScopeOf(final), [single], final, Source: _gateway.Pairs[0].Connection.Id));
+        foreach (var pair in _gateway.Pairs)
         {
-            var isClose = pair == sealer || pair == outbound || _pairs.IndexOf(pair) is > 0 and < VoteAudience.MaxInbound - 1;
+            var isClose = pair == sealer || pair == outbound || _gateway.Pairs.IndexOf(pair) is > 0 and < VoteAudience.MaxInbound - 1;
             if (isClose) Assert.Equal(single.ToArray(), await pair.Peer.Expect(MessageType.Votes));
             if (pair != older) Assert.Equal(final.ToArray(), await pair.Peer.Expect(MessageType.Votes));
             await pair.Peer.ExpectAnswerToPing();
         }
 
-        Assert.Null(_gateway.Votes.FindVotes(reader.Session));   // a reader needs no state of votes
+        Assert.DoesNotContain(_gateway.Votes.Relay.Votes.Audience.Close, peer => peer.Id == reader.Connection.Id);
     }
 
     [Fact]
@@ -174,6 +169,14 @@ public sealed class VoteRelayTests : IAsyncDisposable
 
         await peer.Peer.Send(Frame(Votes(VoteKind.Commit, 2001, 0, 1)));
         await GatewayCluster.Until(() => Task.FromResult(Counted.Count == 1), "the answer is not counted");
+    }
+
+    [Fact]
+    public async Task Commits_go_to_sealers_first_and_to_strangers_last()
+    {
+        PeerRank[] ranks = [.. Enumerable.Repeat(PeerRank.Stranger, 40), PeerRank.Outbound, PeerRank.Member, PeerRank.Sealer];
+        foreach (var rank in ranks) (await Connect()).Connection.Rank = rank;
+        Assert.Equal(ranks.Order(), _gateway.Votes.Relay.Votes.Audience.All.Select(peer => peer.Rank));
     }
 
     [Fact]
@@ -229,14 +232,14 @@ public sealed class VoteRelayTests : IAsyncDisposable
     private async Task<SessionPair> Connect(NodeServices services = NodeServices.Votes, bool outbound = false)
     {
         _gateway.Time.Advance(TimeSpan.FromMilliseconds(1));
-        _pairs.Add(await SessionPair.Establish(_gateway, services, from: $"127.0.1.{_pairs.Count + 1}", outbound: outbound));
+        var pair = await SessionPair.Establish(_gateway, services, from: $"127.0.1.{_gateway.Pairs.Count + 1}", outbound: outbound);
         var first = new List<MessageType>();   // the tip is announced, and the commits of the final block are sent, in either order
         while (first.Count < (_gateway.Tip.Height > 0 ? 2 : 1))
         {
-            if ((await _pairs[^1].Peer.Next()).Type is var type and not MessageType.GetAddr) first.Add(type);
+            if ((await pair.Peer.Next()).Type is var type and not MessageType.GetAddr) first.Add(type);
         }
 
         Assert.Equal(_gateway.Tip.Height > 0 ? [MessageType.Headers, MessageType.Votes] : [MessageType.Headers], first.Order());
-        return _pairs[^1];
+        return pair;
     }
 }

@@ -11,7 +11,6 @@ namespace BloomCoin.Gateway.Tests.Relay;
 public sealed class FetchingTests : IAsyncLifetime
 {
     private readonly SessionContext _gateway = new();
-    private readonly List<SessionPair> _pairs = [];
     private SessionPair _first = null!, _second = null!;
 
     public async ValueTask InitializeAsync()
@@ -20,11 +19,7 @@ public sealed class FetchingTests : IAsyncLifetime
         _second = await Connect();
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var pair in _pairs) await pair.DisposeAsync();
-        _gateway.Dispose();
-    }
+    public ValueTask DisposeAsync() => _gateway.DisposeAsync();
 
     [Fact]
     public async Task Announced_transactions_missing_in_the_mempool_are_requested_and_submitted()
@@ -215,7 +210,7 @@ public sealed class FetchingTests : IAsyncLifetime
             await _first.Peer.ExpectAnswerToPing();
         }
 
-        Assert.Equal(TransactionRequests.MaxPerPeer, _gateway.Relay.Requests.Count);
+        Assert.Equal(Bounds.WantedPerPeer, _gateway.Relay.Requests.Count);
         await Announce(_second, TestTransactions.Make(20_000));
         await _second.Peer.Expect(MessageType.GetTx);
     }
@@ -263,7 +258,7 @@ public sealed class FetchingTests : IAsyncLifetime
     {
         var inbox = _gateway.Relay.Inbox;
         var taken = Enumerable.Range(0, 3000).Count(number => inbox.TryAdd(_first.Session, TestTransactions.Make(number)));
-        Assert.Equal(TransactionInbox.MaxWaiting, taken);
+        Assert.Equal(Bounds.InboxOfStrangers, taken);
         while (await inbox.SubmitNext())
         {
         }
@@ -273,7 +268,7 @@ public sealed class FetchingTests : IAsyncLifetime
 
         _gateway.Mempool.Submitted.Clear();
         taken = Enumerable.Range(0, 200).Count(number => inbox.TryAdd(number % 2 == 0 ? _first.Session : _second.Session, TestTransactions.Make(number, outputs: 2400)));
-        Assert.InRange(taken, 80, TransactionInbox.MaxWaitingBytes / 96_000);
+        Assert.InRange(taken, 80, Bounds.InboxBytes / 96_000);
         await inbox.SubmitNext();
         Assert.InRange(_gateway.Mempool.Submitted.Single().Transactions.Count, 10, 11);
         Assert.Equal(Guid.Empty, _gateway.Mempool.Submitted.Single().Source);   // no source, because the batch comes from several peers
@@ -290,9 +285,9 @@ public sealed class FetchingTests : IAsyncLifetime
             await pair.Peer.ExpectAnswerToPing();
         }
 
-        Assert.Equal(TransactionRequests.MaxPerTrusted, gateway.Relay.Requests.Count);
+        Assert.Equal(Bounds.WantedPerTrusted, gateway.Relay.Requests.Count);
         var taken = TestTransactions.Make(0..25_000).Count(transaction => gateway.Relay.Inbox.TryAdd(pair.Session, transaction));
-        Assert.Equal(TransactionInbox.MaxWaitingTrusted, taken);
+        Assert.Equal(Bounds.InboxOfOthers, taken);
     }
 
     [Fact]
@@ -328,12 +323,8 @@ public sealed class FetchingTests : IAsyncLifetime
         Assert.Equal(Payload(Wire.GetTx(wanted.Id())), await _first.Peer.Expect(MessageType.GetTx));
     }
 
-    private async Task<SessionPair> Connect()
-    {
-        var pair = await SessionPair.Establish(_gateway);
-        _pairs.Add(pair);
-        return pair;
-    }
+    private Task<SessionPair> Connect() =>
+        SessionPair.Establish(_gateway);
 
     private async Task Announce(SessionPair from, params IEnumerable<Transaction> transactions)
     {

@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Gateway.Transactions;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Tests.Relay;
@@ -10,7 +11,6 @@ namespace BloomCoin.Gateway.Tests.Relay;
 public sealed class TellingTests : IAsyncLifetime
 {
     private readonly SessionContext _gateway = new();
-    private readonly List<SessionPair> _pairs = [];
     private SessionPair _first = null!, _second = null!;
 
     public async ValueTask InitializeAsync()
@@ -19,11 +19,7 @@ public sealed class TellingTests : IAsyncLifetime
         _second = await Connect();
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var pair in _pairs) await pair.DisposeAsync();
-        _gateway.Dispose();
-    }
+    public ValueTask DisposeAsync() => _gateway.DisposeAsync();
 
     [Fact]
     public async Task Simultaneous_transactions_are_announced_in_one_inventory_but_not_to_their_source()
@@ -162,17 +158,13 @@ public sealed class TellingTests : IAsyncLifetime
         for (var part = 0; part < 12; part++) Hear(null, TestTransactions.Make((part * 5000)..((part + 1) * 5000)));
         _gateway.Relay.Announcer.Announce();
         var told = 0;
-        while (told < TransactionAnnouncer.MaxBehind) told += (await _first.Peer.Expect(MessageType.Mempool)).Length / 32;
-        Assert.Equal(TransactionAnnouncer.MaxBehind, told);
+        while (told < Bounds.Announcements) told += (await _first.Peer.Expect(MessageType.Mempool)).Length / 32;
+        Assert.Equal(Bounds.Announcements, told);
         await _first.Peer.ExpectAnswerToPing();
     }
 
-    private async Task<SessionPair> Connect(NodeServices services = NodeServices.None, uint startHeight = 0)
-    {
-        var pair = await SessionPair.Establish(_gateway, services, startHeight);
-        _pairs.Add(pair);
-        return pair;
-    }
+    private Task<SessionPair> Connect(NodeServices services = NodeServices.None, uint startHeight = 0) =>
+        SessionPair.Establish(_gateway, services, startHeight);
 
     private void Hear(SessionPair? source, params IEnumerable<Transaction> transactions) =>
         _gateway.Relay.Announcer.Add(new TransactionNews(TestTransactions.Ids(transactions), source?.Connection.Id, Again: false));

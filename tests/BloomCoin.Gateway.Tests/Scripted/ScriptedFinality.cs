@@ -20,7 +20,7 @@ internal abstract class ScriptedFinality : IFinalityGrain, IAmendmentGrain
 
     public Proposal[] Open { get; set; } = [];
 
-    public FinalityView View { get; set; } = new(new VoteScope(0, default, null, 0), [], IsTipFinal: true) { KnowsAmendments = true };
+    public FinalityView View { get; set; } = new(new VoteScope(0, default, null, 0), [], IsTipFinal: true);
 
     /// <summary>The final blocks below the newest one.</summary>
     public HashSet<Hash256> Final { get; } = [];

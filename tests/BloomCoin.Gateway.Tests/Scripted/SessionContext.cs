@@ -21,7 +21,7 @@ namespace BloomCoin.Gateway.Tests.Scripted;
 /// <summary>
 /// The parts of a gateway that sessions need, without a silo. The test controls the clock, all grains are scripted, and no background loop runs.
 /// </summary>
-internal sealed class SessionContext : IDisposable
+internal sealed class SessionContext : IDisposable, IAsyncDisposable
 {
     /// <summary>Renews message budgets like the gateway's own timer: a budget that is not renewed expires.</summary>
     private readonly ITimer _beat;
@@ -37,9 +37,10 @@ internal sealed class SessionContext : IDisposable
     /// <param name="pongsPerMinute">The limit of unsolicited PONG messages per peer.</param>
     /// <param name="pingsPerMinute">The limit of PING messages per peer.</param>
     /// <param name="bandwidthLimit">See <see cref="GatewayOptions.BandwidthLimit"/>.</param>
+    /// <param name="rateLimits">See <see cref="GatewayOptions.RateLimits"/>. They replace the limits above.</param>
     public SessionContext(
         ChainParameters? network = null, string strategy = GossipStrategies.Adaptive, int phasesPerMinute = 60, TrustedNetworks? trusted = null, ulong nonce = 1, FakeTimeProvider? time = null, int pongsPerMinute = 100,
-        int pingsPerMinute = 100, long bandwidthLimit = 0)
+        int pingsPerMinute = 100, long bandwidthLimit = 0, Dictionary<string, int>? rateLimits = null)
     {
         Time = time ?? new FakeTimeProvider();
         Phases = new ScriptedPhases(Time);
@@ -48,7 +49,8 @@ internal sealed class SessionContext : IDisposable
         var options = Options.Create(new GatewayOptions
         {
             BandwidthLimit = bandwidthLimit,
-            RateLimits = new Dictionary<string, int> { ["PHASE"] = phasesPerMinute, ["PONG"] = pongsPerMinute, ["PING"] = pingsPerMinute },
+            RateLimits = rateLimits
+                ?? new Dictionary<string, int> { ["PHASE"] = phasesPerMinute, ["PONG"] = pongsPerMinute, ["PING"] = pingsPerMinute },
         });
         Context = new GatewayContext(
             network ?? ChainParameters.Mainnet, SiloAddress.Zero, options, trusted ?? TrustedNetworks.None,
@@ -65,7 +67,7 @@ internal sealed class SessionContext : IDisposable
         Messages = new MessageTable([Blocks, Votes, Relay, Gossip, Addresses]);
         Bans = new BanView(Sessions, Context.Trusted, Time);
         Admission = new Admission(Context, options, Bans);
-        _ = new GatewayMetrics(meters, Context, Sessions, Admission, Blocks, Relay, Gossip);
+        _ = new GatewayMetrics(meters, Context, Sessions, Admission, Relay, Gossip);
         _beat = Time.CreateTimer(_ => Context.Budgets.Beat(), null, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
     }
 
@@ -114,13 +116,19 @@ internal sealed class SessionContext : IDisposable
     /// <summary>The current values of the gateway's metrics.</summary>
     public ShownMetrics Shown => ShownMetrics.Of(_services.GetRequiredService<IMeterFactory>());
 
+    /// <summary>The peers that have not been disposed of, the oldest first.</summary>
+    public List<SessionPair> Pairs { get; } = [];
+
+    /// <summary>Also ends the sessions of all peers.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var pair in Pairs.ToArray()) await pair.DisposeAsync();
+        Dispose();
+    }
+
     public void Dispose()
     {
         _beat.Dispose();
-        Blocks.Dispose();
-        Relay.Dispose();
-        Gossip.Dispose();
-        Sessions.Dispose();
         Context.Dispose();
         _services.Dispose();
     }

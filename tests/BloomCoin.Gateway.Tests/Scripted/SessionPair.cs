@@ -25,6 +25,7 @@ internal sealed class SessionPair : IAsyncDisposable
         _connection = new PeerConnection(gateway, Time, _shared.Context.Capacity, _shared.Context.Metrics.Traffic);
         Session = new PeerSession(_connection, outbound, _shared.Context, _shared.Messages, _ => _established.TrySetResult());
         _shared.Sessions.Add(Session);
+        lock (_shared.Pairs) _shared.Pairs.Add(this);
         peer.Session = Session;
         Ended = Session.Run();
     }
@@ -95,6 +96,7 @@ internal sealed class SessionPair : IAsyncDisposable
         await Ended;
         Peer.Dispose();
         _shared.Sessions.Remove(Session);
+        lock (_shared.Pairs) _shared.Pairs.Remove(this);
         if (_isOwner) _shared.Dispose();
     }
 }

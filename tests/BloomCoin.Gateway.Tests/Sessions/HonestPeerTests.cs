@@ -118,7 +118,7 @@ public sealed class HonestPeerTests : IAsyncLifetime
         {
             Assert.InRange(sent, 0, 1000);   // the buffers of both sockets, and 4 MiB in the queue
             hostile.Session.Send(new TxMessage(transaction));
-            Assert.InRange(hostile.Connection.Unsent, 0, SendQueue.MaxBytes);
+            Assert.InRange(hostile.Connection.Unsent, 0, Bounds.UnsentPerPeer);
             if (sent % 10 == 0) await _honest.ExpectAnswer();
         }
 

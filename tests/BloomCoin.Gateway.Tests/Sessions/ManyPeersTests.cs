@@ -22,31 +22,21 @@ public sealed class ManyPeersTests : IAsyncLifetime
     private readonly SessionContext _gateway =
         new(ChainParameters.Sealed(KeyedNetwork.Open), GossipStrategies.Eager, trusted: TrustedNetworks.Parse(Trusted));
 
-    /// <summary>The peers, the oldest first.</summary>
-    private readonly List<SessionPair> _pairs = [];
-
     public async ValueTask InitializeAsync()
     {
-        while (_pairs.Count < Strangers) await Connect();
+        while (_gateway.Pairs.Count < Strangers) await Connect();
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var pair in _pairs) await pair.DisposeAsync();
-        _gateway.Dispose();
-    }
+    public ValueTask DisposeAsync() => _gateway.DisposeAsync();
 
     [Fact]
     public async Task A_random_order_has_each_established_session_once_and_can_begin_with_any()
     {
         foreach (var index in new[] { Strangers - 1, 0, 40, 40 })
-        {
-            await _pairs[index].DisposeAsync();
-            _pairs.RemoveAt(index);
-        }
+            await _gateway.Pairs[index].DisposeAsync();
 
+        var (random, expected) = (new Random(1), _gateway.Pairs.Select(pair => pair.Session.Connection.Id).Order().ToArray());
         await using var pending = await SessionPair.Open(_gateway);
-        var (random, expected) = (new Random(1), _pairs.Select(pair => pair.Session.Connection.Id).Order().ToArray());
         var orders = Enumerable.Range(0, 2000)
             .Select(_ => _gateway.Sessions.InRandomOrder(random).Select(session => session.Connection.Id).ToArray()).ToArray();
         Assert.All(orders, order => Assert.Equal(expected, order.Order()));
@@ -71,17 +61,17 @@ public sealed class ManyPeersTests : IAsyncLifetime
         var merge = Assert.Single(_gateway.Gossip.Held.All());
         await _gateway.Gossip.RunRound();
         Assert.False(_gateway.Gossip.Peers[trusted.Session].Exchange.MayLack(merge));
-        Assert.InRange(_pairs.Count(pair => _gateway.Gossip.Peers.Find(pair.Session) is not null), 3, 4);
+        Assert.InRange(_gateway.Pairs.Count(pair => _gateway.Gossip.Peers.Find(pair.Session) is not null), 3, 4);
 
-        for (var reached = 3; reached < _pairs.Count; reached += 3)
+        for (var reached = 3; reached < _gateway.Pairs.Count; reached += 3)
         {
             Assert.Equal(reached, CountReached());
             await _gateway.Gossip.RunRound();
         }
 
-        Assert.Equal(_pairs.Count, CountReached());
+        Assert.Equal(_gateway.Pairs.Count, CountReached());
 
-        int CountReached() => _pairs.Count(pair => !_gateway.Gossip.Peers[pair.Session].Exchange.MayLack(merge));
+        int CountReached() => _gateway.Pairs.Count(pair => !_gateway.Gossip.Peers[pair.Session].Exchange.MayLack(merge));
     }
 
     [Fact]   // after each block, all peers may announce it
@@ -93,7 +83,7 @@ public sealed class ManyPeersTests : IAsyncLifetime
 
         async Task<bool> IsSyncWokenBy(byte[] header)
         {
-            var pair = _pairs[0];
+            var pair = _gateway.Pairs[0];
             await pair.Peer.Send(Wire.Headers(10, header));
             await pair.Peer.ExpectAnswerAmongOthers(1);
             return await _gateway.Sessions.WaitForChange(TimeSpan.Zero, TestContext.Current.CancellationToken);
@@ -110,14 +100,14 @@ public sealed class ManyPeersTests : IAsyncLifetime
         await stopping.CancelAsync();
         await running;
         Assert.Equal(
-            best.Reverse().Concat(_pairs).Take(GatewayPeers.Limit).Select(pair => pair.Connection.Id),
+            best.Reverse().Concat(_gateway.Pairs).Take(GatewayPeers.Limit).Select(pair => pair.Connection.Id),
             told.Peers.Select(peer => peer.Connection));
     }
 
     private async Task<SessionPair> Connect(uint height = 0, string from = "127.0.0.1")
     {
         _gateway.Time.Advance(TimeSpan.FromMilliseconds(1));
-        _pairs.Add(await SessionPair.Establish(_gateway, Services, height, from: from));
-        return _pairs[^1];
+        var pair = await SessionPair.Establish(_gateway, Services, height, from: from);
+        return pair;
     }
 }

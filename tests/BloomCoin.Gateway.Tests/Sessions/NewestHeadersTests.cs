@@ -10,7 +10,7 @@ public sealed class NewestHeadersTests
     private readonly TipView _tip = new();
     private readonly NewestHeaders _newest;
 
-    public NewestHeadersTests() => _newest = new NewestHeaders(_tip);
+    public NewestHeadersTests() => _newest = new NewestHeaders(_tip, TimeProvider.System);
 
     [Fact]
     public void Pushes_add_up_to_the_limit()

@@ -1,4 +1,3 @@
-using BloomCoin.Gateway.Sessions;
 using BloomCoin.Gateway.Tests.Phases;
 using BloomCoin.Gateway.Tests.Scripted;
 
@@ -8,15 +7,14 @@ namespace BloomCoin.Gateway.Tests.Sessions;
 public sealed class ShutdownTests
 {
     [Fact]
-    public void Signals_after_disposal_are_ignored()
+    public async Task Signals_after_disposal_cause_no_error_and_add_up_to_one()
     {
-        var sessions = new SessionRegistry();
-        sessions.Dispose();
-        sessions.SignalChange();
-
-        var signal = new Signal();
-        signal.Dispose();
-        signal.Set();
+        var gateway = new SessionContext();
+        await gateway.DisposeAsync();
+        gateway.Sessions.SignalChange();
+        gateway.Sessions.SignalChange();
+        Assert.True(await gateway.Sessions.WaitForChange(TimeSpan.Zero, TestContext.Current.CancellationToken));
+        Assert.False(await gateway.Sessions.WaitForChange(TimeSpan.Zero, TestContext.Current.CancellationToken));
     }
 
     [Fact]

@@ -56,7 +56,7 @@ public sealed class SlowPeerTests
 
         pair.Pass(89);
         Assert.True(pair.Connection.IsOpen);
-        pair.Pass(PeerSession.ReadTimeout.TotalSeconds - 89);
+        pair.Pass(Bounds.StallTimeout.TotalSeconds - 89);
         Assert.Equal(DisconnectReason.SlowReader, (await pair.Ended).Reason);
     }
 

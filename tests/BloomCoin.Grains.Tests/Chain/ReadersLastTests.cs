@@ -22,5 +22,9 @@ public sealed class ReadersLastTests
         Assert.Contains((nameof(IChainStore.Append), false), calls);
         Assert.Contains((nameof(IChainStore.ReadTip), false), calls);
         Assert.Contains((nameof(IChainStore.ReadOutlines), true), calls);
+
+        calls.Clear();
+        await cluster.Grains.GetChainSegment(0).GetHeaders(0, 3);
+        Assert.Contains((nameof(IChainStore.ReadHeaders), true), calls);
     }
 }

@@ -153,5 +153,5 @@ public sealed class PhaseExchangeTests
             Assert.Equal(PhaseExchange.MaxHeights, exchange.Count);
         }, iter: 100);
 
-    private static PhaseExchange Exchange(TimeProvider time) => new(MessageRates.Mainnet, time);
+    private static PhaseExchange Exchange(TimeProvider time) => new(new SendLimits(MessageRates.Mainnet, time), time);
 }

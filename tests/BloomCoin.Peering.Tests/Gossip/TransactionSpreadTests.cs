@@ -31,7 +31,7 @@ public sealed class TransactionSpreadTests
     {
         const int Seconds = 30;
         var (listeners, fetchers, sealers) =
-            (Connect(3000, PeerRank.Stranger), Connect(20, PeerRank.Stranger), Connect(2, PeerRank.Backbone));
+            (Connect(3000, PeerRank.Stranger), Connect(20, PeerRank.Stranger), Connect(2, PeerRank.Sealer));
         fetchers.ForEach(LetFetch);
         for (var block = 0; block < Seconds / 2; block++)
         {
@@ -87,8 +87,8 @@ public sealed class TransactionSpreadTests
         Gen.Select(Gen.Int[1, 20_000], Gen.Int[50, 4000].Array[1, 10]).Sample((backlog, speeds) =>
         {
             var sender = new TransactionSpreadTests();
-            var (toReceiver, toSender) = (sender.Connect(1, PeerRank.Backbone)[0], new Peer(PeerRank.Stranger, sender._time));
-            toReceiver.Agreed = toSender.Agreed = RelayPace.WithWindow(PeerRank.Backbone);
+            var (toReceiver, toSender) = (sender.Connect(1, PeerRank.Sealer)[0], new Peer(PeerRank.Stranger, sender._time));
+            toReceiver.Agreed = toSender.Agreed = RelayPace.WithWindow(PeerRank.Sealer);
             var requests = new TransactionRequests(Task.FromResult<byte[]?>, sender._time);
             toReceiver.OnInventory = txids => requests.Announced(toSender, txids);
             toSender.OnInventory = _ => Assert.True(toReceiver.OnAcknowledged());
@@ -128,7 +128,7 @@ public sealed class TransactionSpreadTests
     [Theory, InlineData(4), InlineData(7), InlineData(12), InlineData(60)]
     public void Connections_that_share_an_address_stay_within_its_budget_at_an_older_peer(int connections)
     {
-        var (peers, budget) = (Connect(connections, PeerRank.Backbone), new TokenBucket(100, _time));
+        var (peers, budget) = (Connect(connections, PeerRank.Sealer), new TokenBucket(100, _time));
         foreach (var peer in peers) (peer.Agreed, peer.OnInventory) = (RelayPace.Sharing(connections), _ => Assert.True(budget.TryTake()));
 
         for (var round = 0; round < 3000; round++) Pay(1);
@@ -142,6 +142,23 @@ public sealed class TransactionSpreadTests
     {
         _spread.Promote(stranger);
         stranger.OnInventory = _ => _spread.Promote(stranger);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_transaction_is_requested_from_a_sealer_however_many_strangers_announced_it_first(bool isCheckUnderWay)
+    {
+        var (txids, unknown) = (Pay(3), new TaskCompletionSource<byte[]?>());
+        var requests = new TransactionRequests(_ => unknown.Task, _time) { HasRoomFor = peer => isCheckUnderWay || peer.Rank.IsChosen() };
+        var (strangers, sealer) = (Connect(20, PeerRank.Stranger), new Peer(PeerRank.Sealer, _time));
+        strangers.ForEach(stranger => requests.Announced(stranger, Hash256.Join(txids)));
+        var asking = requests.AskForNew();
+
+        requests.Announced(sealer, Hash256.Join(txids));
+        unknown.SetResult(Hash256.Join(txids));
+        await asking;
+        await requests.AskForNew();
+        Assert.Equal(txids, sealer.Requested);
+        Assert.All(strangers, stranger => Assert.Equal((0, 0), (stranger.Wanted, stranger.Requested.Count)));
     }
 
     [Fact]
@@ -174,7 +191,7 @@ public sealed class TransactionSpreadTests
         return txids;
     }
 
-    private sealed class Peer(PeerRank rank, TimeProvider time) : TransactionPeer(MessageRates.Mainnet, time)
+    private sealed class Peer(PeerRank rank, TimeProvider time) : TransactionPeer(new SendLimits(MessageRates.Mainnet, time), time)
     {
         public List<Hash256> Heard { get; } = [];
 

@@ -5,6 +5,7 @@ using BloomCoin.Ledger.Sync;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Gossip;
+using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Relay;
 using BloomCoin.Peering.Transactions;
@@ -29,7 +30,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
     private int _height;
 
     private Connection(Gateway own, Gateway other, bool isEncrypted)
-        : base(own)
+        : base(own, new SendLimits(own.PeerRates, own.Time))
     {
         (_own, _other, _height) = (own, other, other.TipHeight);
         (Id, EstablishedAt, Clock) = (Node.Links.NewConnectionId(), own.Time.GetTimestamp(), new PeerClock(own.Time));
@@ -57,11 +58,11 @@ internal sealed class Connection : RelayPeer, IPeerLink
 
     public override long EstablishedAt { get; }
 
-    public override KeyRole Role { get; }
+    public KeyRole Role { get; }
 
     public override bool IsOpen => _own.Connections.Contains(this);
 
-    public override bool IsChosen => _isOutbound || Role != KeyRole.Stranger;
+    public override PeerRank Rank => PeerRanks.Of(Role, hasTrustedAddress: false, _isOutbound);
 
     public override bool KnowsVotes => true;
 
@@ -98,10 +99,10 @@ internal sealed class Connection : RelayPeer, IPeerLink
         }
     }
 
-    public SyncPeer ToSyncPeer() => new(Address, Id, (uint)_height, _announced, IsTrusted: Role != KeyRole.Stranger)
+    public SyncPeer ToSyncPeer() => new(Address, Id, (uint)_height, _announced, Rank.IsTrusted())
     {
         Name = Name,
-        IsChosen = IsChosen,
+        IsChosen = Rank.IsChosen(),
         OffersFastSync = true,
     };
 
@@ -261,7 +262,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
 }
 
 /// <summary>Carries MEMPOOL, GET_TX, TX and NOT_FOUND over one end of a connection.</summary>
-internal sealed class PaymentLink(Connection connection, Gateway gateway) : TransactionPeer(gateway.PeerRates, gateway.Time)
+internal sealed class PaymentLink(Connection connection, Gateway gateway) : TransactionPeer(connection.Limits, gateway.Time)
 {
     public override Guid Connection => connection.Id;
 

@@ -128,8 +128,7 @@ internal sealed class Gateway : IRelayHost
     {
         var view = Silo.Voting.GetView();
         return Task.FromResult(new RelayView(
-            view.Scope, view.Greeting, view.IsTipFinal, view.NeedsBlock, view.NeedsProof, view.ProposalsVersion, Silo.Amending is not null,
-            view.BlockRequest));
+            view.Scope, view.Greeting, view.IsTipFinal, view.NeedsBlock, view.NeedsProof, view.ProposalsVersion, view.BlockRequest));
     }
 
     Task<Proposal[]> IRelayHost.ReadProposals() => Task.FromResult(Silo.Amending?.GetView().Open ?? []);

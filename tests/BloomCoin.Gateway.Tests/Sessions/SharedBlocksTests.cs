@@ -1,5 +1,5 @@
 using BloomCoin.Chain;
-using BloomCoin.Gateway.Blocks;
+using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
@@ -10,46 +10,46 @@ namespace BloomCoin.Gateway.Tests.Sessions;
 /// The memory for long blocks that are being sent: one copy of each block and at most 64 MiB in total. When a block must wait for memory, peers that
 /// do not read are disconnected.
 /// </summary>
-public sealed class LentBlocksTests : IDisposable
+public sealed class SharedBlocksTests : IDisposable
 {
     private static readonly byte[] Block = new byte[Constants.MaxBlockLength];
 
     private readonly SessionContext _gateway = new();
 
-    private LentBlocks Lent => _gateway.Blocks.Lent;
+    private SharedBlocks Copies => _gateway.Context.Capacity.SharedBlocks;
 
     public void Dispose() => _gateway.Dispose();
 
     [Fact]
     public void All_borrowers_share_one_copy_until_the_last_returns_it()
     {
-        var first = Lent.Borrow(Hash(1), Block)!;
-        Assert.Same(first, Lent.Borrow(Hash(1), new byte[Block.Length]));
-        Assert.Same(first, Lent.Borrow(Hash(1)));
-        Assert.Equal(Block.Length, Lent.Bytes);
+        var first = Copies.Borrow(Hash(1), Block)!;
+        Assert.Same(first, Copies.Borrow(Hash(1), new byte[Block.Length]));
+        Assert.Same(first, Copies.Borrow(Hash(1)));
+        Assert.Equal(Block.Length, Copies.Bytes);
 
         first.Return();
         first.Return();
-        Assert.Equal(Block.Length, Lent.Bytes);
+        Assert.Equal(Block.Length, Copies.Bytes);
         first.Return();
-        Assert.Equal(0, Lent.Bytes);
-        Assert.Null(Lent.Borrow(Hash(1)));
+        Assert.Equal(0, Copies.Bytes);
+        Assert.Null(Copies.Borrow(Hash(1)));
     }
 
     [Fact]   // all peers that are sent the same block share one copy
     public async Task A_block_that_does_not_fit_waits_until_another_is_returned()
     {
-        var first = Lent.Borrow(Hash(1), Block)!;
-        var second = Lent.Borrow(Hash(2), Block)!;
-        Assert.Null(Lent.Borrow(Hash(3), Block));
-        var (waiting, behind) = (Lent.WaitForRoom(Block.Length, CancellationToken.None), Lent.WaitForRoom(Block.Length, CancellationToken.None));
-        Assert.True(Lent.AreAwaited);
+        var first = Copies.Borrow(Hash(1), Block)!;
+        var second = Copies.Borrow(Hash(2), Block)!;
+        Assert.Null(Copies.Borrow(Hash(3), Block));
+        var (waiting, behind) = (WaitForRoom(), WaitForRoom());
+        Assert.True(Copies.AreAwaited);
         Assert.False(waiting.IsCompleted || behind.IsCompleted);
 
         first.Return();
         await waiting.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
         await behind.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
-        Assert.False(Lent.AreAwaited);
+        Assert.False(Copies.AreAwaited);
         second.Return();
     }
 
@@ -61,10 +61,21 @@ public sealed class LentBlocksTests : IDisposable
         silent.Pass(31);
         Assert.True(silent.Connection.IsOpen);
 
-        var waiting = Lent.WaitForRoom(Block.Length, CancellationToken.None);
+        var waiting = WaitForRoom();
         silent.Pass(1);
         Assert.Equal(DisconnectReason.SlowReader, (await silent.Ended).Reason);
         await waiting.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+    }
+
+    [Fact]
+    public async Task A_sealer_that_waits_for_memory_goes_before_those_who_waited_longer()
+    {
+        var held = Enumerable.Range(1, 4).Select(number => Copies.Borrow(Hash(number), Block, PeerRank.Sealer)!).ToList();
+        var (stranger, member, sealer) = (WaitForRoom(), WaitForRoom(PeerRank.Member), WaitForRoom(PeerRank.Sealer));
+        Assert.False(sealer.IsCompleted);
+        held[0].Return();
+        await sealer.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        Assert.False(stranger.IsCompleted || member.IsCompleted);
     }
 
     [Fact]   // at 64 KiB every 9 s, a peer would hold the block for more than an hour
@@ -72,7 +83,7 @@ public sealed class LentBlocksTests : IDisposable
     {
         await using var dripping = await Greedy(1);
         await using var other = await Greedy(2);
-        var waiting = Lent.WaitForRoom(Block.Length, CancellationToken.None);
+        var waiting = WaitForRoom();
         for (var drip = 0; drip < 3; drip++)
         {
             dripping.Pass(9);
@@ -91,10 +102,12 @@ public sealed class LentBlocksTests : IDisposable
     private async Task<SessionPair> Greedy(int number)
     {
         var pair = await SessionPair.Establish(_gateway, receiveBuffer: 4096);
-        pair.Connection.Send(Lent.Borrow(Hash(number), Block)!);
+        pair.Connection.Send(Copies.Borrow(Hash(number), Block)!);
         await GatewayCluster.Until(() => Task.FromResult(pair.Connection.SendAge is not null), "the send queue did not block");
         return pair;
     }
+
+    private Task WaitForRoom(PeerRank rank = PeerRank.Stranger) => Copies.WaitForRoom(Block.Length, rank, CancellationToken.None);
 
     private static Hash256 Hash(int height) => new(ReferenceChain.Hash(height));
 }

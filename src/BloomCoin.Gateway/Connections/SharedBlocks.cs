@@ -1,0 +1,76 @@
+using BloomCoin.Chain;
+using BloomCoin.Peering;
+using BloomCoin.Peering.Protocol;
+
+namespace BloomCoin.Gateway.Connections;
+
+/// <summary>Long blocks that are being sent to peers, with one copy for all receivers. Thread-safe.</summary>
+/// <remarks>
+/// They are in no <see cref="MemoryBudget"/>, because evicting one receiver frees nothing. At the bound, the next long block waits.
+/// </remarks>
+internal sealed class SharedBlocks
+{
+    /// <summary>Blocks of more bytes than this are shared; shorter ones, except the newest, are copied into each send queue.</summary>
+    public const int MinLength = 1024 * 1024;
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<Hash256, Copy> _blocks = [];
+    private volatile TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private long _bytes;
+    private int _waiting;
+
+    public long Bytes => Interlocked.Read(ref _bytes);
+
+    /// <summary>True while a peer waits for its long block until others have read theirs.</summary>
+    public bool AreAwaited => Volatile.Read(ref _waiting) > 0;
+
+    /// <summary>Borrows a block that is being sent to another peer; null if there is none. The borrower must return it.</summary>
+    public SharedFrame? Borrow(Hash256 hash)
+    {
+        using var locked = _lock.EnterScope();
+        if (_blocks.TryGetValue(hash, out var block)) block.Borrowers++;
+        return block;
+    }
+
+    /// <summary>Borrows a block that was just read; null if it would exceed the bound of the rank.</summary>
+    public SharedFrame? Borrow(Hash256 hash, ReadOnlyMemory<byte> block, PeerRank rank = PeerRank.Stranger)
+    {
+        if (Borrow(hash) is { } early) return early;
+        if (!Fits(block.Length, rank)) return null;
+        var copy = new Copy(this, hash, block);   // computes the checksum, so not under the lock
+        using var locked = _lock.EnterScope();
+        if (Fits(block.Length, rank) && _blocks.TryAdd(hash, copy)) _bytes += block.Length;
+        return Borrow(hash);
+    }
+
+    /// <summary>Waits until a block of this length fits into the bound of the rank.</summary>
+    public async Task WaitForRoom(int length, PeerRank rank, CancellationToken cancellation)
+    {
+        Interlocked.Increment(ref _waiting);
+        try
+        {
+            for (var next = _released; !Fits(length, rank); next = _released) await next.Task.WaitAsync(cancellation);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waiting);
+        }
+    }
+
+    private bool Fits(int length, PeerRank rank) => Bytes + length <= Bounds.SharedBlocks - (rank.Tier() * Constants.MaxBlockLength);
+
+    private sealed class Copy(SharedBlocks owner, Hash256 hash, ReadOnlyMemory<byte> block)
+        : SharedFrame(FrameHeader.For(MessageType.Block, block.Span), block)
+    {
+        public int Borrowers { get; set; }
+
+        public override void Return()
+        {
+            using var locked = owner._lock.EnterScope();
+            if (--Borrowers > 0) return;
+            owner._blocks.Remove(hash);
+            owner._bytes -= Payload.Count;
+            Interlocked.Exchange(ref owner._released, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        }
+    }
+}

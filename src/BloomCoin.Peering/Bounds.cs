@@ -1,0 +1,61 @@
+using BloomCoin.Chain;
+using BloomCoin.Peering.Protocol;
+
+namespace BloomCoin.Peering;
+
+/// <summary>
+/// The bounds of what the peers of a gateway share (docs/architecture.md). Bytes derive from the longest block, and numbers of
+/// transactions from the longest inventory. A test adds up docs/limits.md, and compares the sum with the memory of a pod.
+/// </summary>
+public static class Bounds
+{
+    private const int Block = Constants.MaxBlockLength, Inventory = MempoolMessage.MaxCount;
+
+    /// <summary>The handshakes that go on without a place, because their peers may prove a key.</summary>
+    public const int Lobby = 256;
+
+    /// <summary>The inbound connections of one key of the network. Each gateway of a cluster opens a few.</summary>
+    public const int ConnectionsPerKey = 32;
+
+    /// <summary>The unsent bytes of all connections, and of one.</summary>
+    public const int Unsent = 4 * Block, UnsentPerPeer = Unsent / 32;
+
+    /// <summary>The unsent bytes from which on answers and announcements wait. Those for sealers never wait.</summary>
+    public const int ShortForStrangers = Unsent / 8 * 3, ShortForOthers = Unsent / 8 * 7;
+
+    /// <summary>The bytes of frames that have partly arrived, and of requests that wait for their answers.</summary>
+    public const int Received = 2 * Block;
+
+    /// <summary>The bytes of new blocks that are arriving or being validated.</summary>
+    public const int IncomingBlocks = 2 * Block;
+
+    /// <summary>The bytes of the shared copies of long blocks. Each tier may use one block less than the tier before it.</summary>
+    public const int SharedBlocks = 4 * Block, SharedBlocksOfStrangers = SharedBlocks - (2 * Block);
+
+    /// <summary>The concurrent reads for the answers to one tier. Sealers have no limit.</summary>
+    public const int Reads = 16;
+
+    /// <summary>The requests of one peer that wait for their answers.</summary>
+    public const int RequestsPerPeer = 32;
+
+    /// <summary>The transactions that are requested from one peer. A trusted peer may be the only one that has a burst.</summary>
+    public const int WantedPerPeer = Inventory, WantedPerTrusted = 4 * Inventory;
+
+    /// <summary>The requested transactions from which on announcements of strangers are ignored. Other peers may double them.</summary>
+    public const int Wanted = 10 * Inventory;
+
+    /// <summary>The transactions at which a line for the mempool is full. Those that were requested before still join it.</summary>
+    public const int InboxOfStrangers = 2 * Inventory / 5, InboxOfOthers = WantedPerTrusted;
+
+    /// <summary>The bytes of such a line. A requested transaction that exceeds them is requested again.</summary>
+    public const int InboxBytes = Block / 4;
+
+    /// <summary>The announcements of transactions that some peer has not received.</summary>
+    public const int Announcements = 10 * Inventory;
+
+    /// <summary>How long an answer waits for a read and for memory. The peer is then told to ask others.</summary>
+    public static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(5);
+
+    /// <summary>The time in which a peer must read anything, and 1 MiB of its backlog while memory is short.</summary>
+    public static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(90), BacklogTimeout = TimeSpan.FromSeconds(3);
+}
