@@ -1,10 +1,8 @@
-using System.Diagnostics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
-using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Protocol;
 using Microsoft.Extensions.Options;
 
@@ -27,10 +25,10 @@ internal sealed class BlockRelay : IPeerFeature
         (_context, _sessions, _isSealed) = (context, sessions, context.Network.Definition is not null);
         Unasked = new UnaskedBlocks(context.Capacity.IncomingBlocks);
         Peers = new PeerState<PeerBlocks>(peer => new PeerBlocks(peer, sessions, _downloads));
-        _newest = new NewestHeaders(context.Tip, context.Time);
+        _newest = new NewestHeaders(context.Tip, context.Time, context.Network.Heights(NewestHeaders.Limit));
         _fetch = new DirectFetch(context, sessions, _downloads, Unasked);
         _heartbeat = new SyncHeartbeat(context, sessions, Peers, _fetch, OnTip);
-        _announcement = new TipAnnouncement(context, sessions, Peers, options.Value.Fanout);
+        _announcement = new TipAnnouncement(context, sessions, Peers, _newest, options.Value.Fanout);
     }
 
     public PeerState<PeerBlocks> Peers { get; }
@@ -90,6 +88,8 @@ internal sealed class BlockRelay : IPeerFeature
         }
     }
 
+    public void Beat() => _announcement.SendPostponed();
+
     public Task Run(CancellationToken stopping) => _heartbeat.Run(stopping);
 
     public Task Drain() => _heartbeat.Withdraw();
@@ -127,6 +127,7 @@ internal sealed class BlockRelay : IPeerFeature
         var last = answer.Headers[answer.Headers.Count - 1];
         var announced = BlockHeader.HashOf(last);
         blocks.Known.Add(announced);
+        var isRoutine = _context.HasFastBlocks && blocks.Announced is not null;
         blocks.Announced = announced;
         if (_isSealed) peer.Clock?.Announced(BlockHeader.Read(last).Timestamp);
         peer.ClaimedHeight = Math.Max(peer.ClaimedHeight, height);
@@ -134,72 +135,10 @@ internal sealed class BlockRelay : IPeerFeature
 
         // On a sealed network a chain of equal length can be better than ours.
         var tip = _context.Tip.Current;
+        if (isRoutine && announced == tip.Hash) return;   // the next heartbeat tells the sync
         if (_isSealed && height == tip.Height && announced == tip.Hash) _sessions.SignalPresence(peer);
         else if (height > tip.Height || (_isSealed && height == tip.Height)) _sessions.SignalChange();
     }
-}
-
-/// <summary>
-/// Announces a new tip: sends the block to a few peers and its header to the others, by rank and otherwise at random (spec/wire-protocol
-/// 5.4).
-/// </summary>
-internal sealed class TipAnnouncement(GatewayContext context, SessionRegistry sessions, PeerState<PeerBlocks> blocks, int fanout)
-{
-    private NewestBlock? _newest;
-
-    /// <summary>The last new block, if it has at most 1 MiB. Peers that get its header request it at once, and would otherwise all wait for the store.</summary>
-    public NewestBlock? Newest => Volatile.Read(ref _newest);
-
-    public void Send(TipNews news)
-    {
-        using var span = Instrumentation.Source.StartActivity("bloom.tip.announce", ActivityKind.Producer);
-        var tip = BlockHeader.HashOf(news.Headers[news.Headers.Count - 1]);
-        if (news.Block is { Length: <= SharedBlocks.MinLength } newest) Volatile.Write(ref _newest, NewestBlock.Of(tip, newest));
-
-        // One seed from the secure generator, because each of its numbers takes a microsecond.
-        var (order, pushes, told) = (new Random(context.Random.Next()), fanout, 0);
-        foreach (var rank in Enum.GetValues<PeerRank>())
-        {
-            var peers = (rank == PeerRank.Stranger ? sessions.AllEstablished : sessions.KnownEstablished)
-                .Where(session => session.Rank == rank && session.Connection.Id != news.Source)
-                .Select(session => blocks[session])
-                .Where(peer => peer.Known.Add(tip) || news.IsByVotes)
-                .ToArray();
-            told += peers.Length;
-            pushes -= new BlockSpread(pushes, order).Send(
-                peers,
-                peer => news.Block is { } block && HasRoom(peer.Session.Connection, block.Length)
-                    && peer.Session.SendLimits.TryTake(MessageType.Block) && TryPush(peer.Session, tip, block),
-                peer => peer.Session.Send(new HeadersMessage((uint)news.Headers.Start, new HeaderList(news.Headers.Blob.Span))));
-        }
-
-        span?.SetTag("bloom.height", news.Headers.End - 1).SetTag("bloom.peers", told);
-    }
-
-    /// <summary>Sends a block. Returns false if it is a long one and there is no memory for another shared copy.</summary>
-    private bool TryPush(PeerSession peer, Hash256 hash, byte[] block)
-    {
-        var shared = Newest is { } newest && newest.Hash == hash
-            ? newest.Frame
-            : context.Capacity.SharedBlocks.Borrow(hash, block, peer.Rank);
-        if (shared is null) return false;
-        peer.Connection.Send(shared);
-        return true;
-    }
-
-    /// <summary>
-    /// Returns false if the block could overflow the send queue. A peer that is reading a long answer gets the header instead and stays
-    /// connected.
-    /// </summary>
-    private static bool HasRoom(PeerConnection connection, int length) =>
-        connection.Unsent < SendQueue.LowWater || connection.Unsent + length < Bounds.UnsentPerPeer / 2;
-}
-
-/// <summary>A block that was just announced, as the one frame that all its receivers share.</summary>
-internal sealed record NewestBlock(Hash256 Hash, SharedFrame Frame)
-{
-    public static NewestBlock Of(Hash256 hash, byte[] block) =>
-        new(hash, new SharedFrame(FrameHeader.For(MessageType.Block, block), block));
 }
 
 /// <summary>

@@ -12,9 +12,9 @@ namespace BloomCoin.Gateway.Blocks;
 /// Each header is the parent of the next, and they are used only while the last one is the gateway's tip. So a lost or late push of the
 /// chain leads to a call, and never to headers of two branches.
 /// </remarks>
-internal sealed class NewestHeaders(TipView tip, TimeProvider time)
+internal sealed class NewestHeaders(TipView tip, TimeProvider time, int capacity = NewestHeaders.Limit)
 {
-    /// <summary>The most headers that are cached.</summary>
+    /// <summary>The most headers that are cached. With fast blocks, those of as many seconds.</summary>
     public const int Limit = 64;
 
     private readonly SingleFlight<(Hash256 Tip, int Start, int Count), HeaderRange> _calls = new(Bounds.Reads, TimeSpan.Zero, time);
@@ -26,7 +26,7 @@ internal sealed class NewestHeaders(TipView tip, TimeProvider time)
         var last = tip.Current.Hash;
         if (newest.Count == 0 || BlockHeader.HashOf(newest[newest.Count - 1]) != last) return;
         byte[] all = [.. AncestorsOf(newest), .. newest.Blob.Span];
-        var count = Math.Min(Limit, all.Length / BlockHeader.Length);
+        var count = Math.Min(capacity, all.Length / BlockHeader.Length);
         _cached = new Cached(new HeaderRange(newest.End - count, all.AsMemory(all.Length - (count * BlockHeader.Length))), last);
     }
 
@@ -37,6 +37,10 @@ internal sealed class NewestHeaders(TipView tip, TimeProvider time)
         var length = Math.Min(count, headers.End - start) * BlockHeader.Length;
         return new HeaderRange(start, headers.Blob.Slice((start - headers.Start) * BlockHeader.Length, length));
     }
+
+    /// <summary>Returns those of the headers from one height to before another that are cached; null if there are none.</summary>
+    public HeaderRange? FindBetween(int start, int end) =>
+        Math.Max(start, _cached?.Headers.Start ?? end) is var first && first < end ? Find(first, end - first) : null;
 
     /// <summary>
     /// Calls for headers that are not cached, or joins the same call of another peer: after a late push, all of them ask.

@@ -37,6 +37,10 @@ internal sealed class HeldPhases(GatewayContext context)
         }
     }
 
+    /// <summary>Returns whether phases of a height are accepted. With fast blocks, phases can arrive before their parent block.</summary>
+    public bool IsInWindow(uint height) => PhaseWindow.Contains(
+        height, context.Tip.Height, context.Tip.HeaderHeight, context.Network.Heights(PhaseWindow.Depth), context.Network.Heights(1));
+
     /// <summary>Returns all cached merges.</summary>
     public HeldMerge[] All()
     {
@@ -61,12 +65,12 @@ internal sealed class HeldPhases(GatewayContext context)
     public async Task<HeldMerge?> Find(uint height)
     {
         if (FindCached(height, Fresh) is { } fresh) return fresh;
-        if (!PhaseWindow.Contains(height, context.Tip.Height, context.Tip.HeaderHeight)) return FindCached(height, PhaseHistory.Ttl);
+        if (!IsInWindow(height)) return FindCached(height, PhaseHistory.Ttl);
         if (_pulls.Find(height) is not null || MayPull(height)) await _pulls.Run(height, () => TryPull(height));
         return FindCached(height, PhaseHistory.Ttl);
     }
 
-    private HeldMerge? FindCached(uint height, TimeSpan age)
+    public HeldMerge? FindCached(uint height, TimeSpan age)
     {
         lock (_lock) return _history.Find(height, age);
     }

@@ -28,8 +28,8 @@ internal sealed class PhaseGossip : IPeerFeature
         (_context, _sessions, _interval) = (context, sessions, options.Value.IntervalOn(context.Network));
         (_fanout, _isEager) = (options.Value.Fanout, options.Value.StrategyOn(context.Network) == GossipStrategies.Eager);
         Held = new HeldPhases(context);
-        Inbox = new PhaseInbox(context, Held);
-        SealerInbox = new PhaseInbox(context, Held);
+        Inbox = new PhaseInbox(context, Held, PhaseInbox.Gathering);
+        SealerInbox = new PhaseInbox(context, Held, context.HasFastBlocks ? PhaseInbox.FastGathering : PhaseInbox.Gathering);
         _round = new(() => new GossipRound(GossipStrategies.Named(options.Value.StrategyOn(context.Network), options.Value.Fanout, context.Nonce, context.Random)));
     }
 
@@ -74,10 +74,23 @@ internal sealed class PhaseGossip : IPeerFeature
     }
 
     /// <summary>Starts a round at once because this node's miners have new phases, or because the merged coherence crossed 0.8 or z_c.</summary>
+    /// <remarks>With fast blocks, rounds keep to their interval, and only the phases of the miners leave at once.</remarks>
     public void OnPhases(MergedPhases merged)
     {
         Held.Take(merged);
-        _due.Set();
+        if (!_context.HasFastBlocks) _due.Set();
+        else if (Held.FindCached((uint)merged.Height, HeldPhases.Fresh) is { IsOwn: true } own) PushToChosen(own);
+    }
+
+    /// <summary>Sends phases to all sealers and a few other chosen nodes, even if the block of their height has arrived.</summary>
+    private void PushToChosen(HeldMerge own)
+    {
+        var isSealer = _sessions.KnownNodes.Where(session => session.Rank.IsChosen() && TakesPart(session))
+            .OrderBy(session => session.Rank).ToLookup(session => session.Rank == PeerRank.Sealer);
+        foreach (var peer in isSealer[true].Concat(isSealer[false].Take(_fanout)).Select(session => Peers[session]))
+        {
+            if (peer.Exchange.MayLack(own) && peer.Exchange.TryPush()) peer.Send(own);
+        }
     }
 
     /// <summary>Handles a peer's phases. Those of a height outside the window are ignored without a penalty.</summary>
@@ -85,7 +98,7 @@ internal sealed class PhaseGossip : IPeerFeature
     {
         var peer = Peers[session];
         if (!peer.Exchange.TakeRequest(phase.Height) && !session.Limits.Admits(MessageType.Phase)) return;
-        if (!PhaseWindow.Contains(phase.Height, _context.Tip.Height, _context.Tip.HeaderHeight)) return;
+        if (!Held.IsInWindow(phase.Height)) return;
         peer.SetCoherence(phase.Coherence);
         (session.Rank == PeerRank.Sealer ? SealerInbox : Inbox).Add(peer, phase);
     }
@@ -117,7 +130,8 @@ internal sealed class PhaseGossip : IPeerFeature
         using var timer = new PeriodicTimer(_interval, _context.Time);
         while (await timer.WaitForNextTickAsync(stopping))
         {
-            if (Held.Working is not { Own: not null }) _due.Set();   // a round takes place whenever this node's miners have new phases
+            // Otherwise a round takes place whenever this node's miners have new phases.
+            if (_context.HasFastBlocks || Held.Working is not { Own: not null }) _due.Set();
         }
     }
 
@@ -142,6 +156,7 @@ internal sealed class PhaseGossip : IPeerFeature
     {
         if (!_sessions.AllEstablished.Any(TakesPart)) return;
         var merge = await Held.Find(Held.WorkingHeight);
+        if (_context.HasFastBlocks) merge ??= Held.FindCached(Held.WorkingHeight - 1, HeldPhases.Fresh);
         if (merge is null && (_isEager || Held.All().Length == 0)) return;   // without phases, no peer needs a state
         var sessions = _isEager ? SelectForPush(merge!) : _sessions.Nodes.Where(TakesPart);
         _round.Value.Run([.. sessions.Select(session => Peers[session])], merge, Held.All);

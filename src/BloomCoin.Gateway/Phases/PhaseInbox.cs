@@ -12,10 +12,13 @@ namespace BloomCoin.Gateway.Phases;
 /// A PHASE is copied once and allocates nothing. While merging is slow, phases that do not fit are dropped; peers send them again in their next
 /// round.
 /// </remarks>
-internal sealed class PhaseInbox(GatewayContext context, HeldPhases held)
+internal sealed class PhaseInbox(GatewayContext context, HeldPhases held, TimeSpan gathering)
 {
     /// <summary>How long the first contribution of a batch waits for more.</summary>
     public static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The same for sealers with fast blocks, whose next block begins from the merge.</summary>
+    public static readonly TimeSpan FastGathering = TimeSpan.FromMilliseconds(10);
 
     private readonly PhaseGathering _batches = new(context.Tip, context.Time);
     private readonly PhaseAnswers _answers = new(held);
@@ -53,7 +56,7 @@ internal sealed class PhaseInbox(GatewayContext context, HeldPhases held)
         while (true)
         {
             await _begun.Wait(stopping);
-            while (_batches.Ripen(Gathering) is { } rest)
+            while (_batches.Ripen(gathering) is { } rest)
             {
                 MergeRipe();
                 await Task.Delay(rest, context.Time, stopping);

@@ -30,7 +30,8 @@ internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(se
         {
             var (context, services) = (session.Context, session.Peer!.Services);
             var isFast = context.FastRatesFor(services) is not null;
-            if (isFast && services.HasFlag(NodeServices.FlowControl)) return RelayPace.WithWindow(Rank);
+            if (isFast && services.HasFlag(NodeServices.FlowControl))
+                return context.HasFastBlocks ? RelayPace.WithFastBlocks(Rank) : RelayPace.WithWindow(Rank);
             if (isFast && session.IsBetweenSealers) return RelayPace.BetweenSealers;
 
             var (gateways, sharesAddress) = (context.Cluster.Gateways, session.Outbound && session.OwnRole == KeyRole.Stranger);

@@ -29,12 +29,16 @@ internal sealed class TransactionAnnouncer(GatewayContext context)
     private volatile bool _hasMore;
     private long _dropped;
 
+    /// <summary>The transactions since the last round.</summary>
+    private int _added;
+
     public TransactionSpread Spread { get; } =
         new(Bounds.Announcements, new AnnouncementBudget(context.Capacity.Bandwidth.Limit, context.Time), context.Time);
 
     public void Add(TransactionNews news)
     {
         Spread.Add(news.Txids, news.Source, news.Again);
+        Interlocked.Add(ref _added, news.Txids.Length / Hash256.Length);
         _due.Set();
     }
 
@@ -54,14 +58,19 @@ internal sealed class TransactionAnnouncer(GatewayContext context)
         if (Spread.HasWork) _due.Set();
     }
 
+    /// <summary>Runs the rounds. With fast blocks they are more frequent, but strangers still have one in 100 ms.</summary>
     public async Task Run(CancellationToken stopping)
     {
-        var pace = new BatchPace(context.Time);
+        var (pace, lastBatch) = (new BatchPace(context.Time, context.HasFastBlocks), 0);
+        var (strangersServed, toStrangers) = (context.Time.GetTimestamp(), true);
         while (true)
         {
-            await _due.Wait(stopping);
-            await Task.Delay(pace.Begin(), context.Time, stopping);
-            Announce();
+            var isNews = toStrangers ? await _due.Wait(stopping) : await _due.Wait(BatchPace.Interval, context.Time, stopping);
+            if (isNews) await Task.Delay(pace.Begin(lastBatch), context.Time, stopping);
+            toStrangers = !context.HasFastBlocks || !isNews || context.Time.GetElapsedTime(strangersServed) >= BatchPace.Interval;
+            if (toStrangers) strangersServed = context.Time.GetTimestamp();
+            lastBatch = Interlocked.Exchange(ref _added, 0);
+            Announce(toStrangers);
         }
     }
 
@@ -76,10 +85,11 @@ internal sealed class TransactionAnnouncer(GatewayContext context)
     }
 
     /// <summary>Sends each peer the announcements that it has not received. Must not run concurrently.</summary>
-    public void Announce() => Spread.Announce(
+    public void Announce(bool toStrangers = true) => Spread.Announce(
         Interlocked.Exchange(ref _block, null) is { } bytes && Block.TryParse(bytes, out var block, out _)
             ? block.Transactions.Select(transaction => transaction.Id).ToHashSet()
-            : null);
+            : null,
+        toStrangers);
 
     private async Task ReadBacklog()
     {

@@ -82,7 +82,7 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
 
     public async Task Run(CancellationToken stopping)
     {
-        var pace = new BatchPace(context.Time);
+        var pace = new BatchPace(context.Time, context.HasFastBlocks);
         while (true)
         {
             await _arrived.Wait(stopping);

@@ -184,5 +184,5 @@ internal sealed class TransactionRelay : IPeerFeature
             peer.RequestInventory();
     }
 
-    private bool IsFarBehind(PeerSession session) => session.ClaimedHeight > _context.Tip.Height + FarBehind;
+    private bool IsFarBehind(PeerSession session) => session.ClaimedHeight > _context.Tip.Height + _context.Network.Heights(FarBehind);
 }

@@ -17,6 +17,8 @@ internal sealed class SessionPeer(PeerSession session, IRelayHost host) : RelayP
 
     public override PeerRank Rank => session.Rank;
 
+    public override bool IsFullNode => session.Peer!.Services.HasFlag(NodeServices.Blocks);
+
     public override bool KnowsVotes => session.Peer!.Services.HasFlag(NodeServices.Votes);
 
     public override bool KnowsAmendments => session.KnowsAmendments;

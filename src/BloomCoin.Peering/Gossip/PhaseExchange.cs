@@ -215,8 +215,10 @@ public static class PhaseWindow
     /// <param name="height">The height in a peer's message.</param>
     /// <param name="tip">The height of the best chain.</param>
     /// <param name="headers">The height of the best known header; at least <paramref name="tip"/>.</param>
-    public static bool Contains(uint height, int tip, int headers) =>
-        height <= int.MaxValue && height >= (long)tip - Depth && height <= headers + 1L;
+    /// <param name="depth">The accepted heights below the tip.</param>
+    /// <param name="lead">The accepted heights above the best header.</param>
+    public static bool Contains(uint height, int tip, int headers, int depth = Depth, int lead = 1) =>
+        height <= int.MaxValue && height >= (long)tip - depth && height <= (long)headers + lead;
 }
 
 /// <summary>The merges of the last heights, for answers to GET_PHASE and for announcements. Not thread-safe.</summary>

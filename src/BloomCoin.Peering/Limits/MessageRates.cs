@@ -46,6 +46,9 @@ public sealed class MessageRates
     /// <summary>Whether a node with these limits may offer <see cref="NodeServices.FastSync"/>.</summary>
     public bool AllowFastSync => !IsBelow(FastSync, MessageType.GetBlocks) && !IsBelow(FastSync, MessageType.GetHeaders);
 
+    /// <summary>The MEMPOOL and the GET_TX that <see cref="NodeServices.FastRelay"/> promises on the network.</summary>
+    private int OfFastRelay { get; init; } = 1200;
+
     /// <summary>Returns the GET_BLOCKS or GET_HEADERS that a peer accepts in a minute. More would count as a flood.</summary>
     public static int OfSync(MessageType request, bool offersFastSync) => (offersFastSync ? FastSync : Mainnet).PerMinute(request);
 
@@ -68,14 +71,22 @@ public sealed class MessageRates
         [MessageType.NeedBlock] = 600,
     });
 
-    /// <summary>
-    /// Returns the limits on a network. That of VOTES is 120 (n + 5), where n is the most sealers that its current definition has.
-    /// </summary>
+    /// <summary>Returns the limits on a network. That of VOTES follows the most sealers that its current definition has.</summary>
     public static MessageRates Of(ChainParameters network)
     {
-        return network.Definition is null
-            ? Mainnet
-            : new(OfSealed(network.BlockTime).PerMinute, () => 120 * (MostSealers(network.Definition) + 5));
+        if (network.Definition is null) return Mainnet;
+        var rates = OfSealed(network.BlockTime);
+        if (network.MinBlockTime is not { } interval) return new(rates.PerMinute, () => Votes(blocks: 30));
+
+        var fastBlocks = (int)Math.Ceiling(TimeSpan.FromMinutes(1) / interval);
+        MessageType[] ofEachBlock =
+            [MessageType.Block, MessageType.Headers, MessageType.Phase, MessageType.Coherence, MessageType.GetPhase];
+        return new(type => rates.PerMinute(type) + (ofEachBlock.Contains(type) ? 3 * fastBlocks : 0), () => Votes(fastBlocks))
+        {
+            OfFastRelay = 12_000,
+        };
+
+        int Votes(int blocks) => 4 * blocks * (MostSealers(network.Definition) + 5);
 
         static int MostSealers(NetworkDefinition definition) =>
             definition.Changes.Aggregate(definition.Sealers.Count, (most, change) => Math.Max(most, change.Sealers.Count));
@@ -87,7 +98,8 @@ public sealed class MessageRates
     {
         MessageType[] types = [MessageType.Mempool, MessageType.GetTx];
         if (types.Any(type => IsBelow(network, type))) return null;
-        return With(types.Where(type => PerMinute(type) > 0).ToDictionary(type => type, type => Math.Max(PerMinute(type), 1200)));
+        return With(types.Where(type => PerMinute(type) > 0)
+            .ToDictionary(type => type, type => Math.Max(PerMinute(type), network.OfFastRelay)));
     }
 
     /// <summary>Returns the budget of an address on a sealed network, if these are the limits of a connection (spec/networks 5).</summary>

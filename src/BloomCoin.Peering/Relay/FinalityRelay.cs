@@ -32,6 +32,7 @@ public sealed class FinalityRelay
     /// <summary>Does what is due once a second.</summary>
     public void Beat()
     {
+        Votes.Beat();
         Proofs.Beat();
         Approvals.Beat();
     }

@@ -1,3 +1,4 @@
+using BloomCoin.Chain.Finality;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 
@@ -20,6 +21,9 @@ public abstract class RelayPeer(IRelayHost host, SendLimits limits)
 
     public abstract PeerRank Rank { get; }
 
+    /// <summary>Whether the peer offers blocks.</summary>
+    public virtual bool IsFullNode => true;
+
     public abstract bool KnowsVotes { get; }
 
     public abstract bool KnowsAmendments { get; }
@@ -35,6 +39,9 @@ public abstract class RelayPeer(IRelayHost host, SendLimits limits)
 
     /// <summary>The timestamp at which the peer was last sent all open proposals; null if it never was.</summary>
     internal long? LastProposals { get; set; }
+
+    /// <summary>The commits of the last final block that the peer was sent.</summary>
+    internal VoteSet? LastCommits { get; set; }
 
     internal PeerProofs Proofs => _proofs ?? Interlocked.CompareExchange(ref _proofs, new(this, host), null) ?? _proofs;
 

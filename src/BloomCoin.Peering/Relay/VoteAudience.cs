@@ -6,7 +6,7 @@ namespace BloomCoin.Peering.Relay;
 /// <summary>Decides which peers get which votes (spec/finality 3). Thread-safe.</summary>
 /// <remarks>
 /// Single votes go to the peers that may be sealers, or on the way to one. All others get one message for a block, however many sealers
-/// vote.
+/// vote. With fast blocks they get one a second, and only full nodes among the strangers can be close.
 /// </remarks>
 public sealed class VoteAudience(IRelayHost host)
 {
@@ -60,16 +60,11 @@ public sealed class VoteAudience(IRelayHost host)
         }
     }
 
-    public void SendToAll(VoteSet commits)
-    {
-        var payload = commits.ToArray();
-        foreach (var peer in All) peer.Send(new VotesMessage(payload));
-    }
-
     private RelayPeer[] Select()
     {
         var isChosen = host.Peers.Where(peer => peer.IsOpen && peer.KnowsVotes).ToLookup(peer => peer.Rank.IsChosen());
-        var inbound = isChosen[false].OrderByDescending(peer => peer.LastFirstVote).ThenBy(peer => peer.EstablishedAt);
+        var inbound = isChosen[false].Where(peer => peer.IsFullNode || host.Network.MinBlockTime is null)
+            .OrderByDescending(peer => peer.LastFirstVote).ThenBy(peer => peer.EstablishedAt);
         return [.. isChosen[true].OrderBy(peer => peer.Rank), .. inbound.Take(MaxInbound)];
     }
 }

@@ -22,8 +22,11 @@ public sealed class VoteRelay
     /// <summary>The answer to the last heartbeat; null before the first.</summary>
     private volatile RelayView? _view;
 
-    /// <summary>The commits of the final block that were sent to all peers; null before the first.</summary>
+    /// <summary>The commits of the newest final block; null before the first.</summary>
     private volatile VoteSet? _final;
+
+    /// <summary>The commits that <see cref="Beat"/> has last sent.</summary>
+    private VoteSet? _broadcast;
 
     /// <summary>The number of pushed news. An answer to a heartbeat is outdated if one arrived while it was under way.</summary>
     private long _pushed;
@@ -65,7 +68,7 @@ public sealed class VoteRelay
         if (!peer.KnowsVotes) return;
         Audience.Invalidate();
         var (final, greeting) = (_final, _view?.Greeting ?? []);
-        if (final is not null) peer.Send(new VotesMessage(final.ToArray()));
+        if (final is not null) SendCommits(final, [peer]);
         foreach (var votes in greeting.Where(votes => votes.Ballot != final?.Ballot)) peer.Send(new VotesMessage(votes.ToArray()));
 
         // The greeting is as old as the last heartbeat, and a sealer that reconnects in its new role may have missed the newest votes.
@@ -91,6 +94,13 @@ public sealed class VoteRelay
         }
     }
 
+    /// <summary>With fast blocks, sends the newest commits to the peers that lack them. Called once a second.</summary>
+    public void Beat()
+    {
+        if (_host.Network.MinBlockTime is null || _final is not { } final || ReferenceEquals(final, _broadcast)) return;
+        SendCommits(_broadcast = final, Audience.All);
+    }
+
     /// <summary>Runs one heartbeat.</summary>
     public async Task Refresh()
     {
@@ -113,11 +123,21 @@ public sealed class VoteRelay
         await _missing.Request(view);
     }
 
-    /// <summary>Sends the commits of the final block to all peers, unless they have got them.</summary>
+    /// <summary>Sends the commits of the final block if they are new.</summary>
     private void Announce(VoteSet? final)
     {
         if (final is null || final.Ballot == _final?.Ballot) return;
         _final = final;
-        Audience.SendToAll(final);
+        SendCommits(final, _host.Network.MinBlockTime is null ? Audience.All : Audience.Close);
+    }
+
+    private static void SendCommits(VoteSet final, IEnumerable<RelayPeer> peers)
+    {
+        var payload = final.ToArray();
+        foreach (var peer in peers.Where(peer => !ReferenceEquals(peer.LastCommits, final)))
+        {
+            peer.LastCommits = final;
+            peer.Send(new VotesMessage(payload));
+        }
     }
 }

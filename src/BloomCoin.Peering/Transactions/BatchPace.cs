@@ -4,10 +4,13 @@ namespace BloomCoin.Peering.Transactions;
 /// Decides how long transactions wait for others: before the mempool validates them, and again before they are announced. After a pause
 /// they do not wait, so batches cost a lone payment no time. Not thread-safe.
 /// </summary>
-public sealed class BatchPace(TimeProvider time)
+public sealed class BatchPace(TimeProvider time, bool hasFastBlocks = false)
 {
     /// <summary>The shortest time between two batches.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The same with fast blocks. Each transaction of the last batch adds 0.4 ms, up to 50 ms at 2 000 a second.</summary>
+    public static readonly TimeSpan FastInterval = TimeSpan.FromMilliseconds(10);
 
     private readonly long _created = time.GetTimestamp();
 
@@ -15,11 +18,13 @@ public sealed class BatchPace(TimeProvider time)
     private TimeSpan _next;
 
     /// <summary>Begins a batch, and returns how long to collect transactions for it.</summary>
-    public TimeSpan Begin()
+    /// <param name="lastBatch">The transactions in the batch before it.</param>
+    public TimeSpan Begin(int lastBatch = 0)
     {
+        var interval = hasFastBlocks ? FastInterval * Math.Min(5, 1 + (lastBatch / 25.0)) : Interval;
         var now = time.GetElapsedTime(_created);
-        var end = new TimeSpan(Math.Clamp(_next.Ticks, now.Ticks, (now + Interval).Ticks));   // a full batch may have left early
-        _next = end + Interval;
+        var end = new TimeSpan(Math.Clamp(_next.Ticks, now.Ticks, (now + interval).Ticks));   // a full batch may have left early
+        _next = end + interval;
         return end - now;
     }
 }

@@ -17,6 +17,9 @@ public readonly record struct RelayPace(SendRate Inventories, SendRate Requests)
     /// <summary>Both stay below the peer's limit, because messages can arrive closer together than they were sent.</summary>
     private static readonly SendRate Fast = new(450, TimeSpan.FromSeconds(30)), Slow = new(48, TimeSpan.FromSeconds(30));
 
+    /// <summary>The same with fast blocks, where a batch can leave every 10 ms.</summary>
+    private static readonly SendRate Fastest = new(4500, TimeSpan.FromSeconds(30));
+
     /// <summary>The pace between two sealers that have <see cref="NodeServices.FastRelay"/>.</summary>
     public static RelayPace BetweenSealers => new(Fast, Fast);
 
@@ -29,11 +32,18 @@ public readonly record struct RelayPace(SendRate Inventories, SendRate Requests)
     /// <summary>The rate of announced txids; null for any.</summary>
     public SendRate? Txids { get; init; }
 
+    /// <summary>The most GET_TX without a complete answer; null for any.</summary>
+    public int? MaxUnanswered { get; init; }
+
     /// <summary>The longest random delay of a message.</summary>
     public TimeSpan Jitter { get; init; }
 
     /// <summary>Returns the pace between nodes with <see cref="NodeServices.FlowControl"/>. Strangers get longer inventories.</summary>
     public static RelayPace WithWindow(PeerRank rank) => new(rank == PeerRank.Stranger ? Slow : Fast, Fast) { HasWindow = true };
+
+    /// <summary>Returns that pace on a network with fast blocks. A short stall must not overflow the peer's queue of requests.</summary>
+    public static RelayPace WithFastBlocks(PeerRank rank) =>
+        new(rank == PeerRank.Stranger ? Slow : Fastest, Fastest) { HasWindow = true, MaxUnanswered = Bounds.RequestsPerPeer / 2 };
 
     /// <summary>
     /// Returns the pace for a peer that allows this node's address no more than one connection. Such a peer also drops the transactions of

@@ -1,3 +1,4 @@
+using BloomCoin.Chain;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
@@ -73,6 +74,9 @@ public abstract class TransactionPeer(SendLimits limits, TimeProvider time)
 
     /// <summary>The txids that the peer has announced, and that this node has not acknowledged. Guarded by the same lock.</summary>
     internal int Unacknowledged { get; set; }
+
+    /// <summary>The last txid of each GET_TX that may be unanswered, if their number is limited. Guarded by the same lock.</summary>
+    internal List<Hash256> Unanswered => field ??= [];
 
     /// <summary>The sequence number of the peer's next announcement. Maintained by <see cref="TransactionSpread"/>.</summary>
     internal long AnnouncedUpTo { get; set; }

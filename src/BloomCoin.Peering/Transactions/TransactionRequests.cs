@@ -193,7 +193,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
             foreach (var (peer, queue) in _unasked.OrderBy(one => one.Key.Rank))
             {
                 if (count + GetTxMessage.MaxCount > MempoolMessage.MaxCount) break;
-                if (peer.IsOpen && !(HasRoomFor(peer) && peer.AcceptsRequest())) continue;
+                if (peer.IsOpen && !(HasRoomFor(peer) && peer.AcceptsRequest() && !IsBusy(peer))) continue;
                 turns.Add((peer, [.. queue.Take(GetTxMessage.MaxCount)]));
                 count += turns[^1].Wanted.Length;
             }
@@ -217,7 +217,15 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
 
         if (queue.Count > 0) _unasked.Add(peer, queue);
         if (asked.Count == 0) return;
+        if (peer.Pace.MaxUnanswered is not null) peer.Unanswered.Add(asked[^1]);
         peer.RequestInPace(Hash256.Join([.. asked]));
+    }
+
+    private bool IsBusy(TransactionPeer peer)
+    {
+        if (peer.Pace.MaxUnanswered is not { } most) return false;
+        peer.Unanswered.RemoveAll(id => FindAsked(peer, id) is null);
+        return peer.Unanswered.Count >= most;
     }
 
     private WantedTransaction? FindAsked(TransactionPeer peer, Hash256 id) =>

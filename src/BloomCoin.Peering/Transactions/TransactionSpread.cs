@@ -52,8 +52,8 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     /// <summary>Whether a round has announcements to send, or peers that have come or gone.</summary>
     public bool HasWork => Waiting + _moved.Count + _requesters.Count > 0;
 
-    /// <summary>Whether the last round has left announcements for later.</summary>
-    public bool IsAnyPeerBehind => _list.Count > 0;
+    /// <summary>Whether the last round for all peers has left announcements for later.</summary>
+    public bool IsAnyPeerBehind { get; private set; }
 
     /// <summary>The number of announcements that were dropped because the list was full.</summary>
     public long Dropped => Interlocked.Read(ref _dropped);
@@ -104,20 +104,23 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
 
     /// <summary>Runs a round, which sends each peer as many of its announcements as it can take. Must not run concurrently.</summary>
     /// <param name="confirmed">The transactions that blocks have taken since the last round.</param>
-    public void Announce(IReadOnlySet<Hash256>? confirmed = null)
+    /// <param name="toStrangers">False to leave the strangers, who can be thousands, to a later round.</param>
+    public void Announce(IReadOnlySet<Hash256>? confirmed = null, bool toStrangers = true)
     {
         ApplyChanges();
         if (confirmed is { Count: > 0 }) _list.RemoveAll(one => confirmed.Contains(one.Id));
-        IsSaturated = false;
+        if (toStrangers) IsSaturated = IsAnyPeerBehind = false;
         if (_list.Count == 0) return;
 
         var chosen = Math.Min(Serve(_sealers, 0), Serve(_chosen, 0));
+        if (!toStrangers) return;
         var fetchers = Serve(_fetchers, 0);
         IsSaturated = fetchers < _list.Count && budget.IsSpent;
         var now = time.GetTimestamp();
         var fresh = _list.FindIndex(one => time.GetElapsedTime(one.Batch.Added, now) < KeptForListeners);
         var listeners = fresh < 0 ? _list.Count : Serve(_listeners, fresh);
         _list.RemoveRange(0, Math.Min(chosen, Math.Min(fetchers, listeners)));
+        IsAnyPeerBehind = _list.Count > 0;
     }
 
     private void ApplyChanges()

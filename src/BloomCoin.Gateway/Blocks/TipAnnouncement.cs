@@ -1,0 +1,103 @@
+using System.Diagnostics;
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Gateway.Connections;
+using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
+using BloomCoin.Peering.Gossip;
+using BloomCoin.Peering.Protocol;
+
+namespace BloomCoin.Gateway.Blocks;
+
+/// <summary>
+/// Announces a new tip: sends the block to a few peers and its header to the others, by rank and otherwise at random (spec/wire-protocol
+/// 5.4).
+/// </summary>
+/// <remarks>With fast blocks, all but the close strangers get the new headers once a second.</remarks>
+internal sealed class TipAnnouncement(
+    GatewayContext context, SessionRegistry sessions, PeerState<PeerBlocks> blocks, NewestHeaders headers, int fanout)
+{
+    private readonly Lock _lock = new();
+    private NewestBlock? _newest;
+
+    /// <summary>The newest tip of which strangers have not heard, and the lowest height that has changed since they last did.</summary>
+    private (TipNews News, int From)? _postponed;
+
+    /// <summary>The last new block, if it has at most 1 MiB. All peers that get its header request it at once.</summary>
+    public NewestBlock? Newest => Volatile.Read(ref _newest);
+
+    public void Send(TipNews news)
+    {
+        using var span = Instrumentation.Source.StartActivity("bloom.tip.announce", ActivityKind.Producer);
+        var tip = BlockHeader.HashOf(news.Headers[news.Headers.Count - 1]);
+        if (news.Block is { Length: <= SharedBlocks.MinLength } newest) Volatile.Write(ref _newest, NewestBlock.Of(tip, newest));
+
+        // One seed from the secure generator, because each of its numbers takes a microsecond.
+        var (order, pushes, told) = (new Random(context.Random.Next()), fanout, 0);
+        var strangers = context.HasFastBlocks
+            ? context.CloseStrangers().Select(sessions.Find).OfType<PeerSession>()
+            : sessions.AllEstablished;
+        foreach (var rank in Enum.GetValues<PeerRank>())
+        {
+            var peers = SelectUnaware(rank == PeerRank.Stranger ? strangers : sessions.KnownEstablished, rank, news);
+            told += peers.Length;
+            pushes -= new BlockSpread(pushes, order).Send(
+                peers,
+                peer => news.Block is { } block && HasRoom(peer.Session.Connection, block.Length)
+                    && peer.Session.SendLimits.TryTake(MessageType.Block) && TryPush(peer.Session, tip, block),
+                peer => SendHeaders(peer, news.Headers));
+        }
+
+        span?.SetTag("bloom.height", news.Headers.End - 1).SetTag("bloom.peers", told);
+        if (!context.HasFastBlocks) return;
+        lock (_lock) _postponed = (news, Math.Min(news.Headers.Start, _postponed?.From ?? int.MaxValue));
+    }
+
+    /// <summary>Sends strangers the headers since the last call, or the newest of them. Called once a second.</summary>
+    public void SendPostponed()
+    {
+        (TipNews, int)? postponed;
+        lock (_lock) (postponed, _postponed) = (_postponed, null);
+        if (postponed is not var (news, from)) return;
+        var end = news.Headers.End;
+        var range = headers.FindBetween(Math.Max(from, end - HeadersMessage.MaxAnnounced), end) ?? news.Headers;
+        foreach (var peer in SelectUnaware(sessions.AllEstablished, PeerRank.Stranger, news)) SendHeaders(peer, range);
+    }
+
+    private static void SendHeaders(PeerBlocks peer, HeaderRange range) =>
+        peer.Session.Send(new HeadersMessage((uint)range.Start, new HeaderList(range.Blob.Span)));
+
+    /// <summary>Returns the peers of a rank that must hear of a tip, and records that they know it.</summary>
+    private PeerBlocks[] SelectUnaware(IEnumerable<PeerSession> peers, PeerRank rank, TipNews news)
+    {
+        var tip = BlockHeader.HashOf(news.Headers[news.Headers.Count - 1]);
+        return [.. peers.Where(session => session.Rank == rank && session.Connection.Id != news.Source)
+            .Select(session => blocks[session])
+            .Where(peer => peer.Known.Add(tip) || news.IsByVotes)];
+    }
+
+    /// <summary>Sends a block. Returns false if it is a long one and there is no memory for another shared copy.</summary>
+    private bool TryPush(PeerSession peer, Hash256 hash, byte[] block)
+    {
+        var shared = Newest is { } newest && newest.Hash == hash
+            ? newest.Frame
+            : context.Capacity.SharedBlocks.Borrow(hash, block, peer.Rank);
+        if (shared is null) return false;
+        peer.Connection.Send(shared);
+        return true;
+    }
+
+    /// <summary>
+    /// Returns false if the block could overflow the send queue. A peer that is reading a long answer gets the header instead and stays
+    /// connected.
+    /// </summary>
+    private static bool HasRoom(PeerConnection connection, int length) =>
+        connection.Unsent < SendQueue.LowWater || connection.Unsent + length < Bounds.UnsentPerPeer / 2;
+}
+
+/// <summary>A block that was just announced, as the one frame that all its receivers share.</summary>
+internal sealed record NewestBlock(Hash256 Hash, SharedFrame Frame)
+{
+    public static NewestBlock Of(Hash256 hash, byte[] block) =>
+        new(hash, new SharedFrame(FrameHeader.For(MessageType.Block, block), block));
+}
