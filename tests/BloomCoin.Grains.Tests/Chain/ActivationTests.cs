@@ -4,8 +4,7 @@ using System.Reflection;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Sync;
-using BloomCoin.Grains.Tests.Health;
-using BloomCoin.Grains.Tests.Mempool;
+using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Testing;
@@ -23,7 +22,7 @@ public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProv
     private static readonly DeactivationReason Duplicate = new(DeactivationReasonCode.DuplicateActivation, "activated elsewhere");
 
     private readonly ConcurrentDictionary<string, IGrainContext> _activations = [];
-    private MempoolCluster _cluster = null!;
+    private ChainCluster _cluster = null!;
 
     private ISyncGrain Sync => _cluster.Grains.GetGrain<ISyncGrain>(0);
 
@@ -31,7 +30,7 @@ public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProv
     {
         var network = Owner.NetworkOf(new Owner("miner")).Definition!;
         network = network with { Changes = [new SealerChange(21, network.Sealers) { Quorum = 1 }] };
-        _cluster = await MempoolCluster.Start(network: ChainParameters.Sealed(network));
+        _cluster = await ChainCluster.StartFunded(network: ChainParameters.Sealed(network));
     }
 
     /// <summary>A silo with a deadlock never stops.</summary>

@@ -126,7 +126,7 @@ public sealed class FencingTests
 
         var again = await cluster.Chain.Append(branch.Batch(3, 2));
         Assert.Equal((2, null, branch.Blocks[4].Hash), (again.Accepted, again.Refusal, again.Tip.Hash));
-        await cluster.AwaitNews(branch.Blocks[4].Hash);
+        await cluster.AwaitTipNews(branch.Blocks[4].Hash);
         Assert.Equal(branch.Tip, (await cluster.Chain.Append(branch.Batch(5))).Tip.Hash);
     }
 
@@ -146,7 +146,7 @@ public sealed class FencingTests
         Assert.Null((await cluster.Chain.Offer(old.Batch(12), null)).Refusal);
         Assert.Equal(-1, await cluster.Chain.FindCondemned(old.Tip.ToArray()));
         Assert.Equal(heavier.Tip, (await cluster.Chain.GetTip()).Hash);
-        await cluster.AwaitNews(heavier.Tip);
+        await cluster.AwaitTipNews(heavier.Tip);
         var headers = await cluster.Segment(0).GetHeaders(0, 2000);
         Assert.Equal((14, heavier.Tip), (headers.Count, BlockHeader.HashOf(headers[13])));
     }
@@ -174,7 +174,7 @@ public sealed class FencingTests
         await cluster.Chain.GetTip();
         await LoseAnswer(failing, cluster, branch.Batch(1));
         await cluster.AwaitTip(branch.Tip);
-        await cluster.AwaitNews(branch.Tip);
+        await cluster.AwaitTipNews(branch.Tip);
     }
 
     [Fact]   // a partition can create a second activation, which ends when the partition heals

@@ -27,12 +27,12 @@ public sealed class LostNewsTests : IAsyncLifetime
     {
         var (old, heavier) = Reorganised();
         await _cluster.Chain.Append(old.Batch(1));
-        await _cluster.AwaitNews(old.Tip);
+        await _cluster.AwaitTipNews(old.Tip);
         _called.Clear();
 
         var report = await AppendUntold(heavier.Batch(5));
         Assert.Equal((8, null, heavier.Tip), (report.Accepted, report.Refusal, report.Tip.Hash));
-        await _cluster.AwaitNews(heavier.Tip);
+        await _cluster.AwaitTipNews(heavier.Tip);
         await ChainCluster.Await(
             () => Task.FromResult(_called.Contains(nameof(IMempoolGrain.OnTip))), () => Task.FromResult("the mempool was not notified"));
     }

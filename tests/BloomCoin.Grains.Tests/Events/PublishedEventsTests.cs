@@ -1,5 +1,4 @@
 using BloomCoin.Abstractions;
-using BloomCoin.Grains.Tests.Mempool;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Tests.Support;
 using static BloomCoin.Ledger.Tests.Support.Contributions;
@@ -30,7 +29,7 @@ public sealed class PublishedEventsTests
     [Fact]
     public async Task Accepted_transactions_are_published_and_refused_ones_are_not()
     {
-        await using var cluster = await MempoolCluster.Start();
+        await using var cluster = await ChainCluster.StartFunded();
         var reader = await EventReader.Start(cluster.Grains);
         var (first, second) = (cluster.Pay(1), cluster.Pay(2));
         await cluster.Submit(first);

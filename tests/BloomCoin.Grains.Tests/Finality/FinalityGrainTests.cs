@@ -2,7 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Grains.Tests.Mempool;
+using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Tests.Support;
 
@@ -16,13 +16,13 @@ public sealed class FinalityGrainTests
     {
         var network = Owner.NetworkOf(new Owner("miner")).Definition! with { IdleTime = 600 };
         network = network with { Changes = [new SealerChange(21, network.Sealers) { Quorum = 1 }] };
-        await using var cluster = await MempoolCluster.Start(network: ChainParameters.Sealed(network));
+        await using var cluster = await ChainCluster.StartFunded(network: ChainParameters.Sealed(network));
         var events = cluster.Grains.GetGrain<IEventLogGrain>(IEventLogGrain.Key);
         var position = (await events.Read(null, 1)).End;
 
         await cluster.Submit(cluster.Pay(1, fee: 1000));
         await cluster.Grains.GetGrain<IMinerGrain>(MinerName.Of(0)).Mine();
-        await MempoolCluster.Until(
+        await ChainCluster.Await(
             async () => (await events.Read(position, 100)).Events.Any(what => what is TipMoved { FinalHeight: 21, Added: 0, Height: 21 })
                 && cluster.Peers.Votes.Any(news => news.Final is not null),
             async () => $"the chain ends in {await cluster.Chain.GetEnd()}");
@@ -43,7 +43,7 @@ public sealed class FinalityGrainTests
         var definition = Owner.NetworkOf(new Owner("miner")).Definition!;
         definition = definition with { Changes = [new SealerChange(21, [key.Address]) { Quorum = 1 }] };
         var network = ChainParameters.Sealed(definition);
-        await using var cluster = await MempoolCluster.Start(network: network);
+        await using var cluster = await ChainCluster.StartFunded(network: network);
         var (finality, amendments) = (cluster.Grains.GetGrain<IFinalityGrain>(0), cluster.Grains.GetGrain<IAmendmentGrain>(0));
         var ballot = new Ballot(VoteKind.Commit, 21, key.Address, AmendmentRules.FindList(definition)!.Hash);
         var end = (uint)cluster.Time.GetUtcNow().AddHours(1).ToUnixTimeSeconds();

@@ -14,13 +14,12 @@ using BloomCoin.Testing;
 using BloomCoin.Testing.Peers;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Orleans.Core;
 using ChainEnd = BloomCoin.Testing.Peers.SealedBlocks.ChainEnd;
 
 namespace BloomCoin.Grains.Tests.Health;
 
 /// <summary>The chain of a sealed network with its writer and its watch, on a simulated clock. Each sealer is a letter: a, b, c and so on.</summary>
-internal sealed class WatchedChain : IStorage<ChainIncidents>, IAsyncDisposable
+internal sealed class WatchedChain : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-watch-");
     private readonly PrivateKey[] _keys;
@@ -31,7 +30,7 @@ internal sealed class WatchedChain : IStorage<ChainIncidents>, IAsyncDisposable
     private IncidentWatch _incidents = null!;
     private readonly IChainStore _chain = DispatchProxy.Create<IChainStore, ReplaceableStore>();
     private readonly ICoinStore _coins = DispatchProxy.Create<ICoinStore, ReplaceableStore>();
-    private ChainIncidents _stored = new();
+    private readonly IncidentStorage _stored = new();
 
     private WatchedChain(int sealers, char? own, uint? idleTime)
     {
@@ -139,7 +138,7 @@ internal sealed class WatchedChain : IStorage<ChainIncidents>, IAsyncDisposable
     {
         await _watch.Look(
             Writer, null, () => Task.FromResult(new SyncStatus(IsSyncing, IsSyncing ? "peer" : null, 0, 0, 1)), () => Task.FromResult(HasPayments));
-        await _incidents.Report(Writer, this);
+        await _incidents.Report(Writer, _stored);
         return Conditions.Active.FirstOrDefault(condition => condition.Kind == kind)?.Text;
     }
 
@@ -151,33 +150,5 @@ internal sealed class WatchedChain : IStorage<ChainIncidents>, IAsyncDisposable
         _folder.Delete(recursive: true);
     }
 
-    ChainIncidents IStorage<ChainIncidents>.State { get; set; } = new();
-
-    string? IStorage.Etag => null;
-
-    bool IStorage.RecordExists => true;
-
-    Task IStorage.ReadStateAsync()
-    {
-        ((IStorage<ChainIncidents>)this).State = _stored;
-        return Task.CompletedTask;
-    }
-
-    Task IStorage.WriteStateAsync()
-    {
-        _stored = ((IStorage<ChainIncidents>)this).State;
-        return Task.CompletedTask;
-    }
-
-    Task IStorage.ClearStateAsync() => throw new NotSupportedException();
-
     private static BlockBatch Batch(IEnumerable<Block> blocks) => TestBranch.BatchOf(blocks);
-}
-
-/// <summary>A store that can be replaced under its user.</summary>
-public class ReplaceableStore : DispatchProxy
-{
-    public object? Target { get; set; }
-
-    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Invoke(Target, args);
 }

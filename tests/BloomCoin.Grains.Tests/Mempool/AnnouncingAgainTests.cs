@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Storage;
 
@@ -8,9 +9,9 @@ namespace BloomCoin.Grains.Tests.Mempool;
 /// <summary>A payment that only this node knows must reach the sealers.</summary>
 public sealed class AnnouncingAgainTests : IAsyncLifetime
 {
-    private MempoolCluster _cluster = null!;
+    private ChainCluster _cluster = null!;
 
-    public async ValueTask InitializeAsync() => _cluster = await MempoolCluster.Start();
+    public async ValueTask InitializeAsync() => _cluster = await ChainCluster.StartFunded();
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
@@ -25,7 +26,7 @@ public sealed class AnnouncingAgainTests : IAsyncLifetime
 
         var news = await _cluster.AwaitNews(payment.Id);
         Assert.True(news.Again);
-        Assert.Equal([payment.Id, child.Id], MempoolCluster.IdsOf(news.Txids));
+        Assert.Equal([payment.Id, child.Id], ChainCluster.IdsOf(news.Txids));
     }
 
     [Fact]
@@ -39,7 +40,7 @@ public sealed class AnnouncingAgainTests : IAsyncLifetime
         await _cluster.AwaitNews(child.Id, news => news.Again);
         Assert.Equal(
             [parent.Id, child.Id],
-            _cluster.Peers.Transactions.Where(news => news.Again).SelectMany(news => MempoolCluster.IdsOf(news.Txids)));
+            _cluster.Peers.Transactions.Where(news => news.Again).SelectMany(news => ChainCluster.IdsOf(news.Txids)));
 
         _cluster.Peers.Transactions.Clear();
         _cluster.Time.Advance(Resubmissions.Interval);

@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Tests.Support;
 
@@ -9,11 +10,11 @@ namespace BloomCoin.Grains.Tests.Mempool;
 public sealed class AvailableFundsTests : IAsyncLifetime
 {
     private readonly Owner _friend = new("friend");
-    private MempoolCluster _cluster = null!;
+    private ChainCluster _cluster = null!;
 
     private Hash256 Miner => _cluster.Miner.Address;
 
-    public async ValueTask InitializeAsync() => _cluster = await MempoolCluster.Start();
+    public async ValueTask InitializeAsync() => _cluster = await ChainCluster.StartFunded();
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 

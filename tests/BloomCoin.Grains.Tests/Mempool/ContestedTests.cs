@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Tests.Support;
 
 namespace BloomCoin.Grains.Tests.Mempool;
@@ -9,9 +10,9 @@ public sealed class ContestedTests : IAsyncLifetime
 {
     private static readonly Guid Peer = Guid.NewGuid();
 
-    private MempoolCluster _cluster = null!;
+    private ChainCluster _cluster = null!;
 
-    public async ValueTask InitializeAsync() => _cluster = await MempoolCluster.Start();
+    public async ValueTask InitializeAsync() => _cluster = await ChainCluster.StartFunded();
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
@@ -56,7 +57,7 @@ public sealed class ContestedTests : IAsyncLifetime
         Assert.Equal(SubmitOutcome.Conflict, (await _cluster.Submit(refused))[0].Outcome);
         Assert.Equal([false], await Contested(payment));
 
-        Assert.Equal([refused.Id], MempoolCluster.IdsOf(await _cluster.Mempool.FindUnknown(refused.Id.ToArray())));   // requested when a peer announces it
+        Assert.Equal([refused.Id], ChainCluster.IdsOf(await _cluster.Mempool.FindUnknown(refused.Id.ToArray())));   // requested when a peer announces it
         await _cluster.Submit(Peer, refused);
         Assert.Equal([true], await Contested(payment));
         Assert.Empty(await _cluster.Mempool.FindUnknown(refused.Id.ToArray()));
@@ -87,7 +88,7 @@ public sealed class ContestedTests : IAsyncLifetime
         await _cluster.Submit(Peer, second);
         await _cluster.Submit(_cluster.Pay(3));
         await _cluster.AwaitNews(_cluster.Pay(3).Id);
-        Assert.DoesNotContain(_cluster.Peers.Transactions, one => MempoolCluster.IdsOf(one.Txids).Contains(second.Id));
+        Assert.DoesNotContain(_cluster.Peers.Transactions, one => ChainCluster.IdsOf(one.Txids).Contains(second.Id));
     }
 
     [Fact]
@@ -100,7 +101,7 @@ public sealed class ContestedTests : IAsyncLifetime
         await _cluster.Submit(Peer, _cluster.Pay(1, fee: 1));
         await _cluster.Append(fork.Extend(2, nonce: 2), 21);
         await _cluster.Mempool.OnTip();
-        await MempoolCluster.Until(async () => (await _cluster.Mempool.SelectForBlock(1 << 20)).Tip == (await _cluster.Chain.GetTip()).Hash, () => Task.FromResult("the mempool does not follow"));
+        await ChainCluster.Await(async () => (await _cluster.Mempool.SelectForBlock(1 << 20)).Tip == (await _cluster.Chain.GetTip()).Hash, () => Task.FromResult("the mempool does not follow"));
         Assert.Equal([true], await Contested(payment));
     }
 

@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Tests.Support;
@@ -19,7 +20,7 @@ public sealed class DisplacedTransactionsTests
     [Fact]
     public async Task A_payment_returns_when_the_block_of_its_parents_rival_is_undone_also_after_a_restart()
     {
-        await using var cluster = await MempoolCluster.Start(network: Network);
+        await using var cluster = await ChainCluster.StartFunded(network: Network);
         var (parent, fork) = (cluster.Pay(1), cluster.Branch.ForkAt(20));
         var child = cluster.Miner.Pay(parent, 5000);
         await cluster.Submit(parent, child);
@@ -41,7 +42,7 @@ public sealed class DisplacedTransactionsTests
     [InlineData(false)]
     public async Task A_payment_that_waits_for_a_block_time_is_announced_again(bool hasVotes)
     {
-        await using var cluster = await MempoolCluster.Start(network: hasVotes ? Network : ChainParameters.Sealed(Sealed));
+        await using var cluster = await ChainCluster.StartFunded(network: hasVotes ? Network : ChainParameters.Sealed(Sealed));
         var payment = cluster.Pay(1);
         await cluster.Submit(Guid.NewGuid(), payment);
         await cluster.AwaitNews(payment.Id, news => news.Again);
@@ -50,7 +51,7 @@ public sealed class DisplacedTransactionsTests
     [Fact]
     public async Task They_are_bounded_in_number_bytes_and_time_and_so_are_their_rows()
     {
-        await using var cluster = await MempoolCluster.Start();
+        await using var cluster = await ChainCluster.StartFunded();
         var (time, writer) = (new FakeTimeProvider(), await ((IWriterStore)cluster.Kept).TakeOver("test"));
         var displaced = new DisplacedTransactions(cluster.Kept, Network, time);
         for (var number = 0; number <= DisplacedTransactions.Limit; number++) displaced.Add(Row(number, bytes: 1));

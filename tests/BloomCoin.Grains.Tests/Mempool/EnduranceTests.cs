@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger;
 using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Tests.Support;
@@ -15,7 +16,7 @@ public sealed class EnduranceTests
     [Fact]   // acknowledged transactions survive the process
     public async Task Accepted_transactions_that_are_still_valid_survive_a_restart()
     {
-        await using var cluster = await MempoolCluster.Start();
+        await using var cluster = await ChainCluster.StartFunded();
         var parent = cluster.Pay(1);
         var child = cluster.Miner.Pay(parent, 10);
         await cluster.Submit(parent, child);
@@ -31,7 +32,7 @@ public sealed class EnduranceTests
     [Fact]   // more than one page, with parents on an earlier page than their children
     public async Task A_restart_loads_the_transactions_page_by_page()
     {
-        await using var cluster = await MempoolCluster.Start();
+        await using var cluster = await ChainCluster.StartFunded();
         var families = Enumerable.Range(1, 13).Select(coinbase => cluster.Pay(coinbase, outputs: 25)).ToList();
         var children = families.SelectMany(
             parent => Enumerable.Range(0, 25).Select(output => cluster.Miner.Pay(parent, 100, output))).ToList();
@@ -45,7 +46,7 @@ public sealed class EnduranceTests
     [Fact]   // a failed write throws at the caller, and nothing of it remains in the pool
     public async Task A_submission_that_cannot_be_stored_fails_and_one_whose_acknowledgement_was_lost_is_held_afterwards()
     {
-        await using var cluster = await MempoolCluster.Start(Beating);
+        await using var cluster = await ChainCluster.StartFunded(Beating);
         await cluster.Submit(cluster.Pay(1));
         cluster.Failing.IsBroken = true;
         await Assert.ThrowsAnyAsync<Exception>(() => cluster.Submit(cluster.Pay(2)));
@@ -62,7 +63,7 @@ public sealed class EnduranceTests
     [Fact]   // after 14 days, with its descendants
     public async Task Expired_transactions_are_removed()
     {
-        await using var cluster = await MempoolCluster.Start(Beating);
+        await using var cluster = await ChainCluster.StartFunded(Beating);
         var old = cluster.Pay(1);
         await cluster.Submit(old);
         cluster.Time.Advance(TimeSpan.FromDays(13));
@@ -75,18 +76,18 @@ public sealed class EnduranceTests
     [Fact]
     public async Task Transactions_that_expired_while_the_node_was_down_are_removed_at_startup()
     {
-        await using var cluster = await MempoolCluster.Start();
+        await using var cluster = await ChainCluster.StartFunded();
         await cluster.Submit(cluster.Pay(1));
         cluster.Time.Advance(TimeSpan.FromDays(14));
         await cluster.Restart();
         await cluster.AwaitHeld();
-        Assert.Contains("Removed 1 expired transactions from the mempool", cluster.Log);
+        Assert.Contains("Removed 1 expired transactions from the mempool", cluster.Log.Select(line => line.Text));
     }
 
     [Fact]   // only those of this node's clients; other nodes announce their own
     public async Task A_clients_transaction_is_announced_again_until_it_is_confirmed()
     {
-        await using var cluster = await MempoolCluster.Start(Beating);
+        await using var cluster = await ChainCluster.StartFunded(Beating);
         var (local, foreign) = (cluster.Pay(1), cluster.Pay(2));
         await cluster.Submit(local);
         await cluster.Submit(Guid.NewGuid(), foreign);
@@ -95,7 +96,7 @@ public sealed class EnduranceTests
             cluster.Peers.Transactions.Clear();
             cluster.Time.Advance(TimeSpan.FromMinutes(12.5));
             var news = await cluster.AwaitNews(local.Id, one => one.Again);
-            Assert.Equal((null, local.Id), (news.Source, Assert.Single(MempoolCluster.IdsOf(news.Txids))));
+            Assert.Equal((null, local.Id), (news.Source, Assert.Single(ChainCluster.IdsOf(news.Txids))));
         }
     }
 
@@ -103,7 +104,7 @@ public sealed class EnduranceTests
     public async Task A_full_mempool_evicts_the_lowest_fee_rate_from_memory_and_store()
     {
         var cost = new PooledTransaction(new Owner("x").Pay(100, 1, [Unsigned.Coin(1)]), 1, default, isLocal: false).Cost;
-        await using var cluster = await MempoolCluster.Start(new MempoolLimits { MaxBytes = 3 * cost });
+        await using var cluster = await ChainCluster.StartFunded(new MempoolLimits { MaxBytes = 3 * cost });
         await cluster.Submit(cluster.Pay(1, fee: 10), cluster.Pay(2, fee: 20), cluster.Pay(3, fee: 30));
         var verdicts = await cluster.Submit(
             cluster.Pay(4, fee: 5), cluster.Pay(5, fee: 25), cluster.Pay(6, fee: 40), cluster.Pay(7, fee: 50));
@@ -118,7 +119,7 @@ public sealed class EnduranceTests
     [Fact]
     public async Task An_orphan_from_a_peer_is_accepted_when_its_parent_arrives()
     {
-        await using var cluster = await MempoolCluster.Start();
+        await using var cluster = await ChainCluster.StartFunded();
         var parent = cluster.Pay(1);
         var child = cluster.Miner.Pay(parent, 10);
         var grandchild = cluster.Miner.Pay(child, 10);
@@ -133,7 +134,7 @@ public sealed class EnduranceTests
     [Fact]   // one parent is not enough
     public async Task An_orphan_of_two_parents_waits_for_both()
     {
-        await using var cluster = await MempoolCluster.Start();
+        await using var cluster = await ChainCluster.StartFunded();
         var (one, other) = (cluster.Pay(1), cluster.Pay(2));
         var child = cluster.Miner.Pay(
             one.Outputs[0].Amount + other.Outputs[0].Amount, 10, [new OutPoint(one.Id, 0), new OutPoint(other.Id, 0)]);
@@ -147,20 +148,20 @@ public sealed class EnduranceTests
     [Fact]   // a receiver can judge them in this order without waiting
     public async Task The_inventory_lists_parents_before_children_with_higher_fee_rates()
     {
-        await using var cluster = await MempoolCluster.Start();
+        await using var cluster = await ChainCluster.StartFunded();
         var parent = cluster.Pay(1, fee: 1);
         var child = cluster.Miner.Pay(parent, 5000);
         var best = cluster.Pay(2, fee: 9000);
         await cluster.Submit(child, best, parent);
         Assert.Equal([best.Id, parent.Id, child.Id], await cluster.Held());
-        var news = MempoolCluster.IdsOf((await cluster.AwaitNews(child.Id)).Txids);
+        var news = ChainCluster.IdsOf((await cluster.AwaitNews(child.Id)).Txids);
         Assert.True(Array.IndexOf(news, parent.Id) < Array.IndexOf(news, child.Id));
     }
 
     [Fact]   // the client gets the refusal and can try again
     public async Task An_orphan_from_a_client_breaks_rule_6_and_is_not_stored()
     {
-        await using var cluster = await MempoolCluster.Start();
+        await using var cluster = await ChainCluster.StartFunded();
         var parent = cluster.Pay(1);
         var verdict = Assert.Single(await cluster.Submit(cluster.Miner.Pay(parent, 10)));
         Assert.Equal((SubmitOutcome.Invalid, 6), (verdict.Outcome, verdict.Rule));

@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Testing;
@@ -9,9 +10,9 @@ namespace BloomCoin.Grains.Tests.Mempool;
 /// <summary>spec/chain 8: confirmed transactions leave the mempool, and those of undone blocks return to it.</summary>
 public sealed class FollowingTests : IAsyncLifetime
 {
-    private MempoolCluster _cluster = null!;
+    private ChainCluster _cluster = null!;
 
-    public async ValueTask InitializeAsync() => _cluster = await MempoolCluster.Start();
+    public async ValueTask InitializeAsync() => _cluster = await ChainCluster.StartFunded();
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
@@ -221,13 +222,13 @@ public sealed class FollowingTests : IAsyncLifetime
         var forged = Owner.Forge(_cluster.Pay(6));
         await _cluster.Submit(Guid.NewGuid(), locked, orphan, forged);
         byte[] asked = [.. locked.Id.ToArray(), .. orphan.Id.ToArray(), .. forged.Id.ToArray()];
-        Assert.Equal([orphan.Id, forged.Id], MempoolCluster.IdsOf(await _cluster.Mempool.FindUnknown(asked)));
+        Assert.Equal([orphan.Id, forged.Id], ChainCluster.IdsOf(await _cluster.Mempool.FindUnknown(asked)));
 
         await _cluster.Append(_cluster.Branch.Mine(1), 21);
         await _cluster.Mempool.OnTip();
-        await MempoolCluster.Until(
+        await ChainCluster.Await(
             async () => (await _cluster.Mempool.FindUnknown(asked)).Length == asked.Length, () => Task.FromResult("it stays refused"));
         Assert.Equal(SubmitOutcome.Accepted, (await _cluster.Submit(locked))[0].Outcome);
-        Assert.Equal([orphan.Id, forged.Id], MempoolCluster.IdsOf(await _cluster.Mempool.FindUnknown(asked)));
+        Assert.Equal([orphan.Id, forged.Id], ChainCluster.IdsOf(await _cluster.Mempool.FindUnknown(asked)));
     }
 }

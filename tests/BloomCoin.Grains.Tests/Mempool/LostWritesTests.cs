@@ -1,14 +1,15 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Tests.Support;
 
 namespace BloomCoin.Grains.Tests.Mempool;
 
 /// <summary>A failover to a standby that had not received the last writes: what the grains have in memory is stored again.</summary>
 public sealed class LostWritesTests : IAsyncLifetime
 {
-    private MempoolCluster _cluster = null!;
+    private ChainCluster _cluster = null!;
 
-    public async ValueTask InitializeAsync() => _cluster = await MempoolCluster.Start();
+    public async ValueTask InitializeAsync() => _cluster = await ChainCluster.StartFunded();
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
@@ -47,11 +48,11 @@ public sealed class LostWritesTests : IAsyncLifetime
             await bans.Add(new AddressBan(address, since, since.AddDays(1), "a test", IsManual: true));
         await bans.Lift("203.0.113.2");
 
-        await FailOver("bans", () => _cluster.Reputation.ChangeBans(
+        await FailOver("bans", () => _cluster.Storage.Reputation.ChangeBans(
             _cluster.Failing.Writers["bans"], new AddressBan("203.0.113.2", since, since.AddDays(1), "a test", IsManual: true), ["203.0.113.3"]));
-        await MempoolCluster.Until(async () => (await Stored()).SequenceEqual(["203.0.113.1", "203.0.113.3"]), async () => $"the store has {string.Join(", ", await Stored())}");
+        await ChainCluster.Await(async () => (await Stored()).SequenceEqual(["203.0.113.1", "203.0.113.3"]), async () => $"the store has {string.Join(", ", await Stored())}");
 
-        async Task<IEnumerable<string>> Stored() => (await _cluster.Reputation.ReadBans(since, 10)).Select(ban => ban.Address).Order(StringComparer.Ordinal);
+        async Task<IEnumerable<string>> Stored() => (await _cluster.Storage.Reputation.ReadBans(since, 10)).Select(ban => ban.Address).Order(StringComparer.Ordinal);
     }
 
     [Fact]   // the mempool waits for the chain: without the lost block, the second payment would spend an output that does not exist
@@ -108,7 +109,7 @@ public sealed class LostWritesTests : IAsyncLifetime
     private async Task FailOver(string writer, Func<Task> lose)
     {
         _cluster.Failing.IsBroken = true;
-        await MempoolCluster.Until(() => Task.FromResult(_cluster.Failing.FailedChecks.Contains(writer)), () => Task.FromResult("the failure was not noticed"));
+        await ChainCluster.Await(() => Task.FromResult(_cluster.Failing.FailedChecks.Contains(writer)), () => Task.FromResult("the failure was not noticed"));
         await lose();
         _cluster.Failing.IsBroken = false;
     }

@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Tests.Support;
 
@@ -17,7 +18,7 @@ public sealed class PolicyTests
     public async Task A_new_transaction_needs_the_fee_rate_of_the_next_block_and_an_accepted_one_stays()
     {
         var definition = Sealed with { FeeRate = 2, Changes = [new SealerChange(22, Sealed.Sealers) { FeeRate = 5 }] };
-        await using var cluster = await MempoolCluster.Start(network: ChainParameters.Sealed(definition));
+        await using var cluster = await ChainCluster.StartFunded(network: ChainParameters.Sealed(definition));
         var (cheap, enough) = (cluster.Pay(1, (2 * Length) - 1), cluster.Pay(2, 2 * Length));
         var verdicts = await cluster.Submit(cheap, enough, cluster.Miner.Pay(cheap, 10_000));
         Assert.Equal([SubmitOutcome.FeeTooLow, SubmitOutcome.Accepted, SubmitOutcome.Invalid], verdicts.Select(verdict => verdict.Outcome));
@@ -40,7 +41,7 @@ public sealed class PolicyTests
     {
         var recent = (uint)TimeProvider.System.GetUtcNow().AddHours(-1).ToUnixTimeSeconds();
         var definition = Sealed with { GenesisTime = recent, FeeRate = 2, Changes = [new(21, Sealed.Sealers) { FeeRate = 5 }] };
-        await using var cluster = await MempoolCluster.Start(network: ChainParameters.Sealed(definition));
+        await using var cluster = await ChainCluster.StartFunded(network: ChainParameters.Sealed(definition));
         await cluster.Append(cluster.Branch.Extend(10), 21);
         var peer = Guid.NewGuid();
         Assert.Equal(0, await CountAccepted(null, cluster.Pay(1, 2 * Length)));
@@ -62,7 +63,7 @@ public sealed class PolicyTests
     [Theory, InlineData(true, SubmitOutcome.NotRelayed), InlineData(false, SubmitOutcome.Accepted)]
     public async Task A_sealed_network_without_a_rate_needs_no_fee_but_refuses_inputs_of_amount_0(bool isSealed, SubmitOutcome outcome)
     {
-        await using var cluster = await MempoolCluster.Start(network: isSealed ? ChainParameters.Sealed(Sealed) : null);
+        await using var cluster = await ChainCluster.StartFunded(network: isSealed ? ChainParameters.Sealed(Sealed) : null);
         var (miner, coinbase) = (cluster.Miner, cluster.Branch.Coinbase(1));
         TransactionOutput[] outputs = [coinbase.Outputs[0], new(0, miner.Address), new(0, miner.Address)];
         var maker = miner.Key.Sign(Transaction.Create([new(new OutPoint(coinbase.Id, 0), default)], outputs));

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Chain;
+using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -13,13 +14,13 @@ public sealed class SharedSignatureTests : IAsyncLifetime
 {
     private const int Share = SharedSignatureChecks.MinShare;
 
-    private MempoolCluster _cluster = null!;
+    private ChainCluster _cluster = null!;
     private Transaction _divided = null!;
     private int _spent;
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await MempoolCluster.Start();
+        _cluster = await ChainCluster.StartFunded();
         _divided = _cluster.Pay(1, outputs: 20 * Share);
         await _cluster.Append(_cluster.Branch.Mine(1, _divided), 21);
     }

@@ -28,7 +28,7 @@ public sealed class ClusterMetricsTests : IAsyncLifetime
         var holder = Assert.Single(Showing(name));
         await _cluster.Kill(holder.SiloAddress);
         await ChainCluster.Await(
-            async () => await IsAwake() && Showing(name).Count == 1, () => Task.FromResult($"{Showing(name).Count} silos show {name}"), withinSeconds: 60);
+            async () => await IsAwake() && Showing(name).Count == 1, () => Task.FromResult($"{Showing(name).Count} silos show {name}"));
         Assert.NotEqual(holder.SiloAddress, Showing(name)[0].SiloAddress);
     }
 

@@ -1,17 +1,19 @@
 using System.Runtime.InteropServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Grains.Tests.Mempool;
+using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Tests.Support;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 
 namespace BloomCoin.Grains.Tests.Mining;
 
 /// <summary>A miner with the real grains on a real store.</summary>
 public sealed class MinerGrainTests : IAsyncLifetime
 {
-    private MempoolCluster _cluster = null!;
+    private ChainCluster _cluster = null!;
 
-    public async ValueTask InitializeAsync() => _cluster = await MempoolCluster.Start(network: Owner.NetworkOf(new Owner("miner")));
+    public async ValueTask InitializeAsync() => _cluster = await ChainCluster.StartFunded(network: Owner.NetworkOf(new Owner("miner")));
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
@@ -55,7 +57,7 @@ public sealed class MinerGrainTests : IAsyncLifetime
         var miner = await Mine(0);
         var report = await _cluster.Chain.Append(rival.Batch(_cluster.Branch.Height + 1));
         Assert.Null(report.Refusal);
-        await MempoolCluster.Until(
+        await ChainCluster.Await(
             async () => (await _cluster.Chain.GetTip()).Height > rival.Height && (await miner.GetState()).Height > rival.Height,
             async () => $"the miner is at {await miner.GetState()}");
         Assert.Equal(rival.Tip, BlockHeader.Read((await _cluster.Grains.GetGrain<ILedgerGrain>(0).GetBlockAt(rival.Height + 1))!.Bytes).PrevHash);
@@ -65,7 +67,7 @@ public sealed class MinerGrainTests : IAsyncLifetime
     public async Task It_contributes_its_phases_and_adopts_the_merge()
     {
         var miner = await Mine(0);
-        await MempoolCluster.Until(
+        await ChainCluster.Await(
             async () =>
             {
                 // Contributes to the height that is being mined now.
@@ -93,7 +95,7 @@ public sealed class MinerGrainTests : IAsyncLifetime
     {
         var miner = await Mine(0);
         MinerState state = null!;
-        await MempoolCluster.Until(async () => (state = await miner.GetState()).IsMining, () => Task.FromResult("it does not mine"));
+        await ChainCluster.Await(async () => (state = await miner.GetState()).IsMining, () => Task.FromResult("it does not mine"));
         Assert.Equal(BloomCoin.Phases.OrderParameter.Of(MemoryMarshal.Cast<byte, ushort>(state.Phases)).R, state.Coherence, 1e-3);
         await miner.Stop();
         Assert.Empty((await miner.GetState()).Phases);
@@ -103,9 +105,9 @@ public sealed class MinerGrainTests : IAsyncLifetime
     public async Task It_stops_as_soon_as_its_silo_begins_to_stop()
     {
         var miner = await Mine(0);
-        await MempoolCluster.Until(async () => (await miner.GetState()).IsMining, () => Task.FromResult("it does not mine"));
-        _cluster.Lifetime.StopApplication();
-        await MempoolCluster.Until(async () => !(await miner.GetState()).IsMining, () => Task.FromResult("it still mines"));
+        await ChainCluster.Await(async () => (await miner.GetState()).IsMining, () => Task.FromResult("it does not mine"));
+        _cluster.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
+        await ChainCluster.Await(async () => !(await miner.GetState()).IsMining, () => Task.FromResult("it still mines"));
 
         await miner.Mine();   // the order that every silo repeats
         Assert.False((await miner.GetState()).IsMining);
@@ -118,6 +120,6 @@ public sealed class MinerGrainTests : IAsyncLifetime
         return miner;
     }
 
-    private Task AwaitHeight(int height) => MempoolCluster.Until(
+    private Task AwaitHeight(int height) => ChainCluster.Await(
         async () => (await _cluster.Chain.GetTip()).Height >= height, async () => $"the tip is {await _cluster.Chain.GetTip()}, not at {height}");
 }

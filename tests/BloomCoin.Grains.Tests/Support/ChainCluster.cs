@@ -1,14 +1,19 @@
-using System.Runtime.CompilerServices;
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Chain;
 using BloomCoin.Grains.Hosting;
+using BloomCoin.Grains.Tests.Addresses;
 using BloomCoin.Keys;
+using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Phases.Kuramoto;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Orleans.Configuration;
 using Orleans.Runtime.MembershipService.SiloMetadata;
 using Orleans.TestingHost;
@@ -16,22 +21,33 @@ using Orleans.TestingHost;
 namespace BloomCoin.Grains.Tests.Support;
 
 /// <summary>One or more silos with the real grains on a real SQLite store in a separate folder. The peers are scripted.</summary>
-internal sealed class ChainCluster : IAsyncDisposable
+internal sealed class ChainCluster(ChainParameters network) : PoolFixture(network), IAsyncDisposable
 {
-    private readonly string _folder;
-    private readonly InProcessTestCluster _silos;
-    private readonly ChainStorage _storage;
+    private readonly string _folder = StoreFolder.Create("bloom-grains-").FullName;
+    private readonly FailingStore _store = new();
+    private readonly ConcurrentQueue<SiloRoles> _nextRoles = new();
+    private InProcessTestCluster _silos = null!;
+    private ChainStorage _storage = null!;
+    private ChainStorage? _standby;
+    private PrivateKey? _nextKey;
+    private IncomingGrainCallFilterDelegate? _nextFilter;
 
-    private StrongBox<PrivateKey?> _nextKey = null!;
+    /// <summary>Changes the services of each silo.</summary>
+    private Action<ISiloBuilder>? _configure;
 
-    private ChainCluster(string folder, InProcessTestCluster silos, ChainStorage storage, ScriptedPeers peers, ShiftedTime time) =>
-        (_folder, _silos, _storage, Peers, Time, Silo) = (folder, silos, storage, peers, time, silos.Silos[0].SiloAddress);
+    public ScriptedPeers Peers { get; private set; } = null!;
 
-    public ScriptedPeers Peers { get; }
+    public FailingAddresses Addresses { get; } = new();
 
-    public ShiftedTime Time { get; }
+    /// <summary>What the mempool has logged.</summary>
+    public RecordingLog<MempoolGrain> Log { get; } = new();
+
+    /// <summary>The names of the methods of the stores that the silos have called.</summary>
+    public IReadOnlyCollection<string> StoreCalls => _store.Calls;
 
     public ChainStorage Storage => _storage;
+
+    public override IMempoolStore Kept => _storage.Mempool;
 
     public IChainStore Store => _storage.Chain;
 
@@ -45,8 +61,21 @@ internal sealed class ChainCluster : IAsyncDisposable
 
     public ISyncGrain Sync => Grains.GetGrain<ISyncGrain>(0);
 
+    public override IMempoolGrain Mempool => Grains.GetGrain<IMempoolGrain>(0);
+
+    public IAddressBookGrain Book => Grains.GetGrain<IAddressBookGrain>(IAddressBookGrain.Key);
+
     /// <summary>The silo that has the peers' sockets.</summary>
-    public SiloAddress Silo { get; private set; }
+    public SiloAddress Silo { get; private set; } = null!;
+
+    /// <summary>The services of the first silo.</summary>
+    public IServiceProvider Services => _silos.Silos[0].ServiceProvider;
+
+    public LocalChain Local => Services.GetRequiredService<LocalChain>();
+
+    public ShownMetrics Metrics => ShownMetrics.Of(Services.GetRequiredService<IMeterFactory>());
+
+    protected override IEnumerable<TransactionNews> Announcements => Peers.Transactions;
 
     /// <param name="wrap">Wraps the store, for example to make it fail.</param>
     /// <param name="onCall">Runs before each grain call. An exception ends the call.</param>
@@ -55,16 +84,10 @@ internal sealed class ChainCluster : IAsyncDisposable
     public static async Task<ChainCluster> Start(
         Func<IChainStore, IChainStore>? wrap = null, Action<IIncomingGrainCallContext>? onCall = null, short count = 1, params SiloRoles[] roles)
     {
-        var made = 0;
-        var nextKey = new StrongBox<PrivateKey?>();
-        var folder = StoreFolder.Create("bloom-grains-").FullName;
-        var storage = await ChainStorage.OpenSqlite(folder);
-        var peers = new ScriptedPeers();
-        var time = new ShiftedTime();
-        var silos = await TestSilos.Start(count, silo =>
+        var cluster = new ChainCluster(TestBranch.Parameters);
+        Array.ForEach(roles, cluster._nextRoles.Enqueue);
+        cluster._configure = silo =>
         {
-            silo.AddGrainService<ScriptedGateway>();
-            silo.AddMemoryGrainStorage(GrainStorage.Name);
             silo.Services.Configure<ClusterMembershipOptions>(options =>
             {
                 // A killed silo is declared dead within seconds.
@@ -72,28 +95,81 @@ internal sealed class ChainCluster : IAsyncDisposable
                 options.NumMissedProbesLimit = 2;
                 options.NumVotesForDeathDeclaration = 1;
             });
-            silo.Services.AddSingleton(peers);
-            silo.Services.AddSingleton(wrap is null ? storage.Chain : wrap(storage.Chain));
-            silo.Services.AddSingleton(storage.Coins);
-            silo.Services.AddSingleton(storage.Votes);
-            silo.Services.AddSingleton(storage.Mempool);
-            silo.Services.AddSingleton(storage.Reputation);
-            silo.Services.AddSingleton(storage.Addresses);
-            silo.Services.AddSingleton(storage.Writers);
-            silo.Services.AddSingleton(TestBranch.Parameters);
-            silo.Services.AddSingleton(new MinerSettings(nextKey.Value, KuramotoProfile.Standard, 0, TimeSpan.FromSeconds(1)));
-            silo.Services.AddSingleton<TimeProvider>(time);
-            var number = Interlocked.Increment(ref made) - 1;
-            silo.AddBloomCoinGrains(number < roles.Length ? roles[number] : SiloRoles.All, nextKey.Value?.Address);
+            if (wrap is not null) silo.Services.AddSingleton(wrap(cluster.Store));
             if (onCall is null) return;
             silo.AddIncomingGrainCallFilter(context =>
             {
                 onCall(context);
                 return context.Invoke();
             });
-        });
-        return new ChainCluster(folder, silos, storage, peers, time) { _nextKey = nextKey };
+        };
+        await cluster.StartSilos(count);
+        return cluster;
     }
+
+    /// <summary>Starts one silo with repeatable random numbers, and with services of the test.</summary>
+    public static async Task<ChainCluster> StartWith(Action<IServiceCollection> add, ChainParameters? network = null)
+    {
+        var cluster = new ChainCluster(network ?? TestBranch.Parameters);
+        cluster._configure = silo => add(silo.Services.AddSingleton(new Random(1)));
+        await cluster.StartSilos(1);
+        return cluster;
+    }
+
+    /// <summary>Starts one silo that has <see cref="PoolFixture.Branch"/>. Its miners need about 150 ms for a block.</summary>
+    /// <param name="limits">The limits of the mempool.</param>
+    /// <param name="network">The network; by default an unsealed one, which cannot be mined.</param>
+    public static async Task<ChainCluster> StartFunded(MempoolLimits? limits = null, ChainParameters? network = null)
+    {
+        var mining = new MinerSettings(new Owner("miner").Key, KuramotoProfile.Standard, 1000, TimeSpan.FromMilliseconds(20));
+        var cluster = await StartWith(services => services.AddSingleton(limits ?? new MempoolLimits()).AddSingleton(mining), network);
+
+        // A sealer that starts on an empty store waits until a gateway has tried its peers.
+        if (network is not null) await cluster.Announce();
+        await cluster.Append(cluster.Branch, 1);
+        return cluster;
+    }
+
+    public async Task Append(PayingBranch branch, int from) => Assert.Null((await Chain.Append(branch.Batch(from))).Refusal);
+
+    /// <summary>Adds a silo that is only a gateway, and returns its services.</summary>
+    /// <param name="filter">Sees the calls that it receives.</param>
+    public async Task<IServiceProvider> AddGateway(IncomingGrainCallFilterDelegate? filter = null)
+    {
+        _nextRoles.Enqueue(SiloRoles.Gateway);
+        _nextFilter = filter;
+        var gateway = await _silos.StartAdditionalSiloAsync();
+        var metadata = Services.GetRequiredService<ISiloMetadataCache>();
+        await Eventually.True("the first silo knows the gateway", () => metadata.HasRole(gateway.SiloAddress, SiloRoles.Gateway));
+        return gateway.ServiceProvider;
+    }
+
+    /// <summary>Stops the silo and starts another on the same store.</summary>
+    /// <param name="adjust">Changes the services of the new silo.</param>
+    public async Task Restart(Action<ISiloBuilder>? adjust = null)
+    {
+        await _silos.DisposeAsync();
+        await _storage.DisposeAsync();
+        await StartSilos(1, adjust);
+    }
+
+    /// <summary>Copies the store as it is now to a standby, which then lags.</summary>
+    public async Task Replicate()
+    {
+        var copy = Directory.CreateDirectory(Path.Combine(_folder, "standby")).FullName;
+        foreach (var file in Directory.GetFiles(_folder, "*.db*")) File.Copy(file, Path.Combine(copy, Path.GetFileName(file)));
+        _standby = await ChainStorage.OpenSqlite(copy);
+    }
+
+    /// <summary>Replaces the store by its standby.</summary>
+    public void FailOver()
+    {
+        (_storage, _standby) = (_standby!, _storage);
+        _store.Standby = [_storage.Mempool, _storage.Chain];
+    }
+
+    /// <inheritdoc cref="FailingStore.Before"/>
+    public void BeforeStoreCall(string method, Func<Task> before) => _store.Before[method] = before;
 
     /// <summary>Returns the silo of the sync, and places the sockets of new peers on another one.</summary>
     public async Task<SiloAddress> SeparateSyncFromSockets()
@@ -114,7 +190,7 @@ internal sealed class ChainCluster : IAsyncDisposable
     /// <summary>Starts another silo, which may have a sealer's key.</summary>
     public Task<InProcessSiloHandle> Add(PrivateKey? key = null)
     {
-        _nextKey.Value = key;
+        _nextKey = key;
         return _silos.StartAdditionalSiloAsync();
     }
 
@@ -144,29 +220,46 @@ internal sealed class ChainCluster : IAsyncDisposable
         Await(async () => (await Chain.GetTip()).Hash == expected, async () => $"the tip is {await Chain.GetTip()}, not {expected}");
 
     /// <summary>Completes when a block was pushed to the gateway as the new tip.</summary>
-    public Task AwaitNews(Hash256 tip) => Await(
+    public Task AwaitTipNews(Hash256 tip) => Await(
         () => Task.FromResult(Peers.Tips.Any(news => BlockHeader.HashOf(news.Headers[news.Headers.Count - 1]) == tip)),
         () => Task.FromResult($"{tip} was not announced"));
 
     /// <summary>Completes when the sync has stopped.</summary>
     public Task AwaitIdle() => Await(async () => !(await Sync.GetStatus()).IsRunning, async () => $"the sync still runs: {await Sync.GetStatus()}");
 
-    /// <summary>Checks a condition every 10 ms until it holds or a deadline has passed.</summary>
-    public static async Task Await(Func<Task<bool>> condition, Func<Task<string>> failure, double withinSeconds = 20)
-    {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(withinSeconds));
-        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (!await condition())
-        {
-            if (deadline.IsCancellationRequested) Assert.Fail(await failure());
-            await poll.WaitForNextTickAsync(CancellationToken.None);
-        }
-    }
-
     public async ValueTask DisposeAsync()
     {
         await _silos.DisposeAsync();
         await _storage.DisposeAsync();
+        if (_standby is not null) await _standby.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    private async Task StartSilos(int count, Action<ISiloBuilder>? adjust = null)
+    {
+        (_storage, Peers) = (await ChainStorage.OpenSqlite(_folder), new ScriptedPeers());
+        Failing.Around(_store.Around(_storage.Mempool), _store.Around(_storage.Writers));
+        _silos = await TestSilos.Start(count, silo =>
+        {
+            silo.AddGrainService<ScriptedGateway>();
+            silo.AddMemoryGrainStorage(GrainStorage.Name);
+            silo.Services.AddSingleton(Peers);
+            silo.Services.AddSingleton(_store.Around(_storage.Chain));
+            silo.Services.AddSingleton(_storage.Votes);
+            silo.Services.AddSingleton(_store.Around(_storage.Coins));
+            silo.Services.AddSingleton<IMempoolStore>(Failing);
+            silo.Services.AddSingleton(_store.Around(_storage.Reputation));
+            silo.Services.AddSingleton(Addresses.Around(_storage.Addresses));
+            silo.Services.AddSingleton<IWriterStore>(Failing);
+            silo.Services.AddSingleton(Network);
+            silo.Services.AddSingleton<TimeProvider>(Time);
+            silo.Services.AddSingleton(new MinerSettings(_nextKey, KuramotoProfile.Standard, 0, TimeSpan.FromSeconds(1)));
+            silo.AddBloomCoinGrains(_nextRoles.TryDequeue(out var roles) ? roles : SiloRoles.All, _nextKey?.Address);
+            silo.Services.AddSingleton<ILogger<MempoolGrain>>(Log);
+            if (_nextFilter is not null) silo.AddIncomingGrainCallFilter(_nextFilter);
+            _configure?.Invoke(silo);
+            adjust?.Invoke(silo);
+        });
+        Silo = _silos.Silos[0].SiloAddress;
     }
 }

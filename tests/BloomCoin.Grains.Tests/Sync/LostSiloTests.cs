@@ -30,16 +30,14 @@ public sealed class LostSiloTests : IAsyncLifetime
         await _cluster.Connect(peer, claims: 3_000);
         await ChainCluster.Await(
             async () => await IsHeard(peer) && Volatile.Read(ref _held) > 0 && (await _cluster.Store.ReadTip())!.Height > 0,
-            () => Task.FromResult("the sync did not begin"),
-            withinSeconds: 60);
+            () => Task.FromResult("the sync did not begin"));
 
         await _cluster.Kill(holder);
         _isKilled.SetResult();
         Assert.NotEqual(Branch.Tip, (await _cluster.Store.ReadTip())!.Hash);
         await ChainCluster.Await(
             async () => await IsHeard(peer) && (await _cluster.Store.ReadTip())!.Hash == Branch.Tip,
-            async () => $"the tip is {await _cluster.Store.ReadTip()}",
-            withinSeconds: 60);
+            async () => $"the tip is {await _cluster.Store.ReadTip()}");
     }
 
     private Task HoldUntilKilled()

@@ -4,12 +4,11 @@ using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Testing;
-using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Ledger.Tests.Support;
 
 /// <summary>The chain's writer on a separate SQLite store, without a silo.</summary>
-internal sealed class WriterScene : ILogger, IAsyncDisposable
+internal sealed class WriterScene : IAsyncDisposable
 {
     private readonly string _folder;
     private readonly ChainStorage _storage;
@@ -22,6 +21,8 @@ internal sealed class WriterScene : ILogger, IAsyncDisposable
     /// <summary>The store, which records its calls.</summary>
     public FailingStore Calls { get; } = new();
 
+    public ChainStorage Storage => _storage;
+
     public IChainStore Store => _storage.Chain;
 
     public ICoinStore Coins => _storage.Coins;
@@ -29,8 +30,7 @@ internal sealed class WriterScene : ILogger, IAsyncDisposable
     /// <summary>The blocks that the writer published with new tips.</summary>
     public ConcurrentQueue<StoredBlock> Published { get; } = new();
 
-    /// <summary>The log messages of level Information and above.</summary>
-    public ConcurrentQueue<(LogLevel Level, string Text)> Log { get; } = new();
+    public RecordingLog<ChainWriter> Log { get; } = new();
 
     public static async Task<WriterScene> Start(ChainParameters? parameters = null)
     {
@@ -50,7 +50,7 @@ internal sealed class WriterScene : ILogger, IAsyncDisposable
     private async Task<ChainWriter> Open(IChainStore store, ICoinStore coins)
     {
         var writer = new ChainWriter(
-            store, coins, _parameters, new ChainMetrics(new TestMeters(), TimeProvider.System), new SealerKeys(null, TimeProvider.System), TimeProvider.System, this, change =>
+            store, coins, _parameters, new ChainMetrics(new TestMeters(), TimeProvider.System), new SealerKeys(null, TimeProvider.System), TimeProvider.System, Log, change =>
             {
                 foreach (var block in change.Blocks) Published.Enqueue(block);
                 return Task.CompletedTask;
@@ -64,11 +64,4 @@ internal sealed class WriterScene : ILogger, IAsyncDisposable
         await _storage.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
     }
-
-    IDisposable? ILogger.BeginScope<TState>(TState state) => null;
-
-    bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
-
-    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-        Log.Enqueue((logLevel, formatter(state, exception)));
 }

@@ -97,7 +97,7 @@ public static class Wire
     /// <summary>Returns an ADDR in which all addresses have the same time of last contact.</summary>
     public static byte[] Addr(DateTimeOffset seen, params IEnumerable<string> addresses) => Frame(new AddrMessage(Entries(seen, addresses)));
 
-    private static ItemList<AddressEntry, AddressEntry> Entries(DateTimeOffset seen, IEnumerable<string> addresses)
+    public static ItemList<AddressEntry, AddressEntry> Entries(DateTimeOffset seen, IEnumerable<string> addresses)
     {
         var lastSeen = (uint)seen.ToUnixTimeSeconds();
         AddressEntry[] entries = [.. addresses.Select(address => new AddressEntry(lastSeen, NodeServices.Blocks, NetworkAddress.From(IPEndPoint.Parse(address))))];

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Storage;
 
-namespace BloomCoin.Grains.Tests.Mempool;
+namespace BloomCoin.Ledger.Tests.Support;
 
 /// <summary>A real store whose changes fail or wait on request, before or after their commit, and which can lose transactions.</summary>
 internal sealed class FailingMempool : IMempoolStore, IWriterStore

@@ -3,16 +3,11 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Grains.Health;
-using BloomCoin.Grains.Tests.Health;
-using BloomCoin.Grains.Workers;
 using BloomCoin.Keys;
-using BloomCoin.Ledger;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Replica;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
-using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Ledger.Votes;
 using BloomCoin.Peering;
 using BloomCoin.Phases.Kuramoto;
@@ -20,15 +15,14 @@ using BloomCoin.Testing;
 using BloomCoin.Testing.Peers;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
-using Orleans.Core;
 
-namespace BloomCoin.Grains.Tests.Finality;
+namespace BloomCoin.Ledger.Tests.Support;
 
 /// <summary>
 /// The replica of one node without its timers, on SQLite and a simulated clock. Keys are letters in ascending order, and the node has
 /// the key a. The test plays all other sealers.
 /// </summary>
-internal sealed class VotingScene : IReplicaHost, IStorage<ChainIncidents>, IAsyncDisposable
+internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-votes-");
     private readonly PrivateKey[] _keys = [.. "abcdefg".Select(_ => PrivateKey.Generate()).OrderBy(key => key.Address)];
@@ -39,7 +33,6 @@ internal sealed class VotingScene : IReplicaHost, IStorage<ChainIncidents>, IAsy
     private readonly IVoteStore _votes = DispatchProxy.Create<IVoteStore, FailingVotes>();
     private SiloConditions _conditions = null!;
     private ChainReplica? _replica;
-    private IncidentWatch _incidents = null!;
     private string _directory = "";
 
     private VotingScene(string sealers, int? quorum)
@@ -72,8 +65,6 @@ internal sealed class VotingScene : IReplicaHost, IStorage<ChainIncidents>, IAsy
 
     public FinalityState State => Votes.State;
 
-    public LedgerGrain Ledger => new(_chain, _coins, _votes, Network, Time);
-
     /// <summary>What the node has given to its gateways.</summary>
     public List<VoteNews> Sent { get; } = [];
 
@@ -81,6 +72,8 @@ internal sealed class VotingScene : IReplicaHost, IStorage<ChainIncidents>, IAsy
     public List<Hash256> Fetched { get; } = [];
 
     public List<TipChange> Tips { get; } = [];
+
+    public List<FinalityChange> FinalityChanges { get; } = [];
 
     /// <summary>The ballots of the own votes that have left the node, in their order.</summary>
     public IEnumerable<(VoteKind Kind, Hash256 Block)> OwnVotes => Sent.Where(news => news.Source is null).SelectMany(news => news.Votes)
@@ -180,7 +173,6 @@ internal sealed class VotingScene : IReplicaHost, IStorage<ChainIncidents>, IAsy
         var miner = new MinerSettings(own, KuramotoProfile.Standard, 0, TimeSpan.FromSeconds(1));
         var (log, metrics) = (NullLogger<ChainWatch>.Instance, new ChainMetrics(new TestMeters(), Time));
         var setup = new ReplicaSetup(_chain, _coins, _votes, Network, Time, new VerifiedTransactions(), metrics, _conditions, log, miner);
-        _incidents = new IncidentWatch(Network, _chain, _conditions, Time, log);
         _replica = new ChainReplica(setup with { Cores = Cores }, this, log);
         await _replica.Start(CancellationToken.None);
         await Writer.Settle();
@@ -223,8 +215,15 @@ internal sealed class VotingScene : IReplicaHost, IStorage<ChainIncidents>, IAsy
     public async Task<string?> Read(ConditionKind kind)
     {
         await _replica!.ReportConditions();
-        await _incidents.Report(Writer, this);
         return _conditions.Active.FirstOrDefault(condition => condition.Kind == kind)?.Text;
+    }
+
+    public async Task<string?> ReadAfterStall()
+    {
+        await Read(ConditionKind.ParentNeeded);
+        Time.Advance(TimeSpan.FromMinutes(1));
+        await Read(ConditionKind.ParentNeeded);
+        return await Read(ConditionKind.ParentNeeded);
     }
 
     public async ValueTask DisposeAsync()
@@ -235,26 +234,13 @@ internal sealed class VotingScene : IReplicaHost, IStorage<ChainIncidents>, IAsy
         _folder.Delete(recursive: true);
     }
 
-    ChainIncidents IStorage<ChainIncidents>.State { get; set; } = new();
-
-    string? IStorage.Etag => null;
-
-    bool IStorage.RecordExists => true;
-
-    Task IStorage.ReadStateAsync() => Task.CompletedTask;
-
-    Task IStorage.WriteStateAsync() => Task.CompletedTask;
-
-    Task IStorage.ClearStateAsync() => throw new NotSupportedException();
-
     Task IReplicaHost.PublishTip(TipChange change)
     {
         Tips.Add(change);
-        _incidents.Take(change);
         return Task.CompletedTask;
     }
 
-    void IReplicaHost.PublishFinality(FinalityChange change) => _incidents.Take(change);
+    void IReplicaHost.PublishFinality(FinalityChange change) => FinalityChanges.Add(change);
 
     void IReplicaHost.SendVotes(VoteNews news) => Sent.Add(news);
 

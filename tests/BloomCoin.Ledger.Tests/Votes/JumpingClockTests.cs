@@ -1,8 +1,9 @@
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Sealing;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Peering;
 
-namespace BloomCoin.Grains.Tests.Finality;
+namespace BloomCoin.Ledger.Tests.Votes;
 
 /// <summary>A clock that is wrong for a while does not stop the chain until the date that it has shown (spec/finality 2.3).</summary>
 public sealed class JumpingClockTests

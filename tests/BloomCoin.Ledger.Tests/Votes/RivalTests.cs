@@ -1,6 +1,6 @@
 using BloomCoin.Ledger.Tests.Support;
 
-namespace BloomCoin.Grains.Tests.Finality;
+namespace BloomCoin.Ledger.Tests.Votes;
 
 /// <summary>The miner of the sealer a has a block while that of another sealer is being judged (spec/networks 2.9).</summary>
 public sealed class RivalTests

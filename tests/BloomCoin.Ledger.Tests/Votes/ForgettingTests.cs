@@ -1,12 +1,12 @@
 using System.Text.Json.Nodes;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Ledger.Votes;
 using BloomCoin.Peering;
 using static BloomCoin.Chain.Finality.VoteKind;
 
-namespace BloomCoin.Grains.Tests.Finality;
+namespace BloomCoin.Ledger.Tests.Votes;
 
 /// <summary>Sealers that may have forgotten, and keys in two places (spec/finality 4). The node is the sealer a.</summary>
 public sealed class ForgettingTests
@@ -130,7 +130,7 @@ public sealed class ForgettingTests
         Assert.Equal((block.Hash, true), (node.Tips[^1].Blocks[^1].Hash, node.Tips[^1].IsRepeated));   // for peers that have asked in vain
         await node.Restart();
         Assert.Equal((block.Hash, 1, false), (node.State.Final.Hash, node.State.OwnPrepare!.Ballot.Height, node.Writer.End.IsSealingHeld));
-        Assert.NotNull(await node.Ledger.FindCommits(1));
+        Assert.NotNull(await node.Storage.Votes.FindCommits(1));
     }
 
     [Fact]

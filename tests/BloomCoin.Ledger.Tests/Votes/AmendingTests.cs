@@ -1,13 +1,12 @@
-using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Ledger.Votes;
 using BloomCoin.Peering;
 using static BloomCoin.Chain.Finality.VoteKind;
 
-namespace BloomCoin.Grains.Tests.Finality;
+namespace BloomCoin.Ledger.Tests.Votes;
 
 /// <summary>The writer of the sealer a, among a, b and c, when an amendment replaces c by d (spec/amendments.md).</summary>
 public sealed class AmendingTests
@@ -52,7 +51,7 @@ public sealed class AmendingTests
         Assert.Equal((stop.Hash, stop.Hash, false), (node.State.Final.Hash, node.Writer.Tip.Hash, node.Writer.End.IsStopped));
         Assert.Equal(node.Keys("abd").Order(), node.Network.Definition!.SealersAt(2));
         Assert.Null(AmendmentRules.FindFault(node.Network.Proofs.Single(), FirstDay(node), BloomCoin.Keys.SignatureCheck.Verifies));
-        Assert.Null(await node.Read(ConditionKind.ConfirmedBlockUndone));
+        Assert.All(node.FinalityChanges, change => Assert.Null(change.Undone));
     }
 
     [Fact]

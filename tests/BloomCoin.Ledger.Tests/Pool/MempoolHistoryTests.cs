@@ -1,8 +1,7 @@
-using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Tests.Support;
 
-namespace BloomCoin.Grains.Tests.Mempool;
+namespace BloomCoin.Ledger.Tests.Pool;
 
 /// <summary>spec/chain 8: a valid transaction is always on the best chain or in the mempool.</summary>
 public sealed class MempoolHistoryTests
@@ -12,26 +11,26 @@ public sealed class MempoolHistoryTests
     [Theory, InlineData(1), InlineData(2), InlineData(3), InlineData(4), InlineData(5), InlineData(6)]
     public async Task Through_any_history_of_blocks_reorganisations_and_restarts_no_transaction_is_lost(int seed)
     {
-        await using var cluster = await MempoolCluster.Start();
-        var history = new History(cluster, new Random(seed));
+        await using var scene = await PoolScene.Start();
+        var history = new History(scene, new Random(seed));
         for (var step = 0; step < Steps; step++)
         {
             await history.Go();
-            await cluster.AwaitHeld([.. history.Unconfirmed(history.Best).Select(one => one.Id)]);
+            await scene.AwaitHeld([.. history.Unconfirmed(history.Best).Select(one => one.Id)]);
         }
 
-        Assert.Empty(await cluster.Kept.ReadUndone(10));
+        Assert.Empty(await scene.Kept.ReadUndone(10));
         TestContext.Current.TestOutputHelper?.WriteLine(history.ToString());
     }
 
-    private sealed class History(MempoolCluster cluster, Random random)
+    private sealed class History(PoolScene scene, Random random)
     {
         private readonly List<Transaction> _submitted = [];
         private readonly HashSet<OutPoint> _spent = [];
         private uint _nonce = 10;
         private int _blocks, _undone, _restarts;
 
-        public PayingBranch Best { get; private set; } = cluster.Branch;
+        public PayingBranch Best { get; private set; } = scene.Branch;
 
         public IEnumerable<Transaction> Unconfirmed(PayingBranch branch)
         {
@@ -55,18 +54,18 @@ public sealed class MempoolHistoryTests
             {
                 var maker = makers[random.Next(makers.Length)];
                 var output = random.Next(maker.Outputs.Count);
-                if (_spent.Add(new OutPoint(maker.Id, (uint)output))) batch.Add(cluster.Miner.Pay(maker, 100, output, outputs: 3));
+                if (_spent.Add(new OutPoint(maker.Id, (uint)output))) batch.Add(scene.Miner.Pay(maker, 100, output, outputs: 3));
             }
 
             _submitted.AddRange(batch);
-            var verdicts = await cluster.Submit(random.Next(2) == 0 ? Guid.NewGuid() : null, [.. batch]);
+            var verdicts = await scene.Submit(random.Next(2) == 0 ? Guid.NewGuid() : null, [.. batch]);
             Assert.All(verdicts, verdict => Assert.Equal(SubmitOutcome.Accepted, verdict.Outcome));
         }
 
         private async Task Mine()
         {
             Extend(Best);
-            await cluster.Append(Best, Best.Height);
+            await scene.Append(Best, Best.Height);
         }
 
         private async Task Reorganise()
@@ -77,13 +76,13 @@ public sealed class MempoolHistoryTests
             for (var i = 0; i <= depth; i++) Extend(fork);
             Best = fork;
             _undone += depth;
-            await cluster.Append(Best, from);
+            await scene.Append(Best, from);
         }
 
         private Task Restart()
         {
             _restarts++;
-            return cluster.Restart();
+            return scene.Restart();
         }
 
         /// <summary>Creates a block with about half of the transactions that are valid in it.</summary>

@@ -1,35 +1,13 @@
-using BloomCoin.Abstractions;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Peering;
 using static BloomCoin.Chain.Finality.VoteKind;
 
-namespace BloomCoin.Grains.Tests.Finality;
+namespace BloomCoin.Ledger.Tests.Votes;
 
 /// <summary>Votes in the chain's writer (spec/finality 2 and 3). The node is the sealer a.</summary>
 public sealed class VotingTests
 {
-    [Fact]
-    public async Task A_sealer_prepares_its_tip_commits_what_a_quorum_has_prepared_and_announces_the_final_block()
-    {
-        await using var node = await VotingScene.Start();
-        var block = (await node.Add(node.Genesis, "b"))[0];
-        Assert.Equal([(Prepare, block.Hash)], node.OwnVotes);
-
-        Assert.True(await node.Prepare(block, "b"));
-        Assert.False(await node.Prepare(block, "b"));
-        Assert.Equal([(Prepare, block.Hash), (Commit, block.Hash)], node.OwnVotes);
-        Assert.False((await node.Ledger.GetBlockAt(1))!.Confirmations!.IsFinal);
-
-        await node.Commit(block, "c");
-        Assert.Equal(node.Keys("ac").Order(), node.Sent[^1].Final!.Keys.Order());
-        Assert.Equal(new Confirmations(2, 3) { Quorum = 2 }, (await node.Ledger.GetBlockAt(1))!.Confirmations);
-        Assert.Equal(node.Sent[^1].Final!.ToArray(), (await node.Ledger.FindCommits(0))!.ToArray());
-        Assert.Equal(1, node.Writer.End.FinalHeight);
-        Assert.Null(await node.Ledger.FindCommits(2));
-    }
-
     [Fact]
     public async Task A_lone_sealer_makes_its_block_final_with_one_write()
     {
@@ -38,17 +16,6 @@ public sealed class VotingTests
         await node.Seal(node.Make(node.Genesis, "a")[0]);
 
         Assert.Equal((1, before + 1), (node.State.Final.Height, (await node.Storage.Votes.ReadFence()).Revision));
-    }
-
-    [Fact]
-    public async Task Blocks_of_all_sealers_confirm_nothing_without_votes()
-    {
-        await using var node = await VotingScene.Start("abcde", quorum: 4);
-        var blocks = await node.Add(node.Genesis, "bcdebcde");
-        Assert.All(await node.Ledger.ListBlocks(1, 8), block => Assert.InRange(block.Confirmations!.Sealers, 1, 2));
-
-        await node.Commit(blocks[5], "bcde");
-        Assert.Equal("44444421", string.Concat((await node.Ledger.ListBlocks(1, 8)).Select(block => block.Confirmations!.Sealers)));
     }
 
     [Fact]
@@ -64,28 +31,6 @@ public sealed class VotingTests
         await node.Prepare(rivals[1], "bc");
         Assert.Equal(rivals[1].Hash, node.State.Anchor.Hash);
         Assert.Equal([(Prepare, rivals[0].Hash), (Prepare, next.Hash)], node.OwnVotes);
-    }
-
-    [Fact]
-    public async Task The_anchor_takes_the_tip_to_a_shorter_chain_and_back()
-    {
-        await using var node = await VotingScene.Start();
-        var longer = await node.Add(node.Genesis, "bcb");
-        var shorter = await node.Add(node.Genesis, "c");
-
-        await node.Prepare(shorter[0], "bc");
-        Assert.Equal(
-            (shorter[0].Hash, 3, true), ((await node.Storage.Chain.ReadTip())!.Hash, node.Tips[^1].Undone, node.Tips[^1].IsByVotes));
-        Assert.Equal(3, (await node.Storage.Mempool.ReadUndone(10)).Count);
-        Assert.Equal(0ul, (await node.Ledger.GetBalance(node.Keys("b")[0])).Total);
-
-        var fourth = await node.Add(longer[2], "c");
-        Assert.Equal(shorter[0].Hash, node.Writer.Tip.Hash);
-
-        await node.Prepare(longer[1], "bc");
-        Assert.Equal(fourth[0].Hash, node.Writer.Tip.Hash);
-        Assert.Equal(2, (await node.Ledger.GetBalance(node.Keys("b")[0])).Outputs);
-        Assert.Null(await node.Read(ConditionKind.ConfirmedBlockUndone));
     }
 
     [Fact]
@@ -178,22 +123,6 @@ public sealed class VotingTests
         await Assert.ThrowsAsync<SupersededException>(() => paused.Append(TestBranch.BatchOf(node.Make(block, "c"))));
         await Assert.ThrowsAsync<SupersededException>(() => asleep.AddVotes(node.Sign(Prepare, block, "bc"), Guid.NewGuid()));
         Assert.Equal((block.Hash, sent), ((await node.Storage.Chain.ReadTip())!.Hash, node.OwnVotes.Count()));
-    }
-
-    [Fact]
-    public async Task A_node_that_joins_asks_for_a_quorum_in_every_stretch_and_keeps_past_ones()
-    {
-        await using var node = await VotingScene.Start();
-        var blocks = await node.Add(node.Genesis, string.Concat(Enumerable.Repeat("bc", 1_001)));
-        await node.Commit(blocks[^1], "bc");
-        Assert.Equal(1, await node.Voting.FindMissing(0));
-        Assert.Null(await node.Voting.FindMissing(2));
-        Assert.True(await node.Voting.IsFinal(7, blocks[6].Hash));
-        Assert.False(await node.Voting.IsFinal(8, blocks[6].Hash));
-
-        await node.Commit(blocks[6], "bc");
-        Assert.Equal((7, 2_002), ((await node.Ledger.FindCommits(1))!.Ballot.Height, node.State.Final.Height));
-        Assert.Null(await node.Voting.FindMissing(0));
     }
 
     [Fact]

@@ -1,4 +1,6 @@
-namespace BloomCoin.Grains.Tests.Finality;
+using BloomCoin.Ledger.Tests.Support;
+
+namespace BloomCoin.Ledger.Tests.Votes;
 
 /// <summary>The writer is asked about blocks before it has noticed that its database has gone back.</summary>
 public sealed class UnnoticedFailoverTests

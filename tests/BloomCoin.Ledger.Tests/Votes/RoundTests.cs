@@ -1,10 +1,11 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Ledger.Votes;
 using BloomCoin.Peering;
 using static BloomCoin.Chain.Finality.VoteKind;
 
-namespace BloomCoin.Grains.Tests.Finality;
+namespace BloomCoin.Ledger.Tests.Votes;
 
 /// <summary>spec/finality 2.4 with four sealers. The node is a; d leads round 3, whose step is 0.75 s, and a leads round 4.</summary>
 public sealed class RoundTests : IAsyncLifetime

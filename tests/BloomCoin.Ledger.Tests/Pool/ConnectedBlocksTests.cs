@@ -1,30 +1,28 @@
 using System.Reflection;
 using BloomCoin.Chain;
-using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Pool;
-using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Tests.Support;
 
-namespace BloomCoin.Grains.Tests.Mempool;
+namespace BloomCoin.Ledger.Tests.Pool;
 
 /// <summary>The mempool reads new blocks in pieces, because a block has up to 32 MiB.</summary>
 public sealed class ConnectedBlocksTests : IAsyncLifetime
 {
     private readonly TestBranch _branch = TestBranch.FromGenesis().Extend(ConnectedBlocks.MaxBlocks + 5, nonce: 1);
-    private ChainCluster _cluster = null!;
+    private WriterScene _scene = null!;
 
     public async ValueTask InitializeAsync()
     {
-        _cluster = await ChainCluster.Start();
-        await _cluster.Chain.Append(_branch.Batch(1));
+        _scene = await WriterScene.Start();
+        await _scene.Writer.Append(_branch.Batch(1));
     }
 
-    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+    public ValueTask DisposeAsync() => _scene.DisposeAsync();
 
     [Fact]
     public async Task A_piece_is_read_only_after_the_previous_one_was_processed()
     {
-        var store = SmallPieces.Around(_cluster.Store, out var reads);
+        var store = SmallPieces.Around(_scene.Store, out var reads);
         var connected = new ConnectedBlocks(store);
         var handedOut = new List<Hash256>();
         await foreach (var block in connected.Read((await connected.Find(At(3), At(20)))!))
@@ -39,7 +37,7 @@ public sealed class ConnectedBlocksTests : IAsyncLifetime
     [Fact]
     public async Task Blocks_are_read_one_by_one_only_if_they_are_few_and_both_tips_are_stored()
     {
-        var connected = new ConnectedBlocks(_cluster.Store);
+        var connected = new ConnectedBlocks(_scene.Store);
         Assert.Equal(ConnectedBlocks.MaxBlocks, (await connected.Find(At(0), At(ConnectedBlocks.MaxBlocks)))?.Count);
         Assert.Null(await connected.Find(At(0), At(ConnectedBlocks.MaxBlocks + 1)));
         Assert.Empty((await connected.Find(At(5), At(5)))!);
