@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using BloomCoin.Benchmarks.Scale;
 using BloomCoin.Chain;
@@ -15,16 +14,15 @@ namespace BloomCoin.Benchmarks;
 /// <summary>A node in a separate process. Its log shows when it was ready and when a sync started and ended.</summary>
 internal sealed class NodeUnderTest : IDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
-
     /// <summary>The node of this build, or the program that BLOOM_BENCH_NODE names, such as that of a package.</summary>
     private static readonly string[] Program =
         Environment.GetEnvironmentVariable("BLOOM_BENCH_NODE") is { Length: > 0 } other ? [other] : ["dotnet", Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.dll")];
 
-    private readonly Process _process;
+    private readonly NodePorts _ports = NodePorts.Free();
+    private readonly ChildProcess _process;
 
-    private NodeUnderTest(Process process, int clientPort, int peerPort, int httpPort) =>
-        (_process, ClientPort, PeerPort, HttpPort) = (process, clientPort, peerPort, httpPort);
+    private NodeUnderTest(string[] program, IEnumerable<string> arguments) => _process = ChildProcess.StartMeasured(
+        "the node", [.. program, "--Bloom:Network=mainnet", "--Bloom:Mining:Enabled=false", .. _ports.Arguments, .. arguments]);
 
     /// <summary>
     /// The command that runs this program with the node's settings of the runtime. It compiles each method once and optimised, also
@@ -37,54 +35,32 @@ internal sealed class NodeUnderTest : IDisposable
     ];
 
     /// <summary>The port for clients.</summary>
-    public int ClientPort { get; }
+    public int ClientPort => _ports.Client;
 
     /// <summary>The port for peers.</summary>
-    public int PeerPort { get; }
+    public int PeerPort => _ports.Gateway;
 
     /// <summary>The HTTP port, which serves /metrics.</summary>
-    public int HttpPort { get; }
+    public int HttpPort => _ports.Http;
 
     public int ProcessId => _process.Id;
 
     /// <summary>The processor time that the node has used so far.</summary>
-    public TimeSpan Cpu
-    {
-        get
-        {
-            _process.Refresh();
-            return _process.TotalProcessorTime;
-        }
-    }
+    public TimeSpan Cpu => _process.Cpu;
 
     /// <summary>The resident memory of the node's process in bytes.</summary>
-    public long Memory
-    {
-        get
-        {
-            _process.Refresh();
-            return _process.WorkingSet64;
-        }
-    }
+    public long Memory => _process.WorkingSet;
 
     /// <summary>Starts a node and waits until it is ready.</summary>
-    public static Task<NodeUnderTest> Ready(IEnumerable<string> arguments) => WhenReady(Start(Program, [.. arguments]));
+    public static Task<NodeUnderTest> Ready(IEnumerable<string> arguments) => WhenReady(new(Program, arguments));
 
     /// <summary>The same for a <see cref="CountedSilo"/>.</summary>
-    public static Task<NodeUnderTest> ReadyCounted(IEnumerable<string> arguments) =>
-        WhenReady(Start([.. AsNode, CountedSilo.Verb], [.. arguments]));
+    public static Task<NodeUnderTest> ReadyCounted(IEnumerable<string> arguments) => WhenReady(new([.. AsNode, CountedSilo.Verb], arguments));
 
     private static async Task<NodeUnderTest> WhenReady(NodeUnderTest node)
     {
-        using var limit = new CancellationTokenSource(Patience, TimeProvider.System);
-        while (await node._process.StandardOutput.ReadLineAsync(limit.Token) is { } line)
-        {
-            if (!line.Contains("is ready on", StringComparison.Ordinal)) continue;
-            _ = node._process.StandardOutput.BaseStream.CopyToAsync(Stream.Null);   // a full pipe would block the node
-            return node;
-        }
-
-        throw new InvalidOperationException("the node ended: " + await node._process.StandardError.ReadToEndAsync(limit.Token));
+        await node._process.ReadLine("is ready on");
+        return node;
     }
 
     /// <summary>Starts a node for each key, connected to all others.</summary>
@@ -125,13 +101,9 @@ internal sealed class NodeUnderTest : IDisposable
     /// <summary>Gives all its threads a quarter of the share of the processor that others get. New threads inherit that.</summary>
     public void SlowDown()
     {
-        using var renice = Process.Start(new ProcessStartInfo(
-            "renice", ["-n", "6", "-p", .. Directory.GetDirectories($"/proc/{ProcessId}/task").Select(Path.GetFileName).OfType<string>()])
-        {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-        })!;
-        renice.WaitForExit();
+        var threads = Directory.GetDirectories($"/proc/{ProcessId}/task").Select(Path.GetFileName).OfType<string>();
+        using var renice = ChildProcess.StartCommand("renice", ["renice", "-n", "6", "-p", .. threads]);
+        renice.Exit().GetAwaiter().GetResult();
     }
 
     /// <summary>Starts a client app that is connected to the node.</summary>
@@ -149,46 +121,19 @@ internal sealed class NodeUnderTest : IDisposable
     /// <returns>The time from the first request to the last block in the store, and the processor time that the node used meanwhile.</returns>
     public static async Task<(TimeSpan Took, TimeSpan Cpu)> Sync(IEnumerable<string> storage, IReadOnlyList<string> peers, int height)
     {
-        using var node = Start(Program, [.. storage, .. peers.Select((peer, i) => $"--Bloom:Gateway:Connect:{i}={peer}")]);
-        using var limit = new CancellationTokenSource(Patience, TimeProvider.System);
-        DateTimeOffset? started = null;
-        var cpu = TimeSpan.Zero;
-        while (await node._process.StandardOutput.ReadLineAsync(limit.Token) is { } line)
-        {
-            if (started is null && line.Contains("Syncing from", StringComparison.Ordinal)) (started, cpu) = (TimeOf(line), node.Cpu);
-            if (line.Contains($"ended at height {height}", StringComparison.Ordinal)) return (TimeOf(line) - started!.Value, node.Cpu - cpu);
-        }
-
-        throw new InvalidOperationException("the node ended: " + await node._process.StandardError.ReadToEndAsync(limit.Token));
+        using var node = new NodeUnderTest(Program, [.. storage, .. peers.Select((peer, i) => $"--Bloom:Gateway:Connect:{i}={peer}")]);
+        var (started, cpu) = (TimeOf(await node._process.ReadLine("Syncing from")), node.Cpu);
+        return (TimeOf(await node._process.ReadLine($"ended at height {height}")) - started, node.Cpu - cpu);
     }
 
     /// <summary>Stops the node with SIGTERM, as a service supervisor does.</summary>
     public async Task Stop()
     {
-        using var kill = Process.Start("kill", ["-s", "TERM", ProcessId.ToString(CultureInfo.InvariantCulture)]);
-        using var limit = new CancellationTokenSource(Patience, TimeProvider.System);
-        await _process.WaitForExitAsync(limit.Token);
+        await _process.Terminate();
+        await _process.Exit();
     }
 
-    public void Dispose()
-    {
-        if (!_process.HasExited) _process.Kill();
-        _process.WaitForExit();
-        _process.Dispose();
-    }
-
-    private static NodeUnderTest Start(string[] program, IReadOnlyList<string> arguments)
-    {
-        var ports = NodePorts.Free();
-        var start = new ProcessStartInfo(
-            program[0], [.. program[1..], "--Bloom:Network=mainnet", "--Bloom:Mining:Enabled=false", .. ports.Arguments, .. arguments])
-        {
-            UseShellExecute = false,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
-        return new NodeUnderTest(Process.Start(start)!, ports.Client, ports.Gateway, ports.Http);
-    }
+    public void Dispose() => _process.Dispose();
 
     private static DateTimeOffset TimeOf(string line) =>
         DateTimeOffset.Parse(line.AsSpan(0, line.IndexOf(' ', StringComparison.Ordinal)), CultureInfo.InvariantCulture);

@@ -28,7 +28,7 @@ internal sealed class BareGateway(SealedHeaders chain)
     /// <summary>Prints the port and serves peers. This is the entry point of its process.</summary>
     public static void Serve()
     {
-        var chain = ChildProcess.ReadChain();
+        var chain = ScaledCluster.ReadChain();
         var server = new BareGateway(chain);
         using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -36,7 +36,7 @@ internal sealed class BareGateway(SealedHeaders chain)
         Console.WriteLine(((IPEndPoint)listener.LocalEndPoint!).Port);
         _ = server.Accept(listener);
         _ = server.AnnouncePayments();
-        foreach (var _ in ChildProcess.ReadCommands(chain)) server.Announce();
+        foreach (var _ in ScaledCluster.ReadCommands(chain)) server.Announce();
     }
 
     private void Announce()

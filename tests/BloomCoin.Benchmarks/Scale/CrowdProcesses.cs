@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Benchmarks.Scale;
 
@@ -17,18 +18,18 @@ internal sealed class CrowdProcesses : IDisposable
     /// <summary>Starts the peers. They connect one after the other, during <paramref name="arrival"/>.</summary>
     public CrowdProcesses(ScaledCluster cluster, int peers, IEnumerable<int> ports, TimeSpan arrival)
     {
-        _processes = [.. Enumerable.Range(0, ((peers - 1) / PeersOfAProcess) + 1).Select(_ => new ChildProcess(cluster, Verb))];
+        _processes = [.. Enumerable.Range(0, ((peers - 1) / PeersOfAProcess) + 1).Select(_ => cluster.StartChild(Verb))];
         Use(ports);
         foreach (var (first, process) in _processes.Index())
-            process.Tell($"{Join} {first} {_processes.Length} {peers} {(int)arrival.TotalMilliseconds}");
+            process.WriteLine($"{Join} {first} {_processes.Length} {peers} {(int)arrival.TotalMilliseconds}");
     }
 
     /// <summary>Runs the peers of one process. This is its entry point.</summary>
     public static void Serve()
     {
-        var (chain, log, peers) = (ChildProcess.ReadChain(), new CrowdLog(), new List<OrdinaryPeer>());
+        var (chain, log, peers) = (ScaledCluster.ReadChain(), new CrowdLog(), new List<OrdinaryPeer>());
         int[] ports = [];
-        foreach (var words in ChildProcess.ReadCommands(chain).Where(words => words.Length > 0))
+        foreach (var words in ScaledCluster.ReadCommands(chain).Where(words => words.Length > 0))
         {
             var numbers = Array.ConvertAll(words[1..], word => int.Parse(word, CultureInfo.InvariantCulture));
             if (words[0] == Ports) ports = numbers;
@@ -43,12 +44,13 @@ internal sealed class CrowdProcesses : IDisposable
     }
 
     /// <summary>Sets the ports for new connections, as a load balancer would.</summary>
-    public void Use(IEnumerable<int> ports) => Array.ForEach(_processes, process => process.Tell($"{Ports} {string.Join(' ', ports)}"));
+    public void Use(IEnumerable<int> ports) =>
+        Array.ForEach(_processes, process => process.WriteLine($"{Ports} {string.Join(' ', ports)}"));
 
     /// <summary>Returns what the peers have experienced since the last call.</summary>
     public async Task<CrowdReport> TakeReport() => CrowdReport.Join(await Task.WhenAll(_processes.Select(async process =>
     {
-        process.Tell(Report);
+        process.WriteLine(Report);
         return JsonSerializer.Deserialize<CrowdReport>(await process.ReadLine())!;
     })));
 

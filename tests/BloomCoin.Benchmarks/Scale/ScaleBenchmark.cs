@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.ServerSentEvents;
 using BloomCoin.Keys;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Benchmarks.Scale;
 
@@ -85,11 +86,11 @@ internal static class ScaleBenchmark
 
     private static async Task<PeerCost> MeasureBare(ScaledCluster cluster)
     {
-        ChildProcess[] servers = [.. Enumerable.Range(0, Gateways).Select(_ => new ChildProcess(cluster, BareGateway.Verb))];
+        ChildProcess[] servers = [.. Enumerable.Range(0, Gateways).Select(_ => cluster.StartChild(BareGateway.Verb))];
         try
         {
             var ports = await Task.WhenAll(servers.Select(async server => int.Parse(await server.ReadLine(), CultureInfo.InvariantCulture)));
-            var empty = servers.Sum(server => server.Memory);
+            var empty = servers.Sum(server => server.WorkingSet);
             using var crowd = new CrowdProcesses(cluster, Peers, ports, Minute / 3);
             await Settle(cluster, crowd, Minute / 3);
             var (before, start) = (servers.Sum(server => server.Cpu.TotalMicroseconds), Stopwatch.GetTimestamp());
@@ -97,7 +98,7 @@ internal static class ScaleBenchmark
             var (cpu, seconds) = (servers.Sum(server => server.Cpu.TotalMicroseconds) - before, Stopwatch.GetElapsedTime(start).TotalSeconds);
             var report = Checked(await crowd.TakeReport());
             return new PeerCost(
-                report.Messages / seconds, cpu / seconds / report.Connected, servers.Sum(server => server.Memory), empty, new(cluster, report));
+                report.Messages / seconds, cpu / seconds / report.Connected, servers.Sum(server => server.WorkingSet), empty, new(cluster, report));
         }
         finally
         {

@@ -5,6 +5,7 @@ using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Testing;
+using BloomCoin.Testing.Processes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Npgsql;
@@ -20,6 +21,8 @@ internal sealed class ScaledCluster : IAsyncDisposable
     public const int PaymentsPerSecond = 500;
 
     private const uint BlockTime = 5;
+
+    private const string Headers = "headers";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-bench-");
     private readonly PostgreSqlServer _server = PostgreSqlServer.CountingStatements();
@@ -59,6 +62,32 @@ internal sealed class ScaledCluster : IAsyncDisposable
         var cluster = new ScaledCluster();
         await cluster.StartSilos(Math.Min(2 * peers, 100_000));
         return cluster;
+    }
+
+    /// <summary>Starts this program with a hidden verb. The child reads commands, among them the headers after each block.</summary>
+    public ChildProcess StartChild(string verb)
+    {
+        var child = ChildProcess.StartMeasured(verb, [.. NodeUnderTest.AsNode, verb]);
+        child.WriteLine($"{Chain.Genesis}");
+        SendHeaders();
+        Sealed += (_, _) => SendHeaders();
+        return child;
+
+        void SendHeaders() => child.WriteLine($"{Headers} {Convert.ToHexString(Chain.All)}");
+    }
+
+    /// <summary>In the child: reads the sealer's chain, which its input begins with.</summary>
+    public static SealedHeaders ReadChain() =>
+        new(Hash256.Parse(Console.ReadLine()!)) { All = Convert.FromHexString(Console.ReadLine()!.Split(' ')[1]) };
+
+    /// <summary>In the child: returns the words of each command until the input ends, and no words after it has updated the chain.</summary>
+    public static IEnumerable<string[]> ReadCommands(SealedHeaders chain)
+    {
+        while (Console.ReadLine()?.Split(' ') is { } words)
+        {
+            if (words[0] == Headers) chain.All = Convert.FromHexString(words[1]);
+            yield return words[0] == Headers ? [] : words;
+        }
     }
 
     public async Task AddGateway() => Gateways =

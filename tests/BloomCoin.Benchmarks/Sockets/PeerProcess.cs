@@ -1,18 +1,15 @@
 using System.Diagnostics;
 using System.Globalization;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Benchmarks.Sockets;
 
 /// <summary>Peers in a separate process, so that this process's processor time and memory are those of the gateway only. The hidden verb "peers" starts it.</summary>
-internal sealed class PeerProcess : IDisposable
+internal sealed class PeerProcess(ChildProcess process) : IDisposable
 {
     public const string Verb = "peers";
 
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
-
-    private readonly Process _process;
-
-    private PeerProcess(Process process) => _process = process;
+    private readonly ChildProcess _process = process;
 
     /// <summary>The time from the first connection to the last handshake.</summary>
     public TimeSpan Took { get; private set; }
@@ -31,10 +28,7 @@ internal sealed class PeerProcess : IDisposable
     public static async Task<PeerProcess> Idle(int port, int connections, bool isEncrypted = false)
     {
         var peers = Start(isEncrypted ? "idle-tls" : "idle", port, connections);
-        using var limit = new CancellationTokenSource(Patience, TimeProvider.System);
-        var line = await peers._process.StandardOutput.ReadLineAsync(limit.Token)
-            ?? throw new InvalidOperationException("the peers ended: " + await peers._process.StandardError.ReadToEndAsync(limit.Token));
-        peers.Took = TimeSpan.FromSeconds(double.Parse(line, CultureInfo.InvariantCulture));
+        peers.Took = TimeSpan.FromSeconds(double.Parse(await peers._process.ReadLine(), CultureInfo.InvariantCulture));
         return peers;
     }
 
@@ -69,18 +63,8 @@ internal sealed class PeerProcess : IDisposable
         GC.KeepAlive(sockets);
     }
 
-    public void Dispose()
-    {
-        _process.Kill();
-        _process.WaitForExit();
-        _process.Dispose();
-    }
+    public void Dispose() => _process.Dispose();
 
-    private static PeerProcess Start(string what, int port, int connections, int rate = 0) => new(Process.Start(new ProcessStartInfo(
-        "dotnet", [typeof(PeerProcess).Assembly.Location, Verb, what, $"{port}", $"{connections}", $"{rate}"])
-    {
-        UseShellExecute = false,
-        RedirectStandardOutput = true,
-        RedirectStandardError = true,
-    })!);
+    private static PeerProcess Start(string what, int port, int connections, int rate = 0) => new(ChildProcess.StartMeasured(
+        Verb, "dotnet", typeof(PeerProcess).Assembly.Location, Verb, what, $"{port}", $"{connections}", $"{rate}"));
 }

@@ -135,14 +135,14 @@ public sealed class ClientRightsTests(ClientRightsTests.Sealer sealer) : IClassF
     public sealed class Sealer(PostgreSqlServer server) : IAsyncLifetime
     {
         private readonly OwnNetwork _network = new(sealers: 1, blockTime: 2, allocation: 1_000_000, network => network with { Quorum = 1 });
-        private HostedCluster? _cluster;
+        private SiloCluster? _cluster;
 
         internal NodeLines Log { get; } = new();
 
         internal PrivateKey Key => _network.Keys[0];
 
         public async ValueTask InitializeAsync() =>
-            _cluster = await HostedCluster.Start(await server.CreateDatabase(), store => _network.Sealer(0, store) with
+            _cluster = await SiloCluster.StartHosted(await server.CreateDatabase(), store => _network.Sealer(0, store) with
             {
                 Services = Log.AddTo,
                 More =

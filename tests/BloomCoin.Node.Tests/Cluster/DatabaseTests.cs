@@ -28,7 +28,7 @@ public sealed class DatabaseTests : IAsyncDisposable
         var database = new NpgsqlConnectionStringBuilder(direct);
         await using var proxy = new CountingProxy(database.Port);
         database.Port = proxy.Port;
-        await using (var cluster = await HostedCluster.Start(
+        await using (var cluster = await SiloCluster.StartHosted(
             database.ToString(), store => new NodeSettings(store, Network: "devnet", RoundsPerSecond: 200) { More = ["--Bloom:Gateway:MaxPeers=0"] }))
         await using (var connection = await cluster.Connect())
         {
@@ -100,7 +100,7 @@ public sealed class DatabaseTests : IAsyncDisposable
         Assert.NotEmpty(await node.Reputation.GetBans(0, 10, CancellationToken.None));
     }
 
-    private static Task Become(HostedCluster cluster, HttpStatusCode status) =>
+    private static Task Become(SiloCluster cluster, HttpStatusCode status) =>
         Eventually.True($"/health/ready is {status} at all silos", () => cluster.AllAnswer("ready", status));
 
     private async Task BansAreThere(IBloomClient node) => Assert.Equal(

@@ -3,7 +3,7 @@ using BloomCoin.Node.Tests.Processes;
 
 namespace BloomCoin.Node.Tests.Cluster;
 
-/// <summary>A cluster of compute silos and gateways as separate processes on one PostgreSQL database.</summary>
+/// <summary>A cluster of compute silos and gateways on one PostgreSQL database. By default each is a process.</summary>
 internal sealed class SiloCluster : IAsyncDisposable
 {
     /// <summary>
@@ -20,6 +20,9 @@ internal sealed class SiloCluster : IAsyncDisposable
 
     public IReadOnlyList<ClusterSilo> Silos => _silos;
 
+    /// <summary>The gateway of a cluster inside the test process.</summary>
+    public HostedNode Gateway => (HostedNode)this["gateway-1"].Running;
+
     public ClusterSilo this[string name] => _silos.Single(silo => silo.Name == name);
 
     /// <summary>Starts compute-1, compute-2, ..., gateway-1, ... in parallel, and waits until all are ready.</summary>
@@ -34,7 +37,11 @@ internal sealed class SiloCluster : IAsyncDisposable
             .. Enumerable.Range(1, gateways).Select(number => new ClusterSilo($"gateway-{number}", database, settings)),
         ]);
 
-    /// <summary>Starts silos in parallel, and waits until all are ready.</summary>
+    /// <summary>Starts a compute silo and a gateway inside the test process, for tests that kill and pause neither.</summary>
+    public static Task<SiloCluster> StartHosted(string database, Func<NodeStore, NodeSettings> settings) => Start(
+        database, [new("compute-1", database, settings) { IsHosted = true }, new("gateway-1", database, settings) { IsHosted = true }]);
+
+    /// <summary>Starts silos, and waits until all are ready.</summary>
     public static async Task<SiloCluster> Start(string database, IEnumerable<ClusterSilo> silos)
     {
         var cluster = new SiloCluster(database);
@@ -50,24 +57,25 @@ internal sealed class SiloCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Starts additional silos in parallel, and waits until they are ready.</summary>
+    /// <summary>Starts additional silos, those that are processes in parallel, and waits until they are ready.</summary>
     public async Task Add(params IEnumerable<ClusterSilo> silos)
     {
         List<ClusterSilo> added = [.. silos];
         _silos.AddRange(added);
-        await Task.WhenAll(added.Select(silo => silo.Start()));
+        foreach (var silo in added.Where(silo => silo.IsHosted)) await silo.Start();
+        await Task.WhenAll(added.Where(silo => !silo.IsHosted).Select(silo => silo.Start()));
     }
 
     /// <summary>Connects a client that knows all silos.</summary>
-    public Task<ConnectedClient> Connect() => Bloom.Connect([.. _silos.Select(silo => silo.Node)]);
+    public Task<ConnectedClient> Connect() => Bloom.Connect([.. _silos.Select(silo => silo.Running)]);
 
     /// <summary>Returns whether every silo answers the health check live or ready with this status.</summary>
     public async Task<bool> AllAnswer(string check, HttpStatusCode status) =>
-        (await Task.WhenAll(_silos.Select(silo => silo.Node.Health(check)))).All(answer => answer == status);
+        (await Task.WhenAll(_silos.Select(silo => silo.Running.Health(check)))).All(answer => answer == status);
 
     public async ValueTask DisposeAsync()
     {
-        foreach (var silo in _silos) await silo.DisposeAsync();
+        foreach (var silo in Enumerable.Reverse(_silos)) await silo.DisposeAsync();
     }
 }
 
@@ -77,7 +85,7 @@ internal sealed class ClusterSilo : IAsyncDisposable
     private readonly NodeStore _store;
     private readonly NodePorts? _ports;
     private readonly NodeSettings _settings;
-    private NodeProcess? _node;
+    private TestNode? _node;
 
     /// <param name="name">The name: compute or gateway, which is its role, and a number.</param>
     /// <param name="database">The database of the cluster.</param>
@@ -94,15 +102,20 @@ internal sealed class ClusterSilo : IAsyncDisposable
 
     public bool IsGateway => Name.StartsWith("gateway", StringComparison.Ordinal);
 
-    public NodeProcess Node => _node!;
+    /// <summary>Whether it runs inside the test process.</summary>
+    public bool IsHosted { get; init; }
+
+    public TestNode Running => _node!;
+
+    public NodeProcess Node => (NodeProcess)Running;
 
     /// <summary>The port for peers.</summary>
-    public int Port => Node.Ports.Gateway;
+    public int Port => Running.Ports.Gateway;
 
     public async Task Start()
     {
         var before = _node;
-        _node = await NodeProcess.Start(_settings, before?.Ports ?? _ports);
+        _node = IsHosted ? await HostedNode.Start(_settings) : await NodeProcess.Start(_settings, before?.Ports ?? _ports);
         if (before is not null) await before.DisposeAsync();
     }
 

@@ -91,14 +91,14 @@ public sealed class AmendedNetworkTests(PostgreSqlServer server)
     {
         using var files = new OwnNetwork(sealers: 1, change: plain => plain with { Quorum = 1 });
         var database = await server.CreateDatabase();
-        await using (var cluster = await HostedCluster.Start(database, store => files.Sealer(0, store)))
+        await using (var cluster = await SiloCluster.StartHosted(database, store => files.Sealer(0, store)))
         {
             await Approve(cluster.Gateway, Propose(cluster.Gateway, new NetworkChange { FeeRate = 2 }));
             await AwaitProofs(cluster.Gateway, 1);
         }
 
         int? proofsAtStart = null;
-        await using var again = await HostedCluster.Start(database, store => files.Sealer(0, store) with
+        await using var again = await SiloCluster.StartHosted(database, store => files.Sealer(0, store) with
         {
             Services = services => proofsAtStart = services.Select(one => one.IsKeyedService ? null : one.ImplementationInstance)
                 .OfType<ChainParameters>().Single().Proofs.Count,

@@ -21,7 +21,7 @@ public sealed class ApiEverywhereTests(PostgreSqlServer server)
     [Fact]
     public async Task A_gateway_behind_a_reverse_proxy_answers_for_the_whole_cluster_to_those_who_have_the_token()
     {
-        await using var cluster = await HostedCluster.Start(
+        await using var cluster = await SiloCluster.StartHosted(
             await server.CreateDatabase(), store => new NodeSettings(store) { More = ["--Bloom:Http:RequestsPerSecond=100000", $"--Bloom:Http:Token={Token}"] });
         await using var proxy = await ReverseProxy.Start(Browser.At(cluster.Gateway));
         using var client = new ApiClient(proxy.Address, Token);

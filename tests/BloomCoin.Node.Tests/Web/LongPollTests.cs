@@ -17,7 +17,7 @@ public sealed class LongPollTests(PostgreSqlServer server)
     {
         using var network = new OwnNetwork(sealers: 1, change: definition => definition with { IdleTime = 600, Quorum = 1 });
         var calls = new OpenCalls();
-        await using var cluster = await HostedCluster.Start(await server.CreateDatabase(), store =>
+        await using var cluster = await SiloCluster.StartHosted(await server.CreateDatabase(), store =>
             network.Sealer(0, store) with { Services = services => services.AddSingleton<IIncomingGrainCallFilter>(calls) });
         await using var client = await cluster.Connect();
         using var stop = new CancellationTokenSource();

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
+using System.Threading.Channels;
 
 namespace BloomCoin.Testing.Processes;
 
@@ -8,7 +9,7 @@ namespace BloomCoin.Testing.Processes;
 /// A program of this repository that runs as a separate process, from the test's output folder. Its output is written to the test's output, and
 /// disposing kills the process.
 /// </summary>
-public sealed class ChildProcess : IAsyncDisposable
+public sealed class ChildProcess : IAsyncDisposable, IDisposable
 {
     /// <summary>The exit code after SIGKILL: 128 + 9, as in a shell.</summary>
     public const int Killed = 137;
@@ -17,12 +18,23 @@ public sealed class ChildProcess : IAsyncDisposable
     private readonly string _name;
     private readonly ConcurrentQueue<string> _output = new();
     private readonly ConcurrentQueue<string> _errors = new();
+    private readonly Channel<string> _unread = Channel.CreateUnbounded<string>();
+    private readonly Lock _input = new();
+    private bool _isDisposed;
 
-    private ChildProcess(Process process, string name)
+    private ChildProcess(ProcessStartInfo start, string name)
     {
-        (_process, _name) = (process, name);
-        process.OutputDataReceived += (_, line) => Keep(_output, line.Data);
-        process.ErrorDataReceived += (_, line) => Keep(_errors, line.Data);
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        (_process, _name) = (Process.Start(start)!, name);
+        _process.OutputDataReceived += (_, line) =>
+        {
+            Keep(_output, line.Data);
+            if (line.Data is null) _unread.Writer.TryComplete();
+            else _unread.Writer.TryWrite(line.Data);
+        };
+        _process.ErrorDataReceived += (_, line) => Keep(_errors, line.Data);
+        _process.BeginOutputReadLine();
+        _process.BeginErrorReadLine();
     }
 
     public int Id => _process.Id;
@@ -30,14 +42,10 @@ public sealed class ChildProcess : IAsyncDisposable
     public bool HasExited => _process.HasExited;
 
     /// <summary>The resident memory of the process in bytes.</summary>
-    public long WorkingSet
-    {
-        get
-        {
-            _process.Refresh();
-            return _process.WorkingSet64;
-        }
-    }
+    public long WorkingSet => Refreshed().WorkingSet64;
+
+    /// <summary>The processor time that the process has used so far.</summary>
+    public TimeSpan Cpu => Refreshed().TotalProcessorTime;
 
     /// <summary>The lines of standard output so far.</summary>
     public IReadOnlyCollection<string> Output => _output;
@@ -74,9 +82,6 @@ public sealed class ChildProcess : IAsyncDisposable
         var start = new ProcessStartInfo(command[0], command.Skip(1))
         {
             UseShellExecute = false,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
             WorkingDirectory = workingDirectory ?? Path.GetTempPath(),
         };
         foreach (var key in start.Environment.Keys.Where(key => key.StartsWith("Bloom", StringComparison.OrdinalIgnoreCase)).ToList())
@@ -86,12 +91,34 @@ public sealed class ChildProcess : IAsyncDisposable
         start.Environment["DOTNET_TC_CallCounting"] = "0";
         foreach (var (key, value) in environment ?? []) start.Environment[key] = value;
 
-        var child = new ChildProcess(new Process { StartInfo = start }, name);
-        child._process.Start();
-        child._process.BeginOutputReadLine();
-        child._process.BeginErrorReadLine();
+        var child = new ChildProcess(start, name);
         child._process.StandardInput.Close();
         return child;
+    }
+
+    /// <summary>Starts a command of a benchmark. The environment stays as it is, and the input stays open.</summary>
+    public static ChildProcess StartMeasured(string name, params string[] command) =>
+        new(new ProcessStartInfo(command[0], command[1..]) { UseShellExecute = false }, name);
+
+    /// <summary>Writes a line to standard input, unless the process has ended.</summary>
+    public void WriteLine(string line)
+    {
+        lock (_input)
+        {
+            if (!_isDisposed && !HasExited) _process.StandardInput.WriteLine(line);
+        }
+    }
+
+    /// <summary>Returns the next line of standard output that contains a text, as soon as it arrives. Throws if the process ends.</summary>
+    public async Task<string> ReadLine(string part = "")
+    {
+        using var deadline = new CancellationTokenSource(2 * Eventually.Limit, TimeProvider.System);
+        await foreach (var line in _unread.Reader.ReadAllAsync(deadline.Token))
+        {
+            if (line.Contains(part, StringComparison.Ordinal)) return line;
+        }
+
+        throw new InvalidOperationException($"{_name} ended with {await Exit()}{Environment.NewLine}{Everything}");
     }
 
     /// <summary>
@@ -156,8 +183,11 @@ public sealed class ChildProcess : IAsyncDisposable
             $"{_name} ended without saying \"{description}\"{Environment.NewLine}{Everything}");
     }
 
+    public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
     public async ValueTask DisposeAsync()
     {
+        lock (_input) _isDisposed = true;
         if (!_process.HasExited) _process.Kill(entireProcessTree: true);
         await _process.WaitForExitAsync();
         Report.Line(Everything);
@@ -172,6 +202,12 @@ public sealed class ChildProcess : IAsyncDisposable
     private static void Keep(ConcurrentQueue<string> lines, string? line)
     {
         if (line is not null) lines.Enqueue(line);
+    }
+
+    private Process Refreshed()
+    {
+        _process.Refresh();
+        return _process;
     }
 
     private async Task Send(string signal)

@@ -2,6 +2,7 @@ using System.Globalization;
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Tests.Storage.Chain;
 using BloomCoin.Testing;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Ledger.Tests.Storage.Crash;
 
@@ -55,21 +56,12 @@ public sealed class CrashTests(PostgreSqlServer server)
     /// <returns>The last tip that the writer acknowledged; height -1 if it was killed before the first.</returns>
     private static async Task<(int Height, Hash256 Hash)> RunUntilKilled(string provider, string location, int acknowledgements)
     {
-        using var writer = ChildProcess.Start(CrashingWriter.Argument, provider, location);
-        string? last = null;
-        for (var i = 0; i < acknowledgements; i++)
-            last = await writer.StandardOutput.ReadLineAsync() ?? throw new InvalidOperationException("the writer ended by itself");
+        await using var writer = ChildProcess.Start("BloomCoin.Ledger.Tests", [CrashingWriter.Argument, provider, location]);
+        for (var i = 0; i < acknowledgements; i++) await writer.ReadLine();
         writer.Kill();
-        last = await LastWholeLine(writer.StandardOutput) ?? last;
-        await writer.WaitForExitAsync();
+        await writer.Exit();
 
+        var last = writer.Output.LastOrDefault();   // a pipe takes a short line whole or not at all
         return last?.Split(' ') is [var height, var hash] ? (int.Parse(height, CultureInfo.InvariantCulture), Hash256.Parse(hash)) : (-1, default);
-    }
-
-    private static async Task<string?> LastWholeLine(StreamReader output)
-    {
-        var rest = await output.ReadToEndAsync();
-        var lines = rest.Split('\n');
-        return lines.Length < 2 ? null : lines[^2].TrimEnd('\r');   // the last element is an incomplete line or empty
     }
 }

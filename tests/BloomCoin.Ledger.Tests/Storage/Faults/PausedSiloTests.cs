@@ -1,7 +1,6 @@
-using System.Diagnostics;
-using System.Globalization;
 using BloomCoin.Ledger.Tests.Storage.Crash;
 using BloomCoin.Testing;
+using BloomCoin.Testing.Processes;
 using Npgsql;
 
 namespace BloomCoin.Ledger.Tests.Storage.Faults;
@@ -19,9 +18,8 @@ public sealed class PausedSiloTests(PostgreSqlServer server)
     public async Task The_others_can_write_again_within_seconds()
     {
         var connectionString = await server.CreateDatabase();
-        using var paused = ChildProcess.Start(CrashingWriter.Argument, "postgresql", connectionString);
-        await paused.StandardOutput.ReadLineAsync();
-        _ = paused.StandardOutput.BaseStream.CopyToAsync(Stream.Null);   // a full pipe would stop the writer
+        await using var paused = ChildProcess.Start("BloomCoin.Ledger.Tests", [CrashingWriter.Argument, "postgresql", connectionString]);
+        await paused.ReadLine();
         await using var storage = await ChainStorage.OpenPostgreSql(connectionString + ";Application Name=another");
         await PauseInTransaction(paused, connectionString);
 
@@ -31,27 +29,19 @@ public sealed class PausedSiloTests(PostgreSqlServer server)
         var waited = TimeProvider.System.GetElapsedTime(start);
         Report.Line($"the lock was free after {waited.TotalSeconds:0.0} s");
         Assert.InRange(waited, TimeSpan.FromSeconds(1), Limit);
-        paused.Kill();
-        await paused.WaitForExitAsync();
     }
 
-    private static async Task PauseInTransaction(Process writer, string connectionString)
+    private static async Task PauseInTransaction(ChildProcess writer, string connectionString)
     {
         await using var source = NpgsqlDataSource.Create(connectionString);
         await using var find = source.CreateCommand(
             "SELECT string_agg(state, ',') FROM pg_stat_activity WHERE datname = current_database() AND application_name = 'bloomcoin' AND state <> 'idle'");
         await Eventually.True("the writer was paused in a transaction", async () =>
         {
-            await Signal(writer, "STOP");
+            await writer.Pause();
             if (await find.ExecuteScalarAsync() is "idle in transaction") return true;
-            await Signal(writer, "CONT");
+            await writer.Continue();
             return false;
         });
-    }
-
-    private static async Task Signal(Process process, string signal)
-    {
-        using var kill = Process.Start("kill", ["-s", signal, process.Id.ToString(CultureInfo.InvariantCulture)]);
-        await kill.WaitForExitAsync();
     }
 }

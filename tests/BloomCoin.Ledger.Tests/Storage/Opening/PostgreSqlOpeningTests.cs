@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using BloomCoin.Ledger.Tests.Storage.Chain;
 using BloomCoin.Peering;
 using BloomCoin.Testing;
+using BloomCoin.Testing.Processes;
 using Npgsql;
 
 namespace BloomCoin.Ledger.Tests.Storage.Opening;
@@ -118,7 +119,8 @@ public sealed class PostgreSqlOpeningTests(PostgreSqlServer server)
     {
         var connectionString = await server.CreateDatabase();
 
-        var results = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => ChildProcess.Run(OpeningProcess.Argument, "postgresql", connectionString)));
+        var results = await Task.WhenAll(Enumerable.Range(0, 4)
+            .Select(_ => ChildProcess.Run("BloomCoin.Ledger.Tests", OpeningProcess.Argument, "postgresql", connectionString)));
 
         Assert.All(results, result => Assert.Equal((0, "open"), result));
     }

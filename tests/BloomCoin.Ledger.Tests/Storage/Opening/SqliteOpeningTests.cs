@@ -1,4 +1,5 @@
 using BloomCoin.Ledger.Tests.Storage.Chain;
+using BloomCoin.Testing.Processes;
 using Microsoft.Data.Sqlite;
 
 namespace BloomCoin.Ledger.Tests.Storage.Opening;
@@ -46,7 +47,7 @@ public sealed class SqliteOpeningTests : IDisposable
     {
         await using var storage = await ChainStorage.OpenSqlite(_directory);
 
-        var (code, output) = await ChildProcess.Run(OpeningProcess.Argument, "sqlite", _directory);
+        var (code, output) = await ChildProcess.Run("BloomCoin.Ledger.Tests", OpeningProcess.Argument, "sqlite", _directory);
 
         Assert.Equal((1, $"the data folder {_directory} is in use by another node"), (code, output));
     }
