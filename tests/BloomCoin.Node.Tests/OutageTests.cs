@@ -22,12 +22,12 @@ public sealed class OutageTests(PostgreSqlServer server)
     public async Task A_node_without_its_database_is_live_but_not_ready()
     {
         var database = new NpgsqlConnectionStringBuilder(await server.CreateDatabase());
-        await using var proxy = new CountingProxy(database.Port);
+        using var proxy = new CountingProxy(database.Port);
         (database.Host, database.Port) = ("127.0.0.1", proxy.Port);
         using var store = NodeStore.PostgreSql(database.ToString());
         await using var node = await HostedNode.Start(new NodeSettings(store));
 
-        await proxy.Cut();
+        proxy.Cut();
         await BecomesReady(node, HttpStatusCode.ServiceUnavailable);
         var (code, lines) = await ChildProcess.Run("BloomCoin.Node", ["--health", .. node.Ports.Arguments]);
         Assert.Equal(1, code);

@@ -1,8 +1,8 @@
-using System.Net;
 using System.Net.Sockets;
 using BloomCoin.Benchmarks.Sockets;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Transactions;
+using BloomCoin.Testing.Peers;
 using static BloomCoin.Crowd.LightPeer;
 
 namespace BloomCoin.Benchmarks.Scale;
@@ -30,11 +30,8 @@ internal sealed class BareGateway(SealedHeaders chain)
     {
         var chain = ScaledCluster.ReadChain();
         var server = new BareGateway(chain);
-        using var listener = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        listener.Listen();
-        Console.WriteLine(((IPEndPoint)listener.LocalEndPoint!).Port);
-        _ = server.Accept(listener);
+        using var listener = new LoopbackServer(server.Hold);
+        Console.WriteLine(listener.Port);
         _ = server.AnnouncePayments();
         foreach (var _ in ScaledCluster.ReadCommands(chain)) server.Announce();
     }
@@ -69,11 +66,6 @@ internal sealed class BareGateway(SealedHeaders chain)
         }
     }
 
-    private async Task Accept(Socket listener)
-    {
-        while (true) _ = Hold(await listener.AcceptAsync());
-    }
-
     private async Task Hold(Socket socket)
     {
         var buffer = new byte[1024];
@@ -83,13 +75,10 @@ internal sealed class BareGateway(SealedHeaders chain)
             for (var count = 0; await socket.ReceiveAsync(buffer.AsMemory(count)) is > 0 and var read;)
                 count = Answer(socket, buffer.AsSpan(0, count + read));
         }
-        catch (SocketException)
+        finally
         {
-            // The peer has reset the connection.
+            lock (_lock) _peers.Remove(socket);
         }
-
-        lock (_lock) _peers.Remove(socket);
-        socket.Dispose();
     }
 
     /// <summary>Answers all complete frames, moves the rest to the start of the buffer and returns its length.</summary>

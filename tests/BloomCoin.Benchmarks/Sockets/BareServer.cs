@@ -1,63 +1,100 @@
-using System.Net;
+using System.Buffers.Binary;
 using System.Net.Sockets;
+using System.Security.Cryptography;
+using BloomCoin.Peering.Protocol;
+using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Benchmarks.Sockets;
 
-/// <summary>The simplest server: it completes the handshake and answers each request with the same bytes. It is the baseline of several benchmarks.</summary>
+/// <summary>The simplest server, as the baseline of several benchmarks. It either reads frames or answers requests.</summary>
 internal sealed class BareServer : IDisposable
 {
-    private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-    private readonly byte[] _answer;
-    private readonly int _questionLength;
-    private long _sent;
+    private const int BufferBytes = 64 * 1024, HandshakeBytes = 1024;
 
+    private readonly LoopbackServer _server;
+    private readonly Check _check;
+    private long _received, _sent;
+
+    /// <summary>Starts a server that receives, finds the next frame, optionally verifies the checksum, and counts.</summary>
+    /// <param name="check">How the server verifies checksums.</param>
+    /// <param name="greeting">The bytes that it sends first on each connection.</param>
+    public BareServer(Check check, byte[]? greeting = null) => (_check, _server) = (check, new(socket => Receive(socket, greeting ?? [])));
+
+    /// <summary>Starts a server that completes the handshake, and answers each request with the same bytes.</summary>
     /// <param name="answer">The bytes that it sends for each request.</param>
     /// <param name="questionLength">The length of a request in bytes. The server counts bytes and does not parse them.</param>
-    public BareServer(byte[] answer, int questionLength)
-    {
-        (_answer, _questionLength) = (answer, questionLength);
-        _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        _listener.Listen(512);
-        _ = Task.Run(Accept);
-    }
+    public BareServer(byte[] answer, int questionLength) => _server = new(socket => Answer(socket, answer, questionLength));
 
-    public int Port => ((IPEndPoint)_listener.LocalEndPoint!).Port;
+    public int Port => _server.Port;
+
+    public long BytesReceived => Interlocked.Read(ref _received);
 
     public long BytesSent => Interlocked.Read(ref _sent);
 
-    public void Dispose() => _listener.Dispose();
+    public void Dispose() => _server.Dispose();
 
-    private async Task Accept()
+    private async Task Answer(Socket socket, byte[] answer, int questionLength)
     {
-        try
+        var (received, pending) = (new byte[1024], -PeerSockets.Greeting.Length);
+        await socket.SendAsync(PeerSockets.Greeting);
+        while (await socket.ReceiveAsync(received) is > 0 and var count)
         {
-            while (true) _ = Serve(await _listener.AcceptAsync());
-        }
-        catch (SocketException)
-        {
-            // Disposed: the run is over.
+            for (pending += count; pending >= questionLength; pending -= questionLength)
+            {
+                for (var rest = answer.AsMemory(); !rest.IsEmpty;) rest = rest[await socket.SendAsync(rest)..];
+                Interlocked.Add(ref _sent, answer.Length);
+            }
         }
     }
 
-    private async Task Serve(Socket socket)
+    private async Task Receive(Socket socket, byte[] greeting)
     {
-        using var connection = socket;
-        var (received, owed) = (new byte[1024], -PeerSockets.Greeting.Length);
-        try
+        var buffer = new byte[greeting.Length > 0 ? HandshakeBytes : BufferBytes];
+        var end = 0;
+        if (greeting.Length > 0) await socket.SendAsync(greeting);
+        while (await socket.ReceiveAsync(buffer.AsMemory(end)) is > 0 and var count)
         {
-            await connection.SendAsync(PeerSockets.Greeting);
-            while (await connection.ReceiveAsync(received) is > 0 and var count)
-            {
-                for (owed += count; owed >= _questionLength; owed -= _questionLength)
-                {
-                    for (var rest = _answer.AsMemory(); !rest.IsEmpty;) rest = rest[await connection.SendAsync(rest)..];
-                    Interlocked.Add(ref _sent, _answer.Length);
-                }
-            }
+            Interlocked.Add(ref _received, count);
+            end += count;
+            var consumed = Consume(buffer.AsSpan(0, end));
+            buffer.AsSpan(consumed, end - consumed).CopyTo(buffer);
+            end -= consumed;
         }
-        catch (SocketException)
+    }
+
+    private int Consume(ReadOnlySpan<byte> received)
+    {
+        var consumed = 0;
+        while (received.Length - consumed >= FrameHeader.Size)
         {
-            // The peer closed the connection.
+            var frame = received[consumed..];
+            var length = FrameHeader.Size + (int)BinaryPrimitives.ReadUInt32BigEndian(frame[5..]);
+            if (frame.Length < length) break;
+            if (_check != Check.None && ChecksumOf(frame[FrameHeader.Size..length]) != BinaryPrimitives.ReadUInt64BigEndian(frame[9..]))
+                throw new InvalidOperationException("a checksum is wrong");
+            consumed += length;
         }
+
+        return consumed;
+    }
+
+    private ulong ChecksumOf(ReadOnlySpan<byte> payload)
+    {
+        if (_check == Check.AsGateways) return FrameChecksum.Of(payload);
+        Span<byte> digest = stackalloc byte[SHA256.HashSizeInBytes];
+        SHA256.HashData(payload, digest);
+        return BinaryPrimitives.ReadUInt32BigEndian(digest);
+    }
+
+    /// <summary>The ways in which the server verifies checksums.</summary>
+    internal enum Check
+    {
+        None,
+
+        /// <summary>With SHA256.HashData, the single call that .NET offers. This is the baseline.</summary>
+        HashData,
+
+        /// <summary>With the same code as the gateway.</summary>
+        AsGateways,
     }
 }

@@ -19,7 +19,7 @@ internal static class PeerSockets
     public static byte[] Phase { get; } = PhaseAt(height: 1, seed: 1);
 
     /// <summary>The frames of VERSION and VERACK.</summary>
-    public static byte[] Greeting { get; } = [.. Encode(Version()), .. Encode(default(VerackMessage))];
+    public static byte[] Greeting { get; } = [.. Version(), .. Wire.Verack()];
 
     /// <summary>Writes PHASEs to all connections as fast as the other side reads them, and reads the answers, until a connection ends.</summary>
     /// <remarks>A peer that waited for a write would read no answers, and the gateway disconnects peers that do not read.</remarks>
@@ -82,7 +82,7 @@ internal static class PeerSockets
 
     private static async Task Greet(Stream stream)
     {
-        await stream.WriteAsync(Encode(Version()));
+        await stream.WriteAsync(Version());
         var received = new byte[1024];
         for (var count = 0; !EndsWithVerack(received.AsSpan(0, count));)
         {
@@ -91,7 +91,7 @@ internal static class PeerSockets
             count += read;
         }
 
-        await stream.WriteAsync(Encode(default(VerackMessage)));
+        await stream.WriteAsync(Wire.Verack());
     }
 
     private static Socket Connect(int port, IPAddress address)
@@ -103,17 +103,7 @@ internal static class PeerSockets
     }
 
     private static bool EndsWithVerack(ReadOnlySpan<byte> received) =>
-        received.Length > FrameHeader.Size && received[^FrameHeader.Size..].SequenceEqual(Encode(default(VerackMessage)));
+        received.Length > FrameHeader.Size && received[^FrameHeader.Size..].SequenceEqual(Wire.Verack());
 
-    private static VersionMessage Version() => new()
-    {
-        Version = VersionMessage.CurrentVersion,
-        Services = NodeServices.Phases,
-        Timestamp = 0,
-        Receiver = default,
-        Sender = default,
-        Nonce = 1,
-        UserAgent = "/bench:1/"u8,
-        StartHeight = 0,
-    };
+    private static byte[] Version() => Wire.Version(nonce: 1, services: NodeServices.Phases);
 }

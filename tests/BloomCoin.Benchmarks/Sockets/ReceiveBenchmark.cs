@@ -31,10 +31,10 @@ internal static class ReceiveBenchmark
         var hash = Hash();
         foreach (var connections in isQuick ? QuickConnections : Connections)
         {
-            var bare = await Bare(connections, BareLoop.Check.HashData, runs);
+            var bare = await Bare(connections, BareServer.Check.HashData, runs);
             Print(connections, "bare loop, checked by HashData", bare, bare);
-            Print(connections, "bare loop, checked as the gateway checks", await Bare(connections, BareLoop.Check.AsGateways, runs), bare);
-            Print(connections, "bare loop, unchecked", await Bare(connections, BareLoop.Check.None, runs), bare);
+            Print(connections, "bare loop, checked as the gateway checks", await Bare(connections, BareServer.Check.AsGateways, runs), bare);
+            Print(connections, "bare loop, unchecked", await Bare(connections, BareServer.Check.None, runs), bare);
             await using var gateway = new GatewayUnderTest();
             using var peers = PeerProcess.Blast(gateway.Port, connections);
             var cost = await Measure(() => gateway.BytesReceived, runs);
@@ -48,9 +48,9 @@ internal static class ReceiveBenchmark
         }
     }
 
-    private static async Task<Cost> Bare(int connections, BareLoop.Check check, int runs)
+    private static async Task<Cost> Bare(int connections, BareServer.Check check, int runs)
     {
-        using var loop = new BareLoop(check);
+        using var loop = new BareServer(check);
         using var peers = PeerProcess.Blast(loop.Port, connections);
         return await Measure(() => loop.BytesReceived, runs);
     }

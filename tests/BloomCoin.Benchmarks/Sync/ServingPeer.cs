@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Net;
 using System.Net.Sockets;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
@@ -11,7 +10,7 @@ namespace BloomCoin.Benchmarks.Sync;
 /// <summary>A peer that serves a chain from memory as fast as its socket accepts data.</summary>
 internal sealed class ServingPeer : IDisposable
 {
-    private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+    private readonly LoopbackServer _server;
     private readonly BenchChain _chain;
     private readonly Dictionary<Hash256, Block> _byHash;
 
@@ -22,54 +21,32 @@ internal sealed class ServingPeer : IDisposable
     {
         (_chain, _certificate) = (chain, offersTls ? new PeerCertificate() : null);
         _byHash = chain.Blocks.ToDictionary(block => block.Hash);
-        _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        _listener.Listen();
-        _ = Task.Run(Accept);
+        _server = new LoopbackServer(Serve);
     }
 
-    public string Address => _listener.LocalEndPoint!.ToString()!;
+    public string Address => _server.Address;
 
     /// <summary>Whether a connection has used TLS.</summary>
     public bool WasEncrypted { get; private set; }
 
-    public void Dispose() => _listener.Dispose();
-
-    private async Task Accept()
-    {
-        try
-        {
-            while (true) _ = Serve(await _listener.AcceptAsync());
-        }
-        catch (SocketException exception) when (exception.SocketErrorCode == SocketError.OperationAborted)
-        {
-            // Disposed: the run is over.
-        }
-    }
+    public void Dispose() => _server.Dispose();
 
     private async Task Serve(Socket socket)
     {
-        using var owned = socket;
         socket.NoDelay = true;   // as a node does; TLS sends an answer in several records
         var received = new ArrayBufferWriter<byte>(64 * 1024);
-        try
+        var first = new byte[1];
+        var isTls = _certificate is not null && await socket.ReceiveAsync(first, SocketFlags.Peek) == 1
+            && first[0] == PeerTls.FirstByte;
+        await using Stream connection = isTls ? await _certificate!.Open(socket, isClient: false) : new NetworkStream(socket);
+        WasEncrypted |= isTls;
+        for (var read = 1; read > 0;)
         {
-            var first = new byte[1];
-            var isTls = _certificate is not null && await socket.ReceiveAsync(first, SocketFlags.Peek) == 1
-                && first[0] == PeerTls.FirstByte;
-            await using Stream connection = isTls ? await _certificate!.Open(socket, isClient: false) : new NetworkStream(socket);
-            WasEncrypted |= isTls;
-            for (var read = 1; read > 0;)
-            {
-                read = await connection.ReadAsync(received.GetMemory(64 * 1024));
-                received.Advance(read);
-                var output = new ArrayBufferWriter<byte>();
-                Keep(received, Answer(received.WrittenSpan, output));
-                if (output.WrittenCount > 0) await connection.WriteAsync(output.WrittenMemory);
-            }
-        }
-        catch (Exception exception) when (exception is SocketException or IOException)
-        {
-            // The node has stopped.
+            read = await connection.ReadAsync(received.GetMemory(64 * 1024));
+            received.Advance(read);
+            var output = new ArrayBufferWriter<byte>();
+            Keep(received, Answer(received.WrittenSpan, output));
+            if (output.WrittenCount > 0) await connection.WriteAsync(output.WrittenMemory);
         }
     }
 
@@ -91,36 +68,22 @@ internal sealed class ServingPeer : IDisposable
         switch (frame.Type)
         {
             case MessageType.Version:
-                Write(output, Version());
-                Write(output, default(VerackMessage));
+                var services = NodeServices.Blocks | (_certificate is null ? NodeServices.None : NodeServices.Tls);
+                output.Write(Wire.Version(nonce: 1, services: services, startHeight: (uint)_chain.Height));
+                FrameWriter.Write(output, default(VerackMessage));
                 break;
             case MessageType.Ping when PingMessage.TryRead(frame.Payload, out var ping, out _):
-                Write(output, new PongMessage(ping.Nonce));
+                FrameWriter.Write(output, new PongMessage(ping.Nonce));
                 break;
             case MessageType.GetHeaders when GetHeadersMessage.TryRead(frame.Payload, out var asked, out _):
                 byte[] headers = [.. _chain.Blocks.Skip((int)asked.StartHeight).Take((int)asked.Count).SelectMany(block => block.Bytes[..BlockHeader.Length].ToArray())];
-                Write(output, new HeadersMessage(asked.StartHeight, new ItemList<ReadOnlySpan<byte>, HeaderLayout>(headers)));
+                FrameWriter.Write(output, new HeadersMessage(asked.StartHeight, new ItemList<ReadOnlySpan<byte>, HeaderLayout>(headers)));
                 break;
             case MessageType.GetBlocks when GetBlocksMessage.TryRead(frame.Payload, out var asked, out _):
-                for (var i = 0; i < asked.Hashes.Count; i++) Write(output, new BlockMessage(_byHash[new Hash256(asked.Hashes[i])].Bytes.Span));
+                for (var i = 0; i < asked.Hashes.Count; i++) FrameWriter.Write(output, new BlockMessage(_byHash[new Hash256(asked.Hashes[i])].Bytes.Span));
                 break;
         }
     }
-
-    private VersionMessage Version() => new()
-    {
-        Version = VersionMessage.CurrentVersion,
-        Services = NodeServices.Blocks | (_certificate is null ? NodeServices.None : NodeServices.Tls),
-        Timestamp = (ulong)TimeProvider.System.GetUtcNow().ToUnixTimeSeconds(),
-        Receiver = default,
-        Sender = default,
-        Nonce = 1,
-        UserAgent = "/bench:1/"u8,
-        StartHeight = (uint)_chain.Height,
-    };
-
-    private static void Write<TMessage>(ArrayBufferWriter<byte> output, scoped TMessage message)
-        where TMessage : IMessage, allows ref struct => FrameWriter.Write(output, message);
 
     private static void Keep(ArrayBufferWriter<byte> received, int consumed)
     {

@@ -26,7 +26,7 @@ public sealed class DatabaseTests : IAsyncDisposable
         var told = 0;
         var direct = await _server.CreateDatabase();
         var database = new NpgsqlConnectionStringBuilder(direct);
-        await using var proxy = new CountingProxy(database.Port);
+        using var proxy = new CountingProxy(database.Port);
         database.Port = proxy.Port;
         await using (var cluster = await SiloCluster.StartHosted(
             database.ToString(), store => new NodeSettings(store, Network: "devnet", RoundsPerSecond: 200) { More = ["--Bloom:Gateway:MaxPeers=0"] }))
@@ -44,7 +44,7 @@ public sealed class DatabaseTests : IAsyncDisposable
 
             await Ban(node);
             await Become(cluster, HttpStatusCode.OK);   // or the failure that a silo reports below could be that of the last crash
-            await proxy.Cut();
+            proxy.Cut();
             await Become(cluster, HttpStatusCode.ServiceUnavailable);
             Assert.True(await cluster.AllAnswer("live", HttpStatusCode.OK));
             await ReadsOn(node);

@@ -45,21 +45,22 @@ public sealed class OneNodeOfProcessesTests(PostgreSqlServer server)
     private static async Task BlocksCross(int one, int other)
     {
         var senders = await Join(one, 1, (ReferenceChain.TipHeight - Imported) / PerSender);
-        using var observer = await ClusterPeer.Join(20, other);
-        await observer.Send(Wire.Frame(MessageType.Ping, new byte[sizeof(ulong)]));
-        await observer.Receive(MessageType.Pong);   // the gateway has completed the handshake too
+        await using var observer = (await Join(other, 20, 1))[0];
+        await observer.Ping();   // the gateway has completed the handshake too
         var times = new List<double>();
         for (var height = Imported + 1; height <= ReferenceChain.TipHeight; height++)
         {
             var sent = TimeProvider.System.GetTimestamp();
+            var header = ReferenceChain.Served.Headers(height, 1);
+            var heard = observer.Expect(one => one.Type is MessageType.Block or MessageType.Headers && one.Payload.IndexOf(header) >= 0);
             await senders[height % senders.Count].Send(Wire.Frame(MessageType.Block, ReferenceChain.Blocks[height].ToArray()));
-            await observer.Hear(ReferenceChain.Ids[height]);
+            await heard;
             times.Add(TimeProvider.System.GetElapsedTime(sent).TotalMilliseconds);
         }
 
         times.Sort();
         Report.Line($"{times.Count} blocks from gateway 1 to gateway 2: p50 {times[times.Count / 2]:0.0} ms, p99 {times[times.Count * 99 / 100]:0.0} ms");
-        senders.ForEach(sender => sender.Dispose());
+        foreach (var sender in senders) await sender.DisposeAsync();
     }
 
     /// <summary>Stops the other gateway, and then the compute silo with the chain, whose grains start again on the remaining one.</summary>
@@ -110,13 +111,17 @@ public sealed class OneNodeOfProcessesTests(PostgreSqlServer server)
             await using var cut = source.CreateCommand(
                 "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = current_database() AND pid <> pg_backend_pid()");
             await cut.ExecuteNonQueryAsync();
-            await Task.WhenAll(peers.Select(peer => peer.Receive(MessageType.Block, time * Blocks)));
+            await Eventually.True("all have their blocks", () => peers.All(peer => peer.CountOf(MessageType.Block) >= time * Blocks));
         }
 
-        Assert.All(peers, peer => Assert.False(peer.Closed.IsCompleted));
-        peers.ForEach(peer => peer.Dispose());
+        Assert.All(peers, peer => Assert.False(peer.Ended.IsCompleted));
+        foreach (var peer in peers) await peer.DisposeAsync();
     }
 
-    private static async Task<List<ClusterPeer>> Join(int port, byte firstNetwork, int count) =>
-        [.. await Task.WhenAll(Enumerable.Range(firstNetwork, count).Select(network => ClusterPeer.Join((byte)network, port)))];
+    private static async Task<List<ChainPeer>> Join(int port, byte firstNetwork, int count)
+    {
+        var script = new PeerScript(IPAddress.Any, new ServedChain()) { Services = NodeServices.Phases, Claims = ReferenceChain.TipHeight };
+        var addresses = Enumerable.Range(firstNetwork, count).Select(network => new IPAddress([127, (byte)network, 0, 1]));
+        return [.. await Task.WhenAll(addresses.Select(address => ChainPeer.Connect(script with { Address = address }, port)))];
+    }
 }

@@ -12,12 +12,12 @@ public sealed class StopDeadlineTests(PostgreSqlServer server)
     public async Task A_silo_without_its_database_stops_before_its_supervisor_kills_it()
     {
         var database = new NpgsqlConnectionStringBuilder(await server.CreateDatabase());
-        await using var proxy = new CountingProxy(database.Port);
+        using var proxy = new CountingProxy(database.Port);
         database.Port = proxy.Port;
         using var store = NodeStore.PostgreSql(database.ToString());
         await using var silo = await NodeProcess.Start(new NodeSettings(store));
 
-        await proxy.Cut();
+        proxy.Cut();
         await silo.Process.Terminate();
 
         Assert.Equal(0, await silo.Process.Exit(within: 2 * StopDeadline.Limit));

@@ -24,7 +24,7 @@ public sealed class KillTests
             More = ["--Bloom:Gateway:RateLimits:GET_BLOCKS=0", "--Bloom:Gateway:RateLimits:GET_HEADERS=0"],   // the killed node asks again and again
         });
         Assert.Equal((0, true), await Import(source));
-        await using var proxy = new CountingProxy(source.Ports.Gateway);
+        using var proxy = new CountingProxy(source.Ports.Gateway);
 
         var store = NodeStore.Sqlite();
         var ports = NodePorts.Free();

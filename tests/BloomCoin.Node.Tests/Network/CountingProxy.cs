@@ -6,27 +6,19 @@ namespace BloomCoin.Node.Tests.Network;
 /// <summary>
 /// A TCP proxy that counts bytes, so that a test can act after an exact number of them. It can be stopped and restarted like a server.
 /// </summary>
-internal sealed class CountingProxy : IAsyncDisposable
+internal sealed class CountingProxy : IDisposable
 {
     private readonly int _target;
     private readonly Lock _lock = new();
-    private readonly List<Socket> _open = [];
-    private Socket _listener;
-    private Task _accepting;
+    private LoopbackServer _server;
     private long _left = long.MaxValue;
     private Action? _atZero;
 
-    public CountingProxy(int targetPort)
-    {
-        _target = targetPort;
-        _listener = Listen(port: 0);
-        Port = ((IPEndPoint)_listener.LocalEndPoint!).Port;
-        _accepting = Accept(_listener);
-    }
+    public CountingProxy(int targetPort) => (_target, _server) = (targetPort, new LoopbackServer(Join));
 
-    public int Port { get; }
+    public int Port => _server.Port;
 
-    public string Address => $"127.0.0.1:{Port}";
+    public string Address => _server.Address;
 
     /// <summary>Calls <paramref name="action"/> once after a number of further bytes, counted in both directions.</summary>
     public void After(long bytes, Action action)
@@ -35,91 +27,35 @@ internal sealed class CountingProxy : IAsyncDisposable
     }
 
     /// <summary>Closes all connections and rejects new ones.</summary>
-    public async Task Cut()
-    {
-        _listener.Dispose();
-        await _accepting;
-        List<Socket> open;
-        lock (_lock) open = [.. _open];
-        open.ForEach(socket => socket.Dispose());
-    }
+    public void Cut() => _server.Dispose();
 
     /// <summary>Listens on the same port again.</summary>
-    public void Mend()
-    {
-        _listener = Listen(Port);
-        _accepting = Accept(_listener);
-    }
+    public void Mend() => _server = new LoopbackServer(Join, Port);
 
-    public async ValueTask DisposeAsync() => await Cut();
-
-    private static Socket Listen(int port)
-    {
-        var listener = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        listener.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
-        listener.Bind(new IPEndPoint(IPAddress.Loopback, port));
-        listener.Listen();
-        return listener;
-    }
-
-    private async Task Accept(Socket listener)
-    {
-        try
-        {
-            while (true) _ = Join(await listener.AcceptAsync());
-        }
-        catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
-        {
-            // The proxy was stopped.
-        }
-    }
+    public void Dispose() => Cut();
 
     private async Task Join(Socket near)
     {
         using var far = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         near.NoDelay = true;
-        lock (_lock) _open.AddRange([near, far]);
-        try
-        {
-            await far.ConnectAsync(IPAddress.Loopback, _target);
-            await Task.WhenAny(Pump(near, far), Pump(far, near));
-        }
-        catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
-        {
-            // The target is not running; close this connection too.
-        }
-        finally
-        {
-            near.Dispose();
-            lock (_lock) _open.RemoveAll(socket => socket == near || socket == far);
-        }
+        await far.ConnectAsync(IPAddress.Loopback, _target);
+        await Task.WhenAny(Pump(near, far), Pump(far, near));
     }
 
     private async Task Pump(Socket from, Socket to)
     {
         var buffer = new byte[64 * 1024];
-        try
+        await using var output = new NetworkStream(to);
+        while (await from.ReceiveAsync(buffer) is > 0 and var count)
         {
-            while (await from.ReceiveAsync(buffer) is > 0 and var count)
+            for (var sent = 0; sent < count;)
             {
-                for (var sent = 0; sent < count;)
-                {
-                    var part = Reserve(count - sent);
-                    await Send(to, buffer.AsMemory(sent, part));
-                    sent += part;
-                    Spend(part);
-                }
+                var part = Reserve(count - sent);
+                await output.WriteAsync(buffer.AsMemory(sent, part));
+                sent += part;
+                Spend(part);
             }
         }
-        catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
-        {
-            // One side closed its connection; close the other one too.
-        }
-    }
-
-    private static async Task Send(Socket to, ReadOnlyMemory<byte> bytes)
-    {
-        while (!bytes.IsEmpty) bytes = bytes[await to.SendAsync(bytes)..];
     }
 
     /// <summary>Returns how many bytes may be forwarded before the action is due: at least one.</summary>

@@ -13,9 +13,8 @@ public sealed class ChainPeer : IAsyncDisposable
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private readonly Stranger _node;
-    private readonly ConcurrentDictionary<ulong, TaskCompletionSource> _pings = new();
-    private readonly ConcurrentDictionary<uint, TaskCompletionSource> _headers = new();
-    private readonly TaskCompletionSource _established = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ConcurrentDictionary<TaskCompletionSource, Predicate<NodeMessage>> _expected = new();
+    private readonly ConcurrentDictionary<MessageType, int> _counts = new();
     private readonly PeerScript _script;
     private readonly Task _receiving;
 
@@ -48,32 +47,49 @@ public sealed class ChainPeer : IAsyncDisposable
     public static async Task<ChainPeer> Connect(PeerScript script, int port)
     {
         var peer = new ChainPeer(script, port);
-        await peer.Send(Wire.Version(services: script.Services, startHeight: script.Claims));
-        await Task.WhenAny(peer._established.Task, peer._receiving).WaitAsync(Patience, TimeProvider.System);
-        if (peer._established.Task.IsCompleted) return peer;
-        await peer.DisposeAsync();
-        throw new SocketException((int)SocketError.ConnectionReset);
+        try
+        {
+            await peer.Ask(Wire.Version(services: script.Services, startHeight: script.Claims), one => one.Type == MessageType.Verack);
+            return peer;
+        }
+        catch
+        {
+            await peer.DisposeAsync();
+            throw;
+        }
     }
 
-    /// <summary>Sends a PING and returns the time until the answer.</summary>
-    public async Task<TimeSpan> Ping()
+    /// <summary>Returns the number of received messages of a type.</summary>
+    public int CountOf(MessageType type) => _counts.GetValueOrDefault(type);
+
+    public Task Send(byte[] frames) => _node.Send(frames, CancellationToken.None);
+
+    /// <summary>Completes when a certain message arrives after this call.</summary>
+    /// <exception cref="SocketException">The connection has ended first.</exception>
+    public async Task Expect(Predicate<NodeMessage> isWanted)
     {
-        var nonce = Wire.NewNonce();
-        var answered = _pings[nonce] = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var arrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _expected[arrived] = isWanted;
+        await Task.WhenAny(arrived.Task, _receiving).WaitAsync(Patience, TimeProvider.System);
+        if (!arrived.Task.IsCompleted) throw new SocketException((int)SocketError.ConnectionReset);
+    }
+
+    /// <summary>Sends a request and returns the time until the answer.</summary>
+    public async Task<TimeSpan> Ask(byte[] request, Predicate<NodeMessage> isAnswer)
+    {
         var sent = TimeProvider.System.GetTimestamp();
-        await Send(Wire.Ping(nonce));
-        await Task.WhenAny(answered.Task, _receiving).WaitAsync(Patience, TimeProvider.System);
-        return answered.Task.IsCompleted ? TimeProvider.System.GetElapsedTime(sent) : throw new SocketException((int)SocketError.ConnectionReset);
+        await Task.WhenAll(Expect(isAnswer), Send(request));
+        return TimeProvider.System.GetElapsedTime(sent);
     }
 
-    /// <summary>Requests headers of the node's chain and waits for them.</summary>
-    public async Task AskHeaders(int start, int count)
+    public Task<TimeSpan> Ping()
     {
-        var answered = _headers[(uint)start] = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        await Send(Wire.GetHeaders((uint)start, (uint)count));
-        await Task.WhenAny(answered.Task, _receiving).WaitAsync(Patience, TimeProvider.System);
-        if (!answered.Task.IsCompleted) throw new SocketException((int)SocketError.ConnectionReset);
+        var ping = Wire.Ping(Wire.NewNonce());
+        return Ask(ping, one => one.Type == MessageType.Pong && one.Payload.SequenceEqual(ping[FrameHeader.Size..]));
     }
+
+    public Task<TimeSpan> AskHeaders(int start, int count) => Ask(Wire.GetHeaders((uint)start, (uint)count), one =>
+        one.Type == MessageType.Headers && HeadersMessage.TryRead(one.Payload, out var headers, out _) && headers.StartHeight == start);
 
     /// <summary>Sends an unrequested header of its chain, as a peer with a new block does.</summary>
     public Task Announce(int height) => Send(Wire.Headers((uint)height, _script.Headers(height, 1)));
@@ -103,12 +119,6 @@ public sealed class ChainPeer : IAsyncDisposable
             case MessageType.Version:
                 Answer(Send(Wire.Verack()));
                 break;
-            case MessageType.Verack:
-                _established.TrySetResult();
-                break;
-            case MessageType.Headers when HeadersMessage.TryRead(message.Payload, out var headers, out _):
-                if (_headers.TryRemove(headers.StartHeight, out var came)) came.TrySetResult();
-                break;
             case MessageType.GetHeaders when GetHeadersMessage.TryRead(message.Payload, out var asked, out _):
                 HeadersAsked.Enqueue((int)asked.StartHeight);
                 Answer(SendHeaders(asked.StartHeight, (int)asked.Count));
@@ -119,9 +129,12 @@ public sealed class ChainPeer : IAsyncDisposable
             case MessageType.Ping when PingMessage.TryRead(message.Payload, out var ping, out _):
                 Answer(Send(Wire.Pong(ping.Nonce)));
                 break;
-            case MessageType.Pong when PongMessage.TryRead(message.Payload, out var pong, out _):
-                if (_pings.TryRemove(pong.Nonce, out var answered)) answered.TrySetResult();
-                break;
+        }
+
+        _counts.AddOrUpdate(message.Type, 1, (_, count) => count + 1);
+        foreach (var (arrived, isWanted) in _expected)
+        {
+            if (isWanted(message) && _expected.TryRemove(arrived, out _)) arrived.SetResult();
         }
     }
 
@@ -157,8 +170,6 @@ public sealed class ChainPeer : IAsyncDisposable
 
         if (missing.Count > 0) await Send(Wire.NotFound(missing.ToArray()));
     }
-
-    private Task Send(byte[] frame) => _node.Send(frame, CancellationToken.None);
 
     /// <summary>Waits for an answer to be sent. Errors are ignored, because the node may have closed the connection.</summary>
     private static async void Answer(Task sending) =>
