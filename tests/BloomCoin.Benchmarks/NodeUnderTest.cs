@@ -55,7 +55,8 @@ internal sealed class NodeUnderTest : IDisposable
     public static Task<NodeUnderTest> Ready(IEnumerable<string> arguments) => WhenReady(new(Program, arguments));
 
     /// <summary>The same for a <see cref="CountedSilo"/>.</summary>
-    public static Task<NodeUnderTest> ReadyCounted(IEnumerable<string> arguments) => WhenReady(new([.. AsNode, CountedSilo.Verb], arguments));
+    public static Task<NodeUnderTest> ReadyCounted(IEnumerable<string> arguments) =>
+        WhenReady(new([.. AsNode, CountedSilo.Verb], arguments));
 
     private static async Task<NodeUnderTest> WhenReady(NodeUnderTest node)
     {

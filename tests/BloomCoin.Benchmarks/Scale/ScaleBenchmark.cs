@@ -98,7 +98,8 @@ internal static class ScaleBenchmark
             var (cpu, seconds) = (servers.Sum(server => server.Cpu.TotalMicroseconds) - before, Stopwatch.GetElapsedTime(start).TotalSeconds);
             var report = Checked(await crowd.TakeReport());
             return new PeerCost(
-                report.Messages / seconds, cpu / seconds / report.Connected, servers.Sum(server => server.WorkingSet), empty, new(cluster, report));
+                report.Messages / seconds, cpu / seconds / report.Connected, servers.Sum(server => server.WorkingSet), empty,
+                new(cluster, report));
         }
         finally
         {

@@ -80,7 +80,7 @@ internal sealed class ScaledCluster : IAsyncDisposable
     public static SealedHeaders ReadChain() =>
         new(Hash256.Parse(Console.ReadLine()!)) { All = Convert.FromHexString(Console.ReadLine()!.Split(' ')[1]) };
 
-    /// <summary>In the child: returns the words of each command until the input ends, and no words after it has updated the chain.</summary>
+    /// <summary>In the child: returns the words of each command until the input ends, and no words after an update of the chain.</summary>
     public static IEnumerable<string[]> ReadCommands(SealedHeaders chain)
     {
         while (Console.ReadLine()?.Split(' ') is { } words)

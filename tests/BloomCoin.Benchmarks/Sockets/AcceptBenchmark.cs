@@ -18,7 +18,8 @@ internal static class AcceptBenchmark
         var gateway = baseline;
         for (var run = 0; run < Runs; run++)
         {
-            using (var bare = new BareServer(BareServer.Check.AsGateways, PeerSockets.Greeting)) baseline = baseline.Or(await Measure(bare.Port, () => bare.BytesReceived));
+            using (var bare = new BareServer(BareServer.Check.AsGateways, PeerSockets.Greeting))
+                baseline = baseline.Or(await Measure(bare.Port, () => bare.BytesReceived));
             await using var accepting = new GatewayUnderTest();
             gateway = gateway.Or(await Measure(accepting.Port, () => accepting.BytesReceived));
         }

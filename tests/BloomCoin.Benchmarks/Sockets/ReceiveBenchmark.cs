@@ -33,7 +33,8 @@ internal static class ReceiveBenchmark
         {
             var bare = await Bare(connections, BareServer.Check.HashData, runs);
             Print(connections, "bare loop, checked by HashData", bare, bare);
-            Print(connections, "bare loop, checked as the gateway checks", await Bare(connections, BareServer.Check.AsGateways, runs), bare);
+            Print(
+                connections, "bare loop, checked as the gateway checks", await Bare(connections, BareServer.Check.AsGateways, runs), bare);
             Print(connections, "bare loop, unchecked", await Bare(connections, BareServer.Check.None, runs), bare);
             await using var gateway = new GatewayUnderTest();
             using var peers = PeerProcess.Blast(gateway.Port, connections);

@@ -80,7 +80,8 @@ internal sealed class ServingPeer : IDisposable
                 FrameWriter.Write(output, new HeadersMessage(asked.StartHeight, new ItemList<ReadOnlySpan<byte>, HeaderLayout>(headers)));
                 break;
             case MessageType.GetBlocks when GetBlocksMessage.TryRead(frame.Payload, out var asked, out _):
-                for (var i = 0; i < asked.Hashes.Count; i++) FrameWriter.Write(output, new BlockMessage(_byHash[new Hash256(asked.Hashes[i])].Bytes.Span));
+                for (var i = 0; i < asked.Hashes.Count; i++)
+                    FrameWriter.Write(output, new BlockMessage(_byHash[new Hash256(asked.Hashes[i])].Bytes.Span));
                 break;
         }
     }
