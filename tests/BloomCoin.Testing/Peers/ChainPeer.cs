@@ -85,7 +85,7 @@ public sealed class ChainPeer : IAsyncDisposable
     public Task<TimeSpan> Ping()
     {
         var ping = Wire.Ping(Wire.NewNonce());
-        return Ask(ping, one => one.Type == MessageType.Pong && one.Payload.SequenceEqual(ping[FrameHeader.Size..]));
+        return Ask(ping, one => one.Type == MessageType.Pong && one.Payload.SequenceEqual(ping.AsSpan(FrameHeader.Size)));
     }
 
     public Task<TimeSpan> AskHeaders(int start, int count) => Ask(Wire.GetHeaders((uint)start, (uint)count), one =>
