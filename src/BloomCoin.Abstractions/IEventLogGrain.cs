@@ -23,7 +23,7 @@ public interface IEventLogGrain : IGrainWithStringKey
     /// </summary>
     const string Key = "events";
 
-    /// <summary>The number of events that the log holds. A reader that is further behind gets <see cref="EventsMissed"/>.</summary>
+    /// <summary>The events that the log holds; more with fast blocks. A reader further behind gets <see cref="EventsMissed"/>.</summary>
     const int Capacity = 1024;
 
     /// <summary>The most readers that can wait for an event. Further readers get an empty page at once.</summary>

@@ -10,7 +10,7 @@ namespace BloomCoin.Client;
 internal sealed class FollowedAddresses
 {
     /// <summary>The number of blocks in memory. A follower that is further behind queries the node.</summary>
-    public const int MaxBlocks = 16;
+    public const int MaxBlocks = 64;
 
     /// <summary>The most payments of these blocks, and as many pending ones.</summary>
     public const int MaxPayments = 50_000;

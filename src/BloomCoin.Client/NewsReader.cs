@@ -15,8 +15,8 @@ internal sealed class NewsReader(IBloomClient node, FollowedAddresses followed, 
     /// <summary>The most inputs of the new blocks that are read at once. After more, every follower queries the node.</summary>
     public const int MaxInputs = 50_000;
 
-    /// <summary>The same for the number of blocks.</summary>
-    private const int MaxNewBlocks = 8;
+    /// <summary>The same for the number of blocks: those of a few seconds, with fast blocks.</summary>
+    private const int MaxNewBlocks = FollowedAddresses.MaxBlocks / 2;
 
     /// <summary>The reviews that follow a change, because the mempool learns of blocks and rivals a moment later.</summary>
     private const int ReviewsAfterChange = 2;

@@ -1,4 +1,5 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Grains.Dashboard;
 using BloomCoin.Grains.Events;
 using BloomCoin.Grains.Hosting;
@@ -27,6 +28,7 @@ internal sealed class PhaseHeightGrain : Grain, IPhaseHeightGrain, IPhaseHeightV
     private readonly EventPublisher _events;
     private readonly PhaseMetrics _metrics;
     private readonly string _silo;
+    private readonly bool _hasFastBlocks;
 
     /// <summary>True once the first merge was published as an event.</summary>
     private bool _isPublished;
@@ -34,8 +36,14 @@ internal sealed class PhaseHeightGrain : Grain, IPhaseHeightGrain, IPhaseHeightV
     /// <summary>True if the grain was asked since the last upkeep.</summary>
     private bool _isAsked;
 
-    public PhaseHeightGrain(GatewayClient gateways, EventPublisher events, PhaseMetrics metrics, ILocalSiloDetails silo, TimeProvider time)
+    /// <summary>The contributors of the last merge.</summary>
+    private int _contributors;
+
+    public PhaseHeightGrain(
+        GatewayClient gateways, EventPublisher events, PhaseMetrics metrics, ILocalSiloDetails silo, ChainParameters network,
+        TimeProvider time)
     {
+        _hasFastBlocks = network.MinBlockTime is not null;
         (_gateways, _events, _metrics, _silo) = (gateways, events, metrics, silo.Name);
         (_contributions, _sums) = (new PhaseContributions(time), new PhaseSums(time));
     }
@@ -90,7 +98,7 @@ internal sealed class PhaseHeightGrain : Grain, IPhaseHeightGrain, IPhaseHeightV
 
     /// <summary>
     /// Merges the contributions. Sends the merge to the gateways if it has new phases of this node's miners, and to them and the miners if it crosses a
-    /// threshold.
+    /// threshold. A fast block begins from the merge, so the miners then hear of each further contributor.
     /// </summary>
     private MergedPhases? MergeAndPublish(bool isOwn = false)
     {
@@ -100,7 +108,9 @@ internal sealed class PhaseHeightGrain : Grain, IPhaseHeightGrain, IPhaseHeightV
         if (passes || !_isPublished) _events.Publish(new CoherenceReached(Height, _crossing.Level, merged.Coherence, merged.Contributors));
         _isPublished = true;
         if (passes || isOwn) _gateways.PushPhases(merged);
-        if (passes)
+        var hasGrown = merged.Contributors > _contributors;
+        _contributors = merged.Contributors;
+        if (passes || (_hasFastBlocks && hasGrown && !isOwn))
         {
             foreach (var miner in _contributions.Miners) GrainFactory.GetGrain<IMinerGrain>(miner).OnMerged(merged).Ignore();
         }

@@ -117,6 +117,9 @@ public enum ConditionKind
     /// <summary>The blocks of one key split the votes again and again.</summary>
     VotesSplit = 25,
 
+    /// <summary>The chain can reach the greatest height within a year.</summary>
+    HeightsRunOut = 26,
+
     /// <summary>The network is private, and this node has no key, or one that the others do not admit.</summary>
     NotAdmitted = 30,
 
@@ -152,6 +155,6 @@ public static class ConditionKinds
     public static bool ConcernsNode(this ConditionKind kind) => kind
         is ConditionKind.TooFewSealers or ConditionKind.BlocksLost or ConditionKind.ConfirmedBlockUndone or ConditionKind.SealerKeyTwice or ConditionKind.NotSealing
         or (>= ConditionKind.DefinitionTooLate and <= ConditionKind.ParentNeeded) or ConditionKind.NotAdmitted
-        or ConditionKind.VotesSplit
+        or ConditionKind.VotesSplit or ConditionKind.HeightsRunOut
         or ConditionKind.SiloKeysDiffer or ConditionKind.SiloSettingsDiffer or ConditionKind.NoGateway or ConditionKind.MempoolSaturated;
 }

@@ -3,9 +3,9 @@ using BloomCoin.Abstractions;
 namespace BloomCoin.Grains.Events;
 
 /// <summary>The newest events of one epoch, and the readers that wait for the next one. Not thread-safe.</summary>
-internal sealed class EventLog(Guid epoch, TimeProvider time)
+internal sealed class EventLog(Guid epoch, TimeProvider time, int capacity = IEventLogGrain.Capacity)
 {
-    private readonly EventRing _ring = new(epoch, time);
+    private readonly EventRing _ring = new(epoch, time, capacity);
 
     /// <summary>Completes with the next event.</summary>
     private TaskCompletionSource _news = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -44,10 +44,10 @@ internal sealed class EventLog(Guid epoch, TimeProvider time)
 }
 
 /// <summary>A ring buffer with the newest events of one epoch, numbered from 1. Not thread-safe.</summary>
-/// <remarks>Holds <see cref="IEventLogGrain.Capacity"/> events. The largest ones, which list transactions, take 3.3 KB each.</remarks>
-internal sealed class EventRing(Guid epoch, TimeProvider time)
+/// <remarks>The largest events, which list transactions, take 3.3 KB each.</remarks>
+internal sealed class EventRing(Guid epoch, TimeProvider time, int capacity = IEventLogGrain.Capacity)
 {
-    private readonly NodeEvent[] _events = new NodeEvent[IEventLogGrain.Capacity];
+    private readonly NodeEvent[] _events = new NodeEvent[capacity];
     private long _newest;
 
     /// <summary>The position after the newest event.</summary>

@@ -1,4 +1,5 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Grains.Hosting;
 using Orleans.Concurrency;
 using Orleans.Dashboard;
@@ -7,9 +8,9 @@ namespace BloomCoin.Grains.Events;
 
 /// <inheritdoc cref="IEventLogGrain"/>
 [OnCompute, KeepAlive, Reentrant]
-internal sealed class EventLogGrain(TimeProvider time) : Grain, IEventLogGrain
+internal sealed class EventLogGrain(ChainParameters network, TimeProvider time) : Grain, IEventLogGrain
 {
-    private readonly EventLog _log = new(Guid.NewGuid(), time);
+    private readonly EventLog _log = new(Guid.NewGuid(), time, network.Heights(IEventLogGrain.Capacity));
 
     public Task Publish(NodeEvent[] events)
     {

@@ -56,7 +56,10 @@ internal sealed class ChainWriter : IDisposable
         _arrivals = new Arrivals(time);
         (_finality, _branches) = (finality ?? new NoVotes(store), new Branches(store, coins, parameters.Rules));
         _refusals = new Refusals(parameters, metrics, log);
-        Stored = new StoredTip(store, _branches, _finality, keys, time, log, publish);
+        Stored = new StoredTip(store, _branches, _finality, keys, time, log, publish)
+        {
+            Newest = new NewestBlocks(parameters.Heights(NewestBlocks.MaxKept)),
+        };
     }
 
     /// <summary>The transactions whose signatures need no second check.</summary>

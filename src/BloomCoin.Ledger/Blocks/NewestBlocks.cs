@@ -4,9 +4,10 @@ using BloomCoin.Ledger.Storage;
 namespace BloomCoin.Ledger.Blocks;
 
 /// <summary>The end of the best chain in memory, in case the store loses it in a failover to a standby that lagged. Thread-safe.</summary>
-internal sealed class NewestBlocks
+/// <param name="capacity">The largest number of blocks.</param>
+internal sealed class NewestBlocks(int capacity = NewestBlocks.MaxKept)
 {
-    /// <summary>The largest number of blocks: those of several minutes on most networks.</summary>
+    /// <summary>The capacity without fast blocks: the blocks of several minutes on most networks.</summary>
     public const int MaxKept = 100;
 
     /// <summary>The largest size of all blocks together, in bytes.</summary>
@@ -28,7 +29,7 @@ internal sealed class NewestBlocks
             _bytes += block.Bytes.Length;
         }
 
-        for (var old = dropsAll ? _blocks.Count - blocks.Count : 0; old > 0 || _blocks.Count > MaxKept || _bytes > MaxBytes; old--)
+        for (var old = dropsAll ? _blocks.Count - blocks.Count : 0; old > 0 || _blocks.Count > capacity || _bytes > MaxBytes; old--)
             _bytes -= _blocks.Dequeue().Bytes.Length;
         _tip = blocks[^1].Hash;
     }

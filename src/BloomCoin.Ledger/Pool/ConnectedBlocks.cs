@@ -4,9 +4,9 @@ using BloomCoin.Ledger.Storage;
 namespace BloomCoin.Ledger.Pool;
 
 /// <summary>Reads the blocks that a few steps of the best chain added.</summary>
-internal sealed class ConnectedBlocks(IChainStore store)
+internal sealed class ConnectedBlocks(IChainStore store, int maxBlocks = ConnectedBlocks.MaxBlocks)
 {
-    /// <summary>The largest number of new blocks to read. For more, judging every transaction of the pool again is cheaper.</summary>
+    /// <summary>The limit without fast blocks. For more, judging every transaction of the pool again is cheaper.</summary>
     public const int MaxBlocks = 100;
 
     /// <summary>The size at which one query stops, in bytes. With the block that exceeds it, at most 40 MiB are in memory at a time.</summary>
@@ -14,7 +14,7 @@ internal sealed class ConnectedBlocks(IChainStore store)
 
     /// <summary>
     /// Returns the hashes of the blocks that lead to a new tip, from where its branch leaves that of the old one. Null if they are more
-    /// than <see cref="MaxBlocks"/>, if the store has lost the old tip, or if the new one has left the best chain.
+    /// than the limit, if the store has lost the old tip, or if the new one has left the best chain.
     /// </summary>
     /// <param name="from">The old tip.</param>
     /// <param name="to">The new tip.</param>
@@ -24,7 +24,7 @@ internal sealed class ConnectedBlocks(IChainStore store)
         if (await store.FindBranch(from.Hash) is not { } old) return null;
         var shared = Math.Min(old.ForkHeight, fork ?? int.MaxValue);
         var count = to.Height - shared;
-        if (shared < 0 || count is < 0 or > MaxBlocks) return null;
+        if (shared < 0 || count < 0 || count > maxBlocks) return null;
 
         var headers = await store.ReadHeaders(shared, count + 1);
         var hashes = headers.Chunk(BlockHeader.Length).Select(header => BlockHeader.HashOf(header)).ToList();

@@ -83,7 +83,7 @@ internal sealed partial class Mempool : IDisposable
         _admission = new PoolAdmission(coins, signatures, verified, network, _displaced, new FormerFeeRate(chain, limits.Expiry, time));
         _recovery = new Recovery(store, fence, _admission, limits, time);
         _reorganisation = new Reorganisation(store, fence, coins, _admission, time);
-        _connected = new ConnectedBlocks(chain);
+        _connected = new ConnectedBlocks(chain, network.Heights(ConnectedBlocks.MaxBlocks));
         _rebroadcast = new Rebroadcast(limits.AnnounceAgain, time, random);
         _resubmissions = new Resubmissions(time);
         _pool = new TransactionPool(limits.MaxBytes);

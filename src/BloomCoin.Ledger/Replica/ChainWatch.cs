@@ -22,6 +22,7 @@ internal sealed class ChainWatch(
         ConditionKind.TooFewSealers, ConditionKind.NotSealing, ConditionKind.SealerKeyTwice, ConditionKind.ConfirmedBlockUndone,
         ConditionKind.BlocksLost, ConditionKind.FinalityStalled, ConditionKind.SealerNotVoting, ConditionKind.SealerWaits,
         ConditionKind.FinalityContradicted, ConditionKind.ParentNeeded, ConditionKind.ClockDiffers, ConditionKind.VotesSplit,
+        ConditionKind.HeightsRunOut,
     ];
 
     private readonly PaceWatch _pace = new(time);
@@ -50,8 +51,16 @@ internal sealed class ChainWatch(
         if (parameters.Definition is not { } network) return;
         if (votes is not null)
             conditions.Report(ConditionKind.VotesSplit, await votes.Splits.Describe(network, votes.State.Final.Height, chain.Tip.Height));
+        conditions.Report(ConditionKind.HeightsRunOut, DescribeLastHeights(network, chain.Tip.Height));
         await JudgePace(network, chain, votes, sync, hasPayments);
     }
+
+    /// <summary>Returns a warning if blocks without a pause would reach the greatest height within a year; otherwise null.</summary>
+    public static string? DescribeLastHeights(NetworkDefinition network, int height) =>
+        (long)((int.MaxValue - height) * network.BusyBlockTime.TotalDays) is var days and < 365
+            ? $"The chain ends at height {int.MaxValue}, which blocks without a pause reach in {days} days. "
+                + "Create a new network, and allocate the balances in it"
+            : null;
 
     /// <summary>Ends the conditions, because another activation reports them from now on.</summary>
     public void End()

@@ -31,16 +31,31 @@ internal static class BlockDemand
     public static TimeSpan UntilNext(NetworkDefinition network, ChainEnd end, bool hasPayments, DateTimeOffset now)
     {
         var due = UntilDue(network, end, hasPayments, now);
-        var blocks = network.Changes.FirstOrDefault(change => change.Height > end.Tip.Height)?.Height - end.Tip.Height;
-        if (blocks is not { } left || (left - 1L) * network.BlockTime > NetworkDefinition.MaxNotice) return due;
-        if (GetPause(network, end) > TimeSpan.Zero) return due;   // without a quorum, blocks must still slow down
+        if (!IsChangeNear(network, end)) return due;
+        if (network.MinBlockTimeMs is not null) return TimeSpan.Zero;   // the spacing sets the pace
         var planned = DateTimeOffset.FromUnixTimeSeconds((long)end.Timestamp + network.BlockTime) - now;
         return planned < TimeSpan.Zero ? TimeSpan.Zero : planned < due ? planned : due;
     }
 
+    /// <summary>Returns whether the next block follows its parent after the short time of fast blocks.</summary>
+    public static bool IsFast(NetworkDefinition network, ChainEnd end, bool hasPayments) =>
+        network.MinBlockTimeMs is not null && (hasPayments || IsChangeNear(network, end));
+
+    /// <summary>Returns the least time between two blocks (spec/fast-blocks 2). On other networks, the blooms set the pace.</summary>
+    public static TimeSpan GetSpacing(NetworkDefinition network, ChainEnd end, bool hasPayments) =>
+        network.MinBlockTimeMs is null ? TimeSpan.Zero
+        : IsFast(network, end, hasPayments) ? network.BusyBlockTime
+        : TimeSpan.FromSeconds(network.BlockTime);
+
     /// <summary>Returns how long the tip must have been the tip before a sealer seals on it, whatever makes a block due.</summary>
     public static TimeSpan GetPause(NetworkDefinition network, ChainEnd end) =>
         DueBlocks.GetPause(network, end.FinalHeight ?? 0, end.Tip.Height);
+
+    /// <summary>Returns whether blocks must not pause, because a change is planned. Without a quorum, they must still slow down.</summary>
+    private static bool IsChangeNear(NetworkDefinition network, ChainEnd end) =>
+        network.Changes.FirstOrDefault(change => change.Height > end.Tip.Height) is { } next
+        && (next.Height - 1 - end.Tip.Height) * network.BusyBlockTime.TotalSeconds <= NetworkDefinition.MaxNotice
+        && GetPause(network, end) == TimeSpan.Zero;
 
     /// <summary>
     /// Returns the seconds between the tip and the next empty block. After a split vote only a new block makes the tip final. The interval

@@ -62,6 +62,11 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     public TimeSpan? WaitFor(int bytes, TimeSpan delay) =>
         Wait * Math.Min((bytes / BytesPerWait) + Math.Max(1, delay.TotalMilliseconds / DelayPerWait), MaxWaits);
 
+    public bool HasFastBlocks => _network.MinBlockTimeMs is not null;
+
+    /// <summary>Whether the oscillators go on from the phases of the parent (spec/fast-blocks 2).</summary>
+    public bool KeepsPhases => HasFastBlocks && Parent.BlocksSincePayment == 0;
+
     /// <summary>Whether it is one of the first two blocks of the sealers that an amendment has put in charge.</summary>
     public bool FollowsAmendment => _network.Amendments is [.., var last] && Parent.Tip.Height <= last.Commits.Ballot.Height + 1;
 
@@ -95,6 +100,12 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// <inheritdoc cref="BlockDemand.GetPause"/>
     public TimeSpan GetPause(ChainEnd end) => BlockDemand.GetPause(_network, end);
 
+    /// <inheritdoc cref="BlockDemand.GetSpacing"/>
+    public TimeSpan GetSpacing(ChainEnd end, bool hasPayments) => BlockDemand.GetSpacing(_network, end, hasPayments);
+
+    /// <inheritdoc cref="BlockDemand.IsFast"/>
+    public bool IsFast(ChainEnd end, bool hasPayments) => BlockDemand.IsFast(_network, end, hasPayments);
+
     /// <summary>Returns the difficulty of a block that is sealed now, in compact form. It falls with every second.</summary>
     public uint DifficultyAt(DateTimeOffset now) => Rules.NextDifficulty(Parent.Difficulty, (long)TimestampAt(now) - Parent.Timestamp);
 
@@ -116,7 +127,7 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// <param name="nonce">The nonce of the attempt.</param>
     /// <param name="bloom">The bloom.</param>
     /// <param name="oscillators">The oscillators in the last round of the bloom.</param>
-    /// <param name="now">The time for the block's timestamp, which is at least one second after the parent's.</param>
+    /// <param name="now">The time for the block's timestamp, unless the parent's demands a later one.</param>
     /// <param name="end">The newest state of <see cref="Parent"/>, if it can make the block a stop block or an attempt.</param>
     public Block Seal(
         BlockSelection? payments, uint nonce, Bloom bloom, KuramotoOscillators oscillators, DateTimeOffset now, ChainEnd? end = null)
@@ -147,7 +158,8 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
         ? transaction
         : throw new InvalidOperationException($"the mempool selected bytes that are not a transaction: {violation}");
 
-    private uint TimestampAt(DateTimeOffset now) => (uint)Math.Clamp(now.ToUnixTimeSeconds(), Parent.Timestamp + 1L, uint.MaxValue);
+    private uint TimestampAt(DateTimeOffset now) =>
+        (uint)Math.Clamp(now.ToUnixTimeSeconds(), (long)Parent.Timestamp + Rules.MinSecondsLater, uint.MaxValue);
 
     /// <summary>SHA-256(prev_hash | the sealer's address | u32 nonce, little-endian).</summary>
     private byte[] Seed(uint nonce)

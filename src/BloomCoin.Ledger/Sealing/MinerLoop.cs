@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Runtime.InteropServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Peering;
@@ -55,6 +54,9 @@ internal sealed class MinerLoop(
     /// <summary>The open gossip round, for which nothing waits; null if there is none.</summary>
     private Task<MergedPhases?>? _merging;
 
+    /// <summary>The newest merge that the miner has heard of. A fast block begins from it.</summary>
+    private MergedPhases? _merged;
+
     /// <summary>Since when the current run has a bloom and its block is due; null before that.</summary>
     private long? _readySince;
 
@@ -75,10 +77,12 @@ internal sealed class MinerLoop(
     /// <summary>The index of the first nonce, which makes this miner's oscillators differ from others': see <see cref="MiningRun"/>.</summary>
     public required int FirstAttempt { get; init; }
 
-    /// <summary>Starts a gossip round at once, because the merge of a height crossed a threshold.</summary>
+    /// <summary>Notes a new merge, and starts a gossip round at once unless the miner has shared the bloom of a fast block.</summary>
     public void OnMerged(MergedPhases merged)
     {
-        if (merged.Height == _run?.Template.Height) _gossip.Hurry();
+        if (merged.Height != _run?.Template.Height) return;
+        _merged = merged;
+        if (_run is not { Template.HasFastBlocks: true, IsBloomed: true }) _gossip.Hurry();
     }
 
     public async Task Run(CancellationToken stopping)
@@ -110,7 +114,7 @@ internal sealed class MinerLoop(
     {
         if (_run is not { } run) return new MinerState(false, 0, 0, 0, 0, 0, [], _blocks, _merges);
         var (r, psi) = run.Oscillators.Order;
-        return new MinerState(true, run.Template.Height, run.Attempt, run.Oscillators.Round, r, psi, Quantized(run), _blocks, _merges);
+        return new MinerState(true, run.Template.Height, run.Attempt, run.Oscillators.Round, r, psi, run.Quantize(), _blocks, _merges);
     }
 
     /// <summary>Runs one iteration, and returns the time until the next one.</summary>
@@ -131,13 +135,14 @@ internal sealed class MinerLoop(
         {
             var (before, isLate) = (run.Rounds, run.Template.Wait is not null && IsLate(run.Template, work, untilDue));
             run.Retarget(time.GetUtcNow(), isLate);
-            if (isLate) due = Math.Max(due, HurriedRounds);
+            if (isLate || run.Template.KeepsPhases || run.Template.IsFast(work.End, work.HasPayments)) due = Math.Max(due, HurriedRounds);
             if (_pacer.IsPaced ? run.Advance(due) : await Task.Run(() => run.Advance(due))) figures.Bloomed();
             figures.Ran(run.Rounds - before, run.Oscillators.R);
         }
 
-        if (run.IsBloomed && IsTimeToSeal(run.Template, isDue: untilDue == TimeSpan.Zero)) await Seal(run, work.End);
-        else if (_gossip.IsDue(run.Template.Height, run.Oscillators.R)) _merging ??= Contribute(run);
+        var seals = run.IsBloomed && IsTimeToSeal(run.Template, isDue: untilDue == TimeSpan.Zero);
+        if ((!seals || run.Template.HasFastBlocks) && _gossip.IsDue(run.Template.Height, run.Oscillators.R)) _merging ??= Contribute(run);
+        if (seals) await Seal(run, work.End);
         AdoptMerge(run);
 
         if (!run.IsBloomed) return _pacer.Pause;
@@ -157,7 +162,15 @@ internal sealed class MinerLoop(
 
         (_begun, _readySince, _merging) = (time.GetTimestamp(), null, null);
         _voted = (end.Tip.Height, _begun);
-        return _run = new MiningRun(next, settings.Profile, time.GetUtcNow(), FirstAttempt);
+        var run = new MiningRun(next, settings.Profile, time.GetUtcNow(), FirstAttempt);
+        if (next.KeepsPhases && _run is not null)
+        {
+            run.Continue(_run);
+            Adopt(run, _merged);
+        }
+
+        _merged = null;
+        return _run = run;
     }
 
     /// <summary>Returns the time until the block is due and the pause for the votes is over (spec/finality 2.3).</summary>
@@ -168,8 +181,16 @@ internal sealed class MinerLoop(
         var pause = work.End.IsSealingHeld ? LongestPause
             : work.End.Round > next.Height ? TimeSpan.Zero   // the votes are past this block too
             : next.GetPause(work.End) - time.GetElapsedTime(_voted.Since);
-        var untilDue = next.UntilDue(work.End, work.HasPayments, time.GetUtcNow());
+        var untilDue = UntilNeeded(next, work.End, work.HasPayments);
         return pause > untilDue ? pause : untilDue;
+    }
+
+    /// <summary>Returns the time until the block is due, whatever the votes do; zero if it is.</summary>
+    private TimeSpan UntilNeeded(BlockTemplate next, ChainEnd end, bool hasPayments)
+    {
+        var spacing = next.GetSpacing(end, hasPayments) - time.GetElapsedTime(_begun);
+        var untilDue = next.UntilDue(end, hasPayments, time.GetUtcNow());
+        return spacing > untilDue ? spacing : untilDue;
     }
 
     /// <summary>Returns whether an amendment, a round of votes, or a block that has taken too long waits for the bloom.</summary>
@@ -191,7 +212,7 @@ internal sealed class MinerLoop(
     {
         try
         {
-            return await host.Contribute(run.Template.Height, name, (float)run.Oscillators.R, Quantized(run));
+            return await host.Contribute(run.Template.Height, name, (float)run.Oscillators.R, run.Quantize());
         }
         catch (Exception exception)
         {
@@ -204,7 +225,14 @@ internal sealed class MinerLoop(
     {
         if (_merging is not { IsCompleted: true } answered) return;
         _merging = null;
-        if (answered.GetAwaiter().GetResult() is not { Contributors: > 1 } merged || !run.Adopt(merged.Quantized)) return;
+        var merged = answered.GetAwaiter().GetResult();
+        if (merged?.Contributors >= (_merged?.Contributors ?? 0)) _merged = merged;   // news can overtake the answer
+        Adopt(run, merged);
+    }
+
+    private void Adopt(MiningRun run, MergedPhases? merged)
+    {
+        if (merged is not { Contributors: > 1 } || !run.Adopt(merged.Quantized)) return;
         _merges++;
         figures.Merged();
     }
@@ -217,7 +245,7 @@ internal sealed class MinerLoop(
         if (payments is not null && payments.Tip != parent) return;   // news of the mempool's tip follow
         var bytes = payments?.Transactions.Blob.Length ?? 0;
         _wait = run.Template.WaitFor(bytes, time.GetElapsedTime(asked));
-        var isDue = payments is null || run.Template.UntilDue(end, bytes > 0, time.GetUtcNow()) == TimeSpan.Zero;
+        var isDue = payments is null || UntilNeeded(run.Template, end, bytes > 0) == TimeSpan.Zero;
         if (!isDue || !HasWaited()) return;
 
         using var span = Instrumentation.Source.StartActivity("bloom.miner.seal", ActivityKind.Internal, payments?.Trace);
@@ -241,7 +269,8 @@ internal sealed class MinerLoop(
                 figures.Sealed();
             }
 
-            log.BlockSealed(name, run.Template.Height, block.Hash, run.Attempt, run.Oscillators.Round, block.Transactions.Count - 1);
+            var level = run.Template.HasFastBlocks ? LogLevel.Debug : LogLevel.Information;
+            log.BlockSealed(level, name, run.Template.Height, block.Hash, run.Attempt, run.Oscillators.Round, block.Transactions.Count - 1);
         }
     }
 
@@ -261,35 +290,4 @@ internal sealed class MinerLoop(
             return null;
         }
     }
-
-    private static byte[] Quantized(MiningRun run)
-    {
-        var phases = new byte[PhaseContribution.PhasesLength];
-        run.Oscillators.CopyPhases(MemoryMarshal.Cast<byte, ushort>(phases.AsSpan()));
-        return phases;
-    }
-}
-
-/// <summary>A miner's one open call for work, and its newest answer.</summary>
-internal sealed class WorkReader(IMinerHost host)
-{
-    private MiningWork? _work;
-    private Task<MiningWork>? _next;
-
-    /// <summary>Completes when <see cref="Read"/> has a newer answer, or a failure.</summary>
-    public Task Changed => _next ?? Task.CompletedTask;
-
-    /// <summary>Returns the newest answer. Waits only if there is none.</summary>
-    public async ValueTask<MiningWork> Read()
-    {
-        if (_work is not null && _next is { IsCompleted: false }) return _work;
-        var answer = _next ?? host.WaitForWork(null);
-        Forget();
-        _work = await answer;
-        _next = host.WaitForWork(_work);
-        return _work;
-    }
-
-    /// <summary>Drops the newest answer, because the caller knows that it is outdated.</summary>
-    public void Forget() => (_work, _next) = (null, null);
 }

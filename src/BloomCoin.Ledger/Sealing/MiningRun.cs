@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Phases.Kuramoto;
@@ -43,12 +44,20 @@ internal sealed class MiningRun
     /// <summary>True after a bloom. The oscillators stand still then, because the block contains their phases.</summary>
     public bool IsBloomed { get; private set; }
 
+    /// <summary>Returns the phases as peers get them.</summary>
+    public byte[] Quantize()
+    {
+        var phases = new byte[PhaseContribution.PhasesLength];
+        Oscillators.CopyPhases(MemoryMarshal.Cast<byte, ushort>(phases.AsSpan()));
+        return phases;
+    }
+
     /// <summary>L(first + attempt) mod 2^32.</summary>
     private uint Nonce => Lucas.At((uint)(_first + Attempt));
 
     /// <summary>
     /// Runs rounds until the oscillators bloom, and returns whether they have. An attempt without a bloom is followed by the next one. If it is others' turn to
-    /// seal, the oscillators run only to share their phases, and never bloom.
+    /// seal, the oscillators run only to share their phases, and bloom only if the next block can begin from them.
     /// </summary>
     public bool Advance(int rounds)
     {
@@ -57,7 +66,7 @@ internal sealed class MiningRun
             if (Oscillators.Round >= _profile.MaxRounds) Begin(Attempt + 1);
             Oscillators.Step();
             Rounds++;
-            IsBloomed = Template.Wait is not null && _bloom.Observe(Oscillators);
+            IsBloomed = (Template.Wait is not null || Template.HasFastBlocks) && _bloom.Observe(Oscillators);
         }
 
         return IsBloomed;
@@ -84,6 +93,9 @@ internal sealed class MiningRun
         Oscillators.SetPhases(phases);
         return true;
     }
+
+    /// <summary>Sets the oscillators to the last phases of an earlier run, if those are more coherent.</summary>
+    public void Continue(MiningRun earlier) => Adopt(MemoryMarshal.Cast<byte, ushort>(earlier.Quantize().AsSpan()));
 
     /// <summary>Creates the block. Valid only after a bloom.</summary>
     public Block Seal(BlockSelection? payments, DateTimeOffset now, ChainEnd? end = null) =>

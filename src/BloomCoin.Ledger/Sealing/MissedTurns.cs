@@ -8,7 +8,7 @@ namespace BloomCoin.Ledger.Sealing;
 /// <param name="own">The key of this node.</param>
 internal sealed class MissedTurns(ChainParameters network, Hash256 own)
 {
-    /// <summary>The sealers take turns, so one that runs practically never misses this many of them.</summary>
+    /// <summary>The sealers take turns, so one that runs practically never misses this many. Fast blocks get a second for each.</summary>
     public const int Turns = 10;
 
     /// <summary>The height from which on blocks of others count: that of the last own block, or later.</summary>
@@ -29,7 +29,7 @@ internal sealed class MissedTurns(ChainParameters network, Hash256 own)
 
         var back = last.BlocksSince(own);
         _from = Math.Max(_from ?? height, back == int.MaxValue ? 0 : height - back);
-        return height - _from >= Turns * sealers.Count
+        return height - _from >= network.Heights(Turns * sealers.Count)
             ? $"This node's key {Stall.Short(own)} has sealed no block since height {_from}, although it should seal one block in "
                 + $"{sealers.Count}. Events 2042 and 2043 in the log say why. "
                 + "Check this machine's clock too, and whether bloom peers shows the keys of the other sealers"

@@ -34,7 +34,8 @@ internal sealed class PaceWatch(TimeProvider time)
     {
         var now = time.GetUtcNow();
         var left = BlockDemand.UntilDue(network, end, hasPayments: false, now);
-        var isIdle = left > TimeSpan.Zero && !await hasPayments();
+        var isBetweenFastBlocks = network.MinBlockTimeMs is not null && end.Tip.Hash != _tip && end.BlocksSincePayment == 0;
+        var isIdle = left > TimeSpan.Zero && !isBetweenFastBlocks && !await hasPayments();
         if (isIdle || end.Tip.Hash != _tip) (_tip, _dueSince) = (end.Tip.Hash, null);
         if (!isIdle) _dueSince ??= time.GetTimestamp();
 

@@ -88,7 +88,7 @@ internal sealed class ChainVotes(
     public EvidenceBook Evidence { get; } = new(store, time);
 
     /// <summary>Which sealers vote. Thread-safe.</summary>
-    public Turnout Turnout { get; } = new();
+    public Turnout Turnout { get; } = new(parameters.Heights(seconds: 1));
 
     /// <summary>Whose blocks split the votes.</summary>
     public SplitVotes Splits { get; } = new(chain, time);

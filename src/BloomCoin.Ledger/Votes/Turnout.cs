@@ -4,7 +4,8 @@ using BloomCoin.Chain.Finality;
 namespace BloomCoin.Ledger.Votes;
 
 /// <summary>Remembers the last vote of each sealer, to name those that do not vote. Thread-safe.</summary>
-internal sealed class Turnout
+/// <param name="blocksPerSecond">The most blocks in a second. A short delay of a sealer is no silence.</param>
+internal sealed class Turnout(int blocksPerSecond = 1)
 {
     /// <summary>A sealer is silent after at least this many final blocks without a vote of it.</summary>
     public const int LeastMissed = 5;
@@ -44,7 +45,8 @@ internal sealed class Turnout
     {
         using var locked = _lock.EnterScope();
         foreach (var key in list.Sealers) _last.TryAdd(key, (0, _finals));   // a new sealer has missed nothing yet
-        return [.. list.Sealers.Where(key => _finals - _last[key].Finals >= Math.Max(LeastMissed, 2 * list.Sealers.Count))];
+        var missed = Math.Max(LeastMissed * blocksPerSecond, 2 * list.Sealers.Count);
+        return [.. list.Sealers.Where(key => _finals - _last[key].Finals >= missed)];
     }
 
     /// <summary>Returns the sealers that have voted within one round of turns. After a start only the stored commits show them.</summary>

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace BloomCoin.Ledger.Tests.Sealing;
 
 /// <summary>The miner's loop with a scripted chain and mempool: its behaviour when they fail.</summary>
-public sealed class MinerLoopTests : IAsyncDisposable
+public sealed partial class MinerLoopTests : IAsyncDisposable
 {
     private static readonly Owner Miner = new("miner");
 
@@ -260,6 +260,8 @@ public sealed class MinerLoopTests : IAsyncDisposable
 
         public ScriptedChain Chain { get; }
 
+        public void OnMerged(MergedPhases merged) => _loop.OnMerged(merged);
+
         public void Run(TimeSpan time)
         {
             for (var passed = TimeSpan.Zero; passed < time; passed += RoundPacer.Tick) Time.Advance(RoundPacer.Tick);
@@ -300,6 +302,12 @@ public sealed class MinerLoopTests : IAsyncDisposable
 
         public bool IsHeld { get; set; }
 
+        /// <summary>Whether each block is final at once.</summary>
+        public bool IsFinal { get; set; }
+
+        /// <summary>The height of each contribution of phases.</summary>
+        public List<int> Shared { get; } = [];
+
         /// <summary>The mempool answers when this has completed.</summary>
         public TaskCompletionSource MempoolAnswers { get; set; } = Completed();
 
@@ -335,7 +343,11 @@ public sealed class MinerLoopTests : IAsyncDisposable
         }
 
         private async Task<ChainEnd> GetEnd() =>
-            new(await GetTip(), Headers()[^1].Header.Timestamp, Headers()[^1].Header.Difficulty, []);
+            new(await GetTip(), Headers()[^1].Header.Timestamp, Headers()[^1].Header.Difficulty, [])
+            {
+                FinalHeight = IsFinal ? Blocks.Count : null,
+                BlocksSincePayment = IsFinal && Headers()[^1].Transactions.Count > 1 ? 0 : null,
+            };
 
         public async Task<MiningWork> WaitForWork(MiningWork? known)
         {
@@ -346,8 +358,11 @@ public sealed class MinerLoopTests : IAsyncDisposable
             return new MiningWork(Guid.Empty, await GetEnd() with { IsSealingHeld = IsHeld }, Waiting.Length > 0);
         }
 
-        public Task<MergedPhases> Contribute(int height, string miner, float coherence, byte[] phases) =>
+        public Task<MergedPhases> Contribute(int height, string miner, float coherence, byte[] phases)
+        {
+            Shared.Add(height);
             throw new TimeoutException("no phases here");
+        }
 
         public async Task<BlockSelection> SelectForBlock(int maxBytes)
         {

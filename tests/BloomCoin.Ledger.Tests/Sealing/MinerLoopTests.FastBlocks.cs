@@ -1,0 +1,74 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Ledger.Replica;
+
+namespace BloomCoin.Ledger.Tests.Sealing;
+
+// spec/fast-blocks 2
+public sealed partial class MinerLoopTests
+{
+    private static NetworkDefinition Fast => Network.Definition! with { BlockTime = 5, Quorum = 1, MinBlockTimeMs = 200 };
+
+    [Fact]
+    public async Task While_payments_wait_fast_blocks_keep_their_pace_and_their_phases_and_share_them_once()
+    {
+        await using var miner = await StartPaid(Fast);
+        miner.Run(TimeSpan.FromSeconds(20));
+
+        var blocks = miner.Chain.Blocks;
+        Assert.InRange(blocks.Count, 79, 100);   // the test's clock moves in steps
+        Assert.InRange(blocks[^1].Header.Timestamp - Fast.GenesisTime, 19u, 20u);
+        Assert.All(blocks, block => Assert.Equal(Constants.EasiestDifficulty, block.Header.Difficulty));
+        Assert.Equal(7u, blocks.Select(block => block.Certificate.BloomEnd).Order().ElementAt(blocks.Count / 2));
+        Assert.Equal(Enumerable.Range(2, 70), miner.Chain.Shared.Where(height => height is >= 2 and < 72));
+    }
+
+    [Fact]
+    public async Task A_fast_block_begins_from_the_merge_of_its_parent_if_that_is_more_coherent()
+    {
+        await using var miner = await StartPaid(Fast);
+        miner.Run(TimeSpan.FromSeconds(0.35));
+        miner.OnMerged(new MergedPhases(2, Contributors: 3, 1, new byte[PhaseContribution.PhasesLength]));
+        miner.Run(TimeSpan.FromSeconds(1));
+        Assert.InRange(miner.Chain.Blocks[1].Certificate.R(0), 0, 0.95);
+        Assert.InRange(miner.Chain.Blocks[2].Certificate.R(0), 0.95, 1);
+    }
+
+    [Fact]
+    public async Task A_fast_block_waits_for_the_votes_on_its_parent_until_the_pause_is_over()
+    {
+        await using var miner = await StartPaid(Fast);
+        miner.Chain.IsFinal = false;
+        miner.Run(TimeSpan.FromSeconds(1.1));
+        Assert.Single(miner.Chain.Blocks);
+        miner.Run(TimeSpan.FromSeconds(1));
+        Assert.Equal(2, miner.Chain.Blocks.Count);
+    }
+
+    [Fact]
+    public async Task Without_payments_blocks_begin_from_random_phases_and_are_fast_only_until_a_planned_change()
+    {
+        await using var miner = new SimulatedMiner(ChainParameters.Sealed(Fast with { Changes = [new(10, Fast.Sealers) { FeeRate = 1 }] }));
+        miner.Chain.IsFinal = true;
+        miner.Run(TimeSpan.FromSeconds(6));
+        Assert.Equal(10, miner.Chain.Blocks.Count);
+        miner.Run(TimeSpan.FromSeconds(60));
+        Assert.InRange(miner.Chain.Blocks.Count, 15, 22);
+        Assert.All(miner.Chain.Blocks, block => Assert.True(block.Certificate.BloomStart > 10));
+    }
+
+    [Fact]
+    public void The_node_warns_a_year_before_the_heights_run_out()
+    {
+        const int Day = 5 * 86_400;
+        Assert.Null(ChainWatch.DescribeLastHeights(Fast, int.MaxValue - (366 * Day)));
+        Assert.Contains("in 364 days", ChainWatch.DescribeLastHeights(Fast, int.MaxValue - (364 * Day) - 1));
+    }
+
+    private static async Task<SimulatedMiner> StartPaid(NetworkDefinition network)
+    {
+        var miner = new SimulatedMiner(ChainParameters.Sealed(network));
+        await Task.Run(() => (miner.Chain.IsFinal, miner.Chain.Waiting) = (true, [miner.Chain.Payment]));
+        return miner;
+    }
+}
