@@ -115,6 +115,17 @@ public static class DurationParser
         return null;
     }
 
+    /// <summary>Parses a duration that may be in milliseconds, within limits in milliseconds.</summary>
+    public static TimeSpan? ParseShort(ArgumentResult result, uint least, uint most)
+    {
+        var text = result.Tokens[0].Value.Trim();
+        var milliseconds = text is [.. var digits, 'm', 's'] && int.TryParse(digits, NumberStyles.None, null, out var number) ? number
+            : TryParse(text, out var duration) ? duration.TotalMilliseconds : 0;
+        if (milliseconds >= least && milliseconds <= most) return TimeSpan.FromMilliseconds(milliseconds);
+        result.AddError($"{text} is not a duration from {least}ms to {most}ms, such as 200ms");
+        return null;
+    }
+
     private static string Format(TimeSpan duration) => Age.Format(duration).Replace(" ", "", StringComparison.Ordinal);
 
     private static bool TryParse(string text, out TimeSpan duration)

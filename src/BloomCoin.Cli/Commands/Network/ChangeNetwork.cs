@@ -148,8 +148,9 @@ internal static class ChangeNetwork
                 return;
             }
 
-            var time = context.Time.GetUtcNow().AddSeconds((double)blocks * definition.BlockTime);
-            var idle = definition.IdleTime is null ? "" : " if the sealers get the file now: with it, they make blocks without a pause";
+            var time = context.Time.GetUtcNow().Add(blocks.Value * definition.BusyBlockTime);
+            var idle = definition.MinBlockTimeMs is not null ? " at the earliest: with the file, sealers make fast blocks without a pause"
+                : definition.IdleTime is null ? "" : " if the sealers get the file now: with it, they make blocks without a pause";
             sheet.AddLine($"""
 
                 Everybody who runs a node of {facts.Name} needs {path} before block {change.Height}.

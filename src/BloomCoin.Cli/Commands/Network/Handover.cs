@@ -22,16 +22,18 @@ internal static class Handover
     /// <summary>Returns the height for a change, or why it cannot come after the time that was asked for.</summary>
     public static (int Height, string? Fault) Plan(NetworkDefinition network, int tip, TimeSpan notice)
     {
-        if (network.IdleTime > network.BlockTime && notice.TotalSeconds > NetworkDefinition.MaxNotice)
+        var (interval, pauses) = (network.BusyBlockTime, network.IdleTime > network.BlockTime || network.MinBlockTimeMs is not null);
+        if (pauses && notice.TotalSeconds > NetworkDefinition.MaxNotice)
             return (0, "--after is at most 7d on a network whose blocks pause, or the change would come many times later");
 
-        var blocks = (int)Math.Ceiling(notice.TotalSeconds / network.BlockTime);
+        var blocks = (int)Math.Ceiling(notice / interval);
         var earliest = network.Changes is [.., var last] ? last.Height + 1 : 2;
         var slack = Math.Max(2, blocks / 10);   // several commands in a row may ask for the same time
         return earliest <= tip + blocks + slack
             ? (Math.Max(tip + blocks, earliest), null)
             : (0, Invariant($"the file plans a change at height {earliest - 1}, and this one can only follow it, with --after ")
-                + Invariant($"{(long)(earliest - tip) * network.BlockTime}s. To make it sooner, first delete that entry from the file"));
+                + Invariant($"{Math.Ceiling((earliest - tip) * interval.TotalSeconds)}s. ")
+                + "To make it sooner, first delete that entry from the file");
     }
 
     /// <summary>Says when a change may need <c>--parent</c>; null if nothing suggests that.</summary>

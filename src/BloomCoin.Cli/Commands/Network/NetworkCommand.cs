@@ -49,6 +49,14 @@ public static class NetworkCommand
             HelpName = "TIME",
             CustomParser = result => DurationParser.Parse(result, TimeSpan.FromSeconds(NetworkDefinition.MinBlockTime), TimeSpan.FromSeconds(NetworkDefinition.MaxBlockTime)),
         };
+        var minBlockTime = new Option<TimeSpan?>("--min-block-time")
+        {
+            Description = "Makes fast blocks: the time between two blocks while payments wait, 100ms to 1s. It cannot be changed later, "
+                + "and nodes before 0.6.0 cannot join. [default: none]",
+            HelpName = "TIME",
+            CustomParser = result =>
+                DurationParser.ParseShort(result, NetworkDefinition.ShortestFastBlockMs, NetworkDefinition.LongestFastBlockMs),
+        };
         var seeds = new Option<string[]>("--seed")
         {
             Description = "An address for peers at which a node of the network runs, so that new nodes find it. Repeat the option to name several.",
@@ -86,18 +94,21 @@ public static class NetworkCommand
         });
         var command = new Verb("new", NewDescription, "bloom network new shop --sealers 3 --coins 1000000 --seed 203.0.113.7:8333")
         {
-            name, sealers, quorum, noVotes, keys, blockTime, seeds, coins, allocate, reward, idleTime, symbol, feeRate,
+            name, sealers, quorum, noVotes, keys, blockTime, minBlockTime, seeds, coins, allocate, reward, idleTime, symbol, feeRate,
         };
         command.Validators.Add(result =>
         {
             if (result.GetResult(quorum) is not null && result.GetValue(noVotes))
                 result.AddError("--quorum and --no-votes exclude each other");
+            if (result.GetResult(minBlockTime) is not null && result.GetValue(noVotes))
+                result.AddError("--min-block-time and --no-votes exclude each other");
         });
         var members = MemberOptions.AddToNew(command);
         command.SetAction(parsed =>
             allocate.Read(context, parsed, SymbolOf(parsed)) is not { } allocations ? ExitCode.Unusable : NewNetwork.Create(
             context, parsed.GetRequiredValue(name), SealersOf(parsed),
-            parsed.GetValue(blockTime) ?? NewNetwork.DefaultBlockTime, parsed.GetValue(seeds) ?? [], members.ReadNew(parsed),
+            parsed.GetValue(blockTime) ?? NewNetwork.DefaultBlockTime, parsed.GetValue(minBlockTime),
+            parsed.GetValue(seeds) ?? [], members.ReadNew(parsed),
             new NewCoins(parsed.GetValue(coins) ?? 0, allocations, parsed.GetValue(reward), parsed.GetValue(idleTime), SymbolOf(parsed))
             {
                 FeeRate = parsed.GetValue(feeRate),

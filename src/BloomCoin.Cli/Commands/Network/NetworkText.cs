@@ -13,7 +13,8 @@ public static class NetworkText
         sheet.Add("network", facts.Name);
         sheet.Add("genesis", facts.Genesis);
         sheet.Add("genesis_time", facts.GenesisTime);
-        sheet.Add("block_time", $"{facts.BlockTime} s on average");
+        sheet.Add("block_time", $"{facts.BlockTime} s {(facts.MinBlockTimeMs is null ? "on average" : "at least while no payment waits")}");
+        if (facts.MinBlockTimeMs is { } fast) sheet.Add("min_block_time", $"{fast} ms between blocks while payments wait");
         if (facts.Sealers is null) sheet.Add("sealers", "none: anybody can forge blocks, so nodes can follow this network but not mine on it");
         else facts.Sealers.WriteTo(sheet);
         if (facts.Reward is { } reward) sheet.Add("reward", $"{Amount.Format(reward)} {facts.Symbol} a block");

@@ -59,6 +59,9 @@ internal static class NewNetwork
 
     private const string TreasuryName = "treasury.key";
 
+    private const string FastBlocksHint =
+        "Under load, payments wait seconds for a block. For fast blocks, create the network with --min-block-time 200ms instead.";
+
     private static readonly IPNetwork[] ExampleNetworks = [IPNetwork.Parse("192.0.2.0/24"), IPNetwork.Parse("198.51.100.0/24"), IPNetwork.Parse("203.0.113.0/24"), IPNetwork.Parse("2001:db8::/32")];
 
     private static readonly string[] ExampleNames = [".example", ".example.com", ".example.net", ".example.org"];
@@ -66,7 +69,7 @@ internal static class NewNetwork
     /// <summary>Creates the folder, which must not exist, and prints what to do next.</summary>
     /// <returns>The exit code.</returns>
     public static int Create(
-        CommandContext context, string folder, NewSealers chosen, TimeSpan blockTime, IReadOnlyList<string> seeds,
+        CommandContext context, string folder, NewSealers chosen, TimeSpan blockTime, TimeSpan? minBlockTime, IReadOnlyList<string> seeds,
         IReadOnlyList<Hash256>? members, NewCoins coins)
     {
         var (sealers, given, quorum) = chosen;
@@ -84,6 +87,7 @@ internal static class NewNetwork
             {
                 Quorum = quorum,
                 Members = members,
+                MinBlockTimeMs = (uint?)minBlockTime?.TotalMilliseconds,
             };
             var json = Encoding.UTF8.GetBytes(coins.AddTo(definition, treasury.Address).ToJson());
             var network = ChainParameters.Sealed(NetworkDefinition.Parse(json));   // fails if a value is not valid
@@ -99,6 +103,7 @@ internal static class NewNetwork
             {
                 NetworkFacts.Of(network).WriteTo(sheet);
                 context.Output.WriteLine(Explain(folder, chosen, keys.Count, seeds, hasTreasury: coins.Treasury > 0));
+                if (minBlockTime is null && quorum is not null) context.Output.WriteLine(FastBlocksHint);
             });
         }
         catch (FormatException e)
