@@ -21,7 +21,7 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
     /// <summary>The seconds for which the coins last while nothing becomes final.</summary>
     private const int Reserve = 20;
 
-    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(100), LastWait = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50), LastWait = TimeSpan.FromSeconds(30);
 
     private readonly TimeProvider _time = TimeProvider.System;
     private readonly PrivateKey[] _keys = [.. Enumerable.Range(0, 100).Select(_ => PrivateKey.Generate())];
@@ -30,10 +30,10 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
 
     /// <summary>The change of each payment that is not final, and when the payment was made.</summary>
     private readonly Dictionary<Hash256, (OwnedCoin Change, long Made)> _open = [];
+    private readonly Durations _untilFinal = new();
     private int _gateway, _height;
     private long _made, _final;
     private ulong _feeRate;
-    private TimeSpan _slowest;
 
     private NodeApi Node => gateways[_gateway];
 
@@ -103,15 +103,15 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
                 for (; due >= 1 && _coins.TryDequeue(out var coin); due--) Spend(coin);
             }
 
-            await Exchange(readsBlocks: tick % 3 == 0);
-            if (tick % 100 == 0) Report();
+            await Exchange();
+            if (tick % 200 == 0) Report();
         }
 
         Report();
         return _open.Count == 0;
     }
 
-    private void Report() => Console.WriteLine($"payments: {_made} made, {_final} final; the slowest took {_slowest.TotalSeconds:0.0} s");
+    private void Report() => Console.WriteLine($"payments: {_made} made, {_final} final; {_untilFinal}");
 
     private void Spend(OwnedCoin coin)
     {
@@ -125,18 +125,18 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
         _unsent.Add(payment);
     }
 
-    private async Task Exchange(bool readsBlocks)
+    private async Task Exchange()
     {
         try
         {
             while (_unsent.Count > 0) await Submit(Math.Min(MaxBatch, _unsent.Count));
-            while (readsBlocks && await ReadFinal(_height + 1) is { } block) Settle(block);
+            while (await ReadFinal(_height + 1) is { } block) Settle(block);
         }
         catch (Exception failure) when (failure is NodeException or IOException)
         {
             await Console.Error.WriteLineAsync($"trying again: {failure.Message}");
             _gateway = (_gateway + 1) % gateways.Length;
-            await Task.Delay(5 * Tick, _time);
+            await Task.Delay(10 * Tick, _time);
         }
     }
 
@@ -169,7 +169,7 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
             _final++;
             if (!_open.Remove(payment.Id, out var open)) continue;
             _coins.Enqueue(open.Change);
-            if (_time.GetElapsedTime(open.Made) is var took && took > _slowest) _slowest = took;
+            _untilFinal.Add(_time.GetElapsedTime(open.Made));
         }
     }
 
