@@ -20,11 +20,12 @@ internal sealed class Payers : IDisposable
     private int _paid;
 
     /// <summary>Defines a network whose coins belong to the first owner.</summary>
-    public Payers(IEnumerable<PrivateKey> sealers, DateTimeOffset since, uint blockTime = 5, int? quorum = null)
+    public Payers(IEnumerable<PrivateKey> sealers, DateTimeOffset since, uint blockTime = 5, int? quorum = null, uint? minBlockTimeMs = null)
     {
         Network = ChainParameters.Sealed(new NetworkDefinition("bench", (uint)since.ToUnixTimeSeconds(), blockTime, [.. sealers.Select(key => key.Address)], [], [])
         {
             Quorum = quorum,
+            MinBlockTimeMs = minBlockTimeMs,
             Reward = Rewards.At(1),
             Allocations = [.. Enumerable.Repeat(new TransactionOutput(Constants.MaxAmount / 100, _keys[0].Address), 100)],
             IdleTime = NetworkDefinition.MaxIdleTime,

@@ -89,6 +89,7 @@ var benchmarks = new Dictionary<string, Func<Task>>(StringComparer.Ordinal)
     ["balance"] = BalanceBenchmark.Run,
     ["relay"] = RelayBenchmark.Run,
     ["finality"] = FinalityBenchmark.Run,
+    ["latency"] = LatencyBenchmark.Run,
     ["burst"] = BurstBenchmark.Run,
     ["lasting"] = BurstBenchmark.RunLasting,
     ["busy"] = BusyBenchmark.Run,

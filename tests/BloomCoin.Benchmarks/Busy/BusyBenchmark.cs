@@ -15,10 +15,10 @@ namespace BloomCoin.Benchmarks.Busy;
 internal sealed class BusyBenchmark(string store, Deployment network)
 {
     private const int Rate = 500, Batch = 50, Connections = 64, Brief = 20;
-    private const string HeapLimit = "DOTNET_GCHeapHardLimit";
+    public const string HeapLimit = "DOTNET_GCHeapHardLimit", ContainerHeap = "0x30000000";
 
     private static readonly TimeSpan Recovery = TimeSpan.FromSeconds(10);
-    private static readonly string[] Settings = [Deployment.Untrusting, "--Bloom:Gateway:MaxConnections=4000"];
+    public static readonly string[] Settings = [Deployment.Untrusting, "--Bloom:Gateway:MaxConnections=4000"];
     private static readonly int Seconds = PaymentLoad.SecondsOr(600);
 
     public static async Task Run()
@@ -27,15 +27,15 @@ internal sealed class BusyBenchmark(string store, Deployment network)
             + "| lost peers | fetches of a payment | last header, s | final in streams, p99 s | status |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
         var only = Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE");
-        Environment.SetEnvironmentVariable(HeapLimit, "0x30000000");
+        Environment.SetEnvironmentVariable(HeapLimit, ContainerHeap);
         if (only is null or "SQLite") await Compare("SQLite", StartOnSqlite);
-        if (only is null or "PostgreSQL") await Compare("PostgreSQL", () => Deployment.OnPostgreSql(sealers: 3, Settings));
+        if (only is null or "PostgreSQL") await Compare("PostgreSQL", () => Deployment.OnPostgreSql(new(Sealers: 3), Settings));
         Environment.SetEnvironmentVariable(HeapLimit, null);
     }
 
     private static async Task<Deployment> StartOnSqlite()
     {
-        var network = await Deployment.OnSqlite(sealers: 3, Settings);
+        var network = await Deployment.OnSqlite(new(Sealers: 3), Settings);
         network.Entries = network.FirstNode;
         return network;
     }

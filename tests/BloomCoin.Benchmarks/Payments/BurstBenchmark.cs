@@ -39,7 +39,7 @@ internal static class BurstBenchmark
 
     private static async Task MeasureLasting(string name, int sealers, double? perSecond, bool hasReader = false)
     {
-        await using var network = await Deployment.OnSqlite(sealers, Deployment.Untrusting);
+        await using var network = await Deployment.OnSqlite(new(sealers), Deployment.Untrusting);
         if (hasReader) await network.EnterAtReader();
         await new PaymentLoad(network, network.Payers.Divide(100_000), together: 1).Run(connections: 1);
         var rate = perSecond ?? await MeasureRow(network, name, "warm-up", 2 * Burst, perSecond: null);
@@ -48,7 +48,7 @@ internal static class BurstBenchmark
 
     private static async Task Measure(string name, int sealers, bool slowsOne = false)
     {
-        await using var network = await Deployment.OnSqlite(sealers);
+        await using var network = await Deployment.OnSqlite(new(sealers));
         if (slowsOne) network.Nodes[^1].SlowDown();
         await new PaymentLoad(network, network.Payers.Divide(Warmup + Burst), together: 1).Run(connections: 1);
         await new PaymentLoad(network, [.. network.Payers.Pay(Warmup)], Batch).Run(2 * sealers);

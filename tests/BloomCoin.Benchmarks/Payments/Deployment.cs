@@ -3,6 +3,7 @@ using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Testing;
+using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Benchmarks.Payments;
 
@@ -19,12 +20,14 @@ internal sealed class Deployment : IAsyncDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-bench-");
     private readonly PrivateKey[] _keys;
     private readonly List<(string Name, NodeUnderTest Process)> _processes = [];
+    private readonly List<Link> _links = [];
     private PostgreSqlServer? _database;
 
-    private Deployment(int sealers)
+    private Deployment(NetworkPlan plan)
     {
-        _keys = [.. Enumerable.Range(0, sealers).Select(_ => PrivateKey.Generate())];
-        Payers = new Payers(_keys, TimeProvider.System.GetUtcNow(), BlockTime, NetworkDefinition.SmallestQuorum(sealers));
+        _keys = [.. Enumerable.Range(0, plan.Sealers).Select(_ => PrivateKey.Generate())];
+        var quorum = NetworkDefinition.SmallestQuorum(plan.Sealers);
+        Payers = new Payers(_keys, TimeProvider.System.GetUtcNow(), BlockTime, quorum, plan.MinBlockTimeMs);
     }
 
     public Payers Payers { get; }
@@ -41,25 +44,25 @@ internal sealed class Deployment : IAsyncDisposable
     public IReadOnlyList<NodeUnderTest> Nodes { get; private set; } = [];
 
     /// <summary>Starts sealers that are one process on SQLite each, and waits until their connections are encrypted.</summary>
-    public static async Task<Deployment> OnSqlite(int sealers, params string[] settings)
+    public static async Task<Deployment> OnSqlite(NetworkPlan plan, params string[] settings)
     {
-        var all = new Deployment(sealers);
-        all.Nodes = all.Entries = await all.AddSealers(all._keys, settings);
+        var all = new Deployment(plan);
+        all.Nodes = all.Entries = await (plan.Delay is { } delay ? all.AddDistant(delay, settings) : all.AddSealers(all._keys, settings));
         all.FirstNode = [all.Nodes[0]];
         foreach (var node in all.Nodes)
         {
             await Eventually.True("the sealers have proved their keys", async () =>
                 (await all.Http.GetFromJsonAsync(node.Api("peers"), ApiJson.Default.PeersFacts))!.Peers
-                    .Where(peer => peer.Encrypted).Select(peer => peer.Key).OfType<string>().Distinct().Count() == sealers - 1);
+                    .Where(peer => peer.Encrypted).Select(peer => peer.Key).OfType<string>().Distinct().Count() == plan.Sealers - 1);
         }
 
         return all;
     }
 
     /// <summary>Starts a sealer that is a compute silo and two gateways on PostgreSQL, and the other sealers on SQLite.</summary>
-    public static async Task<Deployment> OnPostgreSql(int sealers = 1, params string[] settings)
+    public static async Task<Deployment> OnPostgreSql(NetworkPlan plan, params string[] settings)
     {
-        var all = new Deployment(sealers) { _database = PostgreSqlServer.Durable() };
+        var all = new Deployment(plan) { _database = PostgreSqlServer.Durable() };
         var (network, key) = (Path.Combine(all._folder.FullName, "network.json"), Path.Combine(all._folder.FullName, "sealer.key"));
         var others = await all.AddSealers(all._keys[1..], settings);
         KeyFile.Create(key, all._keys[0]);
@@ -113,13 +116,30 @@ internal sealed class Deployment : IAsyncDisposable
     {
         IDisposable[] owned = [.. _processes.Select(one => one.Process), .. _keys, Payers, Http];
         foreach (var one in owned) one.Dispose();
+        foreach (var link in _links) await link.DisposeAsync();
         if (_database is not null) await _database.DisposeAsync();
         _folder.Delete(recursive: true);
     }
 
-    private async Task<List<NodeUnderTest>> AddSealers(PrivateKey[] keys, string[] settings)
+    /// <summary>Starts sealers that reach each other only through links with a delay.</summary>
+    private async Task<List<NodeUnderTest>> AddDistant(TimeSpan delay, string[] settings)
     {
-        var sealers = await NodeUnderTest.Sealers(Payers.Network, keys, _folder, [$"--Bloom:Http:Token={Token}", .. settings]);
+        var sealers = new List<NodeUnderTest>();
+        foreach (var key in _keys)
+        {
+            var connect = _links.Select((link, i) => $"--Bloom:Gateway:Connect:{i}={link.Address}");
+            string[] own = [.. settings, "--Bloom:Gateway:AllowPrivateAddresses=false", .. connect];
+            sealers.AddRange(await AddSealers([key], own, _folder.CreateSubdirectory($"{sealers.Count}")));
+            var port = sealers[^1].PeerPort;
+            _links.Add(new Link(() => port) { Delay = delay });
+        }
+
+        return sealers;
+    }
+
+    private async Task<List<NodeUnderTest>> AddSealers(PrivateKey[] keys, string[] settings, DirectoryInfo? folder = null)
+    {
+        var sealers = await NodeUnderTest.Sealers(Payers.Network, keys, folder ?? _folder, [$"--Bloom:Http:Token={Token}", .. settings]);
         _processes.AddRange(sealers.Select(node => ("sealer", node)));
         return sealers;
     }

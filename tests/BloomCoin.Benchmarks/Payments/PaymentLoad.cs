@@ -2,8 +2,11 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
+using BloomCoin.Abstractions;
 using BloomCoin.Api;
 using BloomCoin.Chain;
+using BloomCoin.Client;
+using BloomCoin.Client.Facts;
 
 namespace BloomCoin.Benchmarks.Payments;
 
@@ -25,6 +28,12 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
     /// <summary>The times from when each request was due until its answer.</summary>
     public Latencies Acknowledged { get; } = new(payments.Length);
 
+    /// <summary>If set, a payment is final when this client has heard so and has read its block. Polling all nodes would take longer.</summary>
+    public IBloomClient? Client { get; init; }
+
+    /// <summary>The rounds until the bloom of each block, after <see cref="ReadFinal"/>.</summary>
+    public List<uint> Rounds { get; } = [];
+
     /// <summary>The moments at which more payments were final on all nodes.</summary>
     public IReadOnlyList<FinalStep> Steps => _steps;
 
@@ -37,6 +46,7 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
     /// <param name="perSecond">The payments a second; null for as many as <see cref="MaxBacklog"/> allows.</param>
     public async Task Run(int connections, double? perSecond = null)
     {
+        EventPosition? position = Client is null ? null : await Client.Events.GetPosition();
         var (height, start) = ((await ReadBlock(network.Nodes[0], int.MaxValue - 1)).Height, Stopwatch.GetTimestamp());
         _steps.Add(new FinalStep(start, height, 0, 0, await network.ReadCpu()));
         using var room = new SemaphoreSlim(perSecond is null ? MaxBacklog / together : _bodies.Length);
@@ -53,7 +63,7 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
         });
         try
         {
-            await Watch(room, sending);
+            await (Client is null ? Watch(room, sending) : Listen(Client, position!.Value, room));
             await sending;
         }
         finally
@@ -69,9 +79,10 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
         var times = new Latencies(payments.Length);
         for (var height = _steps[0].Height + 1; height <= _steps[^1].Height; height++)
         {
-            var bytes = await network.Http.GetByteArrayAsync(network.Nodes[^1].Api($"blocks/{height}/raw"));
+            var bytes = await network.Http.GetByteArrayAsync(network.Entries[0].Api($"blocks/{height}/raw"));
             if (!Block.TryParse(bytes, out var block, out var violation)) throw new InvalidDataException(violation.Detail);
             var final = _steps.First(step => step.Height >= height).Time;
+            Rounds.Add(block.Certificate.BloomEnd);
             foreach (var payment in block.Transactions)
             {
                 if (due.Remove(payment.Id, out var since)) times.Add(since, final);
@@ -111,11 +122,30 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
         while (_steps[^1] is var last && last.Final < payments.Length && !sending.IsFaulted && await timer.WaitForNextTickAsync())
         {
             if (Stopwatch.GetElapsedTime(last.Time) > Timeout) throw new TimeoutException($"only {last.Final} payments are final");
-            if (await FindFinal(last.Height + 1) is not { } block) continue;
-            var final = last.Final + block.Transactions - 1;
-            _steps.Add(new FinalStep(Stopwatch.GetTimestamp(), block.Height, final, _sent - final, await network.ReadCpu()));
-            if ((final / together) - (last.Final / together) is > 0 and var requests) room.Release(requests);
+            if (await FindFinal(last.Height + 1) is { } block) await AddStep(block.Transactions - 1, room);
         }
+    }
+
+    /// <summary>The same by the events of a node.</summary>
+    private async Task Listen(IBloomClient client, EventPosition position, SemaphoreSlim room)
+    {
+        using var limit = new CancellationTokenSource(Timeout, TimeProvider.System);
+        await foreach (var moved in client.Events.Read(position, limit.Token).OfType<TipMoved>())
+        {
+            while (_steps[^1].Height < moved.FinalHeight)
+                await AddStep((await client.Chain.GetBlockAt(_steps[^1].Height + 1, limit.Token))!.Parse().Transactions.Count - 1, room);
+            if (_steps[^1].Final >= payments.Length) return;
+            limit.CancelAfter(Timeout);
+        }
+    }
+
+    private async Task AddStep(int paid, SemaphoreSlim room)
+    {
+        var (last, now) = (_steps[^1], Stopwatch.GetTimestamp());
+        var final = last.Final + paid;
+        var cpu = Client is null || final >= payments.Length ? await network.ReadCpu() : [];
+        _steps.Add(new FinalStep(now, last.Height + 1, final, _sent - final, cpu));
+        if ((final / together) - (last.Final / together) is > 0 and var requests) room.Release(requests);
     }
 
     /// <summary>Returns a block if it is final on all nodes.</summary>
@@ -141,5 +171,5 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
 /// <param name="Height">The height of the block.</param>
 /// <param name="Final">The number of payments that were final then.</param>
 /// <param name="Backlog">The number of those that were acknowledged and not final.</param>
-/// <param name="Cpu">The processor time that each process had used.</param>
+/// <param name="Cpu">The processor time that each process had used; with a client, only at the first and the last step.</param>
 internal sealed record FinalStep(long Time, int Height, int Final, int Backlog, (string Name, TimeSpan Cpu)[] Cpu);

@@ -20,9 +20,9 @@ internal static class PaymentRateBenchmark
             + "| final, s: p50, p99 | us of a core each | by process | us a check | in checks |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|");
         var only = Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE");
-        if (only is null or "SQLite") await Measure("3 on SQLite", await Deployment.OnSqlite(sealers: 3));
-        if (only is null or "SQLite") await Measure("1 on SQLite", await Deployment.OnSqlite(sealers: 1));
-        if (only is null or "PostgreSQL") await Measure("1 on PostgreSQL", await Deployment.OnPostgreSql());
+        if (only is null or "SQLite") await Measure("3 on SQLite", await Deployment.OnSqlite(new(Sealers: 3)));
+        if (only is null or "SQLite") await Measure("1 on SQLite", await Deployment.OnSqlite(new(Sealers: 1)));
+        if (only is null or "PostgreSQL") await Measure("1 on PostgreSQL", await Deployment.OnPostgreSql(new(Sealers: 1)));
     }
 
     private static async Task Measure(string name, Deployment started)

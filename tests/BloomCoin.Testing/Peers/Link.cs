@@ -1,12 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Threading.Channels;
 
-namespace BloomCoin.Node.Tests.Finality;
+namespace BloomCoin.Testing.Peers;
 
 /// <summary>
 /// A TCP relay between two nodes. While it is down, bytes wait as they do in a network that loses every packet: neither side sees an error.
 /// </summary>
-internal sealed class Link : IAsyncDisposable
+public sealed class Link : IAsyncDisposable
 {
     private readonly Socket _listener = new(SocketType.Stream, ProtocolType.Tcp);
     private readonly Func<int?> _target;
@@ -97,15 +98,31 @@ internal sealed class Link : IAsyncDisposable
         await Task.WhenAny(Pump(near, far, number, reset), Pump(far, near, number, reset));
     }
 
+    /// <summary>Receives while earlier bytes are under way, so that the delays do not add up.</summary>
     private async Task Pump(Socket from, Socket to, int number, CancellationToken reset)
     {
-        var buffer = new byte[16 * 1024];
+        var (time, underWay) = (TimeProvider.System, Channel.CreateBounded<(byte[] Bytes, long Since)>(64));
+        _ = Receive();
         await using var output = new NetworkStream(to);
-        while (await from.ReceiveAsync(buffer, reset) is > 0 and var count)
+        await foreach (var (bytes, since) in underWay.Reader.ReadAllAsync(reset))
         {
-            await Task.Delay(Delay, TimeProvider.System, reset);
+            if (Delay - time.GetElapsedTime(since) is { Ticks: > 0 } left) await Task.Delay(left, time, reset);
             await _up.Task.WaitAsync(reset);
-            if (!IsSilent(number)) await output.WriteAsync(buffer.AsMemory(0, count), reset);
+            if (!IsSilent(number)) await output.WriteAsync(bytes, reset);
+        }
+
+        async Task Receive()
+        {
+            try
+            {
+                var buffer = new byte[16 * 1024];
+                while (await from.ReceiveAsync(buffer, reset) is > 0 and var count)
+                    await underWay.Writer.WriteAsync((buffer[..count], time.GetTimestamp()), reset);
+            }
+            finally
+            {
+                underWay.Writer.Complete();
+            }
         }
     }
 }

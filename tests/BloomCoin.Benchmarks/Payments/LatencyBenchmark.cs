@@ -1,0 +1,124 @@
+using System.Diagnostics;
+using BloomCoin.Benchmarks.Busy;
+using BloomCoin.Client;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace BloomCoin.Benchmarks.Payments;
+
+/// <summary>
+/// Measures fast blocks: the time from a request until a client of the same node knows that the payment is final. The baseline is a
+/// network without fast blocks. All nodes have the heap of a container with 1 GiB.
+/// </summary>
+/// <remarks>BLOOM_BENCH_NETWORKS selects networks by name, and BLOOM_BENCH_SECONDS shortens the five minutes of a row.</remarks>
+internal sealed class LatencyBenchmark(string name, Deployment network)
+{
+    private const int MinBlockTimeMs = 200, Connections = 64;
+
+    private static readonly NetworkPlan Fast = new(Sealers: 4, MinBlockTimeMs);
+    private static readonly int Seconds = PaymentLoad.SecondsOr(300);
+
+    private static readonly Load Light = new("100 a second, one in a request", 100 * Seconds, Together: 1, PerSecond: 100);
+    private static readonly Load Steady = new("500 a second", 500 * Seconds, Together: 10, PerSecond: 500);
+    private static readonly Load Full = new("full", 2_000 * Seconds, Together: 100, PerSecond: null);
+    private static readonly Load WarmUp = Steady with { Title = "warm-up", Count = 500 * Math.Min(Seconds, 30) };
+
+    private Audience? _audience;
+
+    public static async Task Run()
+    {
+        Console.WriteLine("| network | load | final/s | acknowledged, ms: p50 | final, ms: p50 | p99 | in m: p50 | p99 | blocks | orphaned "
+            + "| rounds for a bloom: p50, p99, mean | cores | MB | violations, dropped messages |");
+        Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
+        Environment.SetEnvironmentVariable(BusyBenchmark.HeapLimit, BusyBenchmark.ContainerHeap);
+        await Measure("baseline", Fast with { MinBlockTimeMs = null }, run => run.MeasureLoads(Light, Full));
+        await Measure("fast", Fast, run => run.MeasureLoads(Light, Steady, Full));
+        await Measure("dead", Fast, run => run.MeasureDead());
+        await Measure("keyless", Fast, run => run.MeasureKeyless());
+        await Measure("cluster", Fast, run => run.MeasureRows(WarmUp, Steady), Deployment.OnPostgreSql);
+        await Measure("distant", Fast with { Delay = TimeSpan.FromMilliseconds(40) }, run => run.MeasureRows(WarmUp, Steady));
+        await Measure("busy", Fast with { Sealers = 3 }, run => run.MeasureBusy());
+        await Measure("alone", Fast with { Sealers = 1 }, run => run.MeasureRows(Light));   // nobody shares phases with this sealer
+        Environment.SetEnvironmentVariable(BusyBenchmark.HeapLimit, null);
+    }
+
+    private static async Task Measure(
+        string name, NetworkPlan plan, Func<LatencyBenchmark, Task> rows, Func<NetworkPlan, string[], Task<Deployment>>? start = null)
+    {
+        if (Environment.GetEnvironmentVariable("BLOOM_BENCH_NETWORKS")?.Contains(name, StringComparison.Ordinal) == false) return;
+        await using var network = await (start ?? Deployment.OnSqlite)(plan, BusyBenchmark.Settings);
+        network.Entries = [network.Entries[0]];
+        await new PaymentLoad(network, network.Payers.Divide(50_000), together: 1).Run(connections: 1);
+        await rows(new LatencyBenchmark(name, network));
+    }
+
+    private async Task MeasureLoads(params Load[] loads)
+    {
+        await MeasureRows([WarmUp, .. loads]);
+        var pause = TimeSpan.FromSeconds(Seconds / 5.0);
+        await Task.Delay(pause, TimeProvider.System);
+        var before = await network.ReadCpu();
+        await Task.Delay(pause, TimeProvider.System);
+        Console.WriteLine($"| {name} | idle | | | | | | | | | | {CountCores(before, await network.ReadCpu(), pause):0.000} | | |");
+    }
+
+    private async Task MeasureDead()
+    {
+        await MeasureRows(WarmUp);
+        network.KillSealer();
+        network.Entries = network.FirstNode;
+        await MeasureRows(Steady);
+    }
+
+    private async Task MeasureKeyless()
+    {
+        await network.EnterAtReader();
+        await MeasureRows(WarmUp, Steady);
+    }
+
+    private async Task MeasureBusy()
+    {
+        using var app = await network.Entries[0].Client();
+        await using var audience = _audience = new Audience();
+        await audience.Arrive(network, app.Services.GetRequiredService<IBloomClient>());
+        await MeasureRows(
+            WarmUp, Steady, new("ten times that", 50_000, Together: 100, PerSecond: 5_000), WarmUp with { Title = "afterwards" });
+    }
+
+    private async Task MeasureRows(params Load[] loads)
+    {
+        using var app = await network.Entries[0].Client();
+        foreach (var load in loads) await MeasureRow(load, app.Services.GetRequiredService<IBloomClient>());
+        await app.StopAsync();
+    }
+
+    private async Task MeasureRow(Load row, IBloomClient client)
+    {
+        var load = new PaymentLoad(network, [.. network.Payers.Pay(row.Count)], row.Together) { Client = client };
+        var (sealedBefore, memory) = (await Sum("bloom_miner_blocks"), 0L);
+        var running = load.Run(row.PerSecond is null ? 8 : Connections, row.PerSecond);
+        do memory = Math.Max(memory, network.FirstNode.Max(silo => silo.Memory));
+        while (await Task.WhenAny(running, Task.Delay(TimeSpan.FromSeconds(3), TimeProvider.System)) != running);
+
+        await running;
+        var (first, last, final) = (load.Steps[0], load.Steps[^1], await load.ReadFinal());
+        var (took, blocks) = (Stopwatch.GetElapsedTime(first.Time, last.Time), last.Height - first.Height);
+        var (median, p99, rounds) = (final.Quantile(0.5), final.Quantile(0.99), load.Rounds.Order().ToList());
+        Console.WriteLine($"| {name} | {row.Title} | {row.Count / took.TotalSeconds:0} | {load.Acknowledged.Quantile(0.5):0} "
+            + $"| {median:0} | {p99:0} | {median / MinBlockTimeMs:0.00} | {p99 / MinBlockTimeMs:0.00} "
+            + $"| {blocks} | {await Sum("bloom_miner_blocks") - sealedBefore - blocks} "
+            + $"| {rounds[blocks / 2]}, {rounds[blocks * 99 / 100]}, {rounds.Average(count => count):0.0} "
+            + $"| {CountCores(first.Cpu, last.Cpu, took):0.00} | {memory / 1e6:0} "
+            + $"| {await Sum("bloom_gateway_violations")}, {await Sum("bloom_gateway_dropped_messages")} |");
+        if (_audience is not null)
+            Console.WriteLine($"| | lost peers, fetches, last header, streams' p99 | {await _audience.TakeReport(row.Count)} |");
+    }
+
+    private static double CountCores((string Name, TimeSpan Cpu)[] before, (string Name, TimeSpan Cpu)[] after, TimeSpan took) =>
+        after.Zip(before, (end, start) => (end.Cpu - start.Cpu) / took).Sum();
+
+    private async Task<double> Sum(string metric) =>
+        (await Task.WhenAll(network.Nodes.Union(network.FirstNode).Select(node => node.ReadMetrics(network.Http))))
+        .Sum(metrics => metrics.Sum(metric));
+
+    private sealed record Load(string Title, int Count, int Together, double? PerSecond);
+}

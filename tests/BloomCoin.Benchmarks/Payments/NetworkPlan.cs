@@ -1,0 +1,7 @@
+namespace BloomCoin.Benchmarks.Payments;
+
+/// <summary>The network that a <see cref="Deployment"/> starts.</summary>
+/// <param name="Sealers">The number of sealers.</param>
+/// <param name="MinBlockTimeMs">The time of fast blocks; null for none.</param>
+/// <param name="Delay">The delay each way between two sealers on SQLite; null for direct connections.</param>
+internal sealed record NetworkPlan(int Sealers, uint? MinBlockTimeMs = null, TimeSpan? Delay = null);
