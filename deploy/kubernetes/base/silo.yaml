@@ -90,7 +90,7 @@ spec:
               containerPort: 11111
             - name: client
               containerPort: 30000
-          # /health/live succeeds while the process responds. /health/ready also needs the database, which a restart would not repair.
+          # /health/live fails only if the process hangs. /health/ready also needs the database, which a restart would not repair.
           startupProbe:
             httpGet:
               path: /health/live
