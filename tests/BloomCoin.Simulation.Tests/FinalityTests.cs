@@ -16,7 +16,7 @@ public sealed class FinalityTests
     {
         var setting = FinalitySetting.Whole.Single(setting => setting.Name == faults);
         var first = setting.Tactics is Tactics.None or Tactics.All ? 0 : SmallSchedules - 1;   // one tactic varies little
-        for (var seed = first; seed < (setting.IsCombined ? CombinedSchedules : SmallSchedules + LargeSchedules); seed++)
+        for (var seed = first; seed < (faults == "combined" ? CombinedSchedules : SmallSchedules + LargeSchedules); seed++)
         {
             var sized = setting with { IsSmall = seed < SmallSchedules };
             if (!FinalityScenario.Run(sized, seed).IsGood) Assert.Fail($"Seed {seed}:\n{Tell(sized, seed).Story}");
@@ -34,7 +34,7 @@ public sealed class FinalityTests
     [InlineData(337001145)]   // a liar is the only link between honest sealers
     public void A_rare_combination_ends_well(int seed)
     {
-        var (result, story) = Tell(FinalitySetting.Whole.Single(setting => setting.IsCombined), seed);
+        var (result, story) = Tell(FinalitySetting.Whole.Single(setting => setting.Name == "combined"), seed);
         Assert.True(result.IsGood, story);
     }
 

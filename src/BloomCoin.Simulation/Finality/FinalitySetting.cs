@@ -133,6 +133,10 @@ internal sealed record FinalitySetting(string Name, Faults Faults)
         new("rivals", Faults.Liars) { Tactics = Tactics.Rivals },
         new("late-quorums", Faults.Liars) { Tactics = Tactics.Rivals | Tactics.LateQuorums },
         new("cartel", Faults.Liars) { Tactics = Tactics.All },
+        new("fast", Faults.None) { HasFastBlocks = true },
+        new("fast-mixed", Amended | Machines | Faults.Liars | Faults.Forgetting) { HasFastBlocks = true },
+        new("fast-combined", Faults.None) { HasFastBlocks = true, IsCombined = true },
+        new("fast-cartel", Faults.Liars) { HasFastBlocks = true, Tactics = Tactics.All },
     ];
 
     /// <summary>Whether lists have at most four sealers. Such schedules are quick, and hit a weakness most often.</summary>
@@ -146,6 +150,9 @@ internal sealed record FinalitySetting(string Name, Faults Faults)
 
     /// <summary>What liars do that never stop. With <see cref="Tactics.All"/>, each seed draws some of the tactics.</summary>
     public Tactics Tactics { get; init; }
+
+    /// <summary>Whether the network has fast blocks, and enough payments for them. Each seed draws their time.</summary>
+    public bool HasFastBlocks { get; init; }
 
     public Shape Shape { get; init; }
 

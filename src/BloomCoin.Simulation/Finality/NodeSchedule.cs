@@ -38,7 +38,7 @@ internal sealed class NodeSchedule : IDisposable
     {
         (_seed, _world) = (seed, new World(seed, tellsStory));
         _setting = setting = setting.Draw(_world);
-        var payer = NewKey();
+        var (payer, coins) = (NewKey(), Payers.Coins * (setting.HasFastBlocks ? 4 : 1));
 
         // A change comes at a height, and false phases raise the difficulty only while blocks are due.
         var isBusy = setting.Has(Faults.Changes) || setting.Tactics == Tactics.FalsePhases
@@ -47,8 +47,9 @@ internal sealed class NodeSchedule : IDisposable
         {
             GenesisTime = (uint)World.Start.ToUnixTimeSeconds() - 60,
             IdleTime = isBusy ? null : 300,
+            MinBlockTimeMs = setting.HasFastBlocks ? _world.Pick([100u, 200u, 200u, 1000u]) : null,
             Reward = setting.Has(Faults.Amendments) ? _world.Pick([0ul, 50ul]) : 0,
-            Allocations = [.. Enumerable.Repeat(new TransactionOutput(Payers.Coin, payer.Address), Payers.Coins)],
+            Allocations = [.. Enumerable.Repeat(new TransactionOutput(Payers.Coin, payer.Address), coins)],
         });
         var readers = setting.IsCombined ? _world.Pick([1, 2]) : 1;   // the last nodes only read
         for (var i = 0; i < readers; i++) NewKey();
@@ -90,7 +91,7 @@ internal sealed class NodeSchedule : IDisposable
         _troubles.Begin();
         if (_setting.Has(Faults.Amendments)) _operators.Begin();
         if (_setting.IsCombined) _remedies.Begin();
-        _troubles.Often(0.1, _world.Pick([2, 5]), () => _payers.Pay(_world.Pick(_nodes)));
+        _troubles.Often(0.1, _setting.HasFastBlocks ? _world.Pick([0.2, 1]) : _world.Pick([2, 5]), () => _payers.Pay(_world.Pick(_nodes)));
         Await(() => "the faults last", Troubled);
         _troubles.End();
         _payers.Pay(_world.Pick(Left));   // no later payment helps this one

@@ -12,7 +12,7 @@ namespace BloomCoin.Simulation.Finality;
 /// <param name="genesis">The transaction that creates them.</param>
 internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
 {
-    /// <summary>The number of coins, more than a schedule spends, and the amount of each.</summary>
+    /// <summary>The number of coins, more than a schedule without fast blocks spends, and the amount of each.</summary>
     public const int Coins = 40, Coin = 1_000_000;
 
     private readonly List<Transaction> _payments = [];
@@ -26,7 +26,7 @@ internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
     public void Pay(Machine node)
     {
         var recent = _accepted.Count == 0 ? null : _accepted[^world.Random.Next(1, Math.Min(3, _accepted.Count) + 1)].Payment;
-        Submit(node, (recent is null ? 0 : world.Random.Next(_spent < Coins - 10 ? 0 : 3, 8)) switch
+        Submit(node, (recent is null ? 0 : world.Random.Next(_spent < genesis.Outputs.Count - 10 ? 0 : 3, 8)) switch
         {
             0 or 1 => Create(NextCoin()),
             2 => Create(new OutPoint(recent!.Id, 0), NextCoin()),
@@ -39,7 +39,8 @@ internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
     public Transaction PayNew(Machine node) => Submit(node, Create(NextCoin()));
 
     /// <summary>Makes a payment that no node is given, with one of the last coins, which others do not use.</summary>
-    public Transaction CreateSecret() => Create(new OutPoint(genesis.Id, (uint)(Coins - world.Random.Next(1, 4))));
+    public Transaction CreateSecret() =>
+        Create(new OutPoint(genesis.Id, (uint)(genesis.Outputs.Count - world.Random.Next(1, 4))));
 
     /// <summary>
     /// Describes an accepted payment that is neither final nor lost at one of the nodes; null if there is none. A node that is gone or

@@ -20,7 +20,8 @@ internal sealed class SealerFiles : List<NetworkDefinition>
         var needsRounds = setting.Tactics != Tactics.None || setting.Has(Faults.OldVoters);
         var (size, quorum) = !needsRounds ? PickSize() : setting.IsSmall ? (4, 3) : Pick([(4, 3), (7, 5), (7, 5)]);
         var first = complete(new NetworkDefinition("simulated", 0, 2, NewKeys(size), [], []) { Quorum = quorum });
-        if (setting.Has(Faults.Changes) && random.Next(6) == 0) first = first with { Quorum = null };   // the change switches votes on
+        if (setting.Has(Faults.Changes) && !setting.HasFastBlocks && random.Next(6) == 0)
+            first = first with { Quorum = null };   // the change switches votes on
         Add(first);
         if (setting.Has(Faults.Amendments)) Plan([.. first.Sealers, .. NewKeys(random.Next(1, 3))]);
         if (!setting.Has(Faults.Changes)) return;

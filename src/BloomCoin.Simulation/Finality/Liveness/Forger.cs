@@ -22,7 +22,7 @@ internal sealed class Forger(World world, List<Machine> liars, bool choosesDates
 
         var (key, sample) = (world.Pick(able).Key, _sample ??= Mine(rules));
         var shift = choosesDates ? world.Pick([-1_000, 0, rules.MaxSecondsAhead, rules.MaxSecondsAhead + 1]) : 0;
-        var date = (uint)Math.Max(before.Timestamp + 1, world.Time.GetUtcNow().ToUnixTimeSeconds() + shift);
+        var date = (uint)Math.Max(before.Timestamp + rules.MinSecondsLater, world.Time.GetUtcNow().ToUnixTimeSeconds() + shift);
         var coinbase = Transaction.CreateCoinbase(height, 0, key.Address, version: rules.CoinbaseVersion);
         var header = sample.Header with
         {

@@ -46,7 +46,7 @@ internal sealed class LivenessCheck(World world, Links links, List<Machine> node
         {
             var payment = payers.PayNew(world.Pick(Honest));
             _open.Add(($"{payment.Id}", world.Time.Elapsed, node => Payers.IsFinal(payment, node)));
-            Pass(world.Between(0, world.Pick([2, 12])), blockTimes);
+            Pass(world.Between(0, world.Pick([_network.BusyBlockTime.TotalSeconds, 12])), blockTimes);
         }
 
         Finish(blockTimes);
