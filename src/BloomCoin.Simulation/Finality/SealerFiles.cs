@@ -46,6 +46,9 @@ internal sealed class SealerFiles : List<NetworkDefinition>
                 // A payment with the change of the last one is below the highest fee rate.
                 var coins = new NetworkChange { Reward = Pick<ulong?>([null, 0, 50]), FeeRate = Pick<ulong?>([null, 0, 10]) };
                 Planned.Add(random.Next(4) == 0 ? coins with { Reward = 7 } : coins with { Sealers = keys[..sealers], Quorum = votes });
+
+                // Sealers must be upgraded before an amendment lowers the reward (spec/amendments 4).
+                if (setting.Has(Faults.OldNodes) && Planned[^1].Reward is not null) Planned[^1] = Planned[^1] with { Reward = 50 };
             }
         }
 
