@@ -23,7 +23,9 @@ public sealed class ChainWatchTests
         chain.Time.Advance(Stalled);
         Assert.Equal(
             "No block since 2026-01-01 00:00:20Z, because the chain waits for another sealer: 2 of 3 must run. One of these must run, and be connected to this node: "
-            + $"{chain.Key('a')} (last block 2026-01-01 00:00:15Z), {chain.Key('c')} ({(own is null ? "" : "this node, ")}no block lately)",
+            + $"{chain.Key('a')} (last block 2026-01-01 00:00:15Z)"
+            + (own is null ? ", " : ". These run but do not seal, and bloom status at their nodes says why: ")
+            + $"{chain.Key('c')} ({(own is null ? "" : "this node, ")}no block lately)",
             await chain.Read(ConditionKind.TooFewSealers));
 
         await chain.Append(chain.Make(end, "c").Blocks);
