@@ -58,7 +58,7 @@ internal sealed class ListeningPeer(int number, int port, Audience audience) : L
                 _unanswered = Math.Max(0, _unanswered - 1);
                 break;
             case MessageType.Headers when HeadersMessage.TryRead(frame.Payload, out var news, out _) && news.Headers.Count > 0:
-                return OnHeader(BlockHeader.HashOf(news.Headers[news.Headers.Count - 1]));
+                return OnHeaders(news);
         }
 
         return answer;
@@ -72,13 +72,18 @@ internal sealed class ListeningPeer(int number, int port, Audience audience) : L
         return Hash256.Join([.. unknown]);
     }
 
-    private byte[]? OnHeader(Hash256 block)
+    private byte[]? OnHeaders(HeadersMessage news)
     {
-        var isNew = _blocks.Add(block);
-        if (_knowsTip && isNew) audience.Heard(block);
+        var blocks = new List<Hash256>();
+        for (var i = 0; i < news.Headers.Count; i++)
+        {
+            if (BlockHeader.HashOf(news.Headers[i]) is var block && _blocks.Add(block)) blocks.Add(block);
+        }
+
+        if (_knowsTip) blocks.ForEach(audience.Heard);
         _knowsTip = true;
-        if (!isNew || !Fetches || _unanswered == MaxUnanswered) return null;
-        _unanswered++;
-        return Encode(new GetBlocksMessage(new(block.ToArray())));
+        if (blocks.Count == 0 || !Fetches || _unanswered >= MaxUnanswered) return null;
+        _unanswered += blocks.Count;
+        return Encode(new GetBlocksMessage(new(Hash256.Join([.. blocks]))));
     }
 }

@@ -268,7 +268,7 @@ internal sealed class PaymentLink(Connection connection, Gateway gateway) : Tran
 
     public override bool IsOpen => connection.IsOpen;
 
-    public override RelayPace Pace => RelayPace.WithWindow(Rank);
+    public override RelayPace Pace => gateway.Network.MinBlockTime is null ? RelayPace.WithWindow(Rank) : RelayPace.WithFastBlocks(Rank);
 
     private PaymentRelay Relay => gateway.Payments;
 
