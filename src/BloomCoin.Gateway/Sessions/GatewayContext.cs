@@ -1,3 +1,4 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Gateway.Connections;
@@ -81,6 +82,9 @@ internal sealed class GatewayContext : IDisposable
     public Membership Membership { get; }
 
     public IGrainFactory Grains { get; }
+
+    /// <summary>The reference is kept, because making one uses reflection.</summary>
+    public IMempoolGrain Mempool => field ??= Grains.GetGrain<IMempoolGrain>(0);
 
     public SessionMetrics Metrics { get; }
 

@@ -20,8 +20,6 @@ internal sealed class SharedReads(GatewayContext context)
 
     private readonly SingleFlight<Read, FoundTransactions> _reads = new(Limit, Lifetime, context.Time);
 
-    private IMempoolGrain Mempool => field ??= context.Grains.GetGrain<IMempoolGrain>(0);
-
     /// <summary>Returns the first of some transactions, as many as fit into a piece of an answer.</summary>
     public async Task<FoundTransactions> Find(ReadOnlyMemory<byte> txids)
     {
@@ -35,7 +33,7 @@ internal sealed class SharedReads(GatewayContext context)
 
     private async Task<FoundTransactions> Call(ReadOnlyMemory<byte> txids, int maxBytes)
     {
-        var answer = await Mempool.Find(txids.ToArray(), maxBytes);
+        var answer = await context.Mempool.Find(txids.ToArray(), maxBytes);
         var (missing, found, next) = (Hash256.Split(answer.Missing).ToHashSet(), answer.Found.Split(), 0);
         var frames = new TransactionFrame?[answer.Answered];
         for (var index = 0; index < frames.Length; index++)

@@ -96,7 +96,7 @@ internal sealed class TransactionAnnouncer(GatewayContext context)
         try
         {
             Interlocked.Exchange(ref _dropped, Spread.Dropped);
-            var txids = await context.Grains.GetGrain<IMempoolGrain>(0).GetInventory(BacklogAtOnce);
+            var txids = await context.Mempool.GetInventory(BacklogAtOnce);
             _hasMore = txids.Length == BacklogAtOnce * Hash256.Length;
             Add(new TransactionNews(txids, null, Again: true));
         }

@@ -78,7 +78,7 @@ internal sealed record InventoryAnswer(PeerTransactions Peer, TransactionAnnounc
     {
         var session = Peer.Session;
         await session.Connection.WaitForRoom();
-        var mempool = session.Context.Grains.GetGrain<IMempoolGrain>(0);
+        var mempool = session.Context.Mempool;
         var most = Peer.Pace.Txids?.Burst ?? MempoolMessage.MaxCount;
         if (await session.Answers.Fetch(() => mempool.GetInventory(most)) is not { } txids) return;
         Peer.SendInventory(txids);

@@ -82,12 +82,15 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
 
     public async Task Run(CancellationToken stopping)
     {
-        var pace = new BatchPace(context.Time, context.HasFastBlocks);
+        var pace = new BatchPace(context.Time);
         while (true)
         {
             await _arrived.Wait(stopping);
             if (Waiting.Count == 0) continue;   // they were part of the last batch
-            await Task.WhenAny(_full.Task, Task.Delay(pace.Begin(), context.Time, stopping));
+
+            // With fast blocks the announcer has made the batch, so this waits only for the rest of one answer.
+            var wait = context.HasFastBlocks ? TimeSpan.FromMilliseconds(1) : pace.Begin();
+            await Task.WhenAny(_full.Task, Task.Delay(wait, context.Time, stopping));
             while (await SubmitNext())
             {
             }
@@ -105,7 +108,7 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
         try
         {
             var sources = batch.Select(arrival => arrival.Session.Connection.Id).Distinct().ToList();
-            var report = await context.Grains.GetGrain<IMempoolGrain>(0).Submit(
+            var report = await context.Mempool.Submit(
                 TransactionBatch.Of(batch.Select(arrival => arrival.Transaction.Bytes)), sources.Count == 1 ? sources[0] : Guid.Empty);
             foreach (var (arrival, verdict) in batch.Zip(report.Verdicts))
             {

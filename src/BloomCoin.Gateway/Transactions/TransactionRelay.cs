@@ -84,7 +84,7 @@ internal sealed class TransactionRelay : IPeerFeature
     /// <summary>Activates the mempool grain, which announces the transactions that it restored, and runs the loops.</summary>
     public async Task Run(CancellationToken stopping)
     {
-        _context.Grains.GetGrain<IMempoolGrain>(0).OnTip().Ignore();
+        _context.Mempool.OnTip().Ignore();
         await Loops.Join([Inbox.Run(stopping), Announcer.Run(stopping), Announcer.RunBacklog(stopping), RunRequests(stopping)], stopping);
         _context.Log.RelayEnded();
     }
@@ -159,7 +159,7 @@ internal sealed class TransactionRelay : IPeerFeature
     {
         try
         {
-            return await _context.Grains.GetGrain<IMempoolGrain>(0).FindUnknown(txids);
+            return await _context.Mempool.FindUnknown(txids);
         }
         catch (Exception exception)
         {

@@ -17,6 +17,9 @@ internal interface ISignatureChecks
 /// <summary>Verifies signatures on all cores of this process, outside the grain's scheduler.</summary>
 internal sealed class LocalSignatureChecks : ISignatureChecks
 {
+    /// <summary>For fewer transactions, waking other threads costs more than it saves.</summary>
+    private const int LeastShared = 16;
+
     private long _verified;
 
     public LocalSignatureChecks(IMeterFactory meters) => meters.CreateBloomMeter().CreateObservableCounter(
@@ -25,7 +28,8 @@ internal sealed class LocalSignatureChecks : ISignatureChecks
     public Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions) => Task.Run(() =>
     {
         var invalid = new int[transactions.Count];
-        Parallel.For(0, invalid.Length, Cores.OnePerCore, index => invalid[index] = FindInvalid(transactions[index]));
+        if (invalid.Length < LeastShared) invalid = [.. transactions.Select(FindInvalid)];
+        else Parallel.For(0, invalid.Length, Cores.OnePerCore, index => invalid[index] = FindInvalid(transactions[index]));
         Interlocked.Add(ref _verified, invalid.Length);
         return invalid;
     });
