@@ -1,5 +1,4 @@
 using BloomCoin.Chain;
-using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Tests.Fakes;
 
 namespace BloomCoin.Cli.Tests.Commands;
@@ -19,8 +18,15 @@ public sealed class FastNetworkTests : IDisposable
     {
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "3", "--min-block-time", time));
         Assert.Contains($"min_block_time   {milliseconds} ms", _app.Output);
-        Assert.Equal(10 + (60_000 / (int)milliseconds), Handover.Plan(Created, tip: 10, TimeSpan.FromMinutes(1)).Height);
-        Assert.Contains("at most 7d", Handover.Plan(Created, tip: 10, TimeSpan.FromDays(8)).Fault);
+
+        using var app = new TestApp(new FakeNode([.. TestBlocks.Chain(10).Select(block => block.Bytes.ToArray())]))
+        {
+            Network = ChainParameters.Sealed(Created),
+        };
+        string[] change = ["network", "change", Path.Combine(Folder, "network.json"), "--reward", "1", "--after"];
+        Assert.NotEqual(0, await app.Run([.. change, "8d"]));
+        Assert.Equal(0, await app.Run([.. change, "10m"]));
+        Assert.Equal(9 + (600_000 / (int)milliseconds), Assert.Single(Created.Changes).Height);
     }
 
     [Fact]
