@@ -22,8 +22,6 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     private static readonly Load Full = new("full", 2_000 * Seconds, Together: 100, PerSecond: null);
     private static readonly Load WarmUp = Steady with { Title = "warm-up", Count = 500 * Math.Min(Seconds, 30) };
 
-    private Audience? _audience;
-
     public static async Task Run()
     {
         Console.WriteLine("| network | load | final/s | acknowledged, ms: p50 | final, ms: p50 | p99 | in m: p50 | p99 | blocks | orphaned "
@@ -78,10 +76,16 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     private async Task MeasureBusy()
     {
         using var app = await network.Entries[0].Client();
-        await using var audience = _audience = new Audience();
+        await using var audience = new Audience();
         await audience.Arrive(network, app.Services.GetRequiredService<IBloomClient>());
-        await MeasureRows(
-            WarmUp, Steady, new("ten times that", 50_000, Together: 100, PerSecond: 5_000), WarmUp with { Title = "afterwards" });
+        Load[] loads =
+            [WarmUp, Steady, new("ten times that", 50_000, Together: 100, PerSecond: 5_000), WarmUp with { Title = "afterwards" }];
+        foreach (var load in loads)
+        {
+            audience.ForgetHeaders();
+            await MeasureRow(load, app.Services.GetRequiredService<IBloomClient>());
+            Console.WriteLine($"| | lost peers, fetches, last header, streams' p99 | {await audience.TakeReport(load.Count)} |");
+        }
     }
 
     private async Task MeasureRows(params Load[] loads)
@@ -109,8 +113,6 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
             + $"| {rounds[blocks / 2]}, {rounds[blocks * 99 / 100]}, {rounds.Average(count => count):0.0} "
             + $"| {CountCores(first.Cpu, last.Cpu, took):0.00} | {memory / 1e6:0} "
             + $"| {await Sum("bloom_gateway_violations")}, {await Sum("bloom_gateway_dropped_messages")} |");
-        if (_audience is not null)
-            Console.WriteLine($"| | lost peers, fetches, last header, streams' p99 | {await _audience.TakeReport(row.Count)} |");
     }
 
     private static double CountCores((string Name, TimeSpan Cpu)[] before, (string Name, TimeSpan Cpu)[] after, TimeSpan took) =>
