@@ -96,5 +96,6 @@ def search(run):
     if solver.check() != sat:
         return False, 'there is no such run'
     found = solver.model()
-    story = (f'{sealers[found[n].as_long()]}.{action}({found[what]})' for happens, action, (n, what, *_) in steps if is_true(found[happens]))
+    story = (f'{sealers[found[n].as_long()]}.{action}({found[what]})'
+             for happens, action, (n, what, *_) in steps if is_true(found[happens]))
     return True, f'parents {run.parents}: {" ".join(story)}'

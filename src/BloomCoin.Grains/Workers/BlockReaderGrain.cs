@@ -15,7 +15,9 @@ namespace BloomCoin.Grains.Workers;
 internal sealed class BlockReaderGrain(IChainStore store, BlockGathering bodies, TimeProvider time)
     : Grain, IBlockReaderGrain, IIncomingGrainCallFilter
 {
-    /// <summary>How long a request for a few blocks waits for its segment before it goes to the store. Payments may wait for them.</summary>
+    /// <summary>
+    /// How long a request for a few blocks waits for its segment before it goes to the store. Payments may wait for them.
+    /// </summary>
     private static readonly TimeSpan SegmentTimeout = TimeSpan.FromMilliseconds(250);
 
     /// <summary>The most blocks of such a request. Longer ones are downloads, which a busy segment should slow down.</summary>

@@ -45,7 +45,9 @@ internal sealed class MinerLoop(
 
     private long _blocks, _merges;
 
-    /// <summary>Since when the tip has its height. A rival of the tip restarts no wait, or a liar's rivals could prevent all blocks.</summary>
+    /// <summary>
+    /// Since when the tip has its height. A rival of the tip restarts no wait, or a liar's rivals could prevent all blocks.
+    /// </summary>
     private long _begun;
 
     /// <summary>The last height up to the tip's that the votes have reached, and since when. The pause counts from then.</summary>
@@ -135,7 +137,8 @@ internal sealed class MinerLoop(
         {
             var (before, isLate) = (run.Rounds, run.Template.Wait is not null && IsLate(run.Template, work, untilDue));
             run.Retarget(time.GetUtcNow(), isLate);
-            if (isLate || run.Template.KeepsPhases || run.Template.IsFast(work.End, work.HasPayments)) due = Math.Max(due, HurriedRounds);
+            if (isLate || run.Template.KeepsPhases || run.Template.IsFast(work.End, work.HasPayments))
+                due = Math.Max(due, HurriedRounds);
             if (_pacer.IsPaced ? run.Advance(due) : await Task.Run(() => run.Advance(due))) figures.Bloomed();
             figures.Ran(run.Rounds - before, run.Oscillators.R);
         }
@@ -207,7 +210,9 @@ internal sealed class MinerLoop(
 
     private bool HasWaited() => _readySince is { } since && time.GetElapsedTime(since) >= _wait;
 
-    /// <summary>Contributes this miner's phases, and returns their merge with those of its peers; null if that fails (spec/chain 9).</summary>
+    /// <summary>
+    /// Contributes this miner's phases, and returns their merge with those of its peers; null if that fails (spec/chain 9).
+    /// </summary>
     private async Task<MergedPhases?> Contribute(MiningRun run)
     {
         try

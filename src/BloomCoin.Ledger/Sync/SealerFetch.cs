@@ -6,7 +6,9 @@ using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Ledger.Sync;
 
-/// <summary>Fetches the newest blocks of the other sealers by their hashes, on a network that tolerates liars (spec/finality 2.4).</summary>
+/// <summary>
+/// Fetches the newest blocks of the other sealers by their hashes, on a network that tolerates liars (spec/finality 2.4).
+/// </summary>
 /// <remarks>
 /// The sync asks one peer at a time, and only for its best chain. So a liar can hold it up for seconds, and can replace a leader's tip
 /// before the others have it. Here each sealer has requests of its own: one for what it announces, and one for what votes recommend.

@@ -198,7 +198,9 @@ internal sealed record FinalityResult(int Seed, string? Fault, int Blocks, int? 
     /// <summary>The number of amendments that nodes have adopted.</summary>
     public int Amendments { get; init; }
 
-    /// <summary>The time from the end of the faults until every accepted payment was final or lost; beside a cartel, of the slowest.</summary>
+    /// <summary>
+    /// The time from the end of the faults until every accepted payment was final or lost; beside a cartel, of the slowest.
+    /// </summary>
     public double Seconds { get; init; }
 
     public bool IsStuck => Fault is null && Recovery is null;

@@ -28,7 +28,9 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
     /// <summary>The times from when each request was due until its answer.</summary>
     public Latencies Acknowledged { get; } = new(payments.Length);
 
-    /// <summary>If set, a payment is final when this client has heard so and has read its block. Polling all nodes would take longer.</summary>
+    /// <summary>
+    /// If set, a payment is final when this client has heard so and has read its block. Polling all nodes would take longer.
+    /// </summary>
     public IBloomClient? Client { get; init; }
 
     /// <summary>The rounds until the bloom of each block, after <see cref="ReadFinal"/>.</summary>

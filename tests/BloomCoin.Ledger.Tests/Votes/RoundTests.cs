@@ -12,7 +12,9 @@ public sealed class RoundTests : IAsyncLifetime
 {
     private VotingScene _node = null!;
 
-    /// <summary>Two branches of three blocks. The node and b have prepared the second block of the first, and c that of the other.</summary>
+    /// <summary>
+    /// Two branches of three blocks. The node and b have prepared the second block of the first, and c that of the other.
+    /// </summary>
     private Block[] _own = [], _other = [];
 
     private (VoteKind, Hash256) LastVote => _node.OwnVotes.Last();

@@ -16,7 +16,9 @@ public enum Misbehaviour
     Rivals = 4,
 }
 
-/// <summary>The fourth key of a network, beside three real nodes whose tips it sees. It never votes, and sends only valid messages.</summary>
+/// <summary>
+/// The fourth key of a network, beside three real nodes whose tips it sees. It never votes, and sends only valid messages.
+/// </summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 internal sealed class FaultySealer : IAsyncDisposable
 {

@@ -10,7 +10,9 @@ using Orleans.Configuration;
 
 namespace BloomCoin.Node.Tests.Finality;
 
-/// <summary>Calls that never return, and never time out. Two sealers need each other, so each payment is sealed, relayed and voted on.</summary>
+/// <summary>
+/// Calls that never return, and never time out. Two sealers need each other, so each payment is sealed, relayed and voted on.
+/// </summary>
 [UnsupportedOSPlatform("windows"), Trait("Needs", "Time")]   // a key file is protected by its mode
 public sealed class HungCallsTests : IIncomingGrainCallFilter, IAsyncDisposable
 {
