@@ -69,11 +69,8 @@ internal static partial class LedgerLog
     [LoggerMessage(2034, LogLevel.Warning, "Stored {Count} transactions of the mempool again, which the store had acknowledged and lost")]
     public static partial void TransactionsStoredAgain(this ILogger log, int count);
 
-    [LoggerMessage(
-        EventId = 2041,
-        Message = "{Miner} sealed block {Height}, {Hash}: attempt {Attempt} bloomed in round {Round}, {Transactions} transactions")]
-    public static partial void BlockSealed(
-        this ILogger log, LogLevel level, string miner, int height, Hash256 hash, int attempt, int round, int transactions);
+    [LoggerMessage(2041, LogLevel.Information, "{Miner} sealed block {Height}, {Hash}: attempt {Attempt} bloomed in round {Round}, {Transactions} transactions")]
+    public static partial void BlockSealed(this ILogger log, string miner, int height, Hash256 hash, int attempt, int round, int transactions);
 
     [LoggerMessage(2042, LogLevel.Warning, "{Miner} sealed a block at height {Height} that breaks rule {Rule}: {Reason}; the next block will be empty")]
     public static partial void SealedBlockRefused(this ILogger log, string miner, int height, int rule, string reason);

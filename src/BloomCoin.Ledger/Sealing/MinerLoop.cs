@@ -274,8 +274,8 @@ internal sealed class MinerLoop(
                 figures.Sealed();
             }
 
-            var level = run.Template.HasFastBlocks ? LogLevel.Debug : LogLevel.Information;
-            log.BlockSealed(level, name, run.Template.Height, block.Hash, run.Attempt, run.Oscillators.Round, block.Transactions.Count - 1);
+            if (run.Template.HasFastBlocks) return;   // a line for each block would flood the log
+            log.BlockSealed(name, run.Template.Height, block.Hash, run.Attempt, run.Oscillators.Round, block.Transactions.Count - 1);
         }
     }
 
