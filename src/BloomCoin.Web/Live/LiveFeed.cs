@@ -187,7 +187,7 @@ internal sealed class LiveFeed(
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping, timeout.Token);
         try
         {
-            var snapshot = await _poll.Read(limit.Token);
+            var snapshot = await ReadSnapshot(limit.Token);
             var miner = snapshot.Miners is [var first, ..] ? first.Value.Coherence : (double?)null;
             coherence.Add(snapshot.WorkingHeight, snapshot.Merge?.Coherence, miner);
             return new LiveFrame(
@@ -210,6 +210,15 @@ internal sealed class LiveFeed(
             };
             return _latest with { Lost = Write(new { reason }) };
         }
+    }
+
+    /// <remarks>A fast block begins from its parent's merge, which is shown until the same sealers have shared their new phases.</remarks>
+    private async Task<NodeSnapshot> ReadSnapshot(CancellationToken cancellation)
+    {
+        var snapshot = await _poll.Read(cancellation);
+        if (network.MinBlockTime is null || snapshot.End?.BlocksSincePayment != 0) return snapshot;
+        var parent = await node.Phases.GetRound(snapshot.Tip.Height, cancellation);
+        return parent?.Merged.Contributors > (snapshot.Merge?.Contributors ?? 0) ? snapshot with { Round = parent } : snapshot;
     }
 
     private async Task<string> ReadBlocks(ChainTip tip, CancellationToken cancellation)
