@@ -146,10 +146,13 @@ internal sealed class ChainVotes(
         _settledUnder = null;
         var isFirst = _fence.Place is null;
         var stored = await _fence.Compare();
-        await Amendments.Load();
-        Voter.Reset(_fence.IsUnsaved ? State : Parse(stored));
-        if (isFirst && stored.HasLeft(State.Place) && stored.PromotedFrom != State.Place) _doubt = WaitCause.Moved;
+        var state = _fence.IsUnsaved ? State : Parse(stored);
+
+        // No call may fail before the doubt is noted, because the next comparison is not the first.
+        if (isFirst && stored.HasLeft(state.Place) && stored.PromotedFrom != state.Place) _doubt = WaitCause.Moved;
         if (stored.IsRestored) _doubt = WaitCause.Restored;
+        await Amendments.Load();
+        Voter.Reset(state);
     }
 
     public Task<bool> IsAt(ChainTip tip) => _fence.IsAt(tip);

@@ -296,10 +296,13 @@ public class FailingVotes : ReplaceableStore
 
     public bool LosesAnswers { get; set; }
 
+    /// <summary>The number of the one call that fails, counted from now; 0 or less for none.</summary>
+    public int FailingCall { get; set; }
+
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
-        targetMethod!.Name == nameof(IVoteStore.Save) && (IsBroken || LosesAnswers)
-            ? Fail(targetMethod, args)
-            : base.Invoke(targetMethod, args);
+        --FailingCall == 0 ? throw new ChainStoreException("the database went away", isTransient: true, null)
+        : targetMethod!.Name == nameof(IVoteStore.Save) && (IsBroken || LosesAnswers) ? Fail(targetMethod, args)
+        : base.Invoke(targetMethod, args);
 
     private async Task<int?> Fail(MethodInfo save, object?[]? args)
     {

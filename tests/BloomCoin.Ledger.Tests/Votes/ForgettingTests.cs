@@ -163,6 +163,27 @@ public sealed class ForgettingTests
     }
 
     [Fact]
+    public async Task A_sealer_whose_database_has_moved_waits_whichever_call_of_its_start_fails()
+    {
+        for (var call = 1; ; call++)
+        {
+            await using var node = await VotingScene.Start();
+            await node.Open(node.Replicate());
+            node.Faults.FailingCall = call;
+            await Record.ExceptionAsync(() => node.Restart());
+            if (node.Faults.FailingCall > 0)
+            {
+                Assert.True(call > 5);
+                return;
+            }
+
+            // A writer that has loaded its state tries again. Otherwise the activation has failed, and a new one begins.
+            await (node.Writer.Stored.IsUncertain ? node.Writer.Settle() : node.Restart());
+            Assert.Equal(WaitCause.Moved, node.State.Wait?.Cause);
+        }
+    }
+
+    [Fact]
     public async Task A_silo_of_the_last_release_can_read_the_wait_and_what_it_writes_has_no_place_and_goes_on()
     {
         await using var node = await VotingScene.Start();
