@@ -198,7 +198,7 @@ internal sealed class NodeSchedule : IDisposable
         {
             ConditionKind.SealerNotVoting => _setting.IsCalm,   // it lasts until the sealer's next turn
             ConditionKind.SealerKeyTwice => !_nodes.Exists(one => one.IsFaulty || one.Database.Setbacks > 0),
-            ConditionKind.VotesSplit => _setting.Shape != Shape.Line,   // the sealers at the ends of a long line do seal rivals
+            ConditionKind.VotesSplit => _setting.IsCalm,   // honest sealers do seal rivals when blocks are lost or travel far
             _ => true,
         }
         select $"{node.Name} reports {complaint.Kind}").FirstOrDefault();
