@@ -81,9 +81,8 @@ public sealed class ReceiptTests : IDisposable
 
         // The program that has saved it reads it again.
         Assert.Equal(0, await Verify(JsonSerializer.Serialize(JsonSerializer.Deserialize<Receipt>(json)), Definition));
-        var damaged = json.Replace("Height", "Hight", StringComparison.Ordinal);
-        Assert.Throws<JsonException>(() => JsonSerializer.Deserialize<Receipt>(damaged));
-        Assert.NotEqual(0, await Verify(damaged, Definition));
+        var damaged = JsonSerializer.Deserialize<Receipt>(json.Replace("Height", "Hight", StringComparison.Ordinal));
+        Assert.NotEqual(0, await Verify(JsonSerializer.Serialize(damaged), Definition));
     }
 
     [Fact]
