@@ -95,6 +95,7 @@ public sealed class HonestPeerTests : IAsyncLifetime
     {
         await using var hostile = await SessionPair.Establish(_gateway);
         await hostile.Peer.Send(Wire.Header(type, length));
+        await GatewayCluster.Until(() => Task.FromResult(hostile.Connection.FrameAge is not null), "the header did not arrive");
         for (var second = 0; second < 30; second++)
         {
             Assert.True(hostile.Connection.IsOpen);
