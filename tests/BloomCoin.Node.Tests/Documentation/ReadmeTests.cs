@@ -91,7 +91,7 @@ public sealed class ReadmeTests
         var commands = CommandsOf("Scale gateways");
         await cluster.Do([.. commands[0].Select(word => word == ReadmePeers ? Peers : word)]);
         await Assertions.Expect(page.Locator("#peers")).ToHaveTextAsync($"{int.Parse(Peers, CultureInfo.InvariantCulture) + 4}");
-        await cluster.Do([.. commands[1].SkipLast(1), "10"]);
+        await cluster.Do([.. commands[1].SkipLast(1), "1"]);   // each payment makes a block, and other tests need the processor
         await cluster.Do(commands[2]);
         await cluster.Script.Line("gateway-3 is ready");
         await Eventually.True("the new gateway has taken over peers", async () =>
