@@ -65,7 +65,7 @@ public sealed record NetworkDefinition(
     public uint? IdleTime { get; init; }
 
     /// <summary>
-    /// The milliseconds between two blocks while payments wait; null on a network without fast blocks (spec/fast-blocks). It needs a
+    /// The milliseconds between two blocks while payments wait; null on a network without fast blocks (spec/fast-blocks 1). It needs a
     /// <see cref="Quorum"/>, and is part of the identity.
     /// </summary>
     public uint? MinBlockTimeMs { get; init; }

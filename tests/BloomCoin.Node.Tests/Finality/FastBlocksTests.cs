@@ -3,7 +3,7 @@ using BloomCoin.Node.Tests.Processes;
 
 namespace BloomCoin.Node.Tests.Finality;
 
-/// <summary>spec/fast-blocks on real nodes that do not trust each other's addresses.</summary>
+/// <summary>Fast blocks on real nodes that do not trust each other's addresses.</summary>
 [UnsupportedOSPlatform("windows"), Trait("Needs", "Time")]   // a key file is protected by its mode
 public sealed class FastBlocksTests : IAsyncDisposable
 {
