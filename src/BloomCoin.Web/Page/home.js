@@ -124,7 +124,8 @@ function showSync(sync) {
 
 function showInterval(blocks) {
   const intervals = blocks.filter(block => block.height > 1).map(block => block.interval);   // the first block may come long after the genesis block
-  text("interval", intervals.length > 0 ? duration(intervals.reduce((sum, interval) => sum + interval) / intervals.length) : "–");
+  const mean = intervals.reduce((sum, interval) => sum + interval, 0) / intervals.length;
+  text("interval", intervals.length === 0 ? "–" : mean < 1 ? `${mean.toFixed(1)} s` : duration(mean));
 }
 
 function showPayments({ pending, payments }) {
