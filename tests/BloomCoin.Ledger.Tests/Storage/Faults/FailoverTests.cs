@@ -30,7 +30,7 @@ public sealed class FailoverTests
             await Promote(atSecond, height: 2);
 
             // The old primary runs on and accepts writes, as it does when only the link between both has failed.
-            await Eventually.True("the store uses the promoted standby", async () => await storage.Chain.ProbeWrite() == promoted);
+            await Eventually.True("the store uses the promoted standby", async () => await Probe(storage.Chain) == promoted);
             Assert.True(await storage.Chain.Append(TestChain.Tip(chain[2]), chain[3..]));
             await using var restarted = await ChainStorage.OpenPostgreSql(both);
             Assert.Equal(TestChain.Tip(chain[5]), await restarted.Chain.ReadTip());
@@ -77,6 +77,19 @@ public sealed class FailoverTests
     }
 
     private static string HostOf(string connectionString) => new NpgsqlConnectionStringBuilder(connectionString) is var server ? $"{server.Host}:{server.Port}" : "";
+
+    /// <summary>Returns the host in use; null if the store has changed its host during the call, which fails the call.</summary>
+    private static async Task<string?> Probe(IChainStore store)
+    {
+        try
+        {
+            return await store.ProbeWrite();
+        }
+        catch (ChainStoreException failure) when (failure.IsTransient)
+        {
+            return null;
+        }
+    }
 
     private static async Task Promote(string standby, int height)
     {
