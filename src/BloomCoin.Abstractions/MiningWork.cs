@@ -5,4 +5,9 @@ namespace BloomCoin.Abstractions;
 /// <param name="End">The end of the best chain.</param>
 /// <param name="HasPayments">Whether transactions wait for a block.</param>
 [GenerateSerializer, Immutable, Alias("mempool.work.v1")]
-internal sealed record MiningWork([property: Id(0)] Guid? Version, [property: Id(1)] ChainEnd End, [property: Id(2)] bool HasPayments);
+internal sealed record MiningWork([property: Id(0)] Guid? Version, [property: Id(1)] ChainEnd End, [property: Id(2)] bool HasPayments)
+{
+    /// <summary>The time since the tip arrived at this node; zero if that is not known.</summary>
+    [Id(3)]
+    public TimeSpan TipAge { get; init; }
+}

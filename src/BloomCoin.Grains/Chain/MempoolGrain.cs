@@ -119,7 +119,8 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
 
-        return new MiningWork(_version, _local.End ?? await Chain.GetEnd(), _hasPayments);
+        var (version, end) = (_version, _local.End ?? await Chain.GetEnd());
+        return new MiningWork(version, end, _hasPayments) { TipAge = _local.Writer.Value?.GetAge(end.Tip.Hash) ?? TimeSpan.Zero };
     }
 
     async Task<MempoolSummary> IMempoolView.GetState() => MempoolSummary.Of(await List(MempoolSummary.Listed));

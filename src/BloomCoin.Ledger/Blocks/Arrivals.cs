@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Peering;
 
 namespace BloomCoin.Ledger.Blocks;
 
@@ -16,11 +17,20 @@ internal sealed class Arrivals(TimeProvider time)
     private readonly Lock _lock = new();
     private readonly Dictionary<TaskCompletionSource, Arrival> _open = [];
 
+    /// <summary>When the newest blocks first arrived. Of a batch, only the first block is noted.</summary>
+    private readonly RecentMap<Hash256, long> _arrivedAt = new(16);
+
     /// <summary>Runs the judgement of blocks.</summary>
     public async Task<AppendReport> Track(BlockBatch blocks, Func<Task<AppendReport>> judge)
     {
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_lock) _open[done] = new Arrival(ParentOf(blocks), time.GetTimestamp());
+        var (first, now) = (HashOf(blocks), time.GetTimestamp());
+        lock (_lock)
+        {
+            _open[done] = new Arrival(ParentOf(blocks), now);
+            if (first is { } hash && !_arrivedAt.TryGetValue(hash, out _)) _arrivedAt.Set(hash, now);
+        }
+
         try
         {
             return await judge();
@@ -30,6 +40,12 @@ internal sealed class Arrivals(TimeProvider time)
             lock (_lock) _open.Remove(done);
             done.SetResult();
         }
+    }
+
+    /// <summary>Returns the time since a block first arrived; zero if that is not known.</summary>
+    public TimeSpan GetAge(Hash256 block)
+    {
+        lock (_lock) return _arrivedAt.TryGetValue(block, out var since) ? time.GetElapsedTime(since) : TimeSpan.Zero;
     }
 
     /// <summary>Waits for the blocks with the same parent that have arrived. Later and costly ones cannot hold the miner up.</summary>
@@ -52,6 +68,10 @@ internal sealed class Arrivals(TimeProvider time)
             foreach (var judgement in awaited) await judgement;
         }
     }
+
+    private static Hash256? HashOf(BlockBatch blocks) => blocks.Blob.Length < BlockBatch.PrefixLength + BlockHeader.Length
+        ? null
+        : BlockHeader.HashOf(blocks.Blob.AsSpan(BlockBatch.PrefixLength, BlockHeader.Length));
 
     private static Hash256? ParentOf(BlockBatch blocks) =>
         CandidateBlock.ParentOf(blocks.Blob.AsSpan(Math.Min(BlockBatch.PrefixLength, blocks.Blob.Length)));

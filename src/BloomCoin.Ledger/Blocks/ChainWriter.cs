@@ -124,6 +124,9 @@ internal sealed class ChainWriter : IDisposable
         return await _arrivals.Track(blocks, () => AppendInOrder(blocks));
     }
 
+    /// <inheritdoc cref="Arrivals.GetAge"/>
+    public TimeSpan GetAge(Hash256 block) => _arrivals.GetAge(block);
+
     /// <inheritdoc cref="Arrivals.WaitForSlow"/>
     public Task WaitForSlowBlocks() => _arrivals.WaitForSlow();
 

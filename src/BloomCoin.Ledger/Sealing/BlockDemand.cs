@@ -41,10 +41,13 @@ internal static class BlockDemand
     public static bool IsFast(NetworkDefinition network, ChainEnd end, bool hasPayments) =>
         network.MinBlockTimeMs is not null && (hasPayments || IsChangeNear(network, end));
 
-    /// <summary>Returns the least time between two blocks (spec/fast-blocks 2). On other networks, the blooms set the pace.</summary>
-    public static TimeSpan GetSpacing(NetworkDefinition network, ChainEnd end, bool hasPayments) =>
+    /// <summary>
+    /// Returns the least time from storing the tip until the next block (spec/fast-blocks 2). On other networks, the blooms set the pace.
+    /// </summary>
+    /// <remarks>The tip's age counts for at most half of the time, so that an overloaded node still gets to its payments.</remarks>
+    public static TimeSpan GetSpacing(NetworkDefinition network, ChainEnd end, bool hasPayments, TimeSpan tipAge) =>
         network.MinBlockTimeMs is null ? TimeSpan.Zero
-        : IsFast(network, end, hasPayments) ? network.BusyBlockTime
+        : IsFast(network, end, hasPayments) ? network.BusyBlockTime * Math.Max(0.5, 1 - (tipAge / network.BusyBlockTime))
         : TimeSpan.FromSeconds(network.BlockTime);
 
     /// <summary>Returns how long the tip must have been the tip before a sealer seals on it, whatever makes a block due.</summary>

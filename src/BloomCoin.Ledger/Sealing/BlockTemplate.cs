@@ -101,7 +101,8 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     public TimeSpan GetPause(ChainEnd end) => BlockDemand.GetPause(_network, end);
 
     /// <inheritdoc cref="BlockDemand.GetSpacing"/>
-    public TimeSpan GetSpacing(ChainEnd end, bool hasPayments) => BlockDemand.GetSpacing(_network, end, hasPayments);
+    public TimeSpan GetSpacing(ChainEnd end, bool hasPayments, TimeSpan tipAge) =>
+        BlockDemand.GetSpacing(_network, end, hasPayments, tipAge);
 
     /// <inheritdoc cref="BlockDemand.IsFast"/>
     public bool IsFast(ChainEnd end, bool hasPayments) => BlockDemand.IsFast(_network, end, hasPayments);

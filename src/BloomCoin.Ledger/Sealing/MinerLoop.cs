@@ -50,6 +50,9 @@ internal sealed class MinerLoop(
     /// </summary>
     private long _begun;
 
+    /// <summary>How long before <see cref="_begun"/> that tip had arrived: the time in which it was judged and stored.</summary>
+    private TimeSpan _tipAge;
+
     /// <summary>The last height up to the tip's that the votes have reached, and since when. The pause counts from then.</summary>
     private (int Height, long Since) _voted;
 
@@ -128,7 +131,7 @@ internal sealed class MinerLoop(
         {
             // It does not catch up on the time of its pause, but on the time in which its own block was stored.
             if (_run is { IsBloomed: true } && !_isSealed) due = Math.Min(due, _pacer.PerTick);
-            run = Begin(work.End);
+            run = Begin(work.End, work.TipAge);
         }
 
         AdoptMerge(run);
@@ -153,7 +156,7 @@ internal sealed class MinerLoop(
         return TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(rest.TotalMilliseconds)));   // timers round down, and 0 would spin
     }
 
-    private MiningRun Begin(ChainEnd end)
+    private MiningRun Begin(ChainEnd end, TimeSpan tipAge)
     {
         var next = template(end);
         (_wait, _isSealed) = (next.Wait, false);
@@ -163,7 +166,7 @@ internal sealed class MinerLoop(
             return _run;
         }
 
-        (_begun, _readySince, _merging) = (time.GetTimestamp(), null, null);
+        (_begun, _tipAge, _readySince, _merging) = (time.GetTimestamp(), tipAge, null, null);
         _voted = (end.Tip.Height, _begun);
         var run = new MiningRun(next, settings.Profile, time.GetUtcNow(), FirstAttempt);
         if (next.KeepsPhases && _run is not null)
@@ -191,7 +194,7 @@ internal sealed class MinerLoop(
     /// <summary>Returns the time until the block is due, whatever the votes do; zero if it is.</summary>
     private TimeSpan UntilNeeded(BlockTemplate next, ChainEnd end, bool hasPayments)
     {
-        var spacing = next.GetSpacing(end, hasPayments) - time.GetElapsedTime(_begun);
+        var spacing = next.GetSpacing(end, hasPayments, _tipAge) - time.GetElapsedTime(_begun);
         var untilDue = next.UntilDue(end, hasPayments, time.GetUtcNow());
         return spacing > untilDue ? spacing : untilDue;
     }
@@ -199,7 +202,8 @@ internal sealed class MinerLoop(
     /// <summary>Returns whether an amendment, a round of votes, or a block that has taken too long waits for the bloom.</summary>
     private bool IsLate(BlockTemplate next, MiningWork work, TimeSpan untilDue) =>
         next.FollowsAmendment || work.End.Approved is not null
-        || (untilDue == TimeSpan.Zero && (work.End.Round >= next.Height || time.GetElapsedTime(_begun) >= next.LateAfter(work.HasPayments)));
+        || (untilDue == TimeSpan.Zero
+            && (work.End.Round >= next.Height || time.GetElapsedTime(_begun) >= next.LateAfter(work.HasPayments)));
 
     /// <summary>Returns whether the block is due, and the wait for other sealers is over.</summary>
     private bool IsTimeToSeal(BlockTemplate next, bool isDue)

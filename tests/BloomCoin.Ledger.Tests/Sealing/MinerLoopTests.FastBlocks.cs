@@ -23,6 +23,15 @@ public sealed partial class MinerLoopTests
         Assert.Equal(Enumerable.Range(2, 70), miner.Chain.Shared.Where(height => height is >= 2 and < 72));
     }
 
+    [Theory, InlineData(0, 18, 20), InlineData(300, 26, 29), InlineData(5_000, 36, 40)]
+    public async Task The_time_in_which_the_parent_was_stored_counts_for_up_to_half_of_the_spacing(int age, int fewest, int most)
+    {
+        await using var miner = await StartPaid(Fast with { MinBlockTimeMs = 1000 });
+        miner.Chain.TipAge = TimeSpan.FromMilliseconds(age);
+        miner.Run(TimeSpan.FromSeconds(20));
+        Assert.InRange(miner.Chain.Blocks.Count, fewest, most);
+    }
+
     [Fact]
     public async Task A_fast_block_begins_from_the_merge_of_its_parent_if_that_is_more_coherent()
     {

@@ -302,6 +302,8 @@ public sealed partial class MinerLoopTests : IAsyncDisposable
 
         public bool IsHeld { get; set; }
 
+        public TimeSpan TipAge { get; set; }
+
         /// <summary>Whether each block is final at once.</summary>
         public bool IsFinal { get; set; }
 
@@ -355,7 +357,7 @@ public sealed partial class MinerLoopTests : IAsyncDisposable
 
             // A task resumes only its first caller at once, and that could be a call that the miner has dropped.
             if (known is not null) await (_changed = new TaskCompletionSource()).Task;
-            return new MiningWork(Guid.Empty, await GetEnd() with { IsSealingHeld = IsHeld }, Waiting.Length > 0);
+            return new MiningWork(Guid.Empty, await GetEnd() with { IsSealingHeld = IsHeld }, Waiting.Length > 0) { TipAge = TipAge };
         }
 
         public Task<MergedPhases> Contribute(int height, string miner, float coherence, byte[] phases)

@@ -189,7 +189,7 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
     async Task<MiningWork> IMinerHost.WaitForWork(MiningWork? known)
     {
         if (known is not null && ReferenceEquals(known, _work)) await Task.WhenAny(Changed(), Task.Delay(TimeSpan.FromSeconds(2), Time));
-        return _work = new MiningWork(null, Writer.End, _hasPayments);
+        return _work = new MiningWork(null, Writer.End, _hasPayments) { TipAge = Writer.GetAge(Writer.Tip.Hash) };
 
         // WhenAny on the task itself would continue on the thread pool.
         async Task Changed() => await _changed.Task;
