@@ -6,7 +6,7 @@ using BloomCoin.Ledger.Storage;
 
 namespace BloomCoin.Ledger.Pool;
 
-// Follows the best chain, removes expired transactions and announces those of clients again.
+// Follows the best chain, and removes expired transactions.
 internal sealed partial class Mempool
 {
     /// <summary>The number of transactions that one write deletes. Payments wait for that write, and take turns with the next ones.</summary>
@@ -28,9 +28,6 @@ internal sealed partial class Mempool
     /// pool's tip, although outputs were read from another branch meanwhile.
     /// </summary>
     private int? _fork;
-
-    /// <summary>The pool's <see cref="TransactionPool.Arrivals"/> at the last <see cref="Retry"/>.</summary>
-    private long _arrivals;
 
     public PaymentTraces Traces => _traces;
 
@@ -56,23 +53,14 @@ internal sealed partial class Mempool
     {
         var tip = await CatchUp();
         await RemoveExpired();
-        if (_rebroadcast.IsDue()) AnnounceAgain(_pool.ParentsFirst.Where(held => held.IsLocal && IsRelayed(held)).Take(MaxInventory));
+        _rebroadcast.AnnounceOwn(_pool);
         return tip;
     });
 
-    /// <summary>
-    /// Announces the best transactions again if they have waited since the last call, and judges the displaced ones again. Call it once in
-    /// each block time.
-    /// </summary>
-    /// <remarks>
-    /// A peer drops a transaction that arrives before the blocks of its inputs, or while it holds a rival. If only such peers may seal the
-    /// next block, nothing else would make one due. Mainnet is left to <see cref="Upkeep"/>.
-    /// </remarks>
+    /// <summary>Announces waiting transactions again, and judges the displaced ones again. Call it once in each block time.</summary>
     public Task Retry()
     {
-        (var earlier, _arrivals) = (_arrivals, _pool.Arrivals);
-        if (_network.Definition is not null)
-            AnnounceAgain(_pool.ParentsFirst.Take(Resubmissions.Limit).Where(held => held.Arrival <= earlier));
+        if (_network.Definition is not null) _rebroadcast.AnnounceWaiting(_pool);
         return _displaced.IsEmpty ? Task.CompletedTask : InBackground(ReturnDisplaced);
     }
 
@@ -130,7 +118,7 @@ internal sealed partial class Mempool
         var tip = await CatchUp();
         var candidates = _displaced.Rows.Select(row => CandidateTransaction.ReadStored(row.Bytes, row.Received, row.IsLocal)).ToList();
         var returned = await Admit(candidates, tip.Height + 1, keepOrphans: false);
-        AnnounceAgain(returned.Select(one => _pool.Find(one.Transaction!.Id)!));
+        _rebroadcast.Announce(returned.Select(one => _pool.Find(one.Transaction!.Id)!));
         await _displaced.Expire(_fence.Epoch);
         return returned.Count;
     }
@@ -157,36 +145,7 @@ internal sealed partial class Mempool
         if (expired > 0) _log.TransactionsExpired(expired);
         if (_pool.Count > 0) _log.MempoolRecovered(_pool.Count, tip.Height);
         if (storedAgain > 0) _log.TransactionsStoredAgain(storedAgain);
-        if (returned.Count > 0) AnnounceReturned(returned);
-    }
-
-    /// <summary>
-    /// Announces the transactions of undone blocks, and those that depend on them. The sealers of the other branch may never have seen
-    /// them.
-    /// </summary>
-    private void AnnounceReturned(HashSet<Hash256> returned)
-    {
-        var affected = returned.Select(_pool.Find).OfType<PooledTransaction>().ToList();
-        for (var i = 0; i < affected.Count; i++) affected.AddRange(affected[i].Children.Where(child => returned.Add(child.Id)));
-        AnnounceAgain(new Selection(affected).Take(long.MaxValue).Where(held => returned.Contains(held.Id)));
-    }
-
-    /// <summary>
-    /// Announces pending transactions that a client submits again, with their ancestors. The client has seen no block for them.
-    /// </summary>
-    private void AnnounceResubmitted(List<CandidateTransaction> candidates)
-    {
-        var again = new List<PooledTransaction>();
-        foreach (var candidate in candidates.Where(one => one.Verdict!.Outcome == SubmitOutcome.AlreadyHeld))
-            Add(_pool.Find(candidate.Transaction!.Id), 0);
-        AnnounceAgain(again);
-
-        void Add(PooledTransaction? held, int depth)
-        {
-            if (held is null || depth > MempoolLimits.MaxAncestors || !_resubmissions.TryCount(held.Id)) return;
-            foreach (var parent in held.Parents) Add(parent, depth + 1);
-            again.Add(held);
-        }
+        if (returned.Count > 0) _rebroadcast.AnnounceReturned(_pool, returned);
     }
 
     /// <summary>
@@ -201,7 +160,7 @@ internal sealed partial class Mempool
         if (await _connected.Find(from, to, fork) is not { } blocks) return false;
 
         await foreach (var block in _connected.Read(blocks)) Confirm(block);
-        if (fork is not null) AnnounceReturned(await _reorganisation.Run(_pool, to.Height + 1));
+        if (fork is not null) _rebroadcast.AnnounceReturned(_pool, await _reorganisation.Run(_pool, to.Height + 1));
         if (to.Height < from.Height) await Remove([.. _pool.BestFirst.Where(held => held.ValidFrom > to.Height + 1)]);
         return true;
     }
@@ -269,12 +228,5 @@ internal sealed partial class Mempool
             _poolTip = null;
             throw;
         }
-    }
-
-    /// <summary>Announces transactions to all peers, also to those that have had them before.</summary>
-    private void AnnounceAgain(IEnumerable<PooledTransaction> transactions)
-    {
-        foreach (var some in transactions.Where(IsRelayed).Chunk(MaxInventory))
-            _host.Announce(new TransactionNews(Txids(some), null, Again: true));
     }
 }

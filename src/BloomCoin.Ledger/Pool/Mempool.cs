@@ -31,7 +31,7 @@ internal sealed partial class Mempool : IDisposable
     private const int MaxBatch = 1000;
 
     /// <summary>The largest number of txids in one message, and so in one call (spec/wire-protocol 2, MEMPOOL).</summary>
-    private const int MaxInventory = 5000;
+    public const int MaxInventory = 5000;
 
     /// <summary>The largest number of txids with which a gateway fills its list of announcements.</summary>
     private const int MaxBacklog = 40_000;
@@ -54,7 +54,6 @@ internal sealed partial class Mempool : IDisposable
     private readonly Reorganisation _reorganisation;
     private readonly ConnectedBlocks _connected;
     private readonly Rebroadcast _rebroadcast;
-    private readonly Resubmissions _resubmissions;
     private readonly RefusedTransactions _refused = new();
     private readonly OrphanTransactions _orphans = new();
     private readonly PaymentTraces _traces = new();
@@ -84,8 +83,7 @@ internal sealed partial class Mempool : IDisposable
         _recovery = new Recovery(store, fence, _admission, limits, time);
         _reorganisation = new Reorganisation(store, fence, coins, _admission, time);
         _connected = new ConnectedBlocks(chain, network.Heights(ConnectedBlocks.MaxBlocks));
-        _rebroadcast = new Rebroadcast(limits.AnnounceAgain, time, random);
-        _resubmissions = new Resubmissions(time);
+        _rebroadcast = new Rebroadcast(host.Announce, limits.AnnounceAgain, time, random);
         _pool = new TransactionPool(limits.MaxBytes);
         _waiting = new SubmitQueue(time);
     }
@@ -167,7 +165,7 @@ internal sealed partial class Mempool : IDisposable
     public async Task<byte[]> GetInventory(int count)
     {
         await _loaded.Task;
-        return Txids(_pool.ParentsFirst.Where(IsRelayed).Take(Math.Clamp(count, 1, MaxBacklog)));
+        return Hash256.Join([.. _pool.ParentsFirst.Where(IsRelayed).Take(Math.Clamp(count, 1, MaxBacklog)).Select(held => held.Id)]);
     }
 
     public async Task<MempoolView> List(int count)
@@ -253,7 +251,7 @@ internal sealed partial class Mempool : IDisposable
             candidates.ForEach(_refused.RefuseForged);
             Announce(await Admit(candidates, tip.Height + 1, keepOrphans: source is not null), source);
             AnnounceRivals(candidates, source);
-            if (source is null) AnnounceResubmitted(candidates);
+            if (source is null) _rebroadcast.AnnounceResubmitted(_pool, candidates);
             foreach (var candidate in candidates) _metrics.Judged(candidate.Verdict!.Outcome);
 
             var next = 0;
@@ -336,9 +334,7 @@ internal sealed partial class Mempool : IDisposable
         candidate.Verdict!.Outcome is SubmitOutcome.Accepted or SubmitOutcome.AlreadyHeld;
 
     /// <summary>Returns whether a TX message can carry a transaction. An undone block can return larger ones to the pool.</summary>
-    private static bool IsRelayed(PooledTransaction held) => held.Length <= MempoolLimits.MaxTransactionLength;
-
-    private static byte[] Txids(IEnumerable<PooledTransaction> held) => Hash256.Join([.. held.Select(one => one.Id)]);
+    public static bool IsRelayed(PooledTransaction held) => held.Length <= MempoolLimits.MaxTransactionLength;
 
     /// <summary>
     /// Passes on the first rival of each pending transaction. Otherwise only nodes with a peer that holds the rival would learn that the payment can be lost.

@@ -43,7 +43,7 @@ public sealed class AnnouncingAgainTests : IAsyncLifetime
             _cluster.Peers.Transactions.Where(news => news.Again).SelectMany(news => ChainCluster.IdsOf(news.Txids)));
 
         _cluster.Peers.Transactions.Clear();
-        _cluster.Time.Advance(Resubmissions.Interval);
+        _cluster.Time.Advance(Rebroadcast.Interval);
         await _cluster.Submit(child);
         await _cluster.AwaitNews(child.Id, news => news.Again);
     }
@@ -51,9 +51,9 @@ public sealed class AnnouncingAgainTests : IAsyncLifetime
     [Fact]
     public void Clients_can_have_only_so_many_transactions_announced_again()
     {
-        var limit = new Resubmissions(new Microsoft.Extensions.Time.Testing.FakeTimeProvider());
-        var counted = Enumerable.Range(0, 2 * Resubmissions.Limit).Count(i => limit.TryCount(DoubleSha256.Of(BitConverter.GetBytes(i))));
-        Assert.Equal(Resubmissions.Limit, counted);
+        var limit = new Rebroadcast(_ => { }, TimeSpan.Zero, new Microsoft.Extensions.Time.Testing.FakeTimeProvider(), new Random(1));
+        var txids = Enumerable.Range(0, 2 * Rebroadcast.Limit).Select(i => DoubleSha256.Of(BitConverter.GetBytes(i)));
+        Assert.Equal(Rebroadcast.Limit, txids.Count(limit.TryCountResubmitted));
     }
 
     [Theory, InlineData(false), InlineData(true)]   // a wait for a block must not end on the block of a rival
