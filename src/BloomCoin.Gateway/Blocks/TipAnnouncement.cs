@@ -6,6 +6,7 @@ using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Relay;
 
 namespace BloomCoin.Gateway.Blocks;
 
@@ -13,15 +14,15 @@ namespace BloomCoin.Gateway.Blocks;
 /// Announces a new tip: sends the block to a few peers and its header to the others, by rank and otherwise at random (spec/wire-protocol
 /// 5.4).
 /// </summary>
-/// <remarks>With fast blocks, all but the close strangers get the new headers once a second.</remarks>
+/// <remarks>With fast blocks, strangers that get no single votes get the new headers once a second.</remarks>
 internal sealed class TipAnnouncement(
-    GatewayContext context, SessionRegistry sessions, PeerState<PeerBlocks> blocks, NewestHeaders headers, int fanout)
+    GatewayContext context, SessionRegistry sessions, PeerState<PeerBlocks> blocks, NewestHeaders headers, VoteAudience voters, int fanout)
 {
     private readonly Lock _lock = new();
     private NewestBlock? _newest;
 
     /// <summary>The newest tip of which strangers have not heard, and the lowest height that has changed since they last did.</summary>
-    private (TipNews News, int From)? _postponed;
+    private (TipNews News, Hash256 Tip, int From)? _postponed;
 
     /// <summary>The last new block, if it has at most 1 MiB. All peers that get its header request it at once.</summary>
     public NewestBlock? Newest => Volatile.Read(ref _newest);
@@ -35,11 +36,11 @@ internal sealed class TipAnnouncement(
         // One seed from the secure generator, because each of its numbers takes a microsecond.
         var (order, pushes, told) = (new Random(context.Random.Next()), fanout, 0);
         var strangers = context.HasFastBlocks
-            ? context.CloseStrangers().Select(sessions.Find).OfType<PeerSession>()
+            ? voters.Close.Select(peer => sessions.Find(peer.Id)).OfType<PeerSession>()
             : sessions.AllEstablished;
         foreach (var rank in Enum.GetValues<PeerRank>())
         {
-            var peers = SelectUnaware(rank == PeerRank.Stranger ? strangers : sessions.KnownEstablished, rank, news);
+            var peers = SelectUnaware(rank == PeerRank.Stranger ? strangers : sessions.KnownEstablished, rank, news, tip);
             told += peers.Length;
             pushes -= new BlockSpread(pushes, order).Send(
                 peers,
@@ -50,31 +51,28 @@ internal sealed class TipAnnouncement(
 
         span?.SetTag("bloom.height", news.Headers.End - 1).SetTag("bloom.peers", told);
         if (!context.HasFastBlocks) return;
-        lock (_lock) _postponed = (news, Math.Min(news.Headers.Start, _postponed?.From ?? int.MaxValue));
+        lock (_lock) _postponed = (news, tip, Math.Min(news.Headers.Start, _postponed?.From ?? int.MaxValue));
     }
 
     /// <summary>Sends strangers the headers since the last call, or the newest of them. Called once a second.</summary>
     public void SendPostponed()
     {
-        (TipNews, int)? postponed;
+        (TipNews, Hash256, int)? postponed;
         lock (_lock) (postponed, _postponed) = (_postponed, null);
-        if (postponed is not var (news, from)) return;
+        if (postponed is not var (news, tip, from)) return;
         var end = news.Headers.End;
         var range = headers.FindBetween(Math.Max(from, end - HeadersMessage.MaxAnnounced), end) ?? news.Headers;
-        foreach (var peer in SelectUnaware(sessions.AllEstablished, PeerRank.Stranger, news)) SendHeaders(peer, range);
+        foreach (var peer in SelectUnaware(sessions.AllEstablished, PeerRank.Stranger, news, tip)) SendHeaders(peer, range);
     }
 
     private static void SendHeaders(PeerBlocks peer, HeaderRange range) =>
         peer.Session.Send(new HeadersMessage((uint)range.Start, new HeaderList(range.Blob.Span)));
 
     /// <summary>Returns the peers of a rank that must hear of a tip, and records that they know it.</summary>
-    private PeerBlocks[] SelectUnaware(IEnumerable<PeerSession> peers, PeerRank rank, TipNews news)
-    {
-        var tip = BlockHeader.HashOf(news.Headers[news.Headers.Count - 1]);
-        return [.. peers.Where(session => session.Rank == rank && session.Connection.Id != news.Source)
+    private PeerBlocks[] SelectUnaware(IEnumerable<PeerSession> peers, PeerRank rank, TipNews news, Hash256 tip) =>
+        [.. peers.Where(session => session.Rank == rank && session.Connection.Id != news.Source)
             .Select(session => blocks[session])
             .Where(peer => peer.Known.Add(tip) || news.IsByVotes)];
-    }
 
     /// <summary>Sends a block. Returns false if it is a long one and there is no memory for another shared copy.</summary>
     private bool TryPush(PeerSession peer, Hash256 hash, byte[] block)

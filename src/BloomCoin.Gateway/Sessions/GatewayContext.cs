@@ -51,9 +51,6 @@ internal sealed class GatewayContext : IDisposable
 
     public bool HasFastBlocks => Network.MinBlockTime is not null;
 
-    /// <summary>Returns the connections of the strangers that get single votes. They hear of fast blocks at once.</summary>
-    public Func<IEnumerable<Guid>> CloseStrangers { get; set; } = () => [];
-
     /// <summary>
     /// Returns how far the gateway has come with its configured peers and seeds. A sealer that may have forgotten waits for them.
     /// </summary>

@@ -22,7 +22,6 @@ internal sealed class FinalityFeature : IPeerFeature
         _host = new RelayHost(context, sessions, _peers, _wake.Set);
         Relay = new FinalityRelay(_host);
         context.IsBlockRequested = () => Relay.Votes.Requests.IsBlockRequested;
-        context.CloseStrangers = () => Relay.Votes.Audience.Close.Where(peer => !peer.Rank.IsChosen()).Select(peer => peer.Id);
     }
 
     public FinalityRelay Relay { get; }

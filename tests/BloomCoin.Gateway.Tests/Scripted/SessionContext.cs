@@ -59,8 +59,8 @@ internal sealed class SessionContext : IDisposable, IAsyncDisposable
         {
             Nonce = nonce,
         };
-        Blocks = new BlockRelay(Context, Sessions, gossip);
         Votes = new FinalityFeature(Context, Sessions);
+        Blocks = new BlockRelay(Context, Sessions, Votes, gossip);
         Relay = new TransactionRelay(Context);
         Gossip = new PhaseGossip(Context, Sessions, gossip);
         Addresses = new AddressRelay(Context, Sessions);
