@@ -63,7 +63,7 @@ internal sealed class MemoryBudget(long limit) : IThreadPoolWorkItem
     {
         Trim();
         Volatile.Write(ref _isEvicting, false);
-        Trim();   // for what was added meanwhile
+        Trim();   // bytes that were added during the first pass have started no eviction
     }
 }
 

@@ -25,7 +25,8 @@ public sealed class DeadlockWatch(IServiceProvider services, TimeProvider time)
     private readonly ConcurrentDictionary<IGrainContext, Probe> _probes = new(ReferenceEqualityComparer.Instance);
 
     /// <summary>The type of a grain that is deadlocked; null if there is none.</summary>
-    public string? Deadlocked => _probes.FirstOrDefault(one => Volatile.Read(ref one.Value.Missed) > MaxMissed).Key?.GrainId.Type.ToString();
+    public string? Deadlocked =>
+        _probes.FirstOrDefault(one => Volatile.Read(ref one.Value.Missed) > MaxMissed).Key?.GrainId.Type.ToString();
 
     bool IConfigureGrainContextProvider.TryGetConfigurator(
         GrainType grainType, GrainProperties properties, [NotNullWhen(true)] out IConfigureGrainContext? configurator) =>

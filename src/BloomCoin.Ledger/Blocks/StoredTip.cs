@@ -25,7 +25,7 @@ internal sealed class StoredTip(
     /// <summary>Replaced, never modified, so a reader beside a write sees the old tip or the new one.</summary>
     public Branch Best { get => field ?? throw new InvalidOperationException($"{nameof(Load)} must be called first"); private set; }
 
-    public NewestBlocks Newest { get; init; } = new();
+    public required NewestBlocks Newest { get; init; }
 
     /// <summary>Whether the store may have another tip, because a call has failed. It is read again before anything is decided.</summary>
     public bool IsUncertain { get; set; }

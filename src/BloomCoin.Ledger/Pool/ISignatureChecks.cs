@@ -20,6 +20,8 @@ internal sealed class LocalSignatureChecks : ISignatureChecks
     /// <summary>For fewer transactions, waking other threads costs more than it saves.</summary>
     private const int LeastShared = 16;
 
+    private static readonly ParallelOptions OneCore = new() { MaxDegreeOfParallelism = 1 };
+
     private long _verified;
 
     public LocalSignatureChecks(IMeterFactory meters) => meters.CreateBloomMeter().CreateObservableCounter(
@@ -28,8 +30,8 @@ internal sealed class LocalSignatureChecks : ISignatureChecks
     public Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions) => Task.Run(() =>
     {
         var invalid = new int[transactions.Count];
-        if (invalid.Length < LeastShared) invalid = [.. transactions.Select(FindInvalid)];
-        else Parallel.For(0, invalid.Length, Cores.OnePerCore, index => invalid[index] = FindInvalid(transactions[index]));
+        var cores = invalid.Length < LeastShared ? OneCore : Cores.OnePerCore;
+        Parallel.For(0, invalid.Length, cores, index => invalid[index] = FindInvalid(transactions[index]));
         Interlocked.Add(ref _verified, invalid.Length);
         return invalid;
     });

@@ -57,7 +57,7 @@ internal sealed class MiningRun
 
     /// <summary>
     /// Runs rounds until the oscillators bloom, and returns whether they have. An attempt without a bloom is followed by the next one. If it is others' turn to
-    /// seal, the oscillators run only to share their phases, and bloom only if the next block can begin from them.
+    /// seal, the oscillators run only to share their phases, and bloom only on a network with fast blocks.
     /// </summary>
     public bool Advance(int rounds)
     {

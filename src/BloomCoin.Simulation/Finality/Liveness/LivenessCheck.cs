@@ -12,7 +12,7 @@ internal sealed class LivenessCheck(World world, Links links, List<Machine> node
     /// <summary>The block times within which a payment must be final: beside the liars, and a minute after they have gone.</summary>
     public const int BesideLiars = 20, WithoutLiars = 5;
 
-    private static readonly TimeSpan Look = TimeSpan.FromSeconds(0.1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(0.1);
 
     private readonly NetworkDefinition _network = nodes[0].File;
     private readonly List<(string Name, TimeSpan Since, Predicate<Machine> IsDone)> _open = [];
@@ -64,14 +64,14 @@ internal sealed class LivenessCheck(World world, Links links, List<Machine> node
 
     private void Finish(int blockTimes)
     {
-        while (_open.Count > 0 && _late is null) Pass(Look, blockTimes);
+        while (_open.Count > 0 && _late is null) Pass(PollInterval, blockTimes);
     }
 
     private void Pass(TimeSpan duration, int blockTimes)
     {
         for (var end = world.Time.Elapsed + duration; world.Time.Elapsed < end && _late is null;)
         {
-            world.Time.RunUntil(() => false, world.Time.Elapsed + Look);
+            world.Time.RunUntil(() => false, world.Time.Elapsed + PollInterval);
             if (_open is not [var (name, since, _), ..]) continue;
             var age = world.Time.Elapsed - since;
             if (age > Slowest) Slowest = age;
