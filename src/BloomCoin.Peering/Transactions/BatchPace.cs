@@ -10,6 +10,7 @@ public sealed class BatchPace(TimeProvider time, bool hasFastBlocks = false)
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The same with fast blocks. Each transaction of the last batch adds 0.3 ms, up to 50 ms at 2 000 a second.</summary>
+    /// <remarks>Shorter batches cost so much processor time that payments become slower.</remarks>
     public static readonly TimeSpan FastInterval = TimeSpan.FromMilliseconds(20);
 
     private readonly long _created = time.GetTimestamp();
