@@ -34,36 +34,20 @@ internal sealed class ServingPeer : IDisposable
     private async Task Serve(Socket socket)
     {
         socket.NoDelay = true;   // as a node does; TLS sends an answer in several records
-        var received = new ArrayBufferWriter<byte>(64 * 1024);
         var first = new byte[1];
         var isTls = _certificate is not null && await socket.ReceiveAsync(first, SocketFlags.Peek) == 1
             && first[0] == PeerTls.FirstByte;
-        await using Stream connection = isTls ? await _certificate!.Open(socket, isClient: false) : new NetworkStream(socket);
+        using var connection = new Stranger(socket) { Tls = isTls ? await _certificate!.Open(socket, isClient: false) : null };
         WasEncrypted |= isTls;
-        for (var read = 1; read > 0;)
+        while (await connection.Next(CancellationToken.None) is { } request)
         {
-            read = await connection.ReadAsync(received.GetMemory(64 * 1024));
-            received.Advance(read);
             var output = new ArrayBufferWriter<byte>();
-            Keep(received, Answer(received.WrittenSpan, output));
-            if (output.WrittenCount > 0) await connection.WriteAsync(output.WrittenMemory);
+            Answer(request, output);
+            if (output.WrittenCount > 0) await connection.Send(output.WrittenMemory, CancellationToken.None);
         }
     }
 
-    /// <summary>Answers every complete frame and returns the number of bytes consumed.</summary>
-    private int Answer(ReadOnlySpan<byte> received, ArrayBufferWriter<byte> output)
-    {
-        var consumed = 0;
-        while (FrameReader.TryRead(received[consumed..], out var frame, out _) == FrameStatus.Complete)
-        {
-            Answer(frame, output);
-            consumed += frame.Length;
-        }
-
-        return consumed;
-    }
-
-    private void Answer(in Frame frame, ArrayBufferWriter<byte> output)
+    private void Answer(NodeMessage frame, ArrayBufferWriter<byte> output)
     {
         switch (frame.Type)
         {
@@ -84,12 +68,5 @@ internal sealed class ServingPeer : IDisposable
                     FrameWriter.Write(output, new BlockMessage(_byHash[new Hash256(asked.Hashes[i])].Bytes.Span));
                 break;
         }
-    }
-
-    private static void Keep(ArrayBufferWriter<byte> received, int consumed)
-    {
-        var rest = received.WrittenSpan[consumed..].ToArray();
-        received.ResetWrittenCount();
-        received.Write(rest);
     }
 }

@@ -12,7 +12,7 @@ internal sealed class ScriptedListener : IDisposable
     /// <param name="address">An address of 127.0.0.0/8, with or without a port, or null for one from a network without other peers.</param>
     public ScriptedListener(string? address = null)
     {
-        _socket.Bind(address is null ? new IPEndPoint(ScriptedPeer.Stranger(), 0) : IPEndPoint.Parse(address));
+        _socket.Bind(address is null ? new IPEndPoint(ScriptedPeer.NewAddress(), 0) : IPEndPoint.Parse(address));
         _socket.Listen();
     }
 

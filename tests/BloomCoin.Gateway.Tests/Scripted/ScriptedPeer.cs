@@ -1,6 +1,4 @@
-using System.Buffers;
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
@@ -21,16 +19,14 @@ internal sealed class ScriptedPeer(Socket socket) : IDisposable
 
     private static int _strangers;
 
-    private readonly ArrayBufferWriter<byte> _received = new();
-    private int _consumed;
-    private SslStream? _tls;
+    private readonly Stranger _connection = new(socket);
 
     /// <param name="gateway">The endpoint to connect to.</param>
     /// <param name="receiveBuffer">The size of the socket's receive buffer in bytes, or null for the default.</param>
     /// <param name="from">The peer's own address, or null for one from a network without other peers.</param>
     public static async Task<ScriptedPeer> Connect(IPEndPoint gateway, int? receiveBuffer = null, string? from = null)
     {
-        var socket = OwnPort.Bind(from is null ? Stranger(gateway.AddressFamily) : IPAddress.Parse(from));
+        var socket = OwnPort.Bind(from is null ? NewAddress(gateway.AddressFamily) : IPAddress.Parse(from));
         if (receiveBuffer is { } size) socket.ReceiveBufferSize = size;
         await socket.ConnectAsync(gateway, TestContext.Current.CancellationToken);
         return new ScriptedPeer(socket);
@@ -53,12 +49,12 @@ internal sealed class ScriptedPeer(Socket socket) : IDisposable
 
     /// <summary>The hash of the certificate that the gateway showed.</summary>
     public Hash256 GatewayCertificate =>
-        PeerCredential.HashOf(((X509Certificate2)_tls!.RemoteCertificate!).PublicKey.ExportSubjectPublicKeyInfo());
+        PeerCredential.HashOf(((X509Certificate2)_connection.Tls!.RemoteCertificate!).PublicKey.ExportSubjectPublicKeyInfo());
 
     /// <summary>Runs the TLS handshake. All that follows is encrypted.</summary>
     public async Task Encrypt(
         PeerCertificate certificate, bool isClient = true, SslProtocols protocol = SslProtocols.Tls13, bool isShown = true) =>
-        _tls = await certificate.Open(socket, isClient, protocol, isShown);
+        _connection.Tls = await certificate.Open(socket, isClient, protocol, isShown);
 
     /// <summary>Returns the first byte that the gateway sends, without consuming it.</summary>
     public async Task<byte> PeekFirstByte()
@@ -75,9 +71,7 @@ internal sealed class ScriptedPeer(Socket socket) : IDisposable
     public async Task Send(params byte[][] frames)
     {
         using var deadline = Deadline();
-        ReadOnlyMemory<byte> rest = frames.Length == 1 ? frames[0] : frames.SelectMany(frame => frame).ToArray();
-        if (_tls is not null) await _tls.WriteAsync(rest, deadline.Token);
-        while (_tls is null && !rest.IsEmpty) rest = rest[await socket.SendAsync(rest, deadline.Token)..];
+        await _connection.Send(frames.Length == 1 ? frames[0] : frames.SelectMany(frame => frame).ToArray(), deadline.Token);
     }
 
     /// <summary>Sends frames to a gateway that may close the connection before it has read them all.</summary>
@@ -123,7 +117,7 @@ internal sealed class ScriptedPeer(Socket socket) : IDisposable
             "the gateway is still preparing an answer");
         if (HasUnread()) Assert.Fail($"the gateway has also sent {(await Next()).Type}");
 
-        bool HasUnread() => _consumed < _received.WrittenCount || socket.Available > 0;
+        bool HasUnread() => _connection.HasUnread || socket.Available > 0;
     }
 
     /// <summary>Sends a PING and expects its PONG as the next message. Answers to earlier requests may still follow.</summary>
@@ -146,19 +140,9 @@ internal sealed class ScriptedPeer(Socket socket) : IDisposable
     public async Task<(MessageType Type, byte[] Payload)> Next()
     {
         using var deadline = Deadline();
-        while (true)
-        {
-            var status = FrameReader.TryRead(_received.WrittenSpan[_consumed..], out var frame, out var violation);
-            if (status == FrameStatus.Complete)
-            {
-                _consumed += frame.Length;
-                return (frame.Type, frame.Payload.ToArray());
-            }
-
-            Assert.True(status == FrameStatus.Incomplete, $"{frame.Type} of the gateway: {status} {violation}");
-            var count = await Receive(deadline.Token);
-            Assert.True(count > 0, "the gateway closed the connection");
-        }
+        var message = await _connection.Next(deadline.Token);
+        Assert.True(message is not null, "the gateway closed the connection");
+        return (message.Type, message.Payload);
     }
 
     /// <summary>Reads up to <paramref name="most"/> bytes and discards them.</summary>
@@ -169,20 +153,8 @@ internal sealed class ScriptedPeer(Socket socket) : IDisposable
     }
 
     /// <summary>Waits until the gateway closes the connection, and skips messages that it sent before.</summary>
-    public async Task ExpectClose()
-    {
-        using var deadline = Deadline();
-        try
-        {
-            while (await Receive(deadline.Token) > 0)
-            {
-            }
-        }
-        catch (Exception exception) when (exception is SocketException or IOException)
-        {
-            // A reset also means that the connection is closed. It occurs when the gateway closes a socket with unread bytes.
-        }
-    }
+    /// <remarks>A reset counts too. It occurs when the gateway closes a socket with unread bytes.</remarks>
+    public Task ExpectClose() => _connection.IsClosedOrderly(Patience);
 
     /// <summary>Returns true if the gateway sends anything before it closes the connection.</summary>
     public async Task<bool> IsAnswered()
@@ -190,7 +162,7 @@ internal sealed class ScriptedPeer(Socket socket) : IDisposable
         using var deadline = Deadline();
         try
         {
-            return _consumed < _received.WrittenCount || await Receive(deadline.Token) > 0;
+            return _connection.HasUnread || await _connection.Receive(deadline.Token);
         }
         catch (Exception exception) when (exception is SocketException or IOException)
         {
@@ -198,31 +170,13 @@ internal sealed class ScriptedPeer(Socket socket) : IDisposable
         }
     }
 
-    public void Dispose()
-    {
-        socket.Dispose();
-        _tls?.Dispose();
-    }
-
-    private async Task<int> Receive(CancellationToken cancellation)
-    {
-        if (_consumed == _received.WrittenCount)
-        {
-            _received.ResetWrittenCount();
-            _consumed = 0;
-        }
-
-        var room = _received.GetMemory(64 * 1024);
-        var count = await (_tls?.ReadAsync(room, cancellation) ?? socket.ReceiveAsync(room, cancellation));
-        _received.Advance(count);
-        return count;
-    }
+    public void Dispose() => _connection.Dispose();
 
     /// <summary>
     /// Returns an unused address, in a network with few other peers. All of 127.0.0.0/8 is the local machine. Tests that choose addresses themselves
     /// must not use 127.128 to 127.191.
     /// </summary>
-    public static IPAddress Stranger(AddressFamily family = AddressFamily.InterNetwork)
+    public static IPAddress NewAddress(AddressFamily family = AddressFamily.InterNetwork)
     {
         if (family == AddressFamily.InterNetworkV6) return IPAddress.IPv6Loopback;
         var number = Interlocked.Increment(ref _strangers);

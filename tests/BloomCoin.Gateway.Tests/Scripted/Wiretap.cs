@@ -1,17 +1,17 @@
-using System.Buffers;
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Gateway.Tests.Scripted;
 
 /// <summary>A pair of connected sockets. Each frame between them is recorded.</summary>
 internal sealed class Wiretap : IDisposable
 {
-    private readonly Socket[] _inner;
+    private readonly Stranger[] _inner;
 
-    private Wiretap(Socket[] outer, Socket[] inner)
+    private Wiretap(Socket[] outer, Stranger[] inner)
     {
         (Ends, _inner) = (outer, inner);
         _ = Forward(inner[0], inner[1]);
@@ -27,7 +27,7 @@ internal sealed class Wiretap : IDisposable
     public static async Task<Wiretap> Make()
     {
         var (first, second) = (await Connect(), await Connect());
-        return new Wiretap([first.Outer, second.Outer], [first.Inner, second.Inner]);
+        return new Wiretap([first.Outer, second.Outer], [new(first.Inner), new(second.Inner)]);
     }
 
     public int Count(MessageType type) => Seen.Count(seen => seen == type);
@@ -47,27 +47,13 @@ internal sealed class Wiretap : IDisposable
         return (await listener.AcceptAsync(TestContext.Current.CancellationToken), inner);
     }
 
-    private async Task Forward(Socket from, Socket to)
+    /// <summary>Ends with the connection, or with an exception when the test has ended.</summary>
+    private async Task Forward(Stranger from, Stranger to)
     {
-        var received = new ArrayBufferWriter<byte>();
-        var consumed = 0;
-        try
+        while (await from.Next(CancellationToken.None) is { } message)
         {
-            while (await from.ReceiveAsync(received.GetMemory(4096)) is > 0 and var count)
-            {
-                received.Advance(count);
-                while (FrameReader.TryRead(received.WrittenSpan[consumed..], out var frame, out _) == FrameStatus.Complete)
-                {
-                    Seen.Enqueue(frame.Type);
-                    consumed += frame.Length;
-                }
-
-                await to.SendAsync(received.WrittenMemory[^count..]);
-            }
-        }
-        catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
-        {
-            // The test has ended.
+            Seen.Enqueue(message.Type);
+            await to.Send(Wire.Frame(message.Type, message.Payload), CancellationToken.None);
         }
     }
 }

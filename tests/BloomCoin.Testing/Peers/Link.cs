@@ -9,9 +9,8 @@ namespace BloomCoin.Testing.Peers;
 /// </summary>
 public sealed class Link : IAsyncDisposable
 {
-    private readonly Socket _listener = new(SocketType.Stream, ProtocolType.Tcp);
+    private readonly LoopbackServer _server;
     private readonly Func<int?> _target;
-    private readonly Task _accepting;
     private readonly Lock _lock = new();
     private TaskCompletionSource _up = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenSource _connections = new();
@@ -21,14 +20,11 @@ public sealed class Link : IAsyncDisposable
     public Link(Func<int?> target)
     {
         _target = target;
-        _listener.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        _listener.Listen();
-        Address = $"127.0.0.1:{((IPEndPoint)_listener.LocalEndPoint!).Port}";
         _up.SetResult();
-        _accepting = Accept();
+        _server = new LoopbackServer(near => Join(near, _connections.Token));
     }
 
-    public string Address { get; }
+    public string Address => _server.Address;
 
     /// <summary>The number of connections so far.</summary>
     public int Dials => Volatile.Read(ref _dials);
@@ -57,36 +53,19 @@ public sealed class Link : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _listener.Dispose();
-        await _accepting;
+        _server.Dispose();
         await Reset();
         _connections.Dispose();
-    }
-
-    private async Task Accept()
-    {
-        try
-        {
-            while (true) _ = Join(await _listener.AcceptAsync(), _connections.Token);
-        }
-        catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
-        {
-            // The relay was disposed.
-        }
     }
 
     private async Task Join(Socket near, CancellationToken reset)
     {
         var number = Interlocked.Increment(ref _dials);
         using var far = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        using (near)
-        {
-            near.NoDelay = true;
-            if (number <= RefusesUpTo || _target() is not { } port) return;
-            await Relay(near, far, port, number, reset).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var silence = IsSilent(number) ? Timeout.InfiniteTimeSpan : TimeSpan.Zero;   // the end of a connection is lost too
-            await Task.Delay(silence, TimeProvider.System, reset).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        near.NoDelay = true;
+        if (number <= RefusesUpTo || _target() is not { } port) return;
+        await Relay(near, far, port, number, reset).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (IsSilent(number)) await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, reset);   // the connection's end is lost too
     }
 
     private bool IsSilent(int connection) => connection <= Volatile.Read(ref _silenced);

@@ -1,4 +1,6 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
 using BloomCoin.Peering.Protocol;
 
@@ -7,9 +9,17 @@ namespace BloomCoin.Testing.Peers;
 /// <summary>A TCP connection to the node from its own address. All addresses in 127.0.0.0/8 belong to this machine.</summary>
 public sealed class Stranger(Socket socket) : IDisposable
 {
+    [SuppressMessage("Usage", "CA2213", Justification = "It has no wait handle, and a send in progress must still release it.")]
     private readonly SemaphoreSlim _sending = new(1);
-    private byte[] _received = new byte[4 * 1024];
-    private int _count;
+
+    private byte[] _received = new byte[64 * 1024];
+    private int _start, _end;
+
+    /// <summary>If set, all bytes pass through this stream.</summary>
+    public SslStream? Tls { get; set; }
+
+    /// <summary>Whether bytes were received that <see cref="Next"/> has not returned.</summary>
+    public bool HasUnread => _start < _end;
 
     /// <summary>What the node has said in its VERSION.</summary>
     public (string UserAgent, NodeServices Services, uint Height) Node { get; private set; }
@@ -76,7 +86,8 @@ public sealed class Stranger(Socket socket) : IDisposable
         await _sending.WaitAsync(over);
         try
         {
-            while (!bytes.IsEmpty) bytes = bytes[await socket.SendAsync(bytes, over)..];
+            if (Tls is not null) await Tls.WriteAsync(bytes, over);
+            while (Tls is null && !bytes.IsEmpty) bytes = bytes[await socket.SendAsync(bytes, over)..];
         }
         finally
         {
@@ -90,11 +101,19 @@ public sealed class Stranger(Socket socket) : IDisposable
         while (true)
         {
             if (Take() is { } message) return message;
-            if (_count == _received.Length) Array.Resize(ref _received, _count * 2);
-            var count = await socket.ReceiveAsync(_received.AsMemory(_count), over);
-            if (count == 0) return null;
-            _count += count;
+            if (!await Receive(over)) return null;
         }
+    }
+
+    /// <summary>Waits for more bytes. Returns false if the node closed the connection.</summary>
+    public async Task<bool> Receive(CancellationToken over)
+    {
+        _received.AsSpan(_start.._end).CopyTo(_received);
+        (_start, _end) = (0, _end - _start);
+        if (_end == _received.Length) Array.Resize(ref _received, _end * 2);
+        var count = await (Tls?.ReadAsync(_received.AsMemory(_end), over) ?? socket.ReceiveAsync(_received.AsMemory(_end), over));
+        _end += count;
+        return count > 0;
     }
 
     /// <summary>Ignores messages and answers PINGs until the node closes the connection.</summary>
@@ -107,19 +126,19 @@ public sealed class Stranger(Socket socket) : IDisposable
     }
 
     /// <summary>Ignores messages until the node closes the connection. Returns false if it is reset instead.</summary>
-    public async Task<bool> IsClosedOrderly()
+    public async Task<bool> IsClosedOrderly(TimeSpan? within = null)
     {
-        using var limit = new CancellationTokenSource(Eventually.Limit, TimeProvider.System);
+        using var limit = new CancellationTokenSource(within ?? Eventually.Limit, TimeProvider.System);
         try
         {
-            while (await socket.ReceiveAsync(_received, limit.Token) > 0)
+            while (await Receive(limit.Token))
             {
                 // A PING or an announcement.
             }
 
             return true;
         }
-        catch (SocketException)
+        catch (Exception exception) when (exception is SocketException or IOException)
         {
             return false;
         }
@@ -128,7 +147,7 @@ public sealed class Stranger(Socket socket) : IDisposable
     public void Dispose()
     {
         socket.Dispose();
-        _sending.Dispose();
+        Tls?.Dispose();
     }
 
     private async Task<byte[]> Expect(MessageType type, CancellationToken over) =>
@@ -138,11 +157,11 @@ public sealed class Stranger(Socket socket) : IDisposable
 
     private NodeMessage? Take()
     {
-        if (FrameReader.TryRead(_received.AsSpan(0, _count), out var frame, out _) != FrameStatus.Complete) return null;
-        var message = new NodeMessage(frame.Type, frame.Payload.ToArray());
-        _received.AsSpan(frame.Length, _count - frame.Length).CopyTo(_received);
-        _count -= frame.Length;
-        return message;
+        var status = FrameReader.TryRead(_received.AsSpan(_start.._end), out var frame, out var violation);
+        if (status == FrameStatus.Incomplete) return null;
+        if (status != FrameStatus.Complete) throw new InvalidDataException($"{frame.Type} of the node: {status} {violation}");
+        _start += frame.Length;
+        return new NodeMessage(frame.Type, frame.Payload.ToArray());
     }
 }
 
