@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Gateway.Tests.Cluster;
 
@@ -9,7 +10,7 @@ public sealed class SameNodeTests
     [Fact]
     public async Task Two_nodes_that_dial_each_other_are_one_peer_and_both_use_the_same_connection()
     {
-        var ports = (One: PortReservation.FreeEndPoint(), Other: PortReservation.FreeEndPoint());
+        var ports = (One: ReservedPorts.TakeEndPoint(), Other: ReservedPorts.TakeEndPoint());
         await using var one = await Start(ports.One, ports.Other);
         await using var other = await Start(ports.Other, ports.One);
         foreach (var node in (GatewayCluster[])[one, other])

@@ -1,5 +1,6 @@
 using BloomCoin.Peering;
 using BloomCoin.Testing.Peers;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Gateway.Tests.Cluster;
 
@@ -9,7 +10,7 @@ public sealed class SelfConnectionTests
     [Fact]
     public async Task A_connection_between_two_gateways_of_one_cluster_is_closed_by_both_and_not_dialled_again()
     {
-        var first = PortReservation.FreeEndPoint();
+        var first = ReservedPorts.TakeEndPoint();
         await using var cluster = await GatewayCluster.Start(
             new GatewayOptions { Trusted = "", Listen = first },
             new GatewayOptions { Trusted = "", Listen = "127.0.0.1:0", Connect = [first] });

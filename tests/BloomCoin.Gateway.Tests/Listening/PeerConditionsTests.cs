@@ -10,6 +10,7 @@ using BloomCoin.Keys;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
+using BloomCoin.Testing.Processes;
 using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway.Tests.Listening;
@@ -115,7 +116,7 @@ public sealed class PeerConditionsTests : IAsyncDisposable
     [Fact]
     public async Task A_configured_peer_is_reported_until_it_is_connected()
     {
-        var port = PortReservation.FreeEndPoint();
+        var port = ReservedPorts.TakeEndPoint();
         var conditions = Make(new GatewayOptions { Connect = [port] });
         await GatewayCluster.Until(() => Task.FromResult(_configured.Missing.Any()), "the peer was not dialled");
         conditions.Beat();
@@ -162,7 +163,7 @@ public sealed class PeerConditionsTests : IAsyncDisposable
     [Fact]
     public async Task Seeds_are_reported_while_the_node_has_no_peer()
     {
-        var port = PortReservation.FreeEndPoint();
+        var port = ReservedPorts.TakeEndPoint();
         _gateway.Book.Choose = query => _gateway.Book.Heard.IsEmpty || query.Excluded.Length > 0 ? [] : [IPEndPoint.Parse(port)];
         var conditions = Make(new GatewayOptions { Seeds = [port] });
         await GatewayCluster.Until(() => Task.FromResult(_outbound.Seeds.Missing.Any()), "the seed was not dialled");
@@ -177,7 +178,7 @@ public sealed class PeerConditionsTests : IAsyncDisposable
     [Fact]
     public async Task A_node_that_is_its_own_seed_misses_nobody()
     {
-        var port = PortReservation.FreeEndPoint();
+        var port = ReservedPorts.TakeEndPoint();
         var conditions = Make(new GatewayOptions { Seeds = [port] });
         await GatewayCluster.Until(() => Task.FromResult(!_gateway.Book.Heard.IsEmpty), "the seed was not resolved");
         await _stopping.CancelAsync();

@@ -10,6 +10,7 @@ using BloomCoin.Peering.Outbound;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing;
 using BloomCoin.Testing.Peers;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Gateway.Tests.Outbound;
 
@@ -78,7 +79,7 @@ public sealed class DiscoveryTests
     public async Task A_node_that_announces_its_address_is_found_through_the_seed()
     {
         await using var seed = await Start(Options([]));
-        var address = PortReservation.FreeEndPoint("127.2.0.1");
+        var address = ReservedPorts.TakeEndPoint("127.2.0.1");
         await using var known = await Start(Options([seed.EndPoint.ToString()], listen: address, external: address));
         await GatewayCluster.Until(async () => await seed.Book.GetStatistics() is { New: 1 } or { Tried: 1 }, "the seed did not receive the node's address");
 

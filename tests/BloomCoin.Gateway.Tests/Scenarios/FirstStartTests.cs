@@ -4,6 +4,7 @@ using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Phases.Kuramoto;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Gateway.Tests.Scenarios;
 
@@ -22,7 +23,7 @@ public sealed class FirstStartTests
     {
         PrivateKey[] keys = [.. Enumerable.Range(0, 3).Select(_ => PrivateKey.Generate())];
         var network = ChainParameters.Sealed(new NetworkDefinition("new", 1_735_689_600 + (uint)start, BlockTime: 2, [.. keys.Select(key => key.Address)], [], []));
-        string[] addresses = [.. keys.Select(_ => PortReservation.FreeEndPoint())];
+        string[] addresses = [.. keys.Select(_ => ReservedPorts.TakeEndPoint())];
         var nodes = await Task.WhenAll(keys.Select((key, i) => GatewayCluster.Start(
             network,
             new GatewayOptions { Listen = addresses[i], MaxPeers = 0, Connect = [.. addresses.Skip(i + 1)] },

@@ -4,6 +4,7 @@ using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Gateway.Tests.Sessions;
 
@@ -86,7 +87,7 @@ public sealed class OperatorTests : IAsyncLifetime
     [Fact]
     public async Task Connect_reports_an_address_that_does_not_answer()
     {
-        var dead = IPEndPoint.Parse(PortReservation.FreeEndPoint());
+        var dead = IPEndPoint.Parse(ReservedPorts.TakeEndPoint());
         var failure = await Assert.ThrowsAsync<PeerUnavailableException>(() => Peers.Connect("127.0.0.1", dead.Port));
         Assert.StartsWith($"{dead} does not answer", failure.Message, StringComparison.Ordinal);
     }

@@ -2,6 +2,7 @@ using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Gateway.Tests.Sessions;
 
@@ -30,7 +31,7 @@ public sealed class OutboundHandshakeTests
     [Fact]   // spec/wire-protocol 3.4: a self-connection
     public async Task A_gateway_that_dials_itself_disconnects()
     {
-        var own = PortReservation.FreeEndPoint();
+        var own = ReservedPorts.TakeEndPoint();
         await using var gateway = await GatewayCluster.Start(connect: [own], listen: own);
         await gateway.Events.FirstToEnd(DisconnectReason.SelfConnection);
         Assert.Empty(gateway.Sessions.AllEstablished);

@@ -31,6 +31,9 @@ public static class ReservedPorts
         return _next - count;
     }
 
+    /// <summary>Returns an address of this machine with such a port.</summary>
+    public static string TakeEndPoint(string address = "127.0.0.1") => $"{address}:{Take()}";
+
     private static int ClaimBlock()
     {
         var taken = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Select(listener => listener.Port).ToHashSet();
