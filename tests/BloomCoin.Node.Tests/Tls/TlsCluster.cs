@@ -1,5 +1,6 @@
 using System.Net;
 using BloomCoin.Client.Tls;
+using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Processes;
 
 namespace BloomCoin.Node.Tests.Tls;
@@ -7,35 +8,32 @@ namespace BloomCoin.Node.Tests.Tls;
 /// <summary>A compute silo and a gateway with TLS on one database. The gateway is ready when it has reached the compute silo.</summary>
 public sealed class TlsCluster(PostgreSqlServer server) : IAsyncLifetime
 {
-    private readonly List<NodeStore> _stores = [];
+    private SiloCluster? _silos;
 
     internal TestAuthority Authority { get; } = new("cluster CA");
 
     internal TestAuthority OtherAuthority { get; } = new("another CA");
 
-    internal NodeProcess Compute { get; private set; } = null!;
+    internal NodeProcess Compute => _silos!["compute-1"].Node;
 
-    internal NodeProcess Gateway { get; private set; } = null!;
+    internal NodeProcess Gateway => _silos!["gateway-1"].Node;
 
-    private string Database { get; set; } = "";
+    internal string Database => _silos!.Database;
 
     public async ValueTask InitializeAsync()
     {
-        Database = await server.CreateDatabase();
-        // One certificate has an intermediate CA, which its owner must send.
-        var silos = await Task.WhenAll(
-            NodeProcess.Start(Silo("Compute", Authority.Issue("compute", isThroughIntermediate: true))),
-            NodeProcess.Start(Silo("Gateway", Authority.Issue("gateway"))));
-        (Compute, Gateway) = (silos[0], silos[1]);
+        var database = await server.CreateDatabase();
+        _silos = await SiloCluster.Start(database,
+        [
+            // One certificate has an intermediate CA, which its owner must send.
+            new("compute-1", database, store => Silo(store, Authority.Issue("compute", isThroughIntermediate: true))),
+            new("gateway-1", database, store => Silo(store, Authority.Issue("gateway"))),
+        ]);
     }
 
-    /// <summary>Returns the settings of a silo in this cluster.</summary>
-    internal NodeSettings Silo(string role, TlsFiles files)
-    {
-        var store = NodeStore.PostgreSql(Database);
-        _stores.Add(store);
-        return new NodeSettings(store) { More = [$"--Bloom:Roles={role}", .. Keys("Bloom:Cluster:Tls", files).Select(entry => $"--{entry.Key}={entry.Value}")] };
-    }
+    /// <summary>Returns the settings of a silo with TLS.</summary>
+    internal static NodeSettings Silo(NodeStore store, TlsFiles files) =>
+        new(store) { More = [.. Keys("Bloom:Cluster:Tls", files).Select(entry => $"--{entry.Key}={entry.Value}")] };
 
     /// <summary>Connects a client application, with a time limit of two seconds, because the first attempt may be slow on a busy machine.</summary>
     internal Task<ConnectedClient> Connect(TlsFiles? files) => ConnectedClient.With(
@@ -60,9 +58,7 @@ public sealed class TlsCluster(PostgreSqlServer server) : IAsyncLifetime
 
     public async ValueTask DisposeAsync()
     {
-        // Null if the start failed.
-        foreach (var silo in new[] { Gateway, Compute }) await (silo?.DisposeAsync() ?? ValueTask.CompletedTask);
-        _stores.ForEach(store => store.Dispose());
+        if (_silos is not null) await _silos.DisposeAsync();
         Authority.Dispose();
         OtherAuthority.Dispose();
     }

@@ -52,7 +52,8 @@ public sealed class TlsClusterTests(TlsCluster cluster) : IClassFixture<TlsClust
     [Fact]   // an entry in the database does not make a silo a member; another test covers silos without TLS
     public async Task A_silo_of_another_CA_cannot_join_or_disturb_the_cluster()
     {
-        var settings = cluster.Silo("Compute", cluster.OtherAuthority.Issue("stranger"));
+        using var store = NodeStore.PostgreSql(cluster.Database);
+        var settings = TlsCluster.Silo(store, cluster.OtherAuthority.Issue("stranger"));
         await using var stranger = await NodeProcess.LaunchUntil(settings, "Failed to get ping responses");
         Assert.NotEqual(HttpStatusCode.OK, await stranger.Health("ready"));
         Assert.Equal(2, await stranger.Process.Exit());
