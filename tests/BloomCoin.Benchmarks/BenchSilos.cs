@@ -1,7 +1,5 @@
 using BloomCoin.Client;
 using BloomCoin.Testing;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace BloomCoin.Benchmarks;
 
@@ -9,10 +7,9 @@ namespace BloomCoin.Benchmarks;
 internal sealed class BenchSilos : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder;
-    private readonly IHost _app;
 
-    private BenchSilos(DirectoryInfo folder, IHost app, NodeUnderTest compute, IReadOnlyList<NodeUnderTest> gateways) =>
-        (_folder, _app, Compute, Gateways) = (folder, app, compute, gateways);
+    private BenchSilos(DirectoryInfo folder, IBloomClient node, NodeUnderTest compute, IReadOnlyList<NodeUnderTest> gateways) =>
+        (_folder, Node, Compute, Gateways) = (folder, node, compute, gateways);
 
     /// <summary>The silo whose grains hold the node's state.</summary>
     public NodeUnderTest Compute { get; }
@@ -20,7 +17,7 @@ internal sealed class BenchSilos : IAsyncDisposable
     /// <summary>The silos that accept peers. With a single silo, this is the same one as <see cref="Compute"/>.</summary>
     public IReadOnlyList<NodeUnderTest> Gateways { get; }
 
-    public IBloomClient Node => _app.Services.GetRequiredService<IBloomClient>();
+    public IBloomClient Node { get; }
 
     /// <summary>The processor time that all silos have used so far.</summary>
     public TimeSpan Cpu => All.Aggregate(TimeSpan.Zero, (sum, silo) => sum + silo.Cpu);
@@ -51,11 +48,10 @@ internal sealed class BenchSilos : IAsyncDisposable
         return new BenchSilos(folder, await compute.Client(), compute, others);
     }
 
-    public async ValueTask DisposeAsync()
+    public ValueTask DisposeAsync()
     {
-        await _app.StopAsync();
-        _app.Dispose();
-        foreach (var silo in All) silo.Dispose();
+        foreach (var silo in All.Reverse()) silo.Dispose();
         _folder.Delete(recursive: true);
+        return ValueTask.CompletedTask;
     }
 }

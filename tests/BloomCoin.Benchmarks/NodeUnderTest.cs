@@ -1,12 +1,11 @@
 using System.Globalization;
 using BloomCoin.Benchmarks.Scale;
-using BloomCoin.Chain;
 using BloomCoin.Client;
-using BloomCoin.Keys;
 using BloomCoin.Peering;
 using BloomCoin.Testing;
 using BloomCoin.Testing.Processes;
 using Microsoft.Extensions.Configuration;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 namespace BloomCoin.Benchmarks;
@@ -20,6 +19,7 @@ internal sealed class NodeUnderTest : IDisposable
 
     private readonly NodePorts _ports = NodePorts.Free();
     private readonly ChildProcess _process;
+    private IHost? _app;
 
     private NodeUnderTest(string[] program, IEnumerable<string> arguments) => _process = ChildProcess.StartMeasured(
         "the node", [.. program, "--Bloom:Network=mainnet", "--Bloom:Mining:Enabled=false", .. _ports.Arguments, .. arguments]);
@@ -45,6 +45,9 @@ internal sealed class NodeUnderTest : IDisposable
 
     public int ProcessId => _process.Id;
 
+    /// <summary>The lines of the log so far, without the audit trail of requests.</summary>
+    public int LogLines => _process.Output.Count(line => !line.Contains("[4010]", StringComparison.Ordinal));
+
     /// <summary>The processor time that the node has used so far.</summary>
     public TimeSpan Cpu => _process.Cpu;
 
@@ -62,24 +65,6 @@ internal sealed class NodeUnderTest : IDisposable
     {
         await node._process.ReadLine("is ready on");
         return node;
-    }
-
-    /// <summary>Starts a node for each key, connected to all others.</summary>
-    public static async Task<List<NodeUnderTest>> Sealers(ChainParameters network, PrivateKey[] keys, DirectoryInfo folder, params string[] more)
-    {
-        var (file, nodes) = (Path.Combine(folder.FullName, "network.json"), new List<NodeUnderTest>());
-        await File.WriteAllTextAsync(file, network.Definition!.ToJson());
-        foreach (var (number, key) in keys.Index())
-        {
-            var data = Path.Combine(folder.FullName, $"{number}");
-            KeyFile.Create($"{data}.key", key);
-            nodes.Add(await Ready(
-            [
-                $"--Bloom:Network={file}", "--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={data}.key", $"--Bloom:DataDirectory={data}", .. ConnectTo(nodes), .. more,
-            ]));
-        }
-
-        return nodes;
     }
 
     /// <summary>Returns the arguments of a node that connects to others.</summary>
@@ -107,15 +92,26 @@ internal sealed class NodeUnderTest : IDisposable
         renice.Exit().GetAwaiter().GetResult();
     }
 
-    /// <summary>Starts a client app that is connected to the node.</summary>
-    public async Task<IHost> Client()
+    /// <summary>Pauses the process for some time. Its sockets stay open.</summary>
+    public async Task Pause(TimeSpan duration)
     {
+        await _process.Pause();
+        await Task.Delay(duration, TimeProvider.System);
+        await _process.Continue();
+    }
+
+    public async Task<IBloomClient> Client() => (await App()).GetRequiredService<IBloomClient>();
+
+    /// <summary>Returns the services of a client app, which connects at the first call and ends with the node.</summary>
+    public async Task<IServiceProvider> App()
+    {
+        if (_app is not null) return _app.Services;
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddBloomCoinClient(
             new ConfigurationBuilder().AddInMemoryCollection([new("Bloom:Client:Gateways:0", $"127.0.0.1:{ClientPort}")]).Build());
-        var host = builder.Build();
-        await host.StartAsync();
-        return host;
+        _app = builder.Build();
+        await _app.StartAsync();
+        return _app.Services;
     }
 
     /// <summary>Starts a node that connects to peers, and waits until it has synced to a height.</summary>
@@ -134,7 +130,12 @@ internal sealed class NodeUnderTest : IDisposable
         await _process.Exit();
     }
 
-    public void Dispose() => _process.Dispose();
+    public void Dispose()
+    {
+        _app?.StopAsync().GetAwaiter().GetResult();
+        _app?.Dispose();
+        _process.Dispose();
+    }
 
     private static DateTimeOffset TimeOf(string line) =>
         DateTimeOffset.Parse(line.AsSpan(0, line.IndexOf(' ', StringComparison.Ordinal)), CultureInfo.InvariantCulture);

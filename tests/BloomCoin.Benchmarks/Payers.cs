@@ -36,6 +36,9 @@ internal sealed class Payers : IDisposable
 
     public IEnumerable<Hash256> Addresses => _keys.Select(key => key.Address);
 
+    /// <summary>The owner of all coins at the start.</summary>
+    public PrivateKey Treasury => _keys[0];
+
     /// <summary>The address of one owner.</summary>
     public Hash256 Address => _keys[0].Address;
 

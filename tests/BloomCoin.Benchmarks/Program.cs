@@ -90,14 +90,10 @@ var benchmarks = new Dictionary<string, Func<Task>>(StringComparer.Ordinal)
     ["relay"] = RelayBenchmark.Run,
     ["finality"] = FinalityBenchmark.Run,
     ["latency"] = LatencyBenchmark.Run,
-    ["burst"] = BurstBenchmark.Run,
-    ["lasting"] = BurstBenchmark.RunLasting,
+    ["burst"] = () => ThroughputBenchmark.RunBurst(Environment.GetEnvironmentVariable("BLOOM_BENCH_SEALERS")),
+    ["lasting"] = () => ThroughputBenchmark.RunLasting(Environment.GetEnvironmentVariable("BLOOM_BENCH_SEALERS")),
     ["busy"] = BusyBenchmark.Run,
-    ["payments"] = async () =>
-    {
-        await BurstBenchmark.Run(only: "4");
-        await PaymentRateBenchmark.Run();
-    },
+    ["payments"] = () => ThroughputBenchmark.RunStores(Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE")),
     ["join"] = JoinBenchmark.Run,
     ["wallet"] = WalletBenchmark.Run,
 };

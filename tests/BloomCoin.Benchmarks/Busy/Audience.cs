@@ -25,9 +25,9 @@ internal sealed class Audience : IAsyncDisposable
     private long _lost, _fetched;
 
     /// <summary>Connects the peers, and opens a stream for each payee.</summary>
-    public async Task Arrive(Deployment network, IBloomClient node)
+    public async Task Arrive(Deployment network)
     {
-        _running.Add(FollowEvents(node));
+        _running.Add(FollowEvents(await network.Entries[0].Client()));
         for (var number = 0; number < Peers; number++)
         {
             _peers.Add(new ListeningPeer(number, EntryOf(number).PeerPort, this) { Fetches = number < FullNodes });

@@ -2,8 +2,6 @@ using System.Diagnostics;
 using System.Net.Http.Json;
 using BloomCoin.Api;
 using BloomCoin.Benchmarks.Payments;
-using BloomCoin.Client;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Benchmarks.Busy;
 
@@ -51,7 +49,7 @@ internal sealed class BusyBenchmark(string store, Deployment network)
 
     private async Task WarmUp()
     {
-        await new PaymentLoad(network, network.Payers.Divide(50_000), together: 1).Run(connections: 1);
+        await network.DivideCoins(50_000);
         await Row("warm-up", Brief, audience: null);
     }
 
@@ -65,9 +63,8 @@ internal sealed class BusyBenchmark(string store, Deployment network)
     private async Task MeasureBusy(Figures baseline)
     {
         await WarmUp();
-        using var app = await network.Entries[0].Client();
         await using var audience = new Audience();
-        await audience.Arrive(network, app.Services.GetRequiredService<IBloomClient>());
+        await audience.Arrive(network);
         await Row("warm-up", Brief, audience);
         var busy = await Row("peers and streams", Seconds, audience);
         Console.WriteLine($"| {store} | times the baseline | | {busy.Median / baseline.Median:0.00} | {busy.P99 / baseline.P99:0.00} | "

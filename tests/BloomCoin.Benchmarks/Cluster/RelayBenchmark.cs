@@ -14,7 +14,7 @@ namespace BloomCoin.Benchmarks.Cluster;
 /// </summary>
 internal static class RelayBenchmark
 {
-    /// <summary>The target in docs/performance.md: the 99th percentile in milliseconds.</summary>
+    /// <summary>The target: the 99th percentile in milliseconds.</summary>
     private const int Mark = 20;
 
     private const int PeersOfEach = 8, Warmup = 500, Measured = 1_000;

@@ -7,11 +7,9 @@ using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Benchmarks.Payments;
 
-/// <summary>The processes of a network with votes and blocks of 2 s, and the owners of its coins.</summary>
+/// <summary>The processes of a sealed network, and the owners of its coins.</summary>
 internal sealed class Deployment : IAsyncDisposable
 {
-    public const uint BlockTime = 2;
-
     /// <summary>The setting with which a node takes peers on this machine for strangers.</summary>
     public const string Untrusting = "--Bloom:Gateway:Trusted=";
 
@@ -26,11 +24,17 @@ internal sealed class Deployment : IAsyncDisposable
     private Deployment(NetworkPlan plan)
     {
         _keys = [.. Enumerable.Range(0, plan.Sealers).Select(_ => PrivateKey.Generate())];
-        var quorum = NetworkDefinition.SmallestQuorum(plan.Sealers);
-        Payers = new Payers(_keys, TimeProvider.System.GetUtcNow(), BlockTime, quorum, plan.MinBlockTimeMs);
+        int? quorum = plan.HasVotes ? NetworkDefinition.SmallestQuorum(plan.Sealers) : null;
+        Payers = new Payers(_keys, TimeProvider.System.GetUtcNow(), plan.BlockTime, quorum, plan.MinBlockTimeMs);
+        File.WriteAllText(NetworkFile, Payers.Network.Definition!.ToJson());
     }
 
     public Payers Payers { get; }
+
+    public string NetworkFile => Path.Combine(_folder.FullName, "network.json");
+
+    /// <summary>The links between distant sealers.</summary>
+    public IReadOnlyList<Link> Links => _links;
 
     public HttpClient Http { get; } = new() { DefaultRequestHeaders = { { "Authorization", $"Bearer {Token}" } } };
 
@@ -47,7 +51,7 @@ internal sealed class Deployment : IAsyncDisposable
     public static async Task<Deployment> OnSqlite(NetworkPlan plan, params string[] settings)
     {
         var all = new Deployment(plan);
-        all.Nodes = all.Entries = await (plan.Delay is { } delay ? all.AddDistant(delay, settings) : all.AddSealers(all._keys, settings));
+        all.Nodes = all.Entries = await all.AddSealers(all._keys, plan.Delay, settings);
         all.FirstNode = [all.Nodes[0]];
         foreach (var node in all.Nodes)
         {
@@ -63,38 +67,29 @@ internal sealed class Deployment : IAsyncDisposable
     public static async Task<Deployment> OnPostgreSql(NetworkPlan plan, params string[] settings)
     {
         var all = new Deployment(plan) { _database = PostgreSqlServer.Durable() };
-        var (network, key) = (Path.Combine(all._folder.FullName, "network.json"), Path.Combine(all._folder.FullName, "sealer.key"));
-        var others = await all.AddSealers(all._keys[1..], settings);
-        KeyFile.Create(key, all._keys[0]);
+        var others = await all.AddSealers(all._keys[1..], delay: null, settings);
         string[] shared =
-        [
-            $"--Bloom:Network={network}", $"--Bloom:Http:Token={Token}", .. settings,
-            "--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={await all._database.CreateDatabase()}",
-        ];
-        var compute = await Add("compute silo", "--Bloom:Roles=Compute", "--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={key}");
-        string[] gateway = ["--Bloom:Roles=Gateway", .. NodeUnderTest.ConnectTo(others)];
-        all.Entries = [await Add("gateway", gateway), await Add("gateway", gateway)];
+            [.. settings, "--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={await all._database.CreateDatabase()}"];
+        var compute = await all.Add("compute silo", [.. shared, "--Bloom:Roles=Compute"], all._keys[0]);
+        string[] gateway = [.. shared, "--Bloom:Roles=Gateway", .. NodeUnderTest.ConnectTo(others)];
+        all.Entries = [await all.Add("gateway", gateway), await all.Add("gateway", gateway)];
         (all.Nodes, all.FirstNode) = ([all.Entries[0], .. others], [compute, .. all.Entries]);
         return all;
-
-        async Task<NodeUnderTest> Add(string name, params string[] own)
-        {
-            all._processes.Add((name, await NodeUnderTest.Ready([.. shared, .. own])));
-            return all._processes[^1].Process;
-        }
     }
 
-    /// <summary>Starts a node without a key that dials the sealers, and lets all payments enter there.</summary>
-    public async Task EnterAtReader()
+    /// <summary>Starts a node without a key that dials the sealers.</summary>
+    public async Task<NodeUnderTest> AddReader()
     {
-        var reader = await NodeUnderTest.Ready(
-        [
-            $"--Bloom:Network={Path.Combine(_folder.FullName, "network.json")}", $"--Bloom:Http:Token={Token}", Untrusting,
-            $"--Bloom:DataDirectory={Path.Combine(_folder.FullName, "reader")}", .. NodeUnderTest.ConnectTo(Nodes),
-        ]);
-        _processes.Add(("reader", reader));
-        (Nodes, Entries) = ([.. Nodes, reader], [reader]);
+        Nodes = [.. Nodes, await Add("reader", [Untrusting, .. NodeUnderTest.ConnectTo(Nodes)])];
+        return Nodes[^1];
     }
+
+    /// <inheritdoc cref="Payers.Divide"/>
+    public Task DivideCoins(int outputs) => new PaymentLoad(this, Payers.Divide(outputs), together: 1).Run(connections: 1);
+
+    /// <summary>Returns the sum of a metric over all processes.</summary>
+    public async Task<double> Sum(string metric) =>
+        (await Task.WhenAll(_processes.Select(one => one.Process.ReadMetrics(Http)))).Sum(metrics => metrics.Sum(metric));
 
     /// <summary>Kills the last of the sealers on SQLite.</summary>
     public void KillSealer()
@@ -114,33 +109,38 @@ internal sealed class Deployment : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        IDisposable[] owned = [.. _processes.Select(one => one.Process), .. _keys, Payers, Http];
+        IDisposable[] owned = [.. _processes.Select(one => one.Process).Reverse(), .. _keys, Payers, Http];
         foreach (var one in owned) one.Dispose();
         foreach (var link in _links) await link.DisposeAsync();
         if (_database is not null) await _database.DisposeAsync();
         _folder.Delete(recursive: true);
     }
 
-    /// <summary>Starts sealers that reach each other only through links with a delay.</summary>
-    private async Task<List<NodeUnderTest>> AddDistant(TimeSpan delay, string[] settings)
+    /// <summary>Starts sealers that each dial all before them; with a delay, only through links.</summary>
+    private async Task<List<NodeUnderTest>> AddSealers(PrivateKey[] keys, TimeSpan? delay, string[] settings)
     {
         var sealers = new List<NodeUnderTest>();
-        foreach (var key in _keys)
+        foreach (var key in keys)
         {
-            var connect = _links.Select((link, i) => $"--Bloom:Gateway:Connect:{i}={link.Address}");
-            string[] own = [.. settings, "--Bloom:Gateway:AllowPrivateAddresses=false", .. connect];
-            sealers.AddRange(await AddSealers([key], own, _folder.CreateSubdirectory($"{sealers.Count}")));
-            var port = sealers[^1].PeerPort;
-            _links.Add(new Link(() => port) { Delay = delay });
+            var connect = delay is null
+                ? NodeUnderTest.ConnectTo(sealers)
+                : ["--Bloom:Gateway:AllowPrivateAddresses=false", .. _links.Select((link, i) => $"--Bloom:Gateway:Connect:{i}={link.Address}")];
+            var sealer = await Add("sealer", [.. settings, .. connect], key);
+            sealers.Add(sealer);
+            if (delay is not null) _links.Add(new Link(() => sealer.PeerPort) { Delay = delay.Value });
         }
 
         return sealers;
     }
 
-    private async Task<List<NodeUnderTest>> AddSealers(PrivateKey[] keys, string[] settings, DirectoryInfo? folder = null)
+    private async Task<NodeUnderTest> Add(string name, string[] settings, PrivateKey? key = null)
     {
-        var sealers = await NodeUnderTest.Sealers(Payers.Network, keys, folder ?? _folder, [$"--Bloom:Http:Token={Token}", .. settings]);
-        _processes.AddRange(sealers.Select(node => ("sealer", node)));
-        return sealers;
+        var data = Path.Combine(_folder.FullName, $"{Guid.NewGuid()}");
+        if (key is not null) KeyFile.Create($"{data}.key", key);
+        string[] mining = key is null ? [] : ["--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={data}.key"];
+        var node = await NodeUnderTest.Ready(
+            [$"--Bloom:Network={NetworkFile}", $"--Bloom:Http:Token={Token}", $"--Bloom:DataDirectory={data}", .. mining, .. settings]);
+        _processes.Add((name, node));
+        return node;
     }
 }

@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using BloomCoin.Benchmarks.Busy;
-using BloomCoin.Client;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Benchmarks.Payments;
 
@@ -45,7 +43,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         if (Environment.GetEnvironmentVariable("BLOOM_BENCH_NETWORKS")?.Contains(name, StringComparison.Ordinal) == false) return;
         await using var network = await (start ?? Deployment.OnSqlite)(plan, BusyBenchmark.Settings);
         network.Entries = [network.Entries[0]];
-        await new PaymentLoad(network, network.Payers.Divide(50_000), together: 1).Run(connections: 1);
+        await network.DivideCoins(50_000);
         await rows(new LatencyBenchmark(name, network));
     }
 
@@ -69,36 +67,33 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
 
     private async Task MeasureKeyless()
     {
-        await network.EnterAtReader();
+        network.Entries = [await network.AddReader()];
         await MeasureRows(WarmUp, Steady);
     }
 
     private async Task MeasureBusy()
     {
-        using var app = await network.Entries[0].Client();
         await using var audience = new Audience();
-        await audience.Arrive(network, app.Services.GetRequiredService<IBloomClient>());
+        await audience.Arrive(network);
         Load[] loads =
             [WarmUp, Steady, new("ten times that", 50_000, Together: 100, PerSecond: 5_000), WarmUp with { Title = "afterwards" }];
         foreach (var load in loads)
         {
             audience.ForgetHeaders();
-            await MeasureRow(load, app.Services.GetRequiredService<IBloomClient>());
+            await MeasureRow(load);
             Console.WriteLine($"| | lost peers, fetches, last header, streams' p99 | {await audience.TakeReport(load.Count)} |");
         }
     }
 
     private async Task MeasureRows(params Load[] loads)
     {
-        using var app = await network.Entries[0].Client();
-        foreach (var load in loads) await MeasureRow(load, app.Services.GetRequiredService<IBloomClient>());
-        await app.StopAsync();
+        foreach (var load in loads) await MeasureRow(load);
     }
 
-    private async Task MeasureRow(Load row, IBloomClient client)
+    private async Task MeasureRow(Load row)
     {
-        var load = new PaymentLoad(network, [.. network.Payers.Pay(row.Count)], row.Together) { Client = client };
-        var (sealedBefore, memory) = (await Sum("bloom_miner_blocks"), 0L);
+        var load = new PaymentLoad(network, [.. network.Payers.Pay(row.Count)], row.Together) { Client = await network.Entries[0].Client() };
+        var (sealedBefore, memory) = (await network.Sum("bloom_miner_blocks"), 0L);
         var running = load.Run(row.PerSecond is null ? 8 : Connections, row.PerSecond);
         do memory = Math.Max(memory, network.FirstNode.Max(silo => silo.Memory));
         while (await Task.WhenAny(running, Task.Delay(TimeSpan.FromSeconds(3), TimeProvider.System)) != running);
@@ -109,18 +104,14 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         var (median, p99, rounds) = (final.Quantile(0.5), final.Quantile(0.99), load.Rounds.Order().ToList());
         Console.WriteLine($"| {name} | {row.Title} | {row.Count / took.TotalSeconds:0} | {load.Acknowledged.Quantile(0.5):0} "
             + $"| {median:0} | {p99:0} | {median / MinBlockTimeMs:0.00} | {p99 / MinBlockTimeMs:0.00} "
-            + $"| {blocks} | {await Sum("bloom_miner_blocks") - sealedBefore - blocks} "
+            + $"| {blocks} | {await network.Sum("bloom_miner_blocks") - sealedBefore - blocks} "
             + $"| {rounds[blocks / 2]}, {rounds[blocks * 99 / 100]}, {rounds.Average(count => count):0.0} "
             + $"| {CountCores(first.Cpu, last.Cpu, took):0.00} | {memory / 1e6:0} "
-            + $"| {await Sum("bloom_gateway_violations")}, {await Sum("bloom_gateway_dropped_messages")} |");
+            + $"| {await network.Sum("bloom_gateway_violations")}, {await network.Sum("bloom_gateway_dropped_messages")} |");
     }
 
     private static double CountCores((string Name, TimeSpan Cpu)[] before, (string Name, TimeSpan Cpu)[] after, TimeSpan took) =>
         after.Zip(before, (end, start) => (end.Cpu - start.Cpu) / took).Sum();
-
-    private async Task<double> Sum(string metric) =>
-        (await Task.WhenAll(network.Nodes.Union(network.FirstNode).Select(node => node.ReadMetrics(network.Http))))
-        .Sum(metrics => metrics.Sum(metric));
 
     private sealed record Load(string Title, int Count, int Together, double? PerSecond);
 }

@@ -4,4 +4,10 @@ namespace BloomCoin.Benchmarks.Payments;
 /// <param name="Sealers">The number of sealers.</param>
 /// <param name="MinBlockTimeMs">The time of fast blocks; null for none.</param>
 /// <param name="Delay">The delay each way between two sealers on SQLite; null for direct connections.</param>
-internal sealed record NetworkPlan(int Sealers, uint? MinBlockTimeMs = null, TimeSpan? Delay = null);
+internal sealed record NetworkPlan(int Sealers, uint? MinBlockTimeMs = null, TimeSpan? Delay = null)
+{
+    /// <summary>The block time in seconds.</summary>
+    public uint BlockTime { get; init; } = 2;
+
+    public bool HasVotes { get; init; } = true;
+}

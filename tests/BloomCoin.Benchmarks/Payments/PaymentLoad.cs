@@ -23,7 +23,6 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
 
     private readonly long[] _due = new long[(payments.Length + together - 1) / together];
     private readonly List<FinalStep> _steps = [];
-    private int _sent;
 
     /// <summary>The times from when each request was due until its answer.</summary>
     public Latencies Acknowledged { get; } = new(payments.Length);
@@ -50,7 +49,7 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
     {
         EventPosition? position = Client is null ? null : await Client.Events.GetPosition();
         var (height, start) = ((await ReadBlock(network.Nodes[0], int.MaxValue - 1)).Height, Stopwatch.GetTimestamp());
-        _steps.Add(new FinalStep(start, height, 0, 0, await network.ReadCpu()));
+        _steps.Add(new FinalStep(start, height, 0, await network.ReadCpu()));
         using var room = new SemaphoreSlim(perSecond is null ? MaxBacklog / together : _bodies.Length);
         using var failed = new CancellationTokenSource();
         var options = new ParallelOptions { MaxDegreeOfParallelism = connections, CancellationToken = failed.Token };
@@ -114,7 +113,6 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
 
         answer.EnsureSuccessStatusCode();
         Acknowledged.Add(_due[request], Stopwatch.GetTimestamp());
-        Interlocked.Add(ref _sent, together);
     }
 
     /// <summary>Follows the final blocks until they have all payments, and makes room for as many new ones.</summary>
@@ -145,8 +143,8 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
     {
         var (last, now) = (_steps[^1], Stopwatch.GetTimestamp());
         var final = last.Final + paid;
-        var cpu = Client is null || final >= payments.Length ? await network.ReadCpu() : [];
-        _steps.Add(new FinalStep(now, last.Height + 1, final, _sent - final, cpu));
+        var cpu = final >= payments.Length ? await network.ReadCpu() : [];
+        _steps.Add(new FinalStep(now, last.Height + 1, final, cpu));
         if ((final / together) - (last.Final / together) is > 0 and var requests) room.Release(requests);
     }
 
@@ -172,6 +170,5 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
 /// <param name="Time">The timestamp.</param>
 /// <param name="Height">The height of the block.</param>
 /// <param name="Final">The number of payments that were final then.</param>
-/// <param name="Backlog">The number of those that were acknowledged and not final.</param>
-/// <param name="Cpu">The processor time that each process had used; with a client, only at the first and the last step.</param>
-internal sealed record FinalStep(long Time, int Height, int Final, int Backlog, (string Name, TimeSpan Cpu)[] Cpu);
+/// <param name="Cpu">The processor time that each process had used; only at the first and the last step.</param>
+internal sealed record FinalStep(long Time, int Height, int Final, (string Name, TimeSpan Cpu)[] Cpu);

@@ -3,7 +3,6 @@ using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Keys;
 using BloomCoin.Wallet;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Benchmarks.Payments;
 
@@ -16,29 +15,8 @@ internal static class WalletBenchmark
 
     public static async Task Run()
     {
-        using var sealer = PrivateKey.Generate();
-        var now = (uint)TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
-        var network = new NetworkDefinition("bench", now, Deployment.BlockTime, [sealer.Address], Changes: [], Seeds: [])
-        {
-            Quorum = 1,
-            Reward = 0,
-            Allocations = [new(1_000_000 * Coin, sealer.Address)],
-        };
-        var folder = Directory.CreateTempSubdirectory("bloom-bench-");
-        try
-        {
-            using var node = (await NodeUnderTest.Sealers(ChainParameters.Sealed(network), [sealer], folder))[0];
-            using var host = await node.Client();
-            await Measure(host.Services.GetRequiredService<IBloomClient>(), sealer);
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
-    }
-
-    private static async Task Measure(IBloomClient node, PrivateKey treasury)
-    {
+        await using var network = await Deployment.OnSqlite(new(Sealers: 1));
+        var (node, treasury) = (await network.Entries[0].Client(), network.Payers.Treasury);
         using var supplier = PrivateKey.Generate();
         var small = new Payee(supplier.Address, 1000);
         var single = Enumerable.Repeat(new WalletOrder(small), Orders).ToList();

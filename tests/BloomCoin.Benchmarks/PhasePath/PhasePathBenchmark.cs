@@ -90,8 +90,8 @@ internal static class PhasePathBenchmark
 
     private static async Task<double> Drive(NodeUnderTest node, PhaseBatch[] batches, bool isRemote)
     {
-        using var host = await node.Client();
-        var grains = host.Services.GetRequiredService<IGrainFactory>();
+        var app = await node.App();
+        var grains = app.GetRequiredService<IGrainFactory>();
         var height = await HeightThatLives(grains, isRemote);
         var worker = grains.GetGrain<IPhaseMergeGrain>(0);
         long done = 0;
@@ -112,7 +112,6 @@ internal static class PhasePathBenchmark
         var rate = (Interlocked.Read(ref done) - before) / Stopwatch.GetElapsedTime(start).TotalSeconds;
         Volatile.Write(ref stop, true);
         await Task.WhenAll(callers);
-        await host.StopAsync();
         return rate;
     }
 

@@ -1,13 +1,11 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using BloomCoin.Abstractions;
+using BloomCoin.Benchmarks.Payments;
 using BloomCoin.Chain;
 using BloomCoin.Client;
-using BloomCoin.Keys;
 using BloomCoin.Testing;
 using BloomCoin.Testing.Processes;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Npgsql;
 
 namespace BloomCoin.Benchmarks.Scale;
@@ -24,25 +22,18 @@ internal sealed class ScaledCluster : IAsyncDisposable
 
     private const string Headers = "headers";
 
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-bench-");
     private readonly PostgreSqlServer _server = PostgreSqlServer.CountingStatements();
-    private readonly PrivateKey _key = PrivateKey.Generate();
     private readonly HttpClient _http = new();
     private readonly CancellationTokenSource _end = new();
-    private readonly Payers _payers;
     private readonly ConcurrentDictionary<uint, long> _sealedAt = [];
-    private NodeUnderTest _sealer = null!;
+    private readonly Deployment _network;
     private NodeUnderTest? _compute;
     private NpgsqlDataSource _database = null!;
-    private IHost _app = null!;
     private Task _paying = Task.CompletedTask;
     private string[] _settings = [];
 
-    private ScaledCluster()
-    {
-        _payers = new Payers([_key], TimeProvider.System.GetUtcNow(), BlockTime);
-        Chain = new SealedHeaders(_payers.Network.GenesisHash);
-    }
+    private ScaledCluster(Deployment network, IBloomClient sealer) =>
+        (_network, Sealer, Chain) = (network, sealer, new SealedHeaders(network.Payers.Network.GenesisHash));
 
     /// <summary>Raised when <see cref="Chain"/> has a new block.</summary>
     public event EventHandler? Sealed;
@@ -54,12 +45,13 @@ internal sealed class ScaledCluster : IAsyncDisposable
     /// <summary>The resident memory of all gateways together and of the compute silo, in bytes.</summary>
     public (long Gateways, long Compute) Memory => (Gateways.Sum(gateway => gateway.Memory), _compute!.Memory);
 
-    private IBloomClient Sealer => _app.Services.GetRequiredService<IBloomClient>();
+    private IBloomClient Sealer { get; }
 
     /// <summary>Starts the cluster with one gateway. Each gateway has a place for all <paramref name="peers"/>, and is far from full.</summary>
     public static async Task<ScaledCluster> Start(int peers)
     {
-        var cluster = new ScaledCluster();
+        var network = await Deployment.OnSqlite(new(Sealers: 1) { BlockTime = BlockTime, HasVotes = false }, "--Bloom:Gateway:MaxPeers=0");
+        var cluster = new ScaledCluster(network, await network.Nodes[0].Client());
         await cluster.StartSilos(Math.Min(2 * peers, 100_000));
         return cluster;
     }
@@ -93,7 +85,7 @@ internal sealed class ScaledCluster : IAsyncDisposable
     public async Task AddGateway() => Gateways =
     [
         .. Gateways,
-        await NodeUnderTest.ReadyCounted([.. _settings, "--Bloom:Roles=Gateway", .. NodeUnderTest.ConnectTo([_sealer])]),
+        await NodeUnderTest.ReadyCounted([.. _settings, "--Bloom:Roles=Gateway", .. NodeUnderTest.ConnectTo(_network.Nodes)]),
     ];
 
     /// <summary>Kills the newest gateway, and returns the port that its peers had.</summary>
@@ -142,25 +134,22 @@ internal sealed class ScaledCluster : IAsyncDisposable
     {
         await _end.CancelAsync();
         await _paying.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await _app.StopAsync();
         KillSilos();
-        IDisposable[] owned = [_app, _sealer, _database, _payers, _key, _http, _end];
+        IDisposable[] owned = [_database, _http, _end];
         foreach (var one in owned) one.Dispose();
         await _server.DisposeAsync();
-        _folder.Delete(recursive: true);
+        await _network.DisposeAsync();
     }
 
     private async Task StartSilos(int places)
     {
-        _sealer = (await NodeUnderTest.Sealers(_payers.Network, [_key], _folder, "--Bloom:Gateway:MaxPeers=0"))[0];
-        _app = await _sealer.Client();
         _paying = Pay();
         var database = await _server.CreateDatabase();
         _database = NpgsqlDataSource.Create(database);
         await Query("CREATE EXTENSION pg_stat_statements; SELECT 0::bigint");
         _settings =
         [
-            $"--Bloom:Network={Path.Combine(_folder.FullName, "network.json")}", "--Bloom:Storage:Provider=PostgreSql",
+            $"--Bloom:Network={_network.NetworkFile}", "--Bloom:Storage:Provider=PostgreSql",
             $"--Bloom:Storage:ConnectionString={database}", "--Bloom:Gateway:MaxPeers=0", $"--Bloom:Gateway:MaxConnections={places}",
             "--Bloom:Gateway:Trusted=127.0.0.1/32", "--Bloom:Http:RequestsPerSecond=10000",
         ];
@@ -171,14 +160,14 @@ internal sealed class ScaledCluster : IAsyncDisposable
     private async Task Pay()
     {
         var following = Follow();
-        await Submit(_payers.Divide(30 * PaymentsPerSecond));
+        await Submit(_network.Payers.Divide(30 * PaymentsPerSecond));
         await Eventually.True("the coins are divided", async () => (await Sealer.Mempool.List(1)).Count == 0);
         var start = Stopwatch.GetTimestamp();
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         for (var paid = 0; !following.IsCompleted && await timer.WaitForNextTickAsync(_end.Token);)
         {
             var due = Math.Min(1000, (int)(Stopwatch.GetElapsedTime(start).TotalSeconds * PaymentsPerSecond) - paid);
-            await Submit(_payers.Pay(due));
+            await Submit(_network.Payers.Pay(due));
             paid += due;
         }
 
@@ -203,7 +192,7 @@ internal sealed class ScaledCluster : IAsyncDisposable
     }
 
     private async Task<Usage> ReadUsage() => new(
-        new Samples(await _http.GetStringAsync(new Uri($"http://127.0.0.1:{_compute!.HttpPort}/metrics"))).Sum(CountedSilo.Metric),
+        (await _compute!.ReadMetrics(_http)).Sum(CountedSilo.Metric),
         await Query("SELECT sum(calls)::bigint FROM pg_stat_statements"),
         Gateways.Sum(gateway => gateway.Cpu.TotalMicroseconds),
         _compute.Cpu.TotalMicroseconds,

@@ -12,7 +12,7 @@ namespace BloomCoin.Benchmarks.Serving;
 /// </summary>
 internal static class ServingBenchmark
 {
-    /// <summary>The targets in docs/performance.md: headers a second to each peer, and to all peers.</summary>
+    /// <summary>The targets: headers a second to each peer, and to all peers.</summary>
     private const int MarkEach = 100_000, MarkAll = 5_000_000;
 
     private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(3), Measured = TimeSpan.FromSeconds(5);

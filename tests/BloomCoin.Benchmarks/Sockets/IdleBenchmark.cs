@@ -13,7 +13,7 @@ namespace BloomCoin.Benchmarks.Sockets;
 /// </remarks>
 internal static class IdleBenchmark
 {
-    /// <summary>The target in docs/performance.md: the total memory of an idle plain connection, in bytes.</summary>
+    /// <summary>The target: the total memory of an idle plain connection, in bytes.</summary>
     private const int Mark = 6 * 1024;
 
     private const int Warmup = 100, Connections = 10_000;

@@ -11,7 +11,7 @@ namespace BloomCoin.Benchmarks.Sockets;
 /// </summary>
 internal static class ReceiveBenchmark
 {
-    /// <summary>The targets in docs/performance.md: frames a second and core, and the ratio to the bare loop with checksum.</summary>
+    /// <summary>The targets: frames a second and core, and the ratio to the bare loop with checksum.</summary>
     private const double Mark = 1_000_000, PartOfBare = 0.6;
 
     private const int Runs = 5, QuickRuns = 2;

@@ -11,7 +11,7 @@ namespace BloomCoin.Benchmarks.Sync;
 /// </summary>
 internal static class SyncBenchmark
 {
-    /// <summary>The target in docs/performance.md: the minimum of blocks a second on either store.</summary>
+    /// <summary>The target: the minimum of blocks a second on either store.</summary>
     private const int Mark = 3000;
 
     /// <summary>The target for a sync over TLS, as a share of the rate of a plain one.</summary>
