@@ -17,14 +17,14 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
 
     private static readonly Load Light = new("100 a second, one in a request", 100 * Seconds, Together: 1, PerSecond: 100);
     private static readonly Load Steady = new("500 a second", 500 * Seconds, Together: 10, PerSecond: 500);
-    private static readonly Load Full = new("full", 2_000 * Seconds, Together: 100, PerSecond: null);
+    private static readonly Load Full = new("full", 500 * Seconds, Together: 100, PerSecond: null);
     private static readonly Load WarmUp = Steady with { Title = "warm-up", Count = 500 * Math.Min(Seconds, 30) };
 
     public static async Task Run()
     {
         Console.WriteLine("| network | load | final/s | acknowledged, ms: p50 | final, ms: p50 | p99 | in m: p50 | p99 | blocks | orphaned "
-            + "| rounds for a bloom: p50, p99, mean | cores | MB | violations, dropped messages |");
-        Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
+            + "| rounds for a bloom: p50, p99, mean | cores | MB | violations, dropped messages | longest log |");
+        Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
         Environment.SetEnvironmentVariable(BusyBenchmark.HeapLimit, BusyBenchmark.ContainerHeap);
         await Measure("baseline", Fast with { MinBlockTimeMs = null }, run => run.MeasureLoads(Light, Full));
         await Measure("fast", Fast, run => run.MeasureLoads(Light, Steady, Full));
@@ -33,7 +33,8 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         await Measure("cluster", Fast, run => run.MeasureRows(WarmUp, Steady), Deployment.OnPostgreSql);
         await Measure("distant", Fast with { Delay = TimeSpan.FromMilliseconds(40) }, run => run.MeasureRows(WarmUp, Steady));
         await Measure("busy", Fast with { Sealers = 3 }, run => run.MeasureBusy());
-        await Measure("alone", Fast with { Sealers = 1 }, run => run.MeasureRows(Light));   // nobody shares phases with this sealer
+        await Measure("alone", Fast with { Sealers = 1 }, run => run.MeasureRows(Light with { Count = Light.Count / 5 }));
+        await Measure("faults", Fast with { Delay = TimeSpan.Zero }, run => run.MeasureFaults());
         Environment.SetEnvironmentVariable(BusyBenchmark.HeapLimit, null);
     }
 
@@ -50,7 +51,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     private async Task MeasureLoads(params Load[] loads)
     {
         await MeasureRows([WarmUp, .. loads]);
-        var pause = TimeSpan.FromSeconds(Seconds / 5.0);
+        var pause = TimeSpan.FromSeconds(Seconds / 10.0);
         await Task.Delay(pause, TimeProvider.System);
         var before = await network.ReadCpu();
         await Task.Delay(pause, TimeProvider.System);
@@ -69,6 +70,25 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     {
         network.Entries = [await network.AddReader()];
         await MeasureRows(WarmUp, Steady);
+    }
+
+    /// <summary>Fails unless all nodes call new payments final after the faults.</summary>
+    private async Task MeasureFaults()
+    {
+        await MeasureRows(WarmUp);
+        await During("a sealer is paused for a minute", seconds: 90, network.Nodes[^1].Pause(TimeSpan.FromMinutes(1)));
+        await During("a link is cut every 3 s", seconds: 40, CutLinks());
+        await During("a new node joins", seconds: 60, network.AddReader());
+        await new PaymentLoad(network, [.. network.Payers.Pay(100)], together: 1).Run(connections: 1);
+
+        Task During(string title, int seconds, Task fault) =>
+            Task.WhenAll(fault, MeasureRow(Steady with { Title = title, Count = 500 * seconds }));
+
+        async Task CutLinks()
+        {
+            foreach (var link in new Random(1).GetItems(network.Links.SkipLast(1).ToArray(), 10))
+                await Task.WhenAll(link.Reset(), Task.Delay(TimeSpan.FromSeconds(3), TimeProvider.System));
+        }
     }
 
     private async Task MeasureBusy()
@@ -107,7 +127,8 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
             + $"| {blocks} | {await network.Sum("bloom_miner_blocks") - sealedBefore - blocks} "
             + $"| {rounds[blocks / 2]}, {rounds[blocks * 99 / 100]}, {rounds.Average(count => count):0.0} "
             + $"| {CountCores(first.Cpu, last.Cpu, took):0.00} | {memory / 1e6:0} "
-            + $"| {await network.Sum("bloom_gateway_violations")}, {await network.Sum("bloom_gateway_dropped_messages")} |");
+            + $"| {await network.Sum("bloom_gateway_violations")}, {await network.Sum("bloom_gateway_dropped_messages")} "
+            + $"| {network.Nodes.Union(network.FirstNode).Max(node => node.LogLines)} |");
     }
 
     private static double CountCores((string Name, TimeSpan Cpu)[] before, (string Name, TimeSpan Cpu)[] after, TimeSpan took) =>
