@@ -15,7 +15,6 @@ public sealed class NetworkLab : IDisposable
     private readonly string _prefix;
     private readonly List<string> _namespaces = [];
     private int _hosts;
-    private int _addresses;
     private int _distant;
 
     private NetworkLab(int number) => (_network, _prefix) = ($"10.77.{number}", $"bl{Environment.ProcessId}n{number}");
@@ -63,14 +62,6 @@ public sealed class NetworkLab : IDisposable
         Ip("-n", space, "link", "set", "eth0", "up");
         Ip("-n", space, "link", "set", "lo", "up");
         return new LabHost(number, $"{_network}.{number}", ["ip", "netns", "exec", space]);
-    }
-
-    /// <summary>Adds an address of this machine at the second switch.</summary>
-    public string AddAddress()
-    {
-        var address = $"{_network}.{254 - ++_addresses}";
-        Ip("addr", "add", $"{address}/24", "dev", _prefix);
-        return address;
     }
 
     /// <summary>Adds an address of this machine in a /16 network of its own, for a peer that the hosts take for a stranger from elsewhere.</summary>
