@@ -23,8 +23,8 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     public static async Task Run()
     {
         Console.WriteLine("| network | load | final/s | acknowledged, ms: p50 | final, ms: p50 | p99 | in m: p50 | p99 | blocks | orphaned "
-            + "| rounds for a bloom: p50, p99, mean | cores | MB | violations, dropped messages | longest log |");
-        Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
+            + "| rounds for a bloom: p50, p99, mean | cores | MB | violations, dropped messages | longest log | us a check |");
+        Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
         Environment.SetEnvironmentVariable(BusyBenchmark.HeapLimit, BusyBenchmark.ContainerHeap);
         await Measure("baseline", Fast with { MinBlockTimeMs = null }, run => run.MeasureLoads(Light, Full));
         await Measure("fast", Fast, run => run.MeasureLoads(Light, Steady, Full));
@@ -112,13 +112,16 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
 
     private async Task MeasureRow(Load row)
     {
-        var load = new PaymentLoad(network, [.. network.Payers.Pay(row.Count)], row.Together) { Client = await network.Entries[0].Client() };
+        var payments = network.Payers.Pay(row.Count).ToArray();
+        var load = new PaymentLoad(network, payments, row.Together) { Client = await network.Entries[0].Client() };
         var (sealedBefore, memory) = (await network.Sum("bloom_miner_blocks"), 0L);
+        using var checks = new CheckTimes(payments);
         var running = load.Run(row.PerSecond is null ? 8 : Connections, row.PerSecond);
         do memory = Math.Max(memory, network.FirstNode.Max(silo => silo.Memory));
         while (await Task.WhenAny(running, Task.Delay(TimeSpan.FromSeconds(3), TimeProvider.System)) != running);
 
         await running;
+        var check = checks.Stop();
         var (first, last, final) = (load.Steps[0], load.Steps[^1], await load.ReadFinal());
         var (took, blocks) = (Stopwatch.GetElapsedTime(first.Time, last.Time), last.Height - first.Height);
         var (median, p99, rounds) = (final.Quantile(0.5), final.Quantile(0.99), load.Rounds.Order().ToList());
@@ -128,7 +131,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
             + $"| {rounds[blocks / 2]}, {rounds[blocks * 99 / 100]}, {rounds.Average(count => count):0.0} "
             + $"| {CountCores(first.Cpu, last.Cpu, took):0.00} | {memory / 1e6:0} "
             + $"| {await network.Sum("bloom_gateway_violations")}, {await network.Sum("bloom_gateway_dropped_messages")} "
-            + $"| {network.Nodes.Union(network.FirstNode).Max(node => node.LogLines)} |");
+            + $"| {network.Nodes.Union(network.FirstNode).Max(node => node.LogLines)} | {check.TotalMicroseconds:0} |");
     }
 
     private static double CountCores((string Name, TimeSpan Cpu)[] before, (string Name, TimeSpan Cpu)[] after, TimeSpan took) =>
