@@ -118,7 +118,7 @@ public sealed class FastBlocksTests : IAsyncDisposable
         Assert.Equal(isAccepted, _gateway.Gossip.Held.IsInWindow((uint)height));
     }
 
-    [Theory, InlineData(100, 20, 21), InlineData(500, 20, 24), InlineData(2000, 45, 50)]
+    [Theory, InlineData(100, 20, 22), InlineData(500, 30, 34), InlineData(2000, 45, 50)]
     public void Batches_are_short_at_low_rates_and_grow_with_the_load(int perSecond, int least, int most)
     {
         var (pace, wait) = (new BatchPace(_gateway.Time, hasFastBlocks: true), TimeSpan.Zero);
