@@ -68,8 +68,8 @@ internal sealed class Deployment : IAsyncDisposable
     {
         var all = new Deployment(plan) { _database = PostgreSqlServer.Durable() };
         var others = await all.AddSealers(all._keys[1..], delay: null, settings);
-        string[] shared =
-            [.. settings, "--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={await all._database.CreateDatabase()}"];
+        var database = await all._database.CreateDatabase();
+        string[] shared = [.. settings, "--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={database}"];
         var compute = await all.Add("compute silo", [.. shared, "--Bloom:Roles=Compute"], all._keys[0]);
         string[] gateway = [.. shared, "--Bloom:Roles=Gateway", .. NodeUnderTest.ConnectTo(others)];
         all.Entries = [await all.Add("gateway", gateway), await all.Add("gateway", gateway)];
@@ -122,9 +122,8 @@ internal sealed class Deployment : IAsyncDisposable
         var sealers = new List<NodeUnderTest>();
         foreach (var key in keys)
         {
-            var connect = delay is null
-                ? NodeUnderTest.ConnectTo(sealers)
-                : ["--Bloom:Gateway:AllowPrivateAddresses=false", .. _links.Select((link, i) => $"--Bloom:Gateway:Connect:{i}={link.Address}")];
+            var links = _links.Select((link, i) => $"--Bloom:Gateway:Connect:{i}={link.Address}");
+            var connect = delay is null ? NodeUnderTest.ConnectTo(sealers) : links.Append("--Bloom:Gateway:AllowPrivateAddresses=false");
             var sealer = await Add("sealer", [.. settings, .. connect], key);
             sealers.Add(sealer);
             if (delay is not null) _links.Add(new Link(() => sealer.PeerPort) { Delay = delay.Value });
