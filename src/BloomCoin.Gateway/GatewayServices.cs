@@ -33,6 +33,7 @@ public static class GatewayServices
             .AddSingleton(services => ActivatorUtilities.CreateInstance<GatewayContext>(services, services.GetRequiredService<ILocalSiloDetails>().SiloAddress))
             .AddSingleton<SessionRegistry>()
             .AddSingleton<MessageTable>()
+            .AddSingleton(services => services.GetRequiredService<FinalityFeature>().Relay.Votes.Audience)
 
             // Sessions call the features in this order.
             .AddFeature<BlockRelay>()

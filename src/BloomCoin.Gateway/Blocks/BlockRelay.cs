@@ -2,9 +2,9 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
-using BloomCoin.Gateway.Votes;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Relay;
 using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway.Blocks;
@@ -21,7 +21,7 @@ internal sealed class BlockRelay : IPeerFeature
     private readonly NewestHeaders _newest;
     private readonly bool _isSealed;
 
-    public BlockRelay(GatewayContext context, SessionRegistry sessions, FinalityFeature finality, IOptions<GossipOptions> options)
+    public BlockRelay(GatewayContext context, SessionRegistry sessions, VoteAudience voters, IOptions<GossipOptions> options)
     {
         (_context, _sessions, _isSealed) = (context, sessions, context.Network.Definition is not null);
         Unasked = new UnaskedBlocks(context.Capacity.IncomingBlocks);
@@ -29,7 +29,7 @@ internal sealed class BlockRelay : IPeerFeature
         _newest = new NewestHeaders(context.Tip, context.Time, context.Network.Heights(NewestHeaders.Limit));
         _fetch = new DirectFetch(context, sessions, _downloads, Unasked);
         _heartbeat = new SyncHeartbeat(context, sessions, Peers, _fetch, OnTip);
-        _announcement = new TipAnnouncement(context, sessions, Peers, _newest, finality.Relay.Votes.Audience, options.Value.Fanout);
+        _announcement = new TipAnnouncement(context, sessions, Peers, _newest, voters, options.Value.Fanout);
     }
 
     public PeerState<PeerBlocks> Peers { get; }

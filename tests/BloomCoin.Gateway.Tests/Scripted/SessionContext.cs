@@ -60,7 +60,7 @@ internal sealed class SessionContext : IDisposable, IAsyncDisposable
             Nonce = nonce,
         };
         Votes = new FinalityFeature(Context, Sessions);
-        Blocks = new BlockRelay(Context, Sessions, Votes, gossip);
+        Blocks = new BlockRelay(Context, Sessions, Votes.Relay.Votes.Audience, gossip);
         Relay = new TransactionRelay(Context, Sessions);
         Gossip = new PhaseGossip(Context, Sessions, gossip);
         Addresses = new AddressRelay(Context, Sessions);
