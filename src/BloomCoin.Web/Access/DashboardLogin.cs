@@ -17,6 +17,7 @@ internal static class DashboardLogin
         const secure = location.protocol === "https:" ? "; Secure" : "";
         const token = encodeURIComponent(decodeURIComponent(location.hash.slice(1)));
         if (token) document.cookie = `{{CookiePrefix}}${location.port}=${token}; SameSite=Strict${secure}`;
+        void document.cookie;   // a browser may store the cookie in the background, and a read waits for that
         location.replace("./");
         """;
 
