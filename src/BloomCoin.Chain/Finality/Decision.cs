@@ -25,6 +25,9 @@ internal sealed partial class Decision(
     private IReadOnlyList<TreeBlock> _early = [];
     private AmendmentProof? _adopted;
 
+    /// <summary>The lowest height whose committed block has yet to arrive; null if there is none.</summary>
+    private int? _firstMissing;
+
     private VoteScope Scope => _state.ScopeAt(_tip);
 
     /// <summary>The list that has committed the final block. The state lacks it after an amendment.</summary>
@@ -131,10 +134,11 @@ internal sealed partial class Decision(
                 if (!await tree.Descends(_state.Final, block)) await Contradict(commits, list.Hash == _state.FinalList?.Hash, now);
                 else if (!await IsKept(ballot)) _quorums.Add(commits);
             }
-            else if (!await tree.Has(block))
+            else if (IsAboveGap(block) || !await tree.Has(block))
             {
                 if (tree.IsIgnored(block.Hash)) await Contradict(commits, isInCharge: true, now);
-                else Want(block);
+                else _firstMissing ??= block.Height;
+                Want(block);
             }
             else if (!await tree.Descends(block, _state.Final))
             {
@@ -158,6 +162,12 @@ internal sealed partial class Decision(
         }
     }
 
+    /// <summary>
+    /// Returns whether a block cannot be stored yet, because a committed one below it is missing. A node that is behind has quorums for
+    /// many such blocks. A query for each of them in every step would leave the writer no time to catch up.
+    /// </summary>
+    private bool IsAboveGap(BlockId block) => block.Height > _firstMissing && block.Height > _tip.Height;
+
     private async Task<bool> IsKept(Ballot commits) =>
         _quorums.Exists(kept => kept.Ballot == commits) || (await tree.FindCommits(commits.Height))?.Ballot == commits;
 
@@ -177,7 +187,9 @@ internal sealed partial class Decision(
         {
             var block = BlockId.Of(ballot);
             var isNews = block.Height > _state.Anchor.Height || (block == _state.Anchor && block != _state.Final && !IsAnchorPrepared());
-            if (isNews && await IsOnFinal(block)) _state = _state with { Anchor = block, Prepares = VotePool.Split(ballot, votes[ballot]) };
+            if (IsAboveGap(block)) Want(block);
+            else if (isNews && await IsOnFinal(block))
+                _state = _state with { Anchor = block, Prepares = VotePool.Split(ballot, votes[ballot]) };
         }
 
         if (FindOwnLock() is { } own && await IsOnFinal(own)) _state = _state with { Anchor = own, Prepares = [] };
@@ -187,7 +199,7 @@ internal sealed partial class Decision(
     private async Task<bool> IsOnFinal(BlockId block)
     {
         if (await tree.Has(block)) return await tree.Descends(block, _state.Final);
-        if (!tree.IsIgnored(block.Hash)) Want(block);
+        Want(block);
         return false;
     }
 
@@ -316,7 +328,7 @@ internal sealed partial class Decision(
 
     private bool IsQuorum(Ballot ballot, IEnumerable<Hash256> keys) => Scope.IsQuorum(network, ballot, keys);
 
-    private void Want(BlockId block) => _wanted = _wanted?.Height >= block.Height ? _wanted : block;
+    private void Want(BlockId block) => _wanted = _wanted?.Height >= block.Height || tree.IsIgnored(block.Hash) ? _wanted : block;
 
     /// <summary>Records the terms from the final block up to a height, because a vote or a final block there relies on them.</summary>
     private void MarkUsed(int height)

@@ -48,6 +48,9 @@ internal sealed class ChainWriter : IDisposable
     /// <summary>The number of calls that may have stored blocks.</summary>
     private long _calls;
 
+    /// <summary>The number of calls of <see cref="Settle"/>, and how many of them had come when the last complete steps began.</summary>
+    private long _settleCalls, _settledCalls;
+
     public ChainWriter(
         IChainStore store, ICoinStore coins, ChainParameters parameters, ChainMetrics metrics, SealerKeys keys, TimeProvider time,
         ILogger log, Func<TipChange, Task> publish, IFinality? finality = null)
@@ -137,14 +140,18 @@ internal sealed class ChainWriter : IDisposable
         return Tip;
     });
 
-    /// <summary>Does what follows from the votes, the definition and the time.</summary>
+    /// <summary>Does what follows from the votes, the definition and the time. Calls that wait together share their steps.</summary>
     /// <param name="change">A change to finality that is made first, under the lock.</param>
-    public Task Settle(Action? change = null) => WithLock(async () =>
+    public Task Settle(Action? change = null)
     {
-        change?.Invoke();
-        await TakeSteps();
-        return Tip;
-    });
+        var call = Interlocked.Increment(ref _settleCalls);
+        return WithLock(async () =>
+        {
+            change?.Invoke();
+            if (change is not null || call > _settledCalls) await TakeSteps();
+            return Tip;
+        });
+    }
 
     private async Task<AppendReport> AppendInOrder(BlockBatch blocks)
     {
@@ -195,6 +202,7 @@ internal sealed class ChainWriter : IDisposable
     /// <summary>Decides, stores and publishes steps of finality until one changes nothing.</summary>
     private async Task TakeSteps()
     {
+        var calls = Interlocked.Read(ref _settleCalls);
         while (await _finality.Decide(Stored) is { } step)
         {
             var replaced = Tip;
@@ -207,8 +215,10 @@ internal sealed class ChainWriter : IDisposable
             if (step.Tip != replaced.Hash) await Stored.FollowAnchor(fork);
             if (fork < replaced.Height) ReportReorganisation(replaced, Best, fork);
             PublishFinality(step.Apply());
-            if (!step.MustSave) return;
+            if (!step.MustSave) break;
         }
+
+        _settledCalls = calls;
     }
 
     /// <summary>

@@ -211,6 +211,16 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
             (Storage.Chain, Storage.Coins, Storage.Votes);
     }
 
+    /// <summary>Returns how often the store of the blocks is called during some work.</summary>
+    public async Task<int> CountChainCalls(Func<Task> work)
+    {
+        var counted = new FailingStore();
+        ((ReplaceableStore)_chain).Target = counted.Around(Storage.Chain);
+        await work();
+        ((ReplaceableStore)_chain).Target = Storage.Chain;
+        return counted.Calls.Count;
+    }
+
     /// <summary>Returns the text of a condition now; null if it does not hold.</summary>
     public async Task<string?> Read(ConditionKind kind)
     {
