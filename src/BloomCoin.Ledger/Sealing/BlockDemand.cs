@@ -10,7 +10,7 @@ internal static class BlockDemand
 {
     /// <summary>
     /// Returns the time until the next block is due; zero if it is. Without an idle time it always is. Otherwise it is due at once when
-    /// there is a payment to confirm or an amendment to carry, and soon when a block is not final.
+    /// there is a payment or an amendment to confirm, and soon when a block is not final.
     /// </summary>
     /// <param name="network">The definition of the network.</param>
     /// <param name="end">The end of the chain.</param>
@@ -70,11 +70,11 @@ internal static class BlockDemand
             : end.IsBlockRequested ? Math.Min(idle, DueBlocks.RequestedIdleTime) : idle;
 
     /// <summary>
-    /// Returns whether the last block with a payment is final, and the sealers of an amendment have shown that they work.
+    /// Returns whether the last block with a payment or an amendment is final, and the new sealers have shown that they work.
     /// </summary>
     private static bool IsFinal(NetworkDefinition network, ChainEnd end)
     {
-        if (network.Amendments is [.., var last] && last.Height == end.Tip.Height) return false;
+        if (end.IsStopped || (network.Amendments is [.., var last] && last.Height == end.Tip.Height)) return false;
         if (end.BlocksSincePayment is not { } since) return true;
         var height = end.Tip.Height - since;
         return since < end.Sealers.Length

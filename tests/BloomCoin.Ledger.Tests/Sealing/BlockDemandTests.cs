@@ -45,6 +45,14 @@ public sealed class BlockDemandTests
             TimeSpan.FromSeconds(seconds), BlockDemand.UntilDue(network, end, hasPayments: false, DateTimeOffset.FromUnixTimeSeconds(100)));
     }
 
+    [Fact]
+    public void A_block_is_due_while_a_stop_block_is_not_final_even_if_the_tip_is_dated_ahead()
+    {
+        var end = new ChainEnd(new ChainTip(default, 11, default), 115, 0, []) { FinalHeight = 9, IsStopped = true };
+        var network = Network with { IdleTime = IdleTime, Quorum = 2 };
+        Assert.Equal(TimeSpan.Zero, BlockDemand.UntilDue(network, end, hasPayments: false, DateTimeOffset.FromUnixTimeSeconds(100)));
+    }
+
     [Theory]
     [InlineData(10, 0, 2), InlineData(10 + 302_400, 0, 2)]
     [InlineData(9, 0, 60), InlineData(11 + 302_400, 0, 60)]   // it has come, or is more than seven days ahead
