@@ -32,9 +32,11 @@ public sealed class FinalityTests
     [InlineData(310001189)]   // only a retired sealer has the proof
     [InlineData(323001185)]   // a failover hides a rival of the tip while the peer asks for it
     [InlineData(337001145)]   // a liar is the only link between honest sealers
-    public void A_rare_combination_ends_well(int seed)
+    [InlineData(372001139, "fast-combined")]   // a retired sealer falls behind, and gets the votes for all blocks that it lacks
+    [InlineData(332000999, "fast-cartel")]     // a liar splits the votes on its own removal
+    public void A_rare_combination_ends_well(int seed, string faults = "combined")
     {
-        var (result, story) = Tell(FinalitySetting.Whole.Single(setting => setting.Name == "combined"), seed);
+        var (result, story) = Tell(FinalitySetting.Whole.Single(setting => setting.Name == faults), seed);
         Assert.True(result.IsGood, story);
     }
 

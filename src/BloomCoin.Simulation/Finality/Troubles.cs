@@ -160,6 +160,8 @@ internal sealed class Troubles(FinalitySetting setting, World world, Links links
     private void SetClocks()
     {
         var fast = setting.IsCombined && files.Lists.Any(list => list.Quorum == 1) ? null : world.Pick(nodes[..^1]);
+        var willing = nodes.Where(node => node.IsLiar || node == fast).Select(node => node.Key.Address);   // liars vote for any date
+        if (files.Lists.Any(list => list.Quorum > 1 && list.IsQuorum(willing))) fast = null;
         Often(1, 10, () =>
         {
             var node = fast is not null && world.Chance(0.6) ? fast : world.Pick(nodes);
