@@ -165,7 +165,8 @@ internal sealed partial class Mempool : IDisposable
     public async Task<byte[]> GetInventory(int count)
     {
         await _loaded.Task;
-        return Hash256.Join([.. _pool.ParentsFirst.Where(IsRelayed).Take(Math.Clamp(count, 1, MaxBacklog)).Select(held => held.Id)]);
+        var first = _pool.ParentsFirst.Where(held => held.IsRelayed).Take(Math.Clamp(count, 1, MaxBacklog));
+        return Hash256.Join([.. first.Select(held => held.Id)]);
     }
 
     public async Task<MempoolView> List(int count)
@@ -332,9 +333,6 @@ internal sealed partial class Mempool : IDisposable
 
     private static bool IsHeld(CandidateTransaction candidate) =>
         candidate.Verdict!.Outcome is SubmitOutcome.Accepted or SubmitOutcome.AlreadyHeld;
-
-    /// <summary>Returns whether a TX message can carry a transaction. An undone block can return larger ones to the pool.</summary>
-    public static bool IsRelayed(PooledTransaction held) => held.Length <= MempoolLimits.MaxTransactionLength;
 
     /// <summary>
     /// Passes on the first rival of each pending transaction. Otherwise only nodes with a peer that holds the rival would learn that the payment can be lost.

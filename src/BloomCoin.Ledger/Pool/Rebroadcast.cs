@@ -24,7 +24,7 @@ internal sealed class Rebroadcast(Action<TransactionNews> announce, TimeSpan eve
 
     public void Announce(IEnumerable<PooledTransaction> transactions)
     {
-        foreach (var some in transactions.Where(Mempool.IsRelayed).Select(held => held.Id).Chunk(Mempool.MaxInventory))
+        foreach (var some in transactions.Where(held => held.IsRelayed).Select(held => held.Id).Chunk(Mempool.MaxInventory))
             announce(new TransactionNews(Hash256.Join(some), null, Again: true));
     }
 
@@ -33,7 +33,7 @@ internal sealed class Rebroadcast(Action<TransactionNews> announce, TimeSpan eve
     {
         if (time.GetElapsedTime(_ownAnnounced) < _pause) return;
         (_ownAnnounced, _pause) = (time.GetTimestamp(), Vary(every, random));
-        Announce(pool.ParentsFirst.Where(held => held.IsLocal && Mempool.IsRelayed(held)).Take(Mempool.MaxInventory));
+        Announce(pool.ParentsFirst.Where(held => held.IsLocal && held.IsRelayed).Take(Mempool.MaxInventory));
     }
 
     /// <summary>Announces the best transactions if they have waited since the last call.</summary>

@@ -351,6 +351,9 @@ internal sealed class PooledTransaction(Transaction transaction, ulong fee, Date
     /// <summary>The serialized size, in bytes.</summary>
     public int Length => transaction.Bytes.Length;
 
+    /// <summary>Whether a TX message can carry it. An undone block can return larger transactions to the pool.</summary>
+    public bool IsRelayed => Length <= MempoolLimits.MaxTransactionLength;
+
     /// <summary>The memory that the entry takes, in bytes.</summary>
     public long Cost { get; } = transaction.Bytes.Length + EntryCost
         + ((long)transaction.Inputs.Count * InputCost) + ((long)transaction.Outputs.Count * OutputCost);
