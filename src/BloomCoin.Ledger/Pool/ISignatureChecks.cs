@@ -20,8 +20,6 @@ internal sealed class LocalSignatureChecks : ISignatureChecks
     /// <summary>For fewer transactions, waking other threads costs more than it saves.</summary>
     private const int LeastShared = 16;
 
-    private static readonly ParallelOptions OneCore = new() { MaxDegreeOfParallelism = 1 };
-
     private long _verified;
 
     public LocalSignatureChecks(IMeterFactory meters) => meters.CreateBloomMeter().CreateObservableCounter(
@@ -29,12 +27,17 @@ internal sealed class LocalSignatureChecks : ISignatureChecks
 
     public Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions) => Task.Run(() =>
     {
-        var invalid = new int[transactions.Count];
-        var cores = invalid.Length < LeastShared ? OneCore : Cores.OnePerCore;
-        Parallel.For(0, invalid.Length, cores, index => invalid[index] = FindInvalid(transactions[index]));
+        var invalid = transactions.Count < LeastShared ? [.. transactions.Select(FindInvalid)] : FindInvalidInParallel(transactions);
         Interlocked.Add(ref _verified, invalid.Length);
         return invalid;
     });
+
+    private static int[] FindInvalidInParallel(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions)
+    {
+        var invalid = new int[transactions.Count];
+        Parallel.For(0, invalid.Length, Cores.OnePerCore, index => invalid[index] = FindInvalid(transactions[index]));
+        return invalid;
+    }
 
     private static int FindInvalid(IReadOnlyList<SignatureClaim> claims)
     {
