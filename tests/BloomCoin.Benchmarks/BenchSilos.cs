@@ -4,7 +4,7 @@ using BloomCoin.Testing;
 namespace BloomCoin.Benchmarks;
 
 /// <summary>The silos of one node, each in its own process, and a connected client app: one silo on SQLite, or one compute silo and gateways on PostgreSQL.</summary>
-internal sealed class BenchSilos : IAsyncDisposable
+internal sealed class BenchSilos : IDisposable
 {
     private readonly DirectoryInfo _folder;
 
@@ -48,10 +48,9 @@ internal sealed class BenchSilos : IAsyncDisposable
         return new BenchSilos(folder, await compute.Client(), compute, others);
     }
 
-    public ValueTask DisposeAsync()
+    public void Dispose()
     {
         foreach (var silo in All.Reverse()) silo.Dispose();
         _folder.Delete(recursive: true);
-        return ValueTask.CompletedTask;
     }
 }

@@ -33,7 +33,8 @@ internal static class ClusterBenchmark
         var baselines = new Dictionary<string, double>(StringComparer.Ordinal);
         foreach (var count in new[] { 1, 2, 4 })
         {
-            await using var run = await BenchSilos.Start(server, count, "--Bloom:Gateway:RateLimits:PHASE=0", "--Bloom:Gateway:RateLimits:GET_HEADERS=0");
+            using var run = await BenchSilos.Start(
+                server, count, "--Bloom:Gateway:RateLimits:PHASE=0", "--Bloom:Gateway:RateLimits:GET_HEADERS=0");
             var idle = await Idle(run);
             Console.WriteLine($"| {count} | idle | - | {idle:p1} of a core | - | - |");
 

@@ -57,7 +57,8 @@ internal static class RelayBenchmark
 
     private static async Task<(Latencies Heard, Latencies Held)> Relay(BenchChain chain, PostgreSqlServer? server, int gateways)
     {
-        await using var silos = await BenchSilos.Start(server, gateways, "--Bloom:Gateway:RateLimits:BLOCK=0", "--Bloom:Gateway:RateLimits:GET_BLOCKS=0");
+        using var silos = await BenchSilos.Start(
+            server, gateways, "--Bloom:Gateway:RateLimits:BLOCK=0", "--Bloom:Gateway:RateLimits:GET_BLOCKS=0");
         using var heard = new LastToHear();
         var senders = await HearingPeer.Connect(silos.Gateways[0].PeerPort, 1, (_, _, _) => { });
         var others = new List<HearingPeer>();

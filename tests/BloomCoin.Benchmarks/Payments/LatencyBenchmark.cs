@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using BloomCoin.Benchmarks.Busy;
 
 namespace BloomCoin.Benchmarks.Payments;
@@ -55,7 +54,8 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         await Task.Delay(pause, TimeProvider.System);
         var before = await network.ReadCpu();
         await Task.Delay(pause, TimeProvider.System);
-        Console.WriteLine($"| {name} | idle | | | | | | | | | | {CountCores(before, await network.ReadCpu(), pause):0.000} | | |");
+        var cores = (await network.ReadCpu()).Zip(before, (end, start) => (end.Cpu - start.Cpu) / pause).Sum();
+        Console.WriteLine($"| {name} | idle | | | | | | | | | | {cores:0.000} | | |");
     }
 
     private async Task MeasureDead()
@@ -114,28 +114,21 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     {
         var payments = network.Payers.Pay(row.Count).ToArray();
         var load = new PaymentLoad(network, payments, row.Together) { Client = await network.Entries[0].Client() };
-        var (sealedBefore, memory) = (await network.Sum("bloom_miner_blocks"), 0L);
-        using var checks = new CheckTimes(payments);
-        var running = load.Run(row.PerSecond is null ? 8 : Connections, row.PerSecond);
+        var (running, memory) = (load.Measure(row.PerSecond is null ? 8 : Connections, row.PerSecond), 0L);
         do memory = Math.Max(memory, network.FirstNode.Max(silo => silo.Memory));
         while (await Task.WhenAny(running, Task.Delay(TimeSpan.FromSeconds(3), TimeProvider.System)) != running);
 
-        await running;
-        var check = checks.Stop();
-        var (first, last, final) = (load.Steps[0], load.Steps[^1], await load.ReadFinal());
-        var (took, blocks) = (Stopwatch.GetElapsedTime(first.Time, last.Time), last.Height - first.Height);
+        var (rate, blocks, orphaned, check, processes) = await running;
+        var final = await load.ReadFinal();
         var (median, p99, rounds) = (final.Quantile(0.5), final.Quantile(0.99), load.Rounds.Order().ToList());
-        Console.WriteLine($"| {name} | {row.Title} | {row.Count / took.TotalSeconds:0} | {load.Acknowledged.Quantile(0.5):0} "
+        Console.WriteLine($"| {name} | {row.Title} | {rate:0} | {load.Acknowledged.Quantile(0.5):0} "
             + $"| {median:0} | {p99:0} | {median / MinBlockTimeMs:0.00} | {p99 / MinBlockTimeMs:0.00} "
-            + $"| {blocks} | {await network.Sum("bloom_miner_blocks") - sealedBefore - blocks} "
+            + $"| {blocks} | {orphaned} "
             + $"| {rounds[blocks / 2]}, {rounds[blocks * 99 / 100]}, {rounds.Average(count => count):0.0} "
-            + $"| {CountCores(first.Cpu, last.Cpu, took):0.00} | {memory / 1e6:0} "
+            + $"| {processes.Sum(process => process.Cores):0.00} | {memory / 1e6:0} "
             + $"| {await network.Sum("bloom_gateway_violations")}, {await network.Sum("bloom_gateway_dropped_messages")} "
             + $"| {network.Nodes.Union(network.FirstNode).Max(node => node.LogLines)} | {check.TotalMicroseconds:0} |");
     }
-
-    private static double CountCores((string Name, TimeSpan Cpu)[] before, (string Name, TimeSpan Cpu)[] after, TimeSpan took) =>
-        after.Zip(before, (end, start) => (end.Cpu - start.Cpu) / took).Sum();
 
     private sealed record Load(string Title, int Count, int Together, double? PerSecond);
 }

@@ -73,6 +73,20 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
         }
     }
 
+    /// <summary>Runs the load, and returns its figures.</summary>
+    /// <inheritdoc cref="Run"/>
+    public async Task<LoadFigures> Measure(int connections, double? perSecond)
+    {
+        var sealedBefore = await network.Sum("bloom_miner_blocks");
+        using var checks = new CheckTimes(payments);
+        await Run(connections, perSecond);
+        var (check, first, last) = (checks.Stop(), _steps[0], _steps[^1]);
+        var (took, blocks) = (Stopwatch.GetElapsedTime(first.Time, last.Time), last.Height - first.Height);
+        var orphaned = await network.Sum("bloom_miner_blocks") - sealedBefore - blocks;
+        var cores = last.Cpu.Zip(first.Cpu, (end, start) => (end.Name, (end.Cpu - start.Cpu) / took));
+        return new LoadFigures(payments.Length / took.TotalSeconds, blocks, (int)orphaned, check, [.. cores]);
+    }
+
     /// <summary>Returns the times from when each payment was due until it was final. Fails unless the blocks have them all.</summary>
     public async Task<Latencies> ReadFinal()
     {

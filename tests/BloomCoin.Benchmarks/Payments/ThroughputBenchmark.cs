@@ -1,5 +1,3 @@
-using System.Diagnostics;
-
 namespace BloomCoin.Benchmarks.Payments;
 
 /// <summary>
@@ -89,18 +87,16 @@ internal sealed class ThroughputBenchmark(string name, Deployment network)
     /// <summary>Returns the payments a second, including the wait for the last block.</summary>
     private async Task<double> Row(string title, int count, double? perSecond = null, int together = Batch)
     {
-        var payments = network.Payers.Pay(count / together * together).ToArray();
-        var (load, sealedBefore) = (new PaymentLoad(network, payments, together), await network.Sum("bloom_miner_blocks"));
-        using var checks = new CheckTimes(payments);
-        await load.Run((perSecond is null && together > 1 ? 2 : 16) * Math.Max(network.Nodes.Count, network.Entries.Count), perSecond);
-        var (check, memory) = (checks.Stop().TotalMicroseconds, network.Nodes.Max(node => node.Memory) / 1e6);
-        var (first, last, final) = (load.Steps[0], load.Steps[^1], await load.ReadFinal());
-        var (rate, blocks) = (payments.Length / Stopwatch.GetElapsedTime(first.Time, last.Time).TotalSeconds, last.Height - first.Height);
-        var costs = last.Cpu.Zip(first.Cpu, (end, start) => $"{end.Name} {(end.Cpu - start.Cpu).TotalMicroseconds / payments.Length:0}");
+        var load = new PaymentLoad(network, [.. network.Payers.Pay(count / together * together)], together);
+        var connections = (perSecond is null && together > 1 ? 2 : 16) * Math.Max(network.Nodes.Count, network.Entries.Count);
+        var figures = await load.Measure(connections, perSecond);
+        var (rate, check, memory) = (figures.Rate, figures.Check.TotalMicroseconds, network.Nodes.Max(node => node.Memory) / 1e6);
+        var final = await load.ReadFinal();
+        var costs = figures.Processes.Select(process => $"{process.Name} {process.Cores / rate * 1e6:0}");
         Console.WriteLine($"| {name} | {title} | {rate:n0} | {rate * network.Nodes.Count * check / 1e6 / Environment.ProcessorCount:0 %} "
             + $"| {check:0} | {string.Join(", ", costs)} | {load.Acknowledged.Quantile(0.5):0}, {load.Acknowledged.Quantile(0.99):0} "
             + $"| {final.Quantile(0.5) / 1000:0.0}, {final.Quantile(0.99) / 1000:0.0} "
-            + $"| {blocks}, {await network.Sum("bloom_miner_blocks") - sealedBefore - blocks} | {memory:0} |");
+            + $"| {figures.Blocks}, {figures.Orphaned} | {memory:0} |");
         return rate;
     }
 }

@@ -31,9 +31,9 @@ internal static class AcknowledgementBenchmark
             baseline = await ShowFlatOut("bare server", bare.Port, null, null);
         }
 
-        await using (var silo = await Start(null)) await Show("one silo", silo, baseline);
+        using (var silo = await Start(null)) await Show("one silo", silo, baseline);
         await using var server = PostgreSqlServer.Durable();
-        await using (var silos = await Start(server)) await Show("a gateway and a compute silo", silos, baseline);
+        using (var silos = await Start(server)) await Show("a gateway and a compute silo", silos, baseline);
     }
 
     private static Task<BenchSilos> Start(PostgreSqlServer? server) =>

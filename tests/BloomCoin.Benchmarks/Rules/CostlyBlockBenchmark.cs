@@ -32,7 +32,7 @@ internal static class CostlyBlockBenchmark
     /// <param name="make">Creates the transactions of the costly block from the transactions whose outputs it may spend.</param>
     private static async Task Measure(string name, int splits, Func<IReadOnlyList<Transaction>, Transaction[]> make)
     {
-        await using var silos = await BenchSilos.Start(server: null, gateways: 1, "--Bloom:Network=mainnet");
+        using var silos = await BenchSilos.Start(server: null, gateways: 1, "--Bloom:Network=mainnet");
         var window = HeaderWindow.FromGenesis(ChainParameters.Mainnet.Genesis);
         var coinbases = new List<Transaction>();
         while (coinbases.Count < Coinbases)

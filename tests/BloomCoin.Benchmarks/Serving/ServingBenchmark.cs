@@ -19,7 +19,7 @@ internal static class ServingBenchmark
 
     public static async Task Run()
     {
-        await using var silos = await BenchSilos.Start(null, 1, "--Bloom:Gateway:RateLimits:GET_HEADERS=0");
+        using var silos = await BenchSilos.Start(null, 1, "--Bloom:Gateway:RateLimits:GET_HEADERS=0");
         var node = silos.Compute;
         await BenchChain.Reference().Give(silos.Node);
         Console.WriteLine($"| peers | server | headers/s to each (target {MarkEach:n0}) | headers/s in all (target {MarkAll:n0}) | us of a core per 2 000 headers | relative to the baseline |");
