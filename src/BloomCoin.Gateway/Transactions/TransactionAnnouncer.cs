@@ -20,8 +20,7 @@ internal sealed class TransactionAnnouncer(GatewayContext context)
     /// <summary>The shortest time between two reads of a backlog.</summary>
     public static readonly TimeSpan BacklogInterval = TimeSpan.FromSeconds(5);
 
-    private readonly Signal _due = new(), _urgent = new(), _backlog = new();
-    private readonly Lock _round = new();
+    private readonly Signal _due = new(), _backlog = new();
 
     /// <summary>The newest block, until the next round has removed its transactions from the list.</summary>
     private byte[]? _block;
@@ -30,21 +29,17 @@ internal sealed class TransactionAnnouncer(GatewayContext context)
     private volatile bool _hasMore;
     private long _dropped;
 
-    /// <summary>The transactions since the last urgent round.</summary>
+    /// <summary>The transactions since the last round.</summary>
     private int _added;
 
     public TransactionSpread Spread { get; } =
         new(Bounds.Announcements, new AnnouncementBudget(context.Capacity.Bandwidth.Limit, context.Time), context.Time);
 
-    /// <param name="news">The transactions.</param>
-    /// <param name="isFromSealer">Whether a sealer has sent them. That sealer has told the others, so they are not urgent.</param>
-    public void Add(TransactionNews news, bool isFromSealer = false)
+    public void Add(TransactionNews news)
     {
         Spread.Add(news.Txids, news.Source, news.Again);
-        _due.Set();
-        if (!context.HasFastBlocks || isFromSealer) return;
         Interlocked.Add(ref _added, news.Txids.Length / Hash256.Length);
-        _urgent.Set();
+        _due.Set();
     }
 
     public void OnTip(TipNews news)
@@ -63,43 +58,23 @@ internal sealed class TransactionAnnouncer(GatewayContext context)
         if (Spread.HasWork) _due.Set();
     }
 
-    public Task Run(CancellationToken stopping) => Loops.Join([RunRounds(stopping), RunUrgent(stopping), RunBacklog(stopping)], stopping);
-
-    /// <summary>Sends each peer the announcements that it has not received.</summary>
-    public void Announce(bool toStrangers = true)
+    /// <summary>Runs the rounds. With fast blocks they are more frequent, but strangers still have one in 100 ms.</summary>
+    public async Task Run(CancellationToken stopping)
     {
-        var confirmed = Interlocked.Exchange(ref _block, null) is { } bytes && Block.TryParse(bytes, out var block, out _)
-            ? block.Transactions.Select(transaction => transaction.Id).ToHashSet()
-            : null;
-        lock (_round) Spread.Announce(confirmed, toStrangers);
-    }
-
-    private async Task RunRounds(CancellationToken stopping)
-    {
-        var pace = new BatchPace(context.Time);
+        var (pace, lastBatch) = (new BatchPace(context.Time, context.HasFastBlocks), 0);
+        var (strangersServed, toStrangers) = (context.Time.GetTimestamp(), true);
         while (true)
         {
-            await _due.Wait(stopping);
-            await Task.Delay(context.HasFastBlocks ? BatchPace.Interval : pace.Begin(), context.Time, stopping);
-            Announce();
-        }
-    }
-
-    /// <summary>Runs the additional rounds of fast blocks, which bring new payments to the sealers and leave out the strangers.</summary>
-    private async Task RunUrgent(CancellationToken stopping)
-    {
-        var (pace, lastBatch) = (new BatchPace(context.Time, hasFastBlocks: true), 0);
-        while (true)
-        {
-            await _urgent.Wait(stopping);
-            if (Volatile.Read(ref _added) == 0) continue;   // they were part of the last round
-            await Task.Delay(pace.Begin(lastBatch), context.Time, stopping);
+            var isNews = toStrangers ? await _due.Wait(stopping) : await _due.Wait(BatchPace.Interval, context.Time, stopping);
+            if (isNews) await Task.Delay(pace.Begin(lastBatch), context.Time, stopping);
+            toStrangers = !context.HasFastBlocks || !isNews || context.Time.GetElapsedTime(strangersServed) >= BatchPace.Interval;
+            if (toStrangers) strangersServed = context.Time.GetTimestamp();
             lastBatch = Interlocked.Exchange(ref _added, 0);
-            Announce(toStrangers: false);
+            Announce(toStrangers);
         }
     }
 
-    private async Task RunBacklog(CancellationToken stopping)
+    public async Task RunBacklog(CancellationToken stopping)
     {
         while (true)
         {
@@ -108,6 +83,13 @@ internal sealed class TransactionAnnouncer(GatewayContext context)
             await Task.Delay(BacklogInterval, context.Time, stopping);
         }
     }
+
+    /// <summary>Sends each peer the announcements that it has not received. Must not run concurrently.</summary>
+    public void Announce(bool toStrangers = true) => Spread.Announce(
+        Interlocked.Exchange(ref _block, null) is { } bytes && Block.TryParse(bytes, out var block, out _)
+            ? block.Transactions.Select(transaction => transaction.Id).ToHashSet()
+            : null,
+        toStrangers);
 
     private async Task ReadBacklog()
     {

@@ -19,13 +19,12 @@ internal sealed class TransactionRelay : IPeerFeature
     public const int FarBehind = 100;
 
     private readonly GatewayContext _context;
-    private readonly SessionRegistry _sessions;
     private readonly SharedReads _reads;
     private readonly Signal _work = new();
 
-    public TransactionRelay(GatewayContext context, SessionRegistry sessions)
+    public TransactionRelay(GatewayContext context)
     {
-        (_context, _sessions, _reads) = (context, sessions, new SharedReads(context));
+        (_context, _reads) = (context, new SharedReads(context));
         Requests = new TransactionRequests(FindUnknown, context.Time);
         Inbox = new TransactionInbox(context, Requests, _work.Set);
         Requests.HasRoomFor = Inbox.HasRoomFor;
@@ -69,7 +68,7 @@ internal sealed class TransactionRelay : IPeerFeature
         using var span = Instrumentation.Source.StartActivity("bloom.transactions.announce", ActivityKind.Producer);
         span?.SetTag("bloom.transactions", news.Txids.Length / Hash256.Length);
         if (news.Rivals is { } rivals) Rivals.Add(rivals.Split());
-        Announcer.Add(news, isFromSealer: news.Source is { } source && _sessions.Find(source)?.Rank == PeerRank.Sealer);
+        Announcer.Add(news);
     }
 
     public void CheckDeadlines(PeerSession peer) => RequestInventory(peer);
@@ -86,7 +85,7 @@ internal sealed class TransactionRelay : IPeerFeature
     public async Task Run(CancellationToken stopping)
     {
         _context.Mempool.OnTip().Ignore();
-        await Loops.Join([Inbox.Run(stopping), Announcer.Run(stopping), RunRequests(stopping)], stopping);
+        await Loops.Join([Inbox.Run(stopping), Announcer.Run(stopping), Announcer.RunBacklog(stopping), RunRequests(stopping)], stopping);
         _context.Log.RelayEnded();
     }
 

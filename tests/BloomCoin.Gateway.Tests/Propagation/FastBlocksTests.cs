@@ -136,19 +136,13 @@ public sealed class FastBlocksTests : IAsyncDisposable
         await Eventually.True("the dialled peer hears", async () => (await dialled.Peer.Next()).Type == MessageType.Mempool);
         await stranger.Peer.ExpectAnswerToPing();
 
-        await ExpectInLaterRound(stranger);
-    }
-
-    [Fact]
-    public async Task A_payment_that_a_sealer_has_sent_is_announced_in_a_later_round()
-    {
-        var (source, other) = (await Connect(Full, PeerRank.Sealer), await Connect(Full, PeerRank.Sealer));
-        _gateway.Relay.Announcer.Spread.Begin(_gateway.Relay.Peers[other.Session]);   // with its new rank
-        _gateway.Relay.OnNews(new TransactionNews(TestTransactions.Make(1).Id(), source.Connection.Id, Again: false));
-        _ = _gateway.Relay.Announcer.Run(TestContext.Current.CancellationToken);
-        await other.Peer.ExpectAnswerToPing();
-
-        await ExpectInLaterRound(other);
+        var heard = stranger.Peer.Expect(MessageType.Mempool);
+        await Eventually.True("the stranger hears", () =>
+        {
+            _gateway.Time.Advance(BatchPace.Interval);
+            return heard.IsCompleted;
+        });
+        await heard;
     }
 
     [Fact]
@@ -171,17 +165,6 @@ public sealed class FastBlocksTests : IAsyncDisposable
 
     private static ChainParameters Network(int milliseconds, Hash256[] sealers) => ChainParameters.Sealed(
         new NetworkDefinition("fast", 1_767_225_600, 2, sealers, [], []) { Quorum = sealers.Length, MinBlockTimeMs = (uint)milliseconds });
-
-    private async Task ExpectInLaterRound(SessionPair pair)
-    {
-        var heard = pair.Peer.Expect(MessageType.Mempool);
-        await Eventually.True("the peer hears", () =>
-        {
-            _gateway.Time.Advance(BatchPace.Interval);
-            return heard.IsCompleted;
-        });
-        await heard;
-    }
 
     private void AddBlock(int height) =>
         _gateway.Blocks.OnTip(new TipNews(new HeaderRange(height, ReferenceChain.Headers(height, 1)), null, null));

@@ -61,7 +61,7 @@ internal sealed class SessionContext : IDisposable, IAsyncDisposable
         };
         Votes = new FinalityFeature(Context, Sessions);
         Blocks = new BlockRelay(Context, Sessions, Votes.Relay.Votes.Audience, gossip);
-        Relay = new TransactionRelay(Context, Sessions);
+        Relay = new TransactionRelay(Context);
         Gossip = new PhaseGossip(Context, Sessions, gossip);
         Addresses = new AddressRelay(Context, Sessions);
         Messages = new MessageTable([Blocks, Votes, Relay, Gossip, Addresses]);
