@@ -212,7 +212,7 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
     {
         var tip = change.Blocks[^1];
         Story?.Tell(Process.Name, $"has the tip {tip.Height}, {tip.Hash}, by {tip.Block.Sealer}"
-            + (Proposal.FindIn(tip.Transactions[0]) is { } carried ? $" +{carried.Amendment.Id}" : "")
+            + (tip.Height > 0 && Proposal.FindIn(tip.Transactions[0]) is { } carried ? $" +{carried.Amendment.Id}" : "")
             + string.Concat(tip.Transactions.Where(one => !one.IsCoinbase).Select(payment => $" +{payment.Id}")));
         Pool.Enqueue(change);
         await Process.Delay(Process.World.Between(0, 0.001));
