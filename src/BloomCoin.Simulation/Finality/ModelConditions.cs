@@ -25,14 +25,17 @@ internal sealed class ModelConditions(World world, List<Machine> nodes)
     {
         foreach (var term in SealerSchedule.Of(network).Terms) _lists.TryAdd(term.List.Hash, term.List);
         if (IsFaulty(node)) return;
-        if (step.StaysFinal is not null || !_own.TryGetValue(node, out var own)) _own[node] = own = [];
+        if (!_own.TryGetValue(node, out var own)) _own[node] = own = [];
+        if (network.Amendments is [.., var proof]) CheckProof(node, own, proof.Commits);
+        if (step.StaysFinal is not null) own.Clear();
         var (blocks, after) = (node.Database.State.Blocks, step.State);
         foreach (var ballot in step.Votes.Select(vote => vote.Ballot))
         {
             var final = step.Quorums.Prepend(before.Commits).Where(commits => commits?.Ballot.Height < ballot.Height)
                 .MaxBy(commits => commits!.Ballot.Height);
             if (ballot.Kind == VoteKind.Prepare) Prepare(node, own, ballot, blocks[ballot.Block], blocks[after.Final.Hash]);
-            else Commit(node, own, ballot, SealerSchedule.Of(network), final?.Ballot.List);
+            else Commit(node, own, ballot);
+            if (ballot.Kind == VoteKind.Commit) CheckHandover(node, ballot, SealerSchedule.Of(network), final?.Ballot.List);
             own.Add(ballot);
             _cast.Add((node.Key.Address, ballot));
         }
@@ -42,6 +45,18 @@ internal sealed class ModelConditions(World world, List<Machine> nodes)
     }
 
     private static bool IsFaulty(Machine node) => node.IsFaulty || node.Database.Setbacks > 0;
+
+    /// <summary>Checks an own commit that has completed the proof of an amendment. Only the proof stores and carries that vote.</summary>
+    private void CheckProof(Machine node, List<Ballot> own, VoteSet commits)
+    {
+        var (key, ballot) = (node.Key.Address, commits.Ballot);
+        if (!commits.Keys.Contains(key) || !_cast.Add((key, ballot))) return;
+
+        // A prepare of the same step never leaves the node.
+        if (!own.Exists(one => one.Kind == VoteKind.Prepare && one.Height >= ballot.Height))
+            _cast.Add((key, ballot with { Kind = VoteKind.Prepare }));
+        Commit(node, own, ballot);
+    }
 
     private void Prepare(Machine node, List<Ballot> own, Ballot ballot, LinkedBlock block, LinkedBlock final)
     {
@@ -53,12 +68,17 @@ internal sealed class ModelConditions(World world, List<Machine> nodes)
         bool IsPrepared(LinkedBlock root) => _lists.Keys.Any(list => HasQuorum(new(VoteKind.Prepare, root.Height, root.Hash, list), list));
     }
 
-    private void Commit(Machine node, List<Ballot> own, Ballot ballot, SealerSchedule schedule, Hash256? finalList)
+    private void Commit(Machine node, List<Ballot> own, Ballot ballot)
     {
         var prepares = ballot with { Kind = VoteKind.Prepare };
         Require(node, ballot, "no commit below a prepare", !own.Exists(one => one.Kind == VoteKind.Prepare && one.Height > ballot.Height));
         Require(node, ballot, "the anchor only rises", !own.Exists(one => one.Kind == VoteKind.Commit && one.Height >= ballot.Height));
         Require(node, ballot, "prepared under this definition", HasQuorum(prepares, ballot.List));
+    }
+
+    private void CheckHandover(Machine node, Ballot ballot, SealerSchedule schedule, Hash256? finalList)
+    {
+        var prepares = ballot with { Kind = VoteKind.Prepare };
         foreach (var term in schedule.Terms.Where(term => term.From <= ballot.Height).Reverse())
         {
             Require(node, ballot, "the handover", HasQuorum(prepares, term.List.Hash));
