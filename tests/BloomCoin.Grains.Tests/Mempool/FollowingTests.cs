@@ -142,7 +142,7 @@ public sealed class FollowingTests : IAsyncLifetime
         await _cluster.Append(fork.Mine(2, onBoth, _cluster.Pay(3, fee: 8)).Extend(2, nonce: 2), 21);
         await _cluster.Mempool.OnTip();
         await _cluster.AwaitHeld(undone.Id, undoneChild.Id, held.Id);
-        Assert.Empty(await _cluster.Kept.ReadUndone(10));
+        await Eventually.True("the store has the returned transactions", async () => await _cluster.Kept.ReadUndone(10) is []);
         Assert.Equal([undone.Id], (await _cluster.Mempool.List(10)).Transactions.Single(one => one.Txid == undoneChild.Id).DependsOn);
     }
 
