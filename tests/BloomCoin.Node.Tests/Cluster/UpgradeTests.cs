@@ -20,7 +20,10 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
     private const ulong Price = 1_000_000;
 
     /// <summary>./dev test builds these commits before the tests begin.</summary>
-    internal const string Version020 = "240a8747", Version030 = "7463889c", Version040 = "a7249565", PreviousRelease = "83de672f";
+    internal const string Version020 = "240a8747", Version030 = "7463889c", Version040 = "a7249565", Version050 = "83de672f";
+
+    /// <inheritdoc cref="Version020"/>
+    internal const string Version060 = "810952e5";
 
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-upgrade-");
     private readonly PrivateKey _miner = PrivateKey.OfDevnet(), _customer = PrivateKey.Generate(), _shop = PrivateKey.Generate();
@@ -40,11 +43,11 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
         Assert.Equal(coinbase.Bytes.ToArray(), (await node.Chain.FindTransaction(coinbase.Id))!.Bytes);
     }
 
-    [Fact]
-    public async Task Payments_are_confirmed_while_a_cluster_is_upgraded_silo_by_silo()
+    [Theory, InlineData(Version050), InlineData(Version060)]
+    public async Task Payments_are_confirmed_while_a_cluster_is_upgraded_silo_by_silo(string release)
     {
         KeyFile.Create(MinerKey, _miner);
-        var released = await ReleasedBuild.ProgramOf(PreviousRelease);
+        var released = await ReleasedBuild.ProgramOf(release);
         var database = await server.CreateDatabase();
         await using var cluster =
             await SiloCluster.Start(database, store => Settings(store) with { Program = released }, compute: 1, gateways: 1);

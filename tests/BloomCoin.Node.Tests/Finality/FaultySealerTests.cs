@@ -40,7 +40,7 @@ public sealed class FaultySealerTests
             end = end.After(block);
         }
 
-        var released = await ReleasedBuild.ProgramOf(UpgradeTests.PreviousRelease);
+        var released = await ReleasedBuild.ProgramOf(UpgradeTests.Version050);
         foreach (var node in Honest) network[node] = await NodeProcess.Start(network.SettingsOf(node) with { Program = released });
         await using (var client = await Bloom.Connect(network[0])) await client.Node.Chain.Append(blocks.Build());
         await Eventually.True("the chain is final", async () =>
