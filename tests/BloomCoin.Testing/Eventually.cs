@@ -1,28 +1,81 @@
+using System.Data.Common;
+using System.Net.Sockets;
+
 namespace BloomCoin.Testing;
 
-/// <summary>Polls a condition until it is true or a time limit is reached, for results that another process or task produces.</summary>
+/// <summary>
+/// Waits for results that another process or task produces. A check that fails because its server is starting, moving or busy counts as
+/// "not yet". Any other exception ends the wait at once.
+/// </summary>
 public static class Eventually
 {
-    /// <summary>The default time limit. It is long enough for a machine that is busy with other tests; a passing test waits a fraction of it.</summary>
+    /// <summary>The time after which a wait counts as a hang. It says nothing about how quick the product must be.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(3);
 
     /// <summary>The shortest and the longest pause between two checks.</summary>
-    private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(50), Longest = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(5), LongestPause = TimeSpan.FromMilliseconds(250);
 
-    public static Task True(string what, Func<bool> condition, TimeSpan? within = null) =>
-        True(what, () => Task.FromResult(condition()), within);
+    /// <inheritdoc cref="True(string, Func{Task{bool}})"/>
+    public static Task True(string what, Func<bool> condition) => True(what, () => Task.FromResult(condition()));
 
-    public static async Task True(string what, Func<Task<bool>> condition, TimeSpan? within = null)
+    /// <summary>Waits until a condition holds. An assertion inside the condition must hold at every check.</summary>
+    public static Task True(string what, Func<Task<bool>> condition) => Poll(what, condition, IsTransient, TimeProvider.System);
+
+    /// <inheritdoc cref="Passes(Func{Task})"/>
+    public static Task Passes(Action assertions) => Passes(() =>
     {
-        var start = TimeProvider.System.GetTimestamp();
-        for (var check = start; !await condition(); check = TimeProvider.System.GetTimestamp())
-        {
-            if (TimeProvider.System.GetElapsedTime(start) > (within ?? Limit))
-                throw new TimeoutException($"not true within {within ?? Limit}: {what}");
+        assertions();
+        return Task.CompletedTask;
+    });
 
-            // Pause as long as the check took. Otherwise a costly check would take the processor from the result that it waits for.
-            var took = TimeProvider.System.GetElapsedTime(check);
-            await Task.Delay(took < Shortest ? Shortest : took > Longest ? Longest : took, TimeProvider.System);
+    /// <summary>Waits until all assertions pass in one run. After a hang, the test fails with the assertion that failed last.</summary>
+    public static Task Passes(Func<Task> assertions) => Passes(assertions, TimeProvider.System);
+
+    /// <inheritdoc cref="Passes(Func{Task})"/>
+    /// <param name="assertions">The assertions.</param>
+    /// <param name="time">The clock of the limit, for the tests of this class.</param>
+    public static Task Passes(Func<Task> assertions, TimeProvider time)
+    {
+        return Poll("the assertions pass", Check, failure => IsAssertion(failure) || IsTransient(failure), time);
+
+        async Task<bool> Check()
+        {
+            await assertions();
+            return true;
         }
     }
+
+    private static async Task Poll(string what, Func<Task<bool>> check, Predicate<Exception> meansNotYet, TimeProvider time)
+    {
+        var start = time.GetTimestamp();
+        while (true)
+        {
+            var checkStart = time.GetTimestamp();
+            Exception? failure = null;
+            try
+            {
+                if (await check().WaitAsync(Limit, time)) return;
+            }
+            catch (Exception exception) when (meansNotYet(exception))
+            {
+                failure = exception;
+            }
+
+            var waited = time.GetElapsedTime(start);
+            if (waited >= Limit)
+                throw new TimeoutException($"not true within {Limit}: {what}{(failure is null ? "" : $": {failure.Message}")}", failure);
+
+            // Costly checks and long waits get longer pauses, so that the checks leave the processor to the work that they wait for.
+            var pause = Math.Max(time.GetElapsedTime(checkStart).Ticks, waited.Ticks / 20);
+            await Task.Delay(TimeSpan.FromTicks(Math.Clamp(pause, ShortestPause.Ticks, LongestPause.Ticks)), TimeProvider.System);
+        }
+    }
+
+    // The benchmarks use this class too, so it knows the exceptions of xunit and Orleans only by name.
+    private static bool IsAssertion(Exception failure) => failure.GetType().GetInterface("IAssertionException") is not null;
+
+    private static bool IsTransient(Exception failure) =>
+        failure is TimeoutException or HttpRequestException or IOException or SocketException or DbException { IsTransient: true }
+        || failure.GetType().Name is "SiloUnavailableException" or "OrleansMessageRejectionException" or "ConnectionFailedException"
+        || (failure.InnerException is { } cause && IsTransient(cause));
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
 using Orleans.Serialization;
 using Orleans.Serialization.Configuration;
 using Orleans.Serialization.TypeSystem;
@@ -25,10 +26,31 @@ internal static class TestSilos
             .AddSingleton<TypeResolver>(Resolver)
             .AddSingleton(services => _converter ??= ActivatorUtilities.CreateInstance<TypeConverter>(services))
             .Configure<TypeManifestOptions>(options => options.EnableConfigurationAnalysis = checksSerializers));
-        builder.ConfigureSilo((_, silo) => configure(silo));
+        builder.ConfigureSilo((_, silo) =>
+        {
+            configure(silo);
+
+            // However busy the machine is, a silo is dead only when the test kills it.
+            silo.Services.PostConfigure<ClusterMembershipOptions>(options => options.NumMissedProbesLimit = 1000);
+        });
         var silos = new InProcessTestCluster(builder.Options, new MemoryPorts());
         await silos.DeployAsync();
         return silos;
+    }
+
+    /// <summary>Kills a silo without a shutdown, and declares it dead. When the task completes, the other silos know that.</summary>
+    public static async Task Kill(this InProcessTestCluster silos, SiloAddress victim)
+    {
+        await silos.KillSiloAsync(silos.Silos.Single(silo => silo.SiloAddress.Equals(victim)));
+        foreach (var survivor in silos.Silos.Where(silo => silo.IsActive))
+        {
+            var membership = survivor.ServiceProvider.GetRequiredService<IClusterMembershipService>();
+            await Eventually.True($"{survivor.Name} knows that {victim} is dead", async () =>
+            {
+                await membership.TryKill(victim);
+                return membership.CurrentSnapshot.GetSiloStatus(victim) == SiloStatus.Dead;
+            });
+        }
     }
 
     /// <summary>Numbers the ports. Orleans' own allocator reads all sockets of the machine for each silo.</summary>

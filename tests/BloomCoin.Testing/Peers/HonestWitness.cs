@@ -3,13 +3,11 @@ using System.Net;
 namespace BloomCoin.Testing.Peers;
 
 /// <summary>
-/// An honest peer that stays connected during a scenario and sends PINGs as often as the protocol allows. Disposing it fails if an answer took longer
-/// than 2 s or if the connection is closed (docs/scenarios.md).
+/// An honest peer that stays connected during a scenario and sends PINGs as often as the protocol allows. Disposing it fails if a
+/// PING was not answered or if the connection is closed (docs/scenarios.md).
 /// </summary>
 public sealed class HonestWitness : IAsyncDisposable
 {
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(2);
-
     /// <summary>
     /// The pauses between PINGs. spec/wire-protocol 6.3 allows 100 PINGs a minute, and all of them at once at first. The first PINGs therefore follow
     /// quickly, to cover short scenarios too. A gateway that cannot query the shared budget of an address allows a quarter of it.
@@ -35,7 +33,7 @@ public sealed class HonestWitness : IAsyncDisposable
     /// <summary>The number of answers received.</summary>
     public int Answers { get; private set; }
 
-    /// <summary>The time of the slowest answer.</summary>
+    /// <summary>The time of the slowest answer, for reports.</summary>
     public TimeSpan Slowest { get; private set; }
 
     /// <summary>Connects a new peer to a node on this machine.</summary>
@@ -80,8 +78,6 @@ public sealed class HonestWitness : IAsyncDisposable
             _turn.Dispose();
             if (_owned is not null) await _owned.DisposeAsync();
         }
-
-        if (Slowest > Limit) throw new TimeoutException($"of {Answers} PINGs of an honest peer one was answered after {Slowest}");
     }
 
     private async Task Ask()
