@@ -93,7 +93,7 @@ public sealed class RehearsalTests(Published published) : IAsyncDisposable
         var blocks = await Task.WhenAll(_organisations.Select(async organisation =>
         {
             (string? Hash, int Sealers)? block = null;
-            await Eventually.True("all organisations have confirmed the block", within: TimeSpan.FromMinutes(2), condition: async () =>
+            await Eventually.True("all organisations have confirmed the block", async () =>
                 (block = await organisation.Block(height))?.Sealers == _organisations.Count);
             return block!.Value.Hash;
         }));

@@ -51,7 +51,7 @@ internal sealed class RehearsedPod : IAsyncDisposable
         foreach (var probe in new[] { startup, _workload.Silo.LivenessProbe, _workload.Silo.ReadinessProbe })
         {
             var address = $"{_host.Address}:{_workload.Silo.Port(probe.HttpGet.Port)!.ContainerPort}";
-            await Eventually.True($"{Name} answers {probe.HttpGet.Path}", within: limit, condition: async () =>
+            await Eventually.True($"{Name} answers {probe.HttpGet.Path}", async () =>
                 _silo.HasExited ? throw new InvalidOperationException(_silo.Everything) : await Confined.Probe(address, probe.HttpGet.Path));
         }
 

@@ -87,7 +87,7 @@ public sealed class DatabaseTests : IAsyncDisposable
     {
         var start = TimeProvider.System.GetTimestamp();
         var height = await tips.Height();
-        await Eventually.True($"the chain grows {when}", async () => await tips.Height() >= height + 2, TimeSpan.FromMinutes(1));
+        await Eventually.True($"the chain grows {when}", async () => await tips.Height() >= height + 2);
         Report.Line($"{when}: two more blocks after {TimeProvider.System.GetElapsedTime(start).TotalSeconds:0.0} s");
     }
 

@@ -45,7 +45,7 @@ public sealed class KilledSiloTests(PostgreSqlServer server)
             var events = new SeenEvents();
             var following = events.Follow(node, stop.Token);
             var tips = new SeenTips(node);
-            await Eventually.True("the miner has mature outputs", async () => await tips.Height() > 10, TimeSpan.FromMinutes(2));
+            await Eventually.True("the miner has mature outputs", async () => await tips.Height() > 10);
 
             await using var successors = await SiloCluster.StartHosted(database, Settings(peer));
             foreach (var silo in cluster.Silos)
@@ -106,7 +106,7 @@ public sealed class KilledSiloTests(PostgreSqlServer server)
         Tell("a client got an answer");
         await Eventually.True("a peer can connect", () => IsTaken(port));
         Tell("a peer was taken");
-        await Eventually.True("a block is added", async () => await tips.Height() > height, TimeSpan.FromMinutes(1));
+        await Eventually.True("a block is added", async () => await tips.Height() > height);
         Tell("a block was added");
 
         void Tell(string what) => Report.Line(FormattableString.Invariant($"{killed} killed: {what} after {TimeProvider.System.GetElapsedTime(start).TotalSeconds:0.0} s"));
@@ -136,7 +136,7 @@ public sealed class KilledSiloTests(PostgreSqlServer server)
             var height = Math.Min(heights, (await connection.Node.Chain.GetTip(CancellationToken.None)).Height) - Settled;
             return Math.Abs(heights - height) < 2 * Settled
                 && (await node.Chain.GetBlockAt(height, CancellationToken.None))?.Hash == (await connection.Node.Chain.GetBlockAt(height, CancellationToken.None))?.Hash;
-        }, TimeSpan.FromMinutes(1));
+        });
     }
 
     private async Task AllIsThere(IBloomClient node)

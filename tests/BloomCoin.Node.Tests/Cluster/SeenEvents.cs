@@ -8,8 +8,6 @@ namespace BloomCoin.Node.Tests.Cluster;
 /// <summary>Records the events that an application receives while silos come and go.</summary>
 internal sealed class SeenEvents
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-
     private readonly ConcurrentQueue<NodeEvent> _events = [];
 
     /// <summary>Reads events, and resumes if the node is unreachable for longer than the client retries, which can happen on a busy machine.</summary>
@@ -33,7 +31,7 @@ internal sealed class SeenEvents
     {
         var start = TimeProvider.System.GetTimestamp();
         var before = _events.OfType<TipMoved>().Count();
-        await Eventually.True($"two more tips are reported when {when}", () => _events.OfType<TipMoved>().Count() >= before + 2, Patience);
+        await Eventually.True($"two more tips are reported when {when}", () => _events.OfType<TipMoved>().Count() >= before + 2);
         Report.Line($"{when}: two more tips after {TimeProvider.System.GetElapsedTime(start).TotalSeconds:0.0} s");
     }
 

@@ -23,7 +23,7 @@ public sealed class FirstPaymentPageTests : IDisposable
 
         using var store = NodeStore.Sqlite();
         await using var node = await HostedNode.Start(new NodeSettings(store, Network: "devnet", RoundsPerSecond: 1000));
-        await Eventually.True("a reward can be spent", async () => (await VerbOutput.Json(node, "tip")).GetProperty("height").GetInt32() >= 8, TimeSpan.FromMinutes(2));
+        await Eventually.True("a reward can be spent", async () => (await VerbOutput.Json(node, "tip")).GetProperty("height").GetInt32() >= 8);
 
         var address = "";
         foreach (var command in commands)

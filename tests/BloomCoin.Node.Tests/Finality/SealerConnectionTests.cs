@@ -21,7 +21,7 @@ public sealed class SealerConnectionTests
         Assert.True(await network.Submit(0, payment));   // the other node dials, and does not know that anything waits
 
         // This leaves room for a busy machine. Other connections are given up after 150 s.
-        await Eventually.True("the payment is final", () => network.IsFinal(0, payment), within: TimeSpan.FromSeconds(60));
+        await Eventually.True("the payment is final", () => network.IsFinal(0, payment));
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class SealerConnectionTests
                 }
 
                 return link.Dials > dials;
-            }, within: TimeSpan.FromSeconds(30));
+            });
         }
 
         await network.Pay(network.All);

@@ -22,9 +22,6 @@ internal sealed record Meeting(PeerScript Hostile)
     /// <summary>The chain of the honest peer.</summary>
     public ServedChain Served { get; init; } = ReferenceChain.Served;
 
-    /// <summary>The time limit for reaching the honest peer's tip.</summary>
-    public TimeSpan Limit { get; init; } = TimeSpan.FromSeconds(60);
-
     /// <summary>Checks the hostile peer after the verdict.</summary>
     public Action<ChainPeer> Expect { get; init; } = _ => { };
 
@@ -48,7 +45,7 @@ internal sealed record Meeting(PeerScript Hostile)
         await Eventually.True($"the tip is at {First}", async () => (await connection.Node.Chain.GetTip(CancellationToken.None)).Height >= First);
         await using var good = await ChainPeer.Connect(new PeerScript(Honest, Served), node.Ports.Gateway);
         await using var witness = new HonestWitness(good.Ping);
-        await Eventually.True("the node is at the honest tip", async () => (await connection.Node.Chain.GetTip(CancellationToken.None)).Hash == Served.Tip, Limit);
+        await Eventually.True("the node is at the honest tip", async () => (await connection.Node.Chain.GetTip(CancellationToken.None)).Hash == Served.Tip);
         var took = TimeProvider.System.GetElapsedTime(start);
 
         var said = Verdict is null

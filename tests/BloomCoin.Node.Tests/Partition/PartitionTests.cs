@@ -16,8 +16,6 @@ namespace BloomCoin.Node.Tests.Partition;
 [Trait("Needs", "Time")]
 public sealed class PartitionTests : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
-
     private NetworkLab? _lab;
     private PostgreSqlServer? _server;
 
@@ -82,7 +80,7 @@ public sealed class PartitionTests : IAsyncDisposable
             if (await Height(tips) is not { } now) return false;
             if (height < 0) height = now;
             return now >= height + 2;
-        }, Patience);
+        });
         Report.Line($"{when}: two more blocks after {TimeProvider.System.GetElapsedTime(start).TotalSeconds:0.0} s");
     }
 
@@ -103,7 +101,7 @@ public sealed class PartitionTests : IAsyncDisposable
             }
 
             return await LiveSilos(cluster.Database) == cluster.Silos.Count && await cluster.AllAnswer("ready", HttpStatusCode.OK);
-        }, Patience);
+        });
         Report.Line($"{when}: all are ready after {TimeProvider.System.GetElapsedTime(start).TotalSeconds:0.0} s; exited and restarted: {string.Join(", ", restarted)}");
         await Grows(when, tips);
     }

@@ -27,7 +27,7 @@ public sealed class TwoMempoolsTests : IAsyncDisposable
     /// <summary>The number of payments to the new mempool that may be unanswered at a time.</summary>
     private const int MostUnanswered = 20;
 
-    private static readonly TimeSpan PayEvery = TimeSpan.FromMilliseconds(100), Patience = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan PayEvery = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A round spends some fifty coins, and the reference chain has 4000.</summary>
     private static readonly int Rounds = Math.Min(KillRounds.Or(1), 50);
@@ -64,7 +64,7 @@ public sealed class TwoMempoolsTests : IAsyncDisposable
                 if (isPaused) await Pause(holder, connection.Node);
                 else NetworkLab.CutOff(hosts[holder.Name], others);
 
-                Assert.Equal(SiloEnd.ExitCode, await holder.Node.Process.Exit(Patience));   // it has learnt that it was declared dead
+                Assert.Equal(SiloEnd.ExitCode, await holder.Node.Process.Exit());   // it has learnt that it was declared dead
                 await gone.CancelAsync();
                 await paying;
             }

@@ -19,7 +19,7 @@ public sealed class MinedPaymentTests
         var (_, friend) = await Keygen(store, "friend.key");
         var sealer = network.Sealer(0, store, roundsPerSecond: 1000);
         await using var node = await HostedNode.Start(sealer with { More = [.. sealer.More, "--Bloom:Mining:Miners=3"] });
-        await Eventually.True("a reward can be spent", async () => await Spendable(node, miner) >= Rewards.First, TimeSpan.FromMinutes(2));
+        await Eventually.True("a reward can be spent", async () => await Spendable(node, miner) >= Rewards.First);
 
         var payment = await VerbOutput.Facts(node, "pay", file, friend, "1.5", "--fee", "1000", "--dry-run");
         Assert.Equal("1.50000000 BLOOM", payment["amount"]);

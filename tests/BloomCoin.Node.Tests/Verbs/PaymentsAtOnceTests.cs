@@ -64,7 +64,7 @@ public sealed class PaymentsAtOnceTests
             }
 
             return miner >= 0;
-        }, TimeSpan.FromMinutes(3));
+        });
         await VerbOutput.Facts(node, "pay", network.KeyPath(miner), address.ToString(), "6", "--wait");
     }
 

@@ -31,5 +31,5 @@ internal static class ApiPaying
         using var answer = await node.Send(HttpMethod.Get, $"transactions/{txid}");
         return answer.StatusCode == HttpStatusCode.OK
             && (await ApiClient.Read(answer, ApiJson.Default.FoundTransactionFacts)).Block?.Confirmations?.Final == true;
-    }, TimeSpan.FromMinutes(2));
+    });
 }

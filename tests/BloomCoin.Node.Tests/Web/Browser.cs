@@ -83,7 +83,7 @@ internal sealed class Browser : IAsyncDisposable
     /// <summary>Saves a screenshot for docs/ like <see cref="Save"/>, once the page has data to show.</summary>
     public async Task SaveWhen(string name, Func<Task<bool>> isWorthSeeing, bool isWhole = true)
     {
-        if (Folder is not null) await Eventually.True("the page has data", isWorthSeeing, TimeSpan.FromMinutes(2));
+        if (Folder is not null) await Eventually.True("the page has data", isWorthSeeing);
         await Save(name, isWhole: isWhole);
     }
 

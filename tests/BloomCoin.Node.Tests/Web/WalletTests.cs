@@ -31,7 +31,7 @@ public sealed class WalletTests(ExplorerNode explorer)
         await page.GotoAsync(Browser.At(node, "/wallet").ToString());
         await browser.MakeKey();
         var address = await page.Locator("#address").TextContentAsync();
-        await Eventually.True("a reward can be spent", async () => (await client.Get("tip", ApiJson.Default.TipFacts)).Height > Constants.CoinbaseMaturity, TimeSpan.FromMinutes(2));
+        await Eventually.True("a reward can be spent", async () => (await client.Get("tip", ApiJson.Default.TipFacts)).Height > Constants.CoinbaseMaturity);
 
         await page.Locator("#gift").ClickAsync();
         await browser.Shows(".receiving .state", "are final");
