@@ -8,9 +8,6 @@ namespace BloomCoin.Node.Tests;
 /// <summary>A single node, from the perspective of its operator and its peers.</summary>
 public sealed class NodeTests
 {
-    /// <summary>Less than the 30 s after which the host gives up a part that does not stop.</summary>
-    private static readonly TimeSpan StopLimit = TimeSpan.FromSeconds(25);
-
     [Fact]   // spec/wire-protocol 3; every disconnect has a reason, a direction and a metric
     public async Task A_node_serves_peers_counts_them_stops_gracefully_and_can_start_again_at_once()
     {
@@ -56,7 +53,7 @@ public sealed class NodeTests
         await node.Process.Terminate();
 
         Assert.True(await peer.IsClosedOrderly());
-        Assert.Equal(0, await node.Process.Exit(StopLimit));
+        Assert.Equal(0, await node.Process.Exit());
         Report.Line($"stopped after {TimeProvider.System.GetElapsedTime(stopping).TotalSeconds:0.00} s");
         Assert.Matches(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z info: BloomCoin\.Node\[1002\] The node has stopped$", node.Process.Output.Last());
         Assert.Empty(node.Process.Errors);

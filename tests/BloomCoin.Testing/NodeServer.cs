@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Testing;
 
@@ -44,7 +45,10 @@ internal sealed class NodeServer : IDisposable
         builder.Logging.ClearProviders().AddProvider(log).SetMinimumLevel(LogLevel.Warning)
             .AddFilter("BloomCoin.Web.Access", LogLevel.Information);
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port));
-        builder.Services.AddSingleton<TimeProvider>(new TimeWithoutTimers()).AddSingleton(network ?? ChainParameters.Devnet).AddSingleton(node);
+
+        // The clock stands still, so that no service queries the node by itself: only the requests of a test do.
+        builder.Services.AddSingleton<TimeProvider>(new FakeTimeProvider(TimeProvider.System.GetUtcNow()));
+        builder.Services.AddSingleton(network ?? ChainParameters.Devnet).AddSingleton(node);
         var web = new WebSettings(
             IsLoopback: true, token, [.. (trustedProxies ?? []).Select(proxy => IPNetwork.Parse(proxy))], hasDashboard, requestsPerSecond);
         if (!OperatingSystem.IsLinux()) web = web with { IsFromOwnUser = _ => true };   // what Linux answers for this process
@@ -57,13 +61,6 @@ internal sealed class NodeServer : IDisposable
     }
 
     public void Dispose() => ((IDisposable)_application).Dispose();
-
-    /// <summary>Stops the services that query the node regularly, so that only the requests of a test do.</summary>
-    private sealed class TimeWithoutTimers : TimeProvider
-    {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-    }
 
     private sealed class Lines : ILoggerProvider, ILogger
     {

@@ -54,9 +54,11 @@ public sealed class NodeProblemsTests
     public async Task Requests_that_a_busy_node_refuses_are_logged_once_a_second()
     {
         using var web = await WebServer.Start();
-        var start = TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
-        for (var count = 0; count < 30; count++) await web.Post("/api/v1/transactions", "application/json", """{ "hex": "00" }""");
-        Assert.InRange(web.Log.Count(), 1, TimeProvider.System.GetUtcNow().ToUnixTimeSeconds() - start + 1);
+        for (var second = 1; second <= 2; second++, web.Time.Advance(TimeSpan.FromSeconds(1)))
+        {
+            for (var count = 0; count < 15; count++) await web.Post("/api/v1/transactions", "application/json", """{ "hex": "00" }""");
+            Assert.Equal(second, web.Log.Count(line => line.Contains("POST /api/v1/transactions failed", StringComparison.Ordinal)));
+        }
     }
 
     [Fact]

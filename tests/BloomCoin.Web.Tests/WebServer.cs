@@ -4,6 +4,8 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Web.Tests;
 
@@ -15,6 +17,8 @@ internal sealed class WebServer : IDisposable
     private WebServer(NodeServer server) => (_server, Address) = (server, new Uri(server.Address));
 
     public Uri Address { get; }
+
+    public FakeTimeProvider Time => (FakeTimeProvider)_server.Services.GetRequiredService<TimeProvider>();
 
     /// <summary>The log messages of level Warning and above.</summary>
     public IEnumerable<string> Log => _server.Log;
@@ -58,7 +62,7 @@ internal sealed class WebServer : IDisposable
     {
         using var http = new HttpClient(new SocketsHttpHandler
         {
-            Expect100ContinueTimeout = TimeSpan.FromMinutes(1),   // a body that is sent without the server's consent can meet a closed connection
+            Expect100ContinueTimeout = Eventually.Limit,   // a body that is sent without the server's consent can meet a closed connection
             ConnectCallback = async (context, cancellation) =>
             {
                 var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

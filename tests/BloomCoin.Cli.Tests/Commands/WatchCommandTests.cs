@@ -1,5 +1,6 @@
 using BloomCoin.Chain;
 using BloomCoin.Cli.Tests.Fakes;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Cli.Tests.Commands;
 
@@ -99,7 +100,7 @@ public sealed class WatchCommandTests : IDisposable
     {
         var watch = _app.Run("watch", "--json", "--for", "5s");
         await SecondAfter(line: 1, () => _node.Silence = new TaskCompletionSource().Task);
-        await _node.Delayed.WaitAsync(TimeSpan.FromSeconds(30));   // the watch has noticed the first second and set its timer for the next
+        await _node.Delayed.WaitAsync(Eventually.Limit);   // the watch has noticed the first second and set its timer for the next
         _app.Time.Advance(Second);
         for (var line = 2; line <= 4; line++) await SecondAfter(line);
         Assert.Equal(2, await watch);

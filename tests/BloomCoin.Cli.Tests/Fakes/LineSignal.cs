@@ -1,4 +1,5 @@
 using BloomCoin.Cli.Terminal;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Cli.Tests.Fakes;
 
@@ -45,7 +46,7 @@ internal sealed class LineSignal : StringWriter
             if (_lines >= count) return Task.CompletedTask;
             var reached = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             _waiting.Add((count, reached));
-            return reached.Task.WaitAsync(TimeSpan.FromSeconds(30));
+            return reached.Task.WaitAsync(Eventually.Limit);
         }
     }
 }

@@ -62,7 +62,7 @@ public sealed class WatcherTests : IDisposable
         var server = await NodeServer.Start(_node);
         var address = new Uri(server.Address);
         using var node = new NodeApi(address, token: null, TimeProvider.System);
-        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(90));
+        using var stop = new CancellationTokenSource(Eventually.Limit);
         var watch = new Watcher(node, TimeProvider.System, TimeSpan.FromMilliseconds(50)).Run(state => Assert.True(_shown.Writer.TryWrite(state)), limit: null, stop.Token);
 
         await Until(state => state is { Loss: null, Node.Status.Height: 3 });

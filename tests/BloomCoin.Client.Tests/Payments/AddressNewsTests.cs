@@ -208,7 +208,7 @@ public sealed class AddressNewsTests
     {
         foreach (var stream in streams)
         {
-            var news = await stream.ReadAsync(Cancellation).AsTask().WaitAsync(TimeSpan.FromMinutes(1), Cancellation);
+            var news = await stream.ReadAsync(Cancellation).AsTask().WaitAsync(Eventually.Limit, Cancellation);
             Assert.Equal(expected, $"{news.State} {news.Amount} {news.Reference}");
         }
     }

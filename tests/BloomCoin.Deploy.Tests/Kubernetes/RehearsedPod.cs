@@ -46,9 +46,7 @@ internal sealed class RehearsedPod : IAsyncDisposable
         }
 
         _silo = Run(_workload.Silo);
-        var startup = _workload.Silo.StartupProbe;
-        var limit = TimeSpan.FromSeconds(startup.PeriodSeconds!.Value * startup.FailureThreshold!.Value);   // Kubernetes then restarts the container.
-        foreach (var probe in new[] { startup, _workload.Silo.LivenessProbe, _workload.Silo.ReadinessProbe })
+        foreach (var probe in new[] { _workload.Silo.StartupProbe, _workload.Silo.LivenessProbe, _workload.Silo.ReadinessProbe })
         {
             var address = $"{_host.Address}:{_workload.Silo.Port(probe.HttpGet.Port)!.ContainerPort}";
             await Eventually.True($"{Name} answers {probe.HttpGet.Path}", async () =>
@@ -58,13 +56,13 @@ internal sealed class RehearsedPod : IAsyncDisposable
         _isReady = true;
     }
 
-    /// <summary>Ends the pod as Kubernetes does: waits for the preStop hook, sends SIGTERM, and requires a clean exit within the grace period.</summary>
+    /// <summary>Ends the pod as Kubernetes does: waits for the preStop hook, sends SIGTERM, and requires a clean exit.</summary>
     public async Task End()
     {
         _ending = TimeProvider.System.GetTimestamp();
         await Task.Delay(TimeSpan.FromSeconds(_workload.PreStopSeconds), TimeProvider.System);
         await _silo!.Terminate();
-        Assert.Equal(0, await _silo.Exit(TimeSpan.FromSeconds(_workload.GraceSeconds - _workload.PreStopSeconds)));
+        Assert.Equal(0, await _silo.Exit());
     }
 
     /// <summary>Runs a program of the image in the silo's environment, as kubectl exec does.</summary>

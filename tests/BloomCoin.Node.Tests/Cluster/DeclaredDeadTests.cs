@@ -24,7 +24,7 @@ public sealed class DeclaredDeadTests(PostgreSqlServer server)
     public async Task A_silo_that_hangs_while_it_joins_stays_a_member_and_one_that_hangs_later_does_not()
     {
         var database = await server.CreateDatabase();
-        await using var cluster = await SiloCluster.StartHosted(database, store => new NodeSettings(store));
+        await using var cluster = await SiloCluster.StartHosted(database, store => new NodeSettings(store), detectsFailures: true);
         using var store = NodeStore.PostgreSql(database);
         await using var silo = NodeProcess.Launch(new NodeSettings(store) { More = ["--Bloom:Roles=Compute"] }, NodePorts.Free());
 

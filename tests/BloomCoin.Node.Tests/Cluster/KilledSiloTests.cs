@@ -47,7 +47,7 @@ public sealed class KilledSiloTests(PostgreSqlServer server)
             var tips = new SeenTips(node);
             await Eventually.True("the miner has mature outputs", async () => await tips.Height() > 10);
 
-            await using var successors = await SiloCluster.StartHosted(database, Settings(peer));
+            await using var successors = await SiloCluster.StartHosted(database, Settings(peer), detectsFailures: true);
             foreach (var silo in cluster.Silos)
             {
                 await Acknowledge(silo, node, keyFile);

@@ -5,6 +5,7 @@ using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Peering;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Node.Tests.Cluster;
 
@@ -46,7 +47,7 @@ public sealed class MismatchedSilosTests(PostgreSqlServer server)
         await using var first = await HostedNode.Start(new NodeSettings(store) { More = ["--Bloom:Cluster:SiloName=a"] });
         await using var second = await HostedNode.Start(
             new NodeSettings(store) { Services = log.AddTo, More = ["--Bloom:Cluster:SiloName=b", "--Bloom:Cluster:ClientRights=read"] });
-        var time = new ShiftedTime();
+        var time = new FakeTimeProvider();
         var conditions = new SiloConditions(time);
         using var watch = ActivatorUtilities.CreateInstance<SiloSettingsWatch>(second.Services, conditions, time);
 

@@ -1,5 +1,7 @@
 using System.Net;
 using BloomCoin.Node.Tests.Processes;
+using Microsoft.Extensions.DependencyInjection;
+using Orleans.Configuration;
 
 namespace BloomCoin.Node.Tests.Cluster;
 
@@ -38,8 +40,16 @@ internal sealed class SiloCluster : IAsyncDisposable
         ]);
 
     /// <summary>Starts a compute silo and a gateway inside the test process, for tests that kill and pause neither.</summary>
-    public static Task<SiloCluster> StartHosted(string database, Func<NodeStore, NodeSettings> settings) => Start(
-        database, [new("compute-1", database, settings) { IsHosted = true }, new("gateway-1", database, settings) { IsHosted = true }]);
+    /// <param name="database">An empty database.</param>
+    /// <param name="settings">The settings of both silos, except the store.</param>
+    /// <param name="detectsFailures">True if they must declare other silos dead. Otherwise a busy machine cannot end a silo.</param>
+    public static Task<SiloCluster> StartHosted(string database, Func<NodeStore, NodeSettings> settings, bool detectsFailures = false)
+    {
+        return Start(database, [Hosted("compute-1"), Hosted("gateway-1")]);
+
+        ClusterSilo Hosted(string name) =>
+            new(name, database, store => detectsFailures ? settings(store) : WithPatientProbes(settings(store))) { IsHosted = true };
+    }
 
     /// <summary>Starts silos, and waits until all are ready.</summary>
     public static async Task<SiloCluster> Start(string database, IEnumerable<ClusterSilo> silos)
@@ -77,6 +87,12 @@ internal sealed class SiloCluster : IAsyncDisposable
     {
         foreach (var silo in Enumerable.Reverse(_silos)) await silo.DisposeAsync();
     }
+
+    private static NodeSettings WithPatientProbes(NodeSettings settings) => settings with
+    {
+        Services = settings.Services
+            + (services => services.PostConfigure<ClusterMembershipOptions>(options => options.NumMissedProbesLimit = 1000)),
+    };
 }
 
 /// <summary>A silo that can be killed and started again at the same ports.</summary>

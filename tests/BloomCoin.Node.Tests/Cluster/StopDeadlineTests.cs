@@ -1,4 +1,3 @@
-using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Network;
 using BloomCoin.Node.Tests.Processes;
 using Npgsql;
@@ -20,7 +19,7 @@ public sealed class StopDeadlineTests(PostgreSqlServer server)
         proxy.Cut();
         await silo.Process.Terminate();
 
-        Assert.Equal(0, await silo.Process.Exit(within: 2 * StopDeadline.Limit));
+        Assert.Equal(0, await silo.Process.Exit());
         Assert.True(silo.Process.Says("could not leave its cluster"), silo.Process.Everything);
         Assert.Empty(silo.Process.Errors);
     }

@@ -3,6 +3,7 @@ using BloomCoin.Node.Configuration;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Finality;
 using BloomCoin.Node.Tests.Processes;
+using Microsoft.Extensions.Time.Testing;
 using Npgsql;
 
 namespace BloomCoin.Node.Tests.Cluster;
@@ -78,7 +79,7 @@ public sealed class WrongServerTests
 
         async Task Start()
         {
-            var time = new ShiftedTime();
+            var time = new FakeTimeProvider(TimeProvider.System.GetUtcNow());
             await using var database = NpgsqlDataSource.Create(copy);
             await RunningSilos.RequireSameDatabase(database, new ClusterOptions(), _ => time.Advance(TimeSpan.FromMinutes(1)), time);
         }

@@ -40,7 +40,8 @@ public sealed class OwnNetworkPageTests : IDisposable
             [("BLOOM_PROGRAM", NodeProcess.Program), ("BLOOM", "/usr/bin/bloom"),
                 ("BLOOM_NETWORK_OFFSET", offset.ToString(CultureInfo.InvariantCulture))]);
         await network.Line("Ctrl+C stops all");
-        Assert.Contains($"network: port {8081 + offset} is in use, so all nodes take ports that are 100 higher", network.Errors);
+        await Eventually.Passes(() =>
+            Assert.Contains($"network: port {8081 + offset} is in use, so all nodes take ports that are 100 higher", network.Errors));
         string[] nodes = [.. Enumerable.Range(8180 + offset, 3).Select(port => $"127.0.0.1:{port}")];
         await PayEverywhere(nodes, commands[2]);
 

@@ -120,7 +120,7 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
         var frame = new byte[FrameWriter.LengthOf(version)];
         FrameWriter.Write(frame, version);
         socket.Send(frame);
-        socket.ReceiveTimeout = 60_000;
+        socket.ReceiveTimeout = (int)Eventually.Limit.TotalMilliseconds;
         var count = socket.Receive(new byte[1024], SocketFlags.None, out var error);
         Assert.Contains(error, (SocketError[])[SocketError.Success, SocketError.ConnectionReset]);
         return count;

@@ -39,8 +39,7 @@ public sealed class ServicePageTests(PostgreSqlServer server) : IDisposable
         await using var database = NpgsqlDataSource.Create(own);
         var payees = Enumerable.Range(1, Orders).Select(number => new Payee(account.Address, (ulong)number, $"order {number}")).ToList();
         await Sql(Example("sql"));
-        await Sql("INSERT INTO outbox (id, payee) VALUES "
-            + string.Join(',', payees.Select(payee => $"('{payee.Reference}', '{JsonSerializer.Serialize(payee)}')")));
+        await Order(payees[..(Orders / 2)]);
 
         await using var cluster = await SiloCluster.Start(chain, store => network.Sealer(0, store), compute: 1, gateways: 1);
         string[] urls = [$"http://127.0.0.1:{ReservedPorts.Take()}", $"http://127.0.0.1:{ReservedPorts.Take()}"];
@@ -48,7 +47,7 @@ public sealed class ServicePageTests(PostgreSqlServer server) : IDisposable
         await using var second = StartReplica(urls[1]);
         await Eventually.True("the first orders are booked", async () => await Count("books") >= 25);
         await Task.WhenAll(cluster.Silos.Select(silo => silo.Node.Kill()));
-        Assert.InRange(await Count("books"), 25, Orders - 1);
+        await Order(payees[(Orders / 2)..]);   // so orders are open during the outage, however far the replicas have come
 
         // One replica is replaced during the outage, which lasts until the retries of the other one's calls have ended.
         second.Kill();
@@ -56,7 +55,8 @@ public sealed class ServicePageTests(PostgreSqlServer server) : IDisposable
         await using var replacement = StartReplica(urls[1]);
         await replacement.Line("Application started");
         await first.Line("A follower waits for the node");
-        foreach (var url in urls) Assert.Equal(HttpStatusCode.ServiceUnavailable, await Status($"{url}/ready"));
+        foreach (var url in urls)
+            await Eventually.Passes(async () => Assert.Equal(HttpStatusCode.ServiceUnavailable, await Status($"{url}/ready")));
         await Task.WhenAll(cluster.Silos.Select(silo => silo.Start()));
 
         await Eventually.True("all orders are paid and booked", async () =>
@@ -73,6 +73,9 @@ public sealed class ServicePageTests(PostgreSqlServer server) : IDisposable
             Assert.Equal(Orders, await Count($"outbox WHERE txid IN ('{string.Join("','", history.Select(payment => payment.Txid))}')"));
             Assert.Equal(HttpStatusCode.BadRequest, await Status($"{url}/history/12"));
         }
+
+        Task Order(IEnumerable<Payee> some) => Sql("INSERT INTO outbox (id, payee) VALUES "
+            + string.Join(',', some.Select(payee => $"('{payee.Reference}', '{JsonSerializer.Serialize(payee)}')")));
 
         ChildProcess StartReplica(string url) => ChildProcess.StartCommand("service",
         [

@@ -1,6 +1,7 @@
 using System.Runtime.Versioning;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Client;
 using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Processes;
 using Microsoft.Extensions.DependencyInjection;
@@ -23,12 +24,14 @@ public sealed class FaultySealerTests
 
         var height = FaultySealer.EndOf(network[0]).Tip.Height;
         await Eventually.True("a block follows without them", () => FaultySealer.EndOf(network[0]).Tip.Height > height + 1);
-        Assert.True(DifficultyOf(network[0]) > 8);   // the block has not waited for the difficulty to fall
+        var chain = ((HostedNode)network[0]).Services.GetRequiredService<IBloomClient>().Chain;
+        var block = await chain.ReadBlocks(start: height + 2).FirstAsync();
+        Assert.True(CompactTarget.DifficultyOf(block.Header.Difficulty) > 8);   // the block has not waited for the difficulty to fall
         await Pay(network);
     }
 
     [Fact]
-    public async Task A_chain_that_the_previous_release_has_left_stuck_goes_on_after_the_upgrade()
+    public async Task A_chain_that_version_0_5_0_has_left_stuck_goes_on_after_the_upgrade()
     {
         await using var network = new RelayedNetwork(nodes: 4, all => all with { GenesisTime = all.GenesisTime - 200 });
         var (parameters, blocks) = (ChainParameters.Sealed(network.Files.Definition), new BlockBatchBuilder());

@@ -58,7 +58,7 @@ public sealed class PartitionedSealersTests
     public async Task A_sealer_whose_clock_is_two_minutes_ahead_makes_nothing_final_that_the_others_refuse()
     {
         await using var network = new RelayedNetwork(nodes: 3);
-        var clock = new ShiftedTime { ClockError = TimeSpan.FromMinutes(2) };
+        var clock = new WrongClock(TimeSpan.FromMinutes(2));
         network[0] = await HostedNode.Start(
             network.SettingsOf(0) with { Services = services => services.AddSingleton<TimeProvider>(clock) });
         await network.Start(1, 2);

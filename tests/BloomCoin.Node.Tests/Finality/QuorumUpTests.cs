@@ -41,15 +41,15 @@ public sealed class QuorumUpTests
     public async Task The_only_sealer_dates_no_block_by_a_clock_that_has_jumped()
     {
         await using var network = new RelayedNetwork(nodes: 1);
-        var clock = new ShiftedTime();
+        var clock = new WrongClock(TimeSpan.Zero);
         await Start(network, 0, clock);
         await network.Pay(0);
 
-        clock.ClockError = TimeSpan.FromHours(1);
+        clock.Error = TimeSpan.FromHours(1);
         var (payment, _) = network.Rivals();
         Assert.True(await network.Submit(0, payment));
         await network.AwaitReason(0, "has jumped 3600 s ahead");
-        clock.ClockError = TimeSpan.Zero;
+        clock.Error = TimeSpan.Zero;
         await network.AwaitFinal([0], payment);
         await network.Pay(0);
     }
@@ -58,13 +58,13 @@ public sealed class QuorumUpTests
     public async Task A_block_of_a_sealer_that_had_started_with_a_wrong_clock_is_given_up()
     {
         await using var network = new RelayedNetwork(nodes: 3);
-        var clock = new ShiftedTime { ClockError = TimeSpan.FromHours(1) };
+        var clock = new WrongClock(TimeSpan.FromHours(1));
         await network.Start(1);
         await Start(network, 0, clock);
         var own = network.Files.Keys[0].Address.ToString();
         await Eventually.True("it has sealed its tip", async () => (await network.TipOf(0)).Sealer == own);
 
-        clock.ClockError = TimeSpan.Zero;
+        clock.Error = TimeSpan.Zero;
         await network.Pay(0, 1);
     }
 
@@ -72,17 +72,17 @@ public sealed class QuorumUpTests
     public async Task A_sealer_does_not_seal_while_its_clock_is_ahead_of_those_of_its_peers()
     {
         await using var network = new RelayedNetwork(nodes: 3);
-        var clock = new ShiftedTime { ClockError = TimeSpan.FromMinutes(2) };
+        var clock = new WrongClock(TimeSpan.FromMinutes(2));
         await Start(network, 0, clock);
         await network.Start(1, 2);
         await network.Pay(network.All);
         var chain = ((HostedNode)network[0]).Services.GetRequiredService<LocalChain>();
         await Eventually.True("it does not seal", () => chain.End?.IsSealingHeld == true);
 
-        clock.ClockError = TimeSpan.Zero;
+        clock.Error = TimeSpan.Zero;
         await Eventually.True("it seals again", () => chain.End?.IsSealingHeld == false);
     }
 
-    private static async Task Start(RelayedNetwork network, int node, ShiftedTime clock) => network[node] = await HostedNode.Start(
+    private static async Task Start(RelayedNetwork network, int node, WrongClock clock) => network[node] = await HostedNode.Start(
         network.SettingsOf(node) with { Services = services => services.AddSingleton<TimeProvider>(clock) });
 }

@@ -20,7 +20,7 @@ internal sealed class RelayedNetwork : IAsyncDisposable
     private const int Coins = 500;
     private const ulong Coin = 1_000_000, Fee = 1_000;
 
-    private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(30) };
+    private static readonly HttpClient Http = new() { Timeout = Eventually.Limit };
 
     private readonly Dictionary<(int From, int To), Link> _links = [];
     private readonly TestNode?[] _nodes;

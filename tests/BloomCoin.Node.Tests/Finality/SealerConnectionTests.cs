@@ -1,10 +1,10 @@
 using System.Runtime.Versioning;
 using BloomCoin.Node.Tests.Processes;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Finality;
 
-/// <summary>Sealers find each other again soon, and notice another node with their key (spec/finality 3 and 4).</summary>
+/// <summary>Sealers find each other again, and notice another node with their key (spec/finality 3 and 4).</summary>
+/// <remarks>DeadlineTests and OutboundPeersTests of the gateway check how soon, on a fake clock.</remarks>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
 public sealed class SealerConnectionTests
@@ -19,40 +19,21 @@ public sealed class SealerConnectionTests
         network.Links.Single().Silence();
         var (payment, _) = network.Rivals();
         Assert.True(await network.Submit(0, payment));   // the other node dials, and does not know that anything waits
-
-        // This leaves room for a busy machine. Other connections are given up after 150 s.
-        await Eventually.True("the payment is final", () => network.IsFinal(0, payment));
+        await network.AwaitFinal([0], payment);
     }
 
     [Fact]
-    public async Task A_seed_is_dialled_as_often_as_a_configured_peer_however_long_it_has_failed()
+    public async Task A_sealer_finds_the_other_through_a_seed_that_has_refused_it()
     {
         await using var network = new RelayedNetwork(nodes: 2);
-        var (link, time) = (network.Links.Single(), new ShiftedTime());
-        link.RefusesUpTo = 8;   // after which another address would wait for at least a minute
+        var link = network.Links.Single();
+        link.RefusesUpTo = 2;
         var sealer = network.Files.Sealer(1, network.Stores[1], roundsPerSecond: 400);
         await network.Start(0);
         network[1] = await HostedNode.Start(sealer with
         {
             More = [.. sealer.More, "--Bloom:Gateway:AllowPrivateAddresses=true", $"--Bloom:Gateway:Seeds:0={link.Address}"],
-            Services = services => services.AddSingleton<TimeProvider>(time),
         });
-
-        var step = TimeSpan.FromSeconds(0.5);
-        while (link.Dials is var dials && dials <= link.RefusesUpTo)
-        {
-            var steps = 0;
-            await Eventually.True($"dial {dials} is followed by another", () =>
-            {
-                if (steps++ < 50)
-                {
-                    time.Advance(step);
-                    time.ClockError -= step;   // only durations pass faster
-                }
-
-                return link.Dials > dials;
-            });
-        }
 
         await network.Pay(network.All);
     }

@@ -4,7 +4,8 @@ using BloomCoin.Testing.Peers;
 namespace BloomCoin.Node.Tests.HostilePeers;
 
 /// <summary>
-/// Hostile peers that cost a node memory or time, over TCP: the node reaches the tip of the honest one, and answers its PINGs within 2 s (docs/scenarios 10 and 17).
+/// Hostile peers that cost a node memory or time, over TCP: the node reaches the tip of the honest one, and answers all its PINGs
+/// (docs/scenarios 10 and 17).
 /// </summary>
 [Trait("Needs", "Time")]
 public sealed class HostilePeerTests

@@ -35,8 +35,8 @@ public sealed class SealerFaultTests
         Assert.Contains(network.Keys[1].Address.ToString()[..12], why, StringComparison.Ordinal);
         await Eventually.True("the status has this reason alone", async () => (await Status(node)).Health!.Reasons.SequenceEqual([why]));
         await Eventually.True("bloom shows it", async () => (await Bloom.Run(node, "status")).Line.Contains($"health           Degraded; {why}", StringComparison.Ordinal));
-        Assert.Contains((await Read(node, "/metrics")).Split('\n'), line => line.StartsWith("bloom_node_condition", StringComparison.Ordinal)
-            && line.Contains("TooFewSealers", StringComparison.Ordinal) && line.Split(' ')[1] == "1");
+        await Eventually.Passes(async () =>
+            Assert.Equal(1, new Samples(await Read(node, "/metrics")).Sum("bloom_node_condition", "TooFewSealers")));
         await using var browser = await Browser.Open(1000, 800);
         await browser.Page.GotoAsync(Browser.At(node).ToString());
         await Assertions.Expect(browser.Page.Locator("#attention li")).ToHaveTextAsync(why);

@@ -1,4 +1,5 @@
 using BloomCoin.Grains.Health;
+using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Node.Tests.Observability;
 
@@ -8,7 +9,7 @@ public sealed class StoreSpaceTests
     public void Growth_is_that_of_the_last_day_and_unknown_free_space_is_no_metric()
     {
         using var meters = new TestMeters();
-        var time = new ShiftedTime();
+        var time = new FakeTimeProvider();
         var space = new StoreSpace(meters, time);
         space.Record(0, free: null);
         Assert.Null(space.GrowthPerDay);

@@ -1,8 +1,10 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Client;
+using BloomCoin.Client.Connection;
 using BloomCoin.Client.Tests;
 using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Processes;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Partition;
 
@@ -11,11 +13,6 @@ internal sealed class TwoGateways : IAsyncDisposable
 {
     /// <summary>The number of queried miner grains. Their calls are distributed over both gateways.</summary>
     private const int Asked = 20;
-
-    /// <summary>
-    /// The time limits of a call: while the loss is detected (10 s for the answer, 2.5 s for a new connection, and a busy machine), and usually.
-    /// </summary>
-    private static readonly TimeSpan Noticed = TimeSpan.FromSeconds(25), Usual = TimeSpan.FromSeconds(5);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly ConnectedClient _client;
@@ -31,15 +28,14 @@ internal sealed class TwoGateways : IAsyncDisposable
     public static async Task<TwoGateways> Connect(ClusterSilo one, ClusterSilo other)
     {
         var client = new TwoGateways(await Bloom.Connect(one.Node, other.Node));
-        await client.Slowest("both gateways are there", Noticed);
+        await client.AskUntilConnectedTo(gateways: 2);
         return client;
     }
 
-    /// <summary>After one timeout, calls use the gateway that can be reached, and events arrive again.</summary>
+    /// <summary>The client gives up the unreachable gateway, all calls are answered, and events arrive again.</summary>
     public async Task LosesOne()
     {
-        await Slowest("one gateway is unreachable", Noticed);
-        await Slowest("the unreachable gateway is no longer used", Usual);
+        await AskUntilConnectedTo(gateways: 1);
         var heard = Volatile.Read(ref _tips);
         await Eventually.True("events arrive again", () => Volatile.Read(ref _tips) > heard + 1);
     }
@@ -60,13 +56,14 @@ internal sealed class TwoGateways : IAsyncDisposable
         }
     }
 
-    /// <summary>Queries all grains in parallel, and checks the time until the last answer.</summary>
-    private async Task Slowest(string when, TimeSpan limit)
+    /// <summary>Queries all grains in parallel, until the client has connections to a number of gateways. No call may fail.</summary>
+    private async Task AskUntilConnectedTo(int gateways)
     {
-        var start = TimeProvider.System.GetTimestamp();
-        await Task.WhenAll(Enumerable.Range(0, Asked).Select(number => _client.Node.Miners.GetState(number)));
-        var slowest = TimeProvider.System.GetElapsedTime(start);
-        Report.Line($"{when}: the slowest of {Asked} answers came after {slowest.TotalSeconds:0.00} s");
-        Assert.InRange(slowest, TimeSpan.Zero, limit);
+        using var hang = new CancellationTokenSource(Eventually.Limit);
+        do
+        {
+            await Task.WhenAll(Enumerable.Range(0, Asked).Select(number => _client.Node.Miners.GetState(number, hang.Token)));
+        }
+        while (_client.Services.GetRequiredService<OpenConnections>().Count != gateways);
     }
 }

@@ -9,7 +9,7 @@ internal abstract class TestNode(NodePorts ports) : IAsyncDisposable
     /// <summary>How often to choose other ports when another process takes one of them before the node does.</summary>
     protected const int PortAttempts = 4;
 
-    protected static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(5) };
+    protected static readonly HttpClient Http = new() { Timeout = Eventually.Limit };
 
     public NodePorts Ports { get; } = ports;
 

@@ -1,6 +1,7 @@
 using BloomCoin.Client.Tls;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Peering;
+using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Node.Tests.Tls;
 
@@ -17,7 +18,7 @@ public sealed class CertificateWatchTests
     {
         using TestAuthority authority = new("CA", authorityDays), replaced = new("former CA", until: 1);
         using var meters = new TestMeters();
-        var (files, time) = (authority.Issue("silo", until: siloDays), new ShiftedTime());
+        var (files, time) = (authority.Issue("silo", until: siloDays), new FakeTimeProvider(TimeProvider.System.GetUtcNow()));
         files.Authority = authority.Write("both.crt", $"{File.ReadAllText(replaced.File)}\n{File.ReadAllText(authority.File)}");
         var conditions = new SiloConditions(time);
         using var watch = new CertificateWatch(TlsIdentity.Read(files, "Tls", TlsSide.Silo, time, out _)!, conditions, meters, time);

@@ -13,7 +13,7 @@ internal sealed class ApiClient : IDisposable
 
     public ApiClient(Uri node, string? token = null)
     {
-        _http = new HttpClient { BaseAddress = new Uri(node, "/api/v1/"), Timeout = TimeSpan.FromMinutes(2) };
+        _http = new HttpClient { BaseAddress = new Uri(node, "/api/v1/"), Timeout = Eventually.Limit };
         if (token is not null) _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
     }
 

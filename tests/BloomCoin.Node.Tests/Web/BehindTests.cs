@@ -30,7 +30,7 @@ public sealed class BehindTests
             try
             {
                 await Eventually.True("the node asks for blocks", () => !peer.BlocksAsked.IsEmpty);
-                Assert.Equal(isTrusted ? 5 : 0, (await sync.GetStatus()).MissingBlocks);
+                await Eventually.Passes(async () => Assert.Equal(isTrusted ? 5 : 0, (await sync.GetStatus()).MissingBlocks));
                 var expected = isTrusted
                     ? ("Degraded", HttpStatusCode.ServiceUnavailable, HttpStatusCode.ServiceUnavailable, true)
                     : current;

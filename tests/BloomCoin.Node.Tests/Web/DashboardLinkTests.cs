@@ -24,7 +24,7 @@ public sealed class DashboardLinkTests : IDisposable
         await using var terminal = ChildProcess.StartCommand("script", ["script", "-qc", command, "/dev/null"], _folder.FullName);
         var token = (await terminal.Line("Orleans dashboard:")).Split('#')[1];
 
-        Assert.Equal(HttpStatusCode.OK, await Get("dashboard/ClusterStats", token));
+        await Eventually.Passes(async () => Assert.Equal(HttpStatusCode.OK, await Get("dashboard/ClusterStats", token)));
         Assert.Equal(HttpStatusCode.Forbidden, await Get("dashboard/ClusterStats", token[1..]));
         Assert.Equal(HttpStatusCode.Forbidden, await Get("dashboard/ClusterStats", token, site: "same-site"));
         Assert.Equal(HttpStatusCode.Forbidden, await Get("api/v1/bans", token));

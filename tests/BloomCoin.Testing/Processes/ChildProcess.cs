@@ -212,7 +212,7 @@ public sealed class ChildProcess : IAsyncDisposable, IDisposable
 
     private async Task Send(string signal)
     {
-        using var kill = Process.Start("kill", ["-s", signal, Id.ToString(CultureInfo.InvariantCulture)]);
+        using var kill = Process.Start("sh", ["-c", $"kill -s {signal} {Id}"]);   // a small system has no program kill
         await kill.WaitForExitAsync();
         if (kill.ExitCode != 0) throw new InvalidOperationException($"{_name} ({Id}) could not be sent SIG{signal}");
     }
