@@ -9,16 +9,17 @@ public sealed class ReleasedLinksTests
     public static TheoryData<string> Pages =>
     [
         "deploy/azure/README.md", "docs/configuration.md", "docs/getting-started.md", "docs/operations.md", "docs/own-network.md",
-        "docs/upgrading.md",
+        "docs/security.md", "docs/upgrading.md",
     ];
 
-    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.5.0.</summary>
+    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.6.0.</summary>
     public static TheoryData<string> Runbooks =>
     [
         "bloomcallsslow", "bloomdeepreorganisation", "bloomfilesnearlimit", "bloominternalerrors", "bloommanybans", "bloommanyviolations",
         "bloommemorynearlimit", "bloommempoolfull", "bloomminingstopped", "bloomneedsattention", "bloomnopeers", "bloomnosilo",
         "bloomnowriter", "bloomqueuedropping", "bloomqueuenearbound", "bloomsilodown", "bloomsilolost", "bloomsilonotready",
         "bloomsilosdisagree", "bloomstoreerrors", "bloomstoreslow", "bloomsyncstuck", "bloomtiptooold", "bloombandwidthnearlimit",
+        "bloomcertificateends", "bloomdiskfillsup", "bloomdisknearlyfull", "bloomfinalityslow",
     ];
 
     [Theory, MemberData(nameof(Pages))]
