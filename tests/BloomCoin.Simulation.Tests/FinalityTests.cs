@@ -4,14 +4,20 @@ using BloomCoin.Simulation.Finality.Liveness;
 namespace BloomCoin.Simulation.Tests;
 
 /// <summary>A short run of <c>./dev simulate finality</c>. The seeds are fixed, so the results are the same on every machine.</summary>
-[Trait("Needs", "Time")]
 public sealed class FinalityTests
 {
     private const int SmallSchedules = 4, LargeSchedules = 1, CombinedSchedules = 30;
 
     public static TheoryData<string> Faults => [.. FinalitySetting.Whole.Select(setting => setting.Name)];
 
-    [Theory, MemberData(nameof(Faults))]
+    [Theory, InlineData("combined"), InlineData("fast-combined"), InlineData("fast-cartel"), InlineData("rivals")]
+    public void A_small_network_ends_well(string faults)
+    {
+        var (result, story) = Tell(FinalitySetting.Whole.Single(setting => setting.Name == faults) with { IsSmall = true }, seed: 1);
+        Assert.True(result.IsGood, story);
+    }
+
+    [Theory, MemberData(nameof(Faults)), Trait("Needs", "Time")]
     public void Nothing_final_is_undone_and_every_accepted_payment_is_decided(string faults)
     {
         var setting = FinalitySetting.Whole.Single(setting => setting.Name == faults);
@@ -23,7 +29,7 @@ public sealed class FinalityTests
         }
     }
 
-    [Theory]
+    [Theory, Trait("Needs", "Time")]
     [InlineData(302000941)]   // only a retired sealer has the stop block
     [InlineData(302000954)]   // a restored sealer knows a node that is shut out
     [InlineData(302001137)]   // the next final block needs new sealers on the backup of another node
@@ -40,7 +46,7 @@ public sealed class FinalityTests
         Assert.True(result.IsGood, story);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public void Without_rounds_the_rivals_of_one_liar_stop_all_payments()
     {
         var rivals = FinalitySetting.Whole.Single(setting => setting.Name == "rivals");
@@ -48,7 +54,7 @@ public sealed class FinalityTests
         Assert.StartsWith("after 20 block times", run.Stuck);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public void A_seed_repeats_its_schedule_whether_or_not_the_story_is_told()
     {
         var setting = FinalitySetting.Whole.Single(setting => setting.Name == "mixed");
@@ -59,7 +65,7 @@ public sealed class FinalityTests
         Assert.Contains("is given P1, which spends coin 0", first.Story, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public void A_database_that_goes_back_unnoticed_is_found_to_undo_a_final_block()
     {
         var setting = FinalitySetting.Whole.Single(setting => setting.Name == "copies") with { IsSmall = true, KeepsPlace = true };
@@ -68,7 +74,7 @@ public sealed class FinalityTests
             run => run.Fault?.Contains("is final on another branch", StringComparison.Ordinal) == true);
     }
 
-    [Theory, InlineData(3), InlineData(7), InlineData(21)]
+    [Theory, InlineData(3), InlineData(7), InlineData(21), Trait("Needs", "Time")]
     public void A_block_is_final_within_two_round_trips_whatever_the_number_of_sealers(int sealers)
     {
         var run = RoundTrips.Measure(sealers, seed: 1);
