@@ -14,7 +14,8 @@ using Microsoft.Extensions.Hosting;
 
 namespace BloomCoin.AppHost.Tests;
 
-[Trait("Needs", "Processes"), NeedsLinux("its PostgreSQL server, and /proc")]
+[NeedsLinux("its PostgreSQL server, and /proc")]
+[Trait("Needs", "PostgreSQL")]
 public sealed class DemoClusterTests : IDisposable
 {
     private const int Peers = 20;

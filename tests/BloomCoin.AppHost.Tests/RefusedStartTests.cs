@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace BloomCoin.AppHost.Tests;
 
 /// <summary>An app host that cannot start says why in one line.</summary>
-[Trait("Needs", "Processes")]
+[Trait("Needs", "Time")]
 public sealed class RefusedStartTests
 {
     private readonly int _port = ReservedPorts.Take(24);

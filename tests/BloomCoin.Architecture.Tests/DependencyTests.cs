@@ -31,6 +31,7 @@ public sealed class DependencyTests
     public static TheoryData<string> Projects => ReferenceTests.Projects;
 
     [Theory, MemberData(nameof(Projects))]
+    [Trait("Needs", "Time")]
     public void At_most_4_files_use_each_other_in_a_circle(string project)
     {
         var uses = UsesOf.GetOrAdd(project, ReadUses);

@@ -6,7 +6,7 @@ using BloomCoin.Testing;
 namespace BloomCoin.Cli.Tests;
 
 /// <summary>Installs bloom as a native file and runs it.</summary>
-[Trait("Builds", "Programs")]
+[Trait("Needs", "Time"), Trait("Needs", "Linker")]
 [NeedsLinux("./dev install")]
 public sealed class NativeFileTests : IDisposable
 {

@@ -4,7 +4,6 @@ using Xunit.Sdk;
 using Xunit.v3;
 
 [assembly: AssemblyFixture(typeof(PostgreSqlServer))]
-[assembly: Trait("Needs", "Processes")]   // ./dev test --fast leaves these tests out
 [assembly: BloomCoin.NeedsLinux("whole nodes, which these tests control with signals, shells and /proc")]
 [assembly: CaptureConsole]   // the log of a hosted node belongs to the output of its test
 [assembly: TestCollectionOrderer(typeof(BloomCoin.Node.Tests.LongestFirst))]

@@ -18,7 +18,7 @@ public sealed class OutageTests(PostgreSqlServer server)
     private const int Payers = 60;
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(500);
 
-    [Fact]   // /health/ready depends on the store, /health/live does not
+    [Fact, Trait("Needs", "PostgreSQL")]   // /health/ready depends on the store, /health/live does not
     public async Task A_node_without_its_database_is_live_but_not_ready()
     {
         var database = new NpgsqlConnectionStringBuilder(await server.CreateDatabase());
@@ -49,6 +49,7 @@ public sealed class OutageTests(PostgreSqlServer server)
     }
 
     [Fact]   // Npgsql waits for a server that hangs even when a call is cancelled, so nothing may wait for Npgsql
+    [Trait("Needs", "PostgreSQL")]
     public async Task While_the_database_hangs_the_node_answers_from_memory_and_names_the_reason()
     {
         await using var database = PostgreSqlServer.Own();
@@ -72,7 +73,7 @@ public sealed class OutageTests(PostgreSqlServer server)
         await BecomesReady(node, HttpStatusCode.OK);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task A_forgotten_session_that_holds_the_tip_is_named_by_the_status()
     {
         var database = await server.CreateDatabase();
@@ -103,6 +104,7 @@ public sealed class OutageTests(PostgreSqlServer server)
     }
 
     [Fact]   // clients repeat a payment that was refused, so the calls of an outage could keep the mempool busy long after it
+    [Trait("Needs", "PostgreSQL")]
     public async Task Payments_are_refused_with_a_reason_while_the_database_hangs_and_accepted_after_it()
     {
         await using var database = new PostgreSqlServer();

@@ -6,6 +6,7 @@ using BloomCoin.Node.Tests.Verbs;
 namespace BloomCoin.Node.Tests;
 
 /// <summary>Imports a chain into a node on PostgreSQL, syncs it to one on SQLite, and exports it again.</summary>
+[Trait("Needs", "PostgreSQL")]
 public sealed class TransferTests(PostgreSqlServer server)
 {
     [Fact]

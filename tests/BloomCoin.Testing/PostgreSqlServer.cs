@@ -101,6 +101,7 @@ public sealed class PostgreSqlServer : IAsyncDisposable
 
     private async Task<string> Create(string options)
     {
+        Needs.RequireTrait("PostgreSQL");
         var server = _given ?? (await _process.Value)!.ConnectionString;
         var name = string.Create(CultureInfo.InvariantCulture, $"bloom_test_{Environment.ProcessId}_{Interlocked.Increment(ref _databases)}");
         await using var source = NpgsqlDataSource.Create(server);

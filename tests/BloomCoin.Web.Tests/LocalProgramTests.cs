@@ -7,7 +7,6 @@ using BloomCoin.Web.Access;
 namespace BloomCoin.Web.Tests;
 
 /// <summary>A node without a token tells programs of its machine from relays, which pass on the requests of others.</summary>
-[Trait("Needs", "Processes")]
 public sealed class LocalProgramTests
 {
     /// <summary>Like socat with fork: the child has the accepted connection and opens the other one, but does not listen.</summary>

@@ -4,7 +4,6 @@ using System.Text.Json.Nodes;
 namespace BloomCoin.Web.Tests;
 
 /// <summary>What works, and what does not, through real reverse proxies.</summary>
-[Trait("Needs", "Processes")]
 [Trait("Needs", "Proxies"), NeedsLinux("nginx and Caddy")]
 public sealed class ProxyTests
 {

@@ -5,8 +5,8 @@ using BloomCoin.Keys;
 namespace BloomCoin.Chain.Tests.Keys;
 
 /// <summary>Keys in the form of <c>openssl pkey</c>, compared with openssl itself.</summary>
-[Trait("Needs", "Processes")]
 [NeedsLinux("OpenSSL's command line")]
+[Trait("Needs", "OpenSSL")]
 public sealed class EncryptedKeyTests : IDisposable
 {
     private const string Password = "sécret", Advice = "write it again with openssl pkcs8 -topk8 -iter 600000 -in OLD -out NEW";

@@ -7,7 +7,6 @@ namespace BloomCoin.Chain.Tests.Phases;
 /// <summary>
 /// spec/networks 6: no verdict depends on the processor. A block is invalid if r of its phases differs from the claimed value by more than 0.01.
 /// </summary>
-[Trait("Needs", "Processes")]
 public sealed class SameBitsTests
 {
     [Fact]

@@ -5,7 +5,6 @@ using BloomCoin.Cli.Tests.Fakes;
 namespace BloomCoin.Cli.Tests.Blocks;
 
 /// <summary>- stands for standard input and output, and a file may be a pipe or compressed.</summary>
-[Trait("Needs", "Processes")]
 [NeedsLinux("the pipes and devices of its shell")]
 public sealed class PipedFileTests : IDisposable
 {

@@ -19,7 +19,7 @@ public sealed class CompletionCommandTests
         Assert.Equal(expected.Split('\n', StringSplitOptions.RemoveEmptyEntries), suggested.Where(word => (!word.StartsWith('-') && !word.StartsWith('/')) || line.Contains('-')).Order(StringComparer.Ordinal));
     }
 
-    [Fact, Trait("Needs", "Processes")]
+    [Fact]
     [NeedsLinux("a current bash")]
     public async Task The_script_for_bash_completes_in_bash()
     {

@@ -5,8 +5,8 @@ using BloomCoin.Testing;
 namespace BloomCoin.Cli.Tests.Commands;
 
 /// <summary>The real bloom writes a definition, and strace lets fsync fail.</summary>
-[Trait("Needs", "Processes")]
 [NeedsLinux("strace")]
+[Trait("Needs", "Strace")]
 public sealed class NetworkDiskTests : IDisposable
 {
     private readonly FakeNode _node = new([.. TestBlocks.Chain(1).Select(block => block.Bytes.ToArray())]);

@@ -28,7 +28,7 @@ public sealed class RunNetworkTests : IDisposable
         await Fails($"there is no {Path.Combine(Folder, "sealer-1.key")}");
     }
 
-    [Fact, Trait("Needs", "Processes")]
+    [Fact]
     [NeedsLinux("/bin/echo in the place of a node")]
     public async Task Each_node_gets_its_key_and_the_settings_and_the_end_of_its_log_is_shown_if_it_ends()
     {
@@ -41,7 +41,7 @@ public sealed class RunNetworkTests : IDisposable
             $"network: node-2 ended: see {Folder}/node-2.log\nnetwork: no node has started\n", _app.Error, StringComparison.Ordinal);
     }
 
-    [Fact, Trait("Needs", "Processes")]
+    [Fact]
     [NeedsLinux("/bin/echo in the place of a node")]
     public async Task Missing_keys_are_named_and_the_keys_after_them_get_their_nodes()
     {

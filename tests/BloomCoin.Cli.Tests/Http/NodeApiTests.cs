@@ -38,7 +38,7 @@ public sealed class NodeApiTests : IDisposable
         Assert.Equal(HttpStatusCode.BadRequest, refusal.Status);
     }
 
-    [Fact, Trait("Needs", "Processes")]   // it lasts as long as the time limit
+    [Fact, Trait("Needs", "Time")]   // it lasts as long as the time limit
     public async Task An_answer_that_stops_in_its_middle_is_not_awaited_for_ever()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);

@@ -8,7 +8,6 @@ using BloomCoin.Testing;
 namespace BloomCoin.Cli.Tests.Output;
 
 /// <summary>Who repeats a command because its output was lost must not pay twice.</summary>
-[Trait("Needs", "Processes")]
 [NeedsLinux("the pipes and devices of its shell")]
 public sealed class LostOutputTests : IDisposable
 {

@@ -5,8 +5,8 @@ using BloomCoin.Testing;
 namespace BloomCoin.Cli.Tests.Paying;
 
 /// <summary>The real bloom, with system calls that strace lets fail.</summary>
-[Trait("Needs", "Processes")]
 [NeedsLinux("strace")]
+[Trait("Needs", "Strace")]
 public sealed class FailingDiskTests : IDisposable
 {
     private readonly FakeNode _node = new([.. TestBlocks.Chain(10).Select(block => block.Bytes.ToArray())]);

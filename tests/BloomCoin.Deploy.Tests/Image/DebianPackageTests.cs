@@ -8,7 +8,7 @@ using BloomCoin.Testing.Processes;
 namespace BloomCoin.Deploy.Tests.Image;
 
 /// <summary>Installs the package into a new Debian system without .NET. No systemd runs there, so the test starts the node as the unit says.</summary>
-[Trait("Builds", "Programs")]
+[Trait("Needs", "Debian"), Trait("Needs", "Namespaces")]
 public sealed class DebianPackageTests(Published published) : IDisposable
 {
     private const string Unit = "/usr/lib/systemd/system/bloomcoin.service", Settings = "/etc/bloomcoin/settings.json", Notifications = "/run/notify";
@@ -22,7 +22,7 @@ public sealed class DebianPackageTests(Published published) : IDisposable
     public async Task The_node_waits_for_its_network_and_keeps_its_data_through_an_upgrade_and_a_removal()
     {
         var debian = Environment.GetEnvironmentVariable("BLOOM_TEST_DEBIAN");
-        if (Confined.Missing is { } missing) Assert.Skip(missing);
+        if (NetworkLab.Missing is { } missing) Assert.Skip(missing);
         if (!Directory.Exists(debian)) Assert.Skip(MissingTool.SkipReason("the Debian system that ./dev test --all installs is missing"));
         await Install(debian!);
         Assert.Equal("enabled", await Run($"systemd-analyze verify {Unit} && systemctl is-enabled bloomcoin"));

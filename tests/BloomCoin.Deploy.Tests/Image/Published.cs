@@ -3,7 +3,7 @@ using BloomCoin.Testing.Processes;
 
 [assembly: AssemblyFixture(typeof(BloomCoin.Deploy.Tests.Image.Published))]
 [assembly: BloomCoin.NeedsLinux("the scripts and tools that deploy a node")]
-[assembly: Trait("Needs", "Processes")]   // ./dev test --fast leaves these tests out
+[assembly: Trait("Needs", "Time")]   // only ./dev test --all runs these tests
 
 namespace BloomCoin.Deploy.Tests.Image;
 

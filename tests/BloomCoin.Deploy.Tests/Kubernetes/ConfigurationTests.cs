@@ -6,6 +6,7 @@ using Microsoft.Extensions.Configuration;
 namespace BloomCoin.Deploy.Tests.Kubernetes;
 
 /// <summary>A node stops at once if its configuration is invalid. These tests apply the node's own check to the configuration of each pod.</summary>
+[Trait("Needs", "Kubectl")]
 public sealed class ConfigurationTests : IDisposable
 {
     private const string PodIp = "10.0.0.1";

@@ -15,6 +15,7 @@ public sealed class BackupTests(PostgreSqlServer server) : IDisposable
     private string DumpFile => Path.Combine(_folder.FullName, "bloomcoin.dump");
 
     [Theory, InlineData(StorageProvider.Sqlite), InlineData(StorageProvider.PostgreSql)]
+    [Trait("Needs", "PostgreSQL")]
     public async Task A_node_continues_from_a_backup_that_was_made_while_it_ran_but_not_from_a_damaged_or_foreign_one(StorageProvider provider)
     {
         string payment;
@@ -48,7 +49,7 @@ public sealed class BackupTests(PostgreSqlServer server) : IDisposable
         await new Payer(again, Path.Combine(_folder.FullName, "again.key")).Pay("2");
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task Restore_rejects_a_database_with_tables_and_a_failed_dump_leaves_no_file()
     {
         var database = await server.CreateDatabase();
@@ -91,6 +92,7 @@ public sealed class BackupTests(PostgreSqlServer server) : IDisposable
     }
 
     [Theory, InlineData("fsync", "EIO", "", "has not stored its name"), InlineData("flock", "ENOLCK", "node.lock", "cannot be locked")]
+    [Trait("Needs", "Strace")]
     public async Task A_restore_reports_a_disk_that_fails(string call, string error, string file, string said)
     {
         if (!File.Exists("/usr/bin/strace")) Assert.Skip(MissingTool.SkipReason("strace is not installed"));

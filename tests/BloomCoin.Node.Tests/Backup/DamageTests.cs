@@ -39,7 +39,7 @@ public sealed class DamageTests(PostgreSqlServer server)
             node.Services.GetRequiredService<SiloConditions>().Active.Any(condition => condition.Kind == ConditionKind.DatabaseDamaged));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task On_PostgreSQL_the_rows_of_a_lost_page_are_missed()
     {
         using var store = NodeStore.PostgreSql(await server.CreateDatabase());

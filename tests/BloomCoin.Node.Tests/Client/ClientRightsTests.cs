@@ -15,6 +15,7 @@ namespace BloomCoin.Node.Tests.Client;
 
 /// <summary>What Orleans clients may do at a lone sealer. Their calls cross from a gateway to a compute silo.</summary>
 [UnsupportedOSPlatform("windows")]
+[Trait("Needs", "PostgreSQL")]
 public sealed class ClientRightsTests(ClientRightsTests.Sealer sealer) : IClassFixture<ClientRightsTests.Sealer>
 {
     private const string Operator = "the secret of the operator", Shop = "the secret of the shop";

@@ -4,6 +4,7 @@ using Npgsql;
 
 namespace BloomCoin.Node.Tests.Client;
 
+[Trait("Needs", "PostgreSQL")]
 public sealed class PostgreSqlJournalTests(PostgreSqlServer server)
 {
     [Fact]

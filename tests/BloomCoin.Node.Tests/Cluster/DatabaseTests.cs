@@ -10,7 +10,7 @@ using Npgsql;
 namespace BloomCoin.Node.Tests.Cluster;
 
 /// <summary>A mining cluster whose database crashes and is unavailable for a while. Acknowledged data must remain.</summary>
-[Trait("Needs", "Time")]
+[Trait("Needs", "Time"), Trait("Needs", "PostgreSQL")]
 public sealed class DatabaseTests : IAsyncDisposable
 {
     /// <summary>A server with durable commits, as operators run it.</summary>

@@ -11,7 +11,7 @@ namespace BloomCoin.Node.Tests.Cluster;
 /// for an old one when its clock was corrected. KilledSiloTests kills silos.
 /// </summary>
 [Collection(SiloCluster.OneAtATime)]
-[Trait("Needs", "Time")]
+[Trait("Needs", "Time"), Trait("Needs", "PostgreSQL")]
 public sealed class DeclaredDeadTests(PostgreSqlServer server)
 {
     /// <summary>Statuses of OrleansMembershipTable.</summary>

@@ -6,7 +6,7 @@ using Npgsql;
 namespace BloomCoin.Node.Tests.Cluster;
 
 /// <summary>The database takes the write of the probe, but not a write to another table.</summary>
-[Trait("Needs", "Time")]
+[Trait("Needs", "Time"), Trait("Needs", "PostgreSQL")]
 public sealed class FailingCallsTests(PostgreSqlServer server)
 {
     [Fact]

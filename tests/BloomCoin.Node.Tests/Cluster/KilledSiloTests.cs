@@ -17,7 +17,7 @@ namespace BloomCoin.Node.Tests.Cluster;
 /// which finds the silos in the database, follows the events. New silos have joined before, and replace them.
 /// </summary>
 [Collection(SiloCluster.OneAtATime)]
-[Trait("Needs", "Time")]
+[Trait("Needs", "Time"), Trait("Needs", "PostgreSQL")]
 public sealed class KilledSiloTests(PostgreSqlServer server)
 {
     private static readonly TimeSpan BanLength = TimeSpan.FromHours(1);

@@ -10,6 +10,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace BloomCoin.Node.Tests.Cluster;
 
 /// <summary>Silos on one database whose settings do not fit together.</summary>
+[Trait("Needs", "PostgreSQL")]
 public sealed class MismatchedSilosTests(PostgreSqlServer server)
 {
     private const string Unset = "Bloom:Cluster:AdvertisedAddress must be set";

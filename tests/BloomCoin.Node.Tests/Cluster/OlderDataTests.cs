@@ -9,6 +9,7 @@ using BloomCoin.Node.Tests.Verbs;
 namespace BloomCoin.Node.Tests.Cluster;
 
 /// <summary>The data of version 0.1.0 (vectors/data-0.1.0): 501 blocks of the reference chain, and a ban.</summary>
+[Trait("Needs", "PostgreSQL")]
 public sealed class OlderDataTests(PostgreSqlServer server)
 {
     private const int TipHeight = 500;

@@ -14,6 +14,7 @@ namespace BloomCoin.Node.Tests.Cluster;
 /// silos together have one set of metrics and traces.
 /// </summary>
 [Collection(SiloCluster.OneAtATime)]
+[Trait("Needs", "PostgreSQL")]
 public sealed class OneNodeOfProcessesTests(PostgreSqlServer server)
 {
     private const int Imported = 2_440;

@@ -4,7 +4,7 @@ using Npgsql;
 
 namespace BloomCoin.Node.Tests.Cluster;
 
-[Trait("Needs", "Time")]
+[Trait("Needs", "Time"), Trait("Needs", "PostgreSQL")]
 public sealed class StopDeadlineTests(PostgreSqlServer server)
 {
     [Fact]

@@ -14,7 +14,7 @@ namespace BloomCoin.Node.Tests.Cluster;
 /// stops.
 /// </summary>
 [Collection(SiloCluster.OneAtATime), UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
-[Trait("Needs", "Time")]
+[Trait("Needs", "Time"), Trait("Needs", "Releases")]
 public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
 {
     private const ulong Price = 1_000_000;
@@ -44,6 +44,7 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
     }
 
     [Theory, InlineData(Version050), InlineData(Version060)]
+    [Trait("Needs", "PostgreSQL")]
     public async Task Payments_are_confirmed_while_a_cluster_is_upgraded_silo_by_silo(string release)
     {
         KeyFile.Create(MinerKey, _miner);
@@ -71,7 +72,7 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
         Assert.Equal((ulong)_payments * Price, (await connection.Node.Ledger.GetBalance(_shop.Address)).Total);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task A_silo_refuses_to_run_beside_one_of_0_4_0()
     {
         using var store = NodeStore.PostgreSql(await server.CreateDatabase());

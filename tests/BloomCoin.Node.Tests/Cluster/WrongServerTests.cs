@@ -9,7 +9,7 @@ using Npgsql;
 namespace BloomCoin.Node.Tests.Cluster;
 
 /// <summary>Connections that lead to a standby, a former primary or a copy. A <see cref="Link"/> stands for a host's name.</summary>
-[Trait("Needs", "Time")]
+[Trait("Needs", "Time"), Trait("Needs", "PostgreSQL")]
 public sealed class WrongServerTests
 {
     [Fact]

@@ -12,6 +12,7 @@ namespace BloomCoin.Node.Tests.Documentation;
 
 /// <summary>The program in docs/payments.md that pays once runs the scenarios of the library and the wallet page.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Python")]
 public sealed class PythonPayerTests
 {
     /// <summary>Makes the program's pauses take no time, and ends it after 30 of them.</summary>

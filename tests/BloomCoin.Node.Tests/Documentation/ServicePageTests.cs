@@ -12,7 +12,7 @@ using Npgsql;
 namespace BloomCoin.Node.Tests.Documentation;
 
 /// <summary>Builds the service of docs/service.md from the packages, and runs it in two replicas.</summary>
-[Trait("Builds", "Programs"), Trait("Needs", "Time"), Collection(SiloCluster.OneAtATime)]
+[Trait("Needs", "Time"), Collection(SiloCluster.OneAtATime), Trait("Needs", "PostgreSQL")]
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 public sealed class ServicePageTests(PostgreSqlServer server) : IDisposable
 {

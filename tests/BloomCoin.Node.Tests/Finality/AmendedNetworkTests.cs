@@ -86,7 +86,7 @@ public sealed class AmendedNetworkTests(PostgreSqlServer server)
         static async Task<int> CountPeers(TestNode node) => (await VerbOutput.Json(node, "peers")).GetProperty("total").GetInt32();
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task All_silos_of_a_cluster_adopt_an_amendment_and_have_it_after_a_restart()
     {
         using var files = new OwnNetwork(sealers: 1, change: plain => plain with { Quorum = 1 });
@@ -139,7 +139,7 @@ public sealed class AmendedNetworkTests(PostgreSqlServer server)
     }
 
     [Fact]
-    [Trait("Needs", "Time")]
+    [Trait("Needs", "Time"), Trait("Needs", "Releases")]
     public async Task A_node_of_0_3_0_stops_at_the_stop_block_and_goes_on_with_the_exported_file()
     {
         await using var network = new RelayedNetwork(nodes: 3, all => all with { Sealers = [all.Sealers[0]], Quorum = 1 });

@@ -95,7 +95,7 @@ public sealed class ChangeEffectsTests(PostgreSqlServer server)
         await network.Pay(0);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task A_gateway_proves_the_key_with_which_its_compute_silo_has_restarted()
     {
         using var files = new OwnNetwork(3, change: all => all with { Sealers = [.. all.Sealers.Skip(1)], Quorum = 2, Members = [] });

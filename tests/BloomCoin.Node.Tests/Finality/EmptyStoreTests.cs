@@ -60,7 +60,7 @@ public sealed class EmptyStoreTests(PostgreSqlServer server)
         Assert.Matches(@"bloom_node_only_sealer\S* 1\b", await node.Metrics());   // which keeps BloomNoPeers silent
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task A_new_login_begins_no_second_chain_beside_the_schema_of_the_former_one()
     {
         var (database, login) = (await server.CreateDatabase(), $"bloom_{Guid.NewGuid():N}");

@@ -30,7 +30,7 @@ public sealed class FaultySealerTests
         await Pay(network);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Releases")]
     public async Task A_chain_that_version_0_5_0_has_left_stuck_goes_on_after_the_upgrade()
     {
         await using var network = new RelayedNetwork(nodes: 4, all => all with { GenesisTime = all.GenesisTime - 200 });

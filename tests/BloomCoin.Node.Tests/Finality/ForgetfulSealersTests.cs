@@ -78,7 +78,7 @@ public sealed class ForgetfulSealersTests(PostgreSqlServer server)
         await network.HealAndVerify();
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task A_compute_silo_that_wakes_up_after_another_has_taken_over_does_not_vote()
     {
         await using var network = new RelayedNetwork(nodes: 3);

@@ -12,6 +12,7 @@ namespace BloomCoin.Node.Tests.Finality;
 
 /// <summary>With Bloom:Cluster:LocalApprovals, nothing that a gateway has makes the sealer approve an amendment.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "PostgreSQL")]
 public sealed class LocalApprovalsTests(PostgreSqlServer server)
 {
     private const string Token = "the token that all silos have", Refusal = "loopback address of a compute silo";

@@ -24,7 +24,7 @@ public sealed class OldStoreTests
         AsSnapshot,
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task A_sealer_that_starts_on_a_standby_that_lagged_waits_and_its_wait_makes_a_block_due()
     {
         await using var primary = PostgreSqlServer.Own();

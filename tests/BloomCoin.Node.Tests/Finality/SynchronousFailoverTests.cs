@@ -6,6 +6,7 @@ namespace BloomCoin.Node.Tests.Finality;
 
 /// <summary>The only sealer goes on after a failover that is declared synchronous, and after nothing else (spec/finality 4.2).</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "PostgreSQL")]
 public sealed class SynchronousFailoverTests
 {
     private const int Sealer = 0, Reader = 1;

@@ -18,7 +18,7 @@ namespace BloomCoin.Node.Tests.Partition;
 /// same outputs. BLOOM_KILL_ROUNDS sets the number of rounds, up to fifty; by default there is one, and the silo is separated.
 /// </summary>
 [Collection(SiloCluster.OnSeparateHosts)]
-[Trait("Needs", "Time")]
+[Trait("Needs", "Time"), Trait("Needs", "PostgreSQL"), Trait("Needs", "Namespaces")]
 public sealed class TwoMempoolsTests : IAsyncDisposable
 {
     /// <summary>The number of payments that the new mempool accepts before the paused silo resumes.</summary>

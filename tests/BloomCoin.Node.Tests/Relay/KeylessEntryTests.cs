@@ -52,6 +52,7 @@ public sealed class KeylessEntryTests : IAsyncDisposable
     }
 
     [Theory, InlineData(false), InlineData(true), Trait("Needs", "Time")]
+    [Trait("Needs", "Releases")]
     public async Task Three_nodes_behind_one_address_keep_to_its_budget_and_lose_no_payment(bool isVersion040)
     {
         const int Rounds = 60;

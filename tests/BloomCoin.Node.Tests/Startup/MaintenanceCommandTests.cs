@@ -33,7 +33,7 @@ public sealed class MaintenanceCommandTests(PostgreSqlServer server)
         Assert.Contains("--health", help, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task Migrate_creates_the_schema_and_starts_no_node()
     {
         using var store = NodeStore.PostgreSql(await server.CreateDatabase());
@@ -43,7 +43,7 @@ public sealed class MaintenanceCommandTests(PostgreSqlServer server)
         Assert.Equal(0, (await storage.Chain.ReadTip())!.Height);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task Compact_keeps_the_chain_and_needs_postgresql_without_silos()
     {
         var database = await server.CreateDatabase();
@@ -62,7 +62,7 @@ public sealed class MaintenanceCommandTests(PostgreSqlServer server)
             (2, "--compact is for PostgreSQL; this node keeps its data in SQLite, which needs no such step"), await Run("--compact"));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task Compact_finds_a_silo_with_another_application_name_and_one_that_it_has_missed_ends()
     {
         var database = await server.CreateDatabase();
@@ -85,7 +85,7 @@ public sealed class MaintenanceCommandTests(PostgreSqlServer server)
         Assert.Contains("the database was compacted", Assert.Single(silo.Process.Errors), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task Migrate_waits_for_a_database_that_starts_later()
     {
         var port = NodePorts.Free().Http;

@@ -15,7 +15,7 @@ public sealed class PostgreSqlStartupErrorTests(PostgreSqlServer server)
         Assert.StartsWith($"PostgreSQL at {nobody} cannot be reached: ", line, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task A_wrong_password_is_reported_without_showing_it()
     {
         await using var login = await PasswordLogin.Create(await server.CreateDatabase());
@@ -23,7 +23,7 @@ public sealed class PostgreSqlStartupErrorTests(PostgreSqlServer server)
         Assert.EndsWith($"refuses: password authentication failed for user \"{login.User}\"", line, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task An_unknown_database_is_reported()
     {
         var unknown = new NpgsqlConnectionStringBuilder(await server.CreateDatabase()) { Database = "bloom_nowhere" };

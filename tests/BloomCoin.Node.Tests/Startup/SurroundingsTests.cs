@@ -21,7 +21,7 @@ public sealed class SurroundingsTests(PostgreSqlServer server)
         Assert.Matches("80 .*default_pool_size", Shortage(Ample with { Database = Ample.Database! with { IsPooled = true } }));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task The_lowest_limit_of_PostgreSQL_counts()
     {
         await using var database = NpgsqlDataSource.Create($"{await server.CreateDatabase()};Maximum Pool Size=9");

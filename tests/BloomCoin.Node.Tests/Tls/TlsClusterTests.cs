@@ -10,6 +10,7 @@ using BloomCoin.Node.Tests.Processes;
 namespace BloomCoin.Node.Tests.Tls;
 
 /// <summary>Which clients and silos a cluster with TLS accepts.</summary>
+[Trait("Needs", "PostgreSQL")]
 public sealed class TlsClusterTests(TlsCluster cluster) : IClassFixture<TlsCluster>
 {
     [Fact]   // docs/security.md

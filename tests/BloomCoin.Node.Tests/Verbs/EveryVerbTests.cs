@@ -17,7 +17,7 @@ namespace BloomCoin.Node.Tests.Verbs;
 /// <summary>Runs every command of <c>bloom</c> against a cluster, also through a reverse proxy and without the token, and checks exit codes and JSON.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Collection(SiloCluster.OneAtATime)]
-[Trait("Needs", "Time")]
+[Trait("Needs", "Time"), Trait("Needs", "PostgreSQL"), Trait("Needs", "Curl")]
 public sealed class EveryVerbTests
 {
     private const string Address = "712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b", Stranger = "203.0.113.9", Gossip = "--Bloom:Gossip:Interval=00:00:00.500";

@@ -3,6 +3,7 @@ using BloomCoin.Keys;
 namespace BloomCoin.Node.Tests.Verbs;
 
 /// <summary>Which key files <c>bloom</c> accepts when it runs as another user than root, as in a container.</summary>
+[Trait("Needs", "Root")]
 public sealed class KeyFileOwnerTests : IDisposable
 {
     private const string User = "1654";

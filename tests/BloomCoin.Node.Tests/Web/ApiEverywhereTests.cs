@@ -14,6 +14,7 @@ namespace BloomCoin.Node.Tests.Web;
 /// Does everything that an operator, a wallet and an explorer do over HTTP, where it is hardest: through a reverse proxy, with a token, at a gateway that has to ask
 /// other silos.
 /// </summary>
+[Trait("Needs", "PostgreSQL")]
 public sealed class ApiEverywhereTests(PostgreSqlServer server)
 {
     private const string Token = "a token for this test", Banned = "203.0.113.7";

@@ -49,6 +49,7 @@ internal sealed class Browser : IAsyncDisposable
     /// <param name="token">The password for HTTP authentication.</param>
     public static async Task<Browser> Open(int width, int height, ColorScheme scheme = ColorScheme.Light, string? token = null)
     {
+        Needs.RequireTrait("Browser");
         var page = await (await Chromium.Value).NewPageAsync(new()
         {
             ViewportSize = new() { Width = width, Height = height },

@@ -45,7 +45,7 @@ public sealed class DashboardTests(ApiNode api, PostgreSqlServer server)
         Assert.Equal(HttpStatusCode.OK, (await Get(node, "/dashboard/")).StatusCode);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task A_silo_without_the_dashboard_has_its_page_in_the_dashboard_of_another()
     {
         using var store = NodeStore.PostgreSql(await server.CreateDatabase());

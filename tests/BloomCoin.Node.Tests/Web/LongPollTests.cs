@@ -10,6 +10,7 @@ namespace BloomCoin.Node.Tests.Web;
 
 /// <summary>Finds the long polls of a cluster, whose wait the dashboard would show as the duration of a call.</summary>
 [UnsupportedOSPlatform("windows")]
+[Trait("Needs", "PostgreSQL")]
 public sealed class LongPollTests(PostgreSqlServer server)
 {
     [Fact]

@@ -24,6 +24,7 @@ public sealed class NetworkLab : IDisposable
     /// <summary>The reason why this machine cannot create a lab; null if it can.</summary>
     public static string? Missing =>
         !OperatingSystem.IsLinux() || !Environment.IsPrivilegedProcess ? "network namespaces need root on Linux"
+        : !MayUnshare() ? "this system forbids new namespaces"
         : !File.Exists("/usr/sbin/ip") && !File.Exists("/sbin/ip") && !File.Exists("/usr/bin/ip")
             ? MissingTool.SkipReason("ip is missing: apt-get install iproute2")
         : null;
@@ -154,6 +155,13 @@ public sealed class NetworkLab : IDisposable
 
     private static void Neighbour(string change, LabHost from, LabHost to, params string[] how) =>
         Ip([.. from.Under.Skip(1), "ip", "neigh", change, to.Address, "dev", "eth0", .. how]);
+
+    private static bool MayUnshare()
+    {
+        using var unshare = Process.Start(new ProcessStartInfo("unshare", ["--mount", "--net", "true"]) { RedirectStandardError = true })!;
+        unshare.WaitForExit();
+        return unshare.ExitCode == 0;
+    }
 
     private static void Ip(params string[] arguments) => Run(mayFail: false, arguments);
 
