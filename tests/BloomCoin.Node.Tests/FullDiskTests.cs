@@ -6,6 +6,7 @@ using Microsoft.Data.Sqlite;
 namespace BloomCoin.Node.Tests;
 
 /// <summary>Simulates a full disk with a limit on the file size (RLIMIT_FSIZE): files cannot grow, but can be read.</summary>
+[Trait("Needs", "Time")]
 public sealed class FullDiskTests
 {
     [Fact]

@@ -9,6 +9,7 @@ namespace BloomCoin.Cli.Tests.Output;
 
 /// <summary>Who repeats a command because its output was lost must not pay twice.</summary>
 [NeedsLinux("the pipes and devices of its shell")]
+[Trait("Needs", "Time")]
 public sealed class LostOutputTests : IDisposable
 {
     private const string DiskFull = "No space left on device";

@@ -6,6 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace BloomCoin.Node.Tests.Backup;
 
 /// <summary>The backup of a damaged database fails, and leaves the earlier backup.</summary>
+[Trait("Needs", "Time")]
 public sealed class DamageTests(PostgreSqlServer server)
 {
     private static readonly byte[] Earlier = "an earlier backup"u8.ToArray();

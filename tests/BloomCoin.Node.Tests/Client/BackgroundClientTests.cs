@@ -14,6 +14,7 @@ using Microsoft.Extensions.Hosting;
 namespace BloomCoin.Node.Tests.Client;
 
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class BackgroundClientTests : IDisposable
 {
     private readonly NodeStore _store = NodeStore.Sqlite();
@@ -25,7 +26,7 @@ public sealed class BackgroundClientTests : IDisposable
         _store.Dispose();
     }
 
-    [Fact, Trait("Needs", "Time")]
+    [Fact]
     public async Task An_application_starts_before_its_node_and_follows_final_blocks_and_events_across_a_restart()
     {
         using var limit = new CancellationTokenSource(Eventually.Limit);

@@ -7,6 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace BloomCoin.Node.Tests.Client;
 
 /// <summary>The sample application with a mining node.</summary>
+[Trait("Needs", "Time")]
 public sealed class SampleTests
 {
     [Theory, InlineData("false"), InlineData("true")]

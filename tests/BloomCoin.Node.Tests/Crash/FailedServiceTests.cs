@@ -4,6 +4,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace BloomCoin.Node.Tests.Crash;
 
+[Trait("Needs", "Time")]
 public sealed class FailedServiceTests
 {
     [Theory, InlineData(true), InlineData(false)]   // the exit code follows from it, and with 0 a supervisor would not start the silo again

@@ -4,6 +4,7 @@ using BloomCoin.Node.Tests.Verbs;
 namespace BloomCoin.Node.Tests.Documentation;
 
 /// <summary>Runs the commands of the first payment in docs/getting-started.md in a folder of their own.</summary>
+[Trait("Needs", "Time")]
 public sealed class FirstPaymentPageTests : IDisposable
 {
     private const string Title = "\n## Make a first payment\n";

@@ -13,6 +13,7 @@ using Microsoft.Extensions.Configuration;
 namespace BloomCoin.Node.Tests.Documentation;
 
 /// <summary>Runs the commands of docs/own-network.md in a folder of their own.</summary>
+[Trait("Needs", "Time")]
 public sealed class OwnNetworkPageTests : IDisposable
 {
     private const string OneMachine = "\n## On one machine\n", Machines = "203.0.113.";

@@ -12,6 +12,7 @@ namespace BloomCoin.Node.Tests.Documentation;
 
 /// <summary>Runs what docs/payments.md says about paying, on a network with votes and a fee rate.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class PayingPagesTests(PayingPagesTests.VotingNode shared) : IClassFixture<PayingPagesTests.VotingNode>, IDisposable
 {
     private const ulong Coin = 100_000_000, FeeRate = 3;

@@ -10,6 +10,7 @@ namespace BloomCoin.Node.Tests.Documentation;
 /// <summary>Runs the shop of docs/shop.md.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Collection<ShopNode>]
+[Trait("Needs", "Time")]
 public sealed class ShopTests(ShopNode network)
 {
     private const ulong Coin = ShopNode.Coin;

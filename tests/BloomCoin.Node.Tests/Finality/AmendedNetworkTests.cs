@@ -13,6 +13,7 @@ namespace BloomCoin.Node.Tests.Finality;
 
 /// <summary>Amendments reach peers, the other silos of a cluster and backups (spec/amendments 3 and 4).</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class AmendedNetworkTests(PostgreSqlServer server)
 {
     [Fact]
@@ -139,7 +140,7 @@ public sealed class AmendedNetworkTests(PostgreSqlServer server)
     }
 
     [Fact]
-    [Trait("Needs", "Time"), Trait("Needs", "Releases")]
+    [Trait("Needs", "Releases")]
     public async Task A_node_of_0_3_0_stops_at_the_stop_block_and_goes_on_with_the_exported_file()
     {
         await using var network = new RelayedNetwork(nodes: 3, all => all with { Sealers = [all.Sealers[0]], Quorum = 1 });

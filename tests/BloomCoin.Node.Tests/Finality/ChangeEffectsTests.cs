@@ -10,6 +10,7 @@ namespace BloomCoin.Node.Tests.Finality;
 
 /// <summary>A change of a network does what its command says, names what else it does, and leaves no payment behind.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class ChangeEffectsTests(PostgreSqlServer server)
 {
     [Fact]

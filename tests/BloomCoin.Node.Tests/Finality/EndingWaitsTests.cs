@@ -9,6 +9,7 @@ namespace BloomCoin.Node.Tests.Finality;
 
 /// <summary>Waits end by themselves where amendments, members, restores and hubs meet. No address is trusted, and nobody resumes.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class EndingWaitsTests
 {
     private const int A = 0, B = 1, C = 2;

@@ -8,6 +8,7 @@ using BloomCoin.Wallet;
 namespace BloomCoin.Node.Tests.Finality;
 
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class LateFileTests
 {
     [Fact]   // spec/finality 5

@@ -5,6 +5,7 @@ using BloomCoin.Peering;
 namespace BloomCoin.Node.Tests.Finality;
 
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class MovedHandoverTests
 {
     [Fact]   // spec/finality 5

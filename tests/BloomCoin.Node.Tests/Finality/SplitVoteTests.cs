@@ -4,6 +4,7 @@ namespace BloomCoin.Node.Tests.Finality;
 
 /// <summary>spec/finality 2.3, on real nodes whose idle time is longer than the test.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class SplitVoteTests
 {
     [Fact]

@@ -13,6 +13,7 @@ namespace BloomCoin.Node.Tests.Mining;
 
 /// <summary>A mining devnet node. Its miner is faster than by default, but otherwise the same.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class MiningTests
 {
     [Fact]   // KilledSiloTests does the same with PostgreSQL

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 namespace BloomCoin.Node.Tests.Observability;
 
 /// <summary>The export of metrics and traces to a collector, and trace ids in the log.</summary>
+[Trait("Needs", "Time")]
 public sealed class CollectorTests
 {
     [Fact]

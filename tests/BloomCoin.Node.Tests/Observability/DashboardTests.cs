@@ -1,6 +1,7 @@
 namespace BloomCoin.Node.Tests.Observability;
 
 /// <summary>The layout and the queries of the Grafana dashboard.</summary>
+[Trait("Needs", "Time")]
 public sealed class DashboardTests
 {
     private readonly Dashboard _dashboard = new();

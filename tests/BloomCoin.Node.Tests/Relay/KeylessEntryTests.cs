@@ -13,6 +13,7 @@ namespace BloomCoin.Node.Tests.Relay;
 /// Payments that enter at nodes without a key. Their peer trusts nobody, and makes no blocks, so that only the relay counts.
 /// </summary>
 [UnsupportedOSPlatform("windows")]
+[Trait("Needs", "Time")]
 public sealed class KeylessEntryTests : IAsyncDisposable
 {
     private const int Coins = 300;
@@ -51,7 +52,7 @@ public sealed class KeylessEntryTests : IAsyncDisposable
         await Eventually.True("all payments have arrived", async () => (await ClientOf(sealer).Mempool.List(1)).Count == payments.Count);
     }
 
-    [Theory, InlineData(false), InlineData(true), Trait("Needs", "Time")]
+    [Theory, InlineData(false), InlineData(true)]
     [Trait("Needs", "Releases")]
     public async Task Three_nodes_behind_one_address_keep_to_its_budget_and_lose_no_payment(bool isVersion040)
     {

@@ -4,6 +4,7 @@ using BloomCoin.Node.Tests.Processes;
 namespace BloomCoin.Node.Tests.Relay;
 
 /// <summary>The relay of a transaction between two nodes, one of which is killed.</summary>
+[Trait("Needs", "Time")]
 public sealed class TransactionTests
 {
     [Fact]   // spec/wire-protocol 5: announcement, request and transfer; an acknowledged transaction survives kill -9, with PostgreSQL as in KilledSiloTests

@@ -6,6 +6,7 @@ using BloomCoin.Node.Tests.Processes;
 namespace BloomCoin.Node.Tests.Startup;
 
 /// <summary>A setting that another one overrules is named when the node or a command starts.</summary>
+[Trait("Needs", "Time")]
 public sealed class IneffectiveSettingsTests
 {
     private const string Key = "--Bloom:Mining:KeyFile=sealer.key", Database = "--Bloom:Storage:ConnectionString=Host=db;Password=secret";

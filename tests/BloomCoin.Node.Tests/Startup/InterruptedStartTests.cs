@@ -3,6 +3,7 @@ using BloomCoin.Node.Tests.Processes;
 namespace BloomCoin.Node.Tests.Startup;
 
 /// <summary>Ctrl+C or SIGTERM while the node starts.</summary>
+[Trait("Needs", "Time")]
 public sealed class InterruptedStartTests
 {
     [Fact]

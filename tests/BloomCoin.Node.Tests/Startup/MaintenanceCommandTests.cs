@@ -7,6 +7,7 @@ using Npgsql;
 namespace BloomCoin.Node.Tests.Startup;
 
 /// <summary>The commands --health, --migrate, --compact, --version and --help.</summary>
+[Trait("Needs", "Time")]
 public sealed class MaintenanceCommandTests(PostgreSqlServer server)
 {
     [Fact]

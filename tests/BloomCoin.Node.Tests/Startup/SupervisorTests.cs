@@ -6,6 +6,7 @@ using BloomCoin.Node.Tests.Processes;
 namespace BloomCoin.Node.Tests.Startup;
 
 /// <summary>The node under a terminal, nohup and systemd.</summary>
+[Trait("Needs", "Time")]
 public sealed class SupervisorTests : IDisposable
 {
     private readonly NodeStore _store = NodeStore.Sqlite();

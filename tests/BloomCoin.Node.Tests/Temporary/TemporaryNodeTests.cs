@@ -10,6 +10,7 @@ using BloomCoin.Wallet;
 namespace BloomCoin.Node.Tests.Temporary;
 
 /// <summary><c>bloomcoin --temporary</c> as a process.</summary>
+[Trait("Needs", "Time")]
 public sealed class TemporaryNodeTests : IDisposable
 {
     private readonly DirectoryInfo _temp = StoreFolder.Create("bloom-temporary-");

@@ -6,6 +6,7 @@ using Microsoft.Extensions.Options;
 namespace BloomCoin.Node.Tests.Tls;
 
 /// <summary>TLS errors and warnings at the start of a node and of a client.</summary>
+[Trait("Needs", "Time")]
 public sealed class TlsStartTests
 {
     [Fact]   // docs/configuration.md: exit code 2

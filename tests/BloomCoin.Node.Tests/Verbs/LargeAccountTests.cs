@@ -9,6 +9,7 @@ namespace BloomCoin.Node.Tests.Verbs;
 
 /// <summary>An account with many coins or a long history.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class LargeAccountTests
 {
     [Fact]

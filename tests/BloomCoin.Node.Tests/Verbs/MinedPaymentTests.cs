@@ -8,6 +8,7 @@ namespace BloomCoin.Node.Tests.Verbs;
 
 /// <summary>Mines on a network of its own, pays to another key, and waits for the block with the payment, using only commands.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Trait("Needs", "Time")]
 public sealed class MinedPaymentTests
 {
     [Fact]   // spec/chain 4.3: the first reward is 685410196 units, spendable 7 blocks later

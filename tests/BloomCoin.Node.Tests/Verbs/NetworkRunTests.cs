@@ -8,6 +8,7 @@ using BloomCoin.Wallet;
 namespace BloomCoin.Node.Tests.Verbs;
 
 /// <summary><c>bloom network run</c> with real nodes.</summary>
+[Trait("Needs", "Time")]
 public sealed class NetworkRunTests : IDisposable
 {
     /// <summary>Away from the default ports. A port that is in use is skipped.</summary>

@@ -7,6 +7,7 @@ using BloomCoin.Wallet;
 namespace BloomCoin.Node.Tests.Verbs;
 
 /// <summary>Manages the peers of a node with commands.</summary>
+[Trait("Needs", "Time")]
 public sealed class PeerVerbTests
 {
     [Fact]

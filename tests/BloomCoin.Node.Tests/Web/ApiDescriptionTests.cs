@@ -8,6 +8,7 @@ namespace BloomCoin.Node.Tests.Web;
 
 /// <summary>Calls every operation in the OpenAPI document with valid and invalid parameters.</summary>
 [Collection<ApiNode>]
+[Trait("Needs", "Time")]
 public sealed class ApiDescriptionTests(ApiNode api)
 {
     private static readonly HttpClient Http = new() { DefaultRequestHeaders = { Authorization = new AuthenticationHeaderValue("Bearer", ApiNode.Token) } };

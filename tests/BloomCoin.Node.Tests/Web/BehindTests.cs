@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace BloomCoin.Node.Tests.Web;
 
 /// <summary>What a node answers while a peer has shown its headers and holds back its blocks.</summary>
+[Trait("Needs", "Time")]
 public sealed class BehindTests
 {
     [Theory, InlineData(true), InlineData(false)]

@@ -16,6 +16,7 @@ namespace BloomCoin.Node.Tests.Web;
 /// </summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Collection<ShopNode>]
+[Trait("Needs", "Time")]
 public sealed class BooksTests(ShopNode shop) : IAsyncLifetime
 {
     private const ulong Coin = Constants.UnitsPerBloom;

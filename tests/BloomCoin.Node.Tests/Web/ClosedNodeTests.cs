@@ -9,6 +9,7 @@ namespace BloomCoin.Node.Tests.Web;
 
 /// <summary>The HTTP server of a whole node whose network is private (spec/members 4).</summary>
 [UnsupportedOSPlatform("windows")]
+[Trait("Needs", "Time")]
 public sealed class ClosedNodeTests
 {
     private const string Reader = "the secret of the auditor";

@@ -7,6 +7,7 @@ namespace BloomCoin.Node.Tests.Web;
 
 /// <summary>The link that opens the dashboard where the node cannot recognise its own user.</summary>
 [UnsupportedOSPlatform("windows")]
+[Trait("Needs", "Time")]
 public sealed class DashboardLinkTests : IDisposable
 {
     /// <summary>With the header of a proxy, a request is a stranger's.</summary>

@@ -10,6 +10,7 @@ namespace BloomCoin.Node.Tests.Web;
 
 /// <summary>What the Orleans dashboard shows of silos and grains. An upgrade of Orleans can change how it finds them.</summary>
 [Collection<ApiNode>]
+[Trait("Needs", "Time")]
 public sealed class DashboardStateTests(ApiNode api) : IDisposable
 {
     private readonly HttpClient _http = new() { DefaultRequestHeaders = { Authorization = new("Bearer", ApiNode.Token) } };
