@@ -1,4 +1,5 @@
 using System.Net;
+using BloomCoin.Chain.Finality;
 using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Listening;
@@ -59,15 +60,24 @@ internal sealed class PeerConditions(
     }
 
     /// <summary>Only trusted peers count, because the answer keeps the sealer from sealing.</summary>
-    private bool IsClockAhead() => ClockDifference.Judge(
-        sessions.KnownNodes.Where(session => session.Rank.IsTrusted()).Select(session => session.Clock?.CertainLead).OfType<TimeSpan>(),
-        TimeSpan.FromSeconds(context.Network.Rules.MaxSecondsAhead))?.Lead < TimeSpan.Zero;
+    private bool IsClockAhead() => ClockDifference.StopsSealer(
+        GetLeads(session => session.Rank.IsTrusted() ? session.Clock?.CertainLead : null),
+        TimeSpan.FromSeconds(context.Network.Rules.MaxSecondsAhead),
+        context.Network.Definition is { } definition ? SealerList.At(definition, context.Tip.Height + 1) : null);
+
+    private List<PeerLead> GetLeads(Func<PeerSession, TimeSpan?> leadOf) =>
+    [
+        .. from session in sessions.KnownNodes
+           let lead = leadOf(session)
+           where lead is not null
+           select new PeerLead(session.Trust.Key, lead.Value),
+    ];
 
     private string? DescribeClock()
     {
         var isSealed = context.Network.Definition is not null;
         var allowed = isSealed ? TimeSpan.FromSeconds(context.Network.Rules.MaxSecondsAhead) : MaxClockDifference;
-        if (ClockDifference.Judge(sessions.KnownNodes.Select(session => session.Clock?.Lead).OfType<TimeSpan>(), allowed) is not { } difference) return null;
+        if (ClockDifference.Judge(GetLeads(session => session.Clock?.Lead), allowed) is not { } difference) return null;
         var isAhead = difference.Lead < TimeSpan.Zero;
         var effect = !isSealed ? "" : isAhead ? ", which refuse its blocks" : ", whose blocks it refuses";
         return $"the clock of this machine is {InWords(difference.Lead.Duration())} {(isAhead ? "ahead of" : "behind")} {difference.Agreeing} of {difference.Peers} peers{effect}: set the clock (NTP)";

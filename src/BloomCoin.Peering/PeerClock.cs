@@ -55,24 +55,3 @@ public sealed class PeerClock(TimeProvider time)
 
     private sealed record Reading(DateTimeOffset Shown, long At);
 }
-
-/// <summary>The difference between this machine's clock and those of its peers.</summary>
-/// <param name="Lead">How far the peers' clocks are ahead; negative if they are behind.</param>
-/// <param name="Agreeing">The number of peers whose clocks differ in this direction by more than is allowed.</param>
-/// <param name="Peers">The number of peers that were compared.</param>
-public sealed record ClockDifference(TimeSpan Lead, int Agreeing, int Peers)
-{
-    /// <summary>Judges this machine's clock by the median, as Bitcoin Core does. The clock is never adjusted by it.</summary>
-    /// <param name="leads">The <see cref="PeerClock.Lead"/> of each trusted or outbound peer. Strangers can connect in any number, so they do not count.</param>
-    /// <param name="allowed">The difference that does no harm.</param>
-    /// <returns>Null while the clock is right, or not more than one peer says that it is wrong.</returns>
-    public static ClockDifference? Judge(IEnumerable<TimeSpan> leads, TimeSpan allowed)
-    {
-        var sorted = leads.Order().ToList();
-        if (sorted.Count < 2) return null;
-        var (low, high) = (sorted[(sorted.Count - 1) / 2], sorted[sorted.Count / 2]);   // the two middle values, or one twice
-        return low > allowed ? new ClockDifference(low, sorted.Count(lead => lead > allowed), sorted.Count)
-            : high < -allowed ? new ClockDifference(high, sorted.Count(lead => lead < -allowed), sorted.Count)
-            : null;
-    }
-}

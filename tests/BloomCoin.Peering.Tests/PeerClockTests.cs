@@ -106,7 +106,8 @@ public sealed class PeerClockTests
     [InlineData("0 -60 -61 -62 -63", "-61: 4 of 5")]
     public void The_median_decides_if_several_peers_agree(string leads, string? expected)
     {
-        var difference = ClockDifference.Judge(leads.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(lead => Seconds(int.Parse(lead))), Allowed);
+        var difference = ClockDifference.Judge(
+            leads.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(lead => new PeerLead(null, Seconds(int.Parse(lead)))), Allowed);
         Assert.Equal(expected, difference is null ? null : $"{difference.Lead.TotalSeconds}: {difference.Agreeing} of {difference.Peers}");
     }
 

@@ -169,7 +169,7 @@ internal sealed class Gateway : IRelayHost
         var sealers = Connections.Where(one => one.Role == KeyRole.Sealer && Time.GetElapsedTime(one.EstablishedAt) >= DuplicateKey.Overlap)
             .Select(one => (one.Key!.Value, one.Nonce));
         var leads = Connections.Where(one => one.Role != KeyRole.Stranger).DistinctBy(one => one.Remote)
-            .Select(one => one.Clock.CertainLead!.Value);
+            .Select(one => new PeerLead(one.Key, one.Clock.CertainLead!.Value)).ToList();
         var missesPeers = Diallers.Exists(dialler => !dialler.IsConnected);
         Silo.Report(new GatewayPeers(_address, [.. Connections.Select(peer => peer.ToSyncPeer())])
         {
@@ -177,7 +177,8 @@ internal sealed class Gateway : IRelayHost
             MissesPeers = missesPeers,
             HasConfiguredPeers = !missesPeers,
             IsKeyShared = DuplicateKey.Find(sealers, Node.NodeKey, Silo.Nonce, Time.GetUtcNow()).Any(key => key.MustYield),
-            IsClockAhead = ClockDifference.Judge(leads, Network.Rules.MaxSecondsAhead * Second)?.Lead < TimeSpan.Zero,
+            IsClockAhead = ClockDifference.StopsSealer(
+                leads, Network.Rules.MaxSecondsAhead * Second, SealerList.At(Network.Definition!, TipHeight + 1)),
             IsBlockRequested = Relay.Votes.Requests.IsBlockRequested,
         });
         return Task.CompletedTask;
