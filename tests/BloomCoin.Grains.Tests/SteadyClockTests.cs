@@ -12,7 +12,7 @@ public sealed class SteadyClockTests
     public async Task Grains_are_activated_after_the_clock_was_set_back_by_an_hour()
     {
         await using var cluster = await ChainCluster.Start();
-        cluster.Time.Advance(Correction);
+        cluster.Time.Error = Correction;
         Assert.Null((await cluster.Grains.GetGrain<IReputationGrain>("ip:20.0.0.1").GetReputation()).Ban);
     }
 }

@@ -7,6 +7,7 @@ using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Peering.Addresses;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests;
 
@@ -76,9 +77,10 @@ public sealed class WriterFenceTests : IAsyncLifetime
         var known = new KnownAddress(address, address.Address, isTried: true) { Services = NodeServices.Blocks, LastSeen = Since.ToUnixTimeSeconds() };
         await _cluster.Storage.Addresses.Change(await _cluster.Storage.Writers.TakeOver("addresses"), [(address, known)]);
 
-        await ChainCluster.Await(async () => (await Mempool.List(10)).Count == 1, () => Task.FromResult("the mempool is still the old one"));
-        await ChainCluster.Await(async () => (await Bans.List(0, 10)).Length == 1, () => Task.FromResult("the ban list is still the old one"));
-        await ChainCluster.Await(async () => (await Book.GetStatistics()).Tried == 1, () => Task.FromResult("the address book is still the old one"));
+        _cluster.Time.Advance(TimeSpan.FromSeconds(2));
+        await Eventually.True("the mempool is a new one", async () => (await Mempool.List(10)).Count == 1);
+        await Eventually.True("the ban list is a new one", async () => (await Bans.List(0, 10)).Length == 1);
+        await Eventually.True("the address book is a new one", async () => (await Book.GetStatistics()).Tried == 1);
     }
 
     private async Task<SubmitOutcome> Submit(Transaction transaction) =>

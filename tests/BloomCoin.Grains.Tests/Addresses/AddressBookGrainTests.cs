@@ -4,6 +4,7 @@ using BloomCoin.Grains.Peers;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Peering.Addresses;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Testing;
 using BloomCoin.Testing.Peers;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -29,7 +30,8 @@ public sealed class AddressBookGrainTests
         await using var cluster = await Start();
         Assert.InRange(await Add(cluster, "9.9.9.9", Enumerable.Range(0, 1000).Select(index => $"{20 + (index / 256)}.{index % 256}.1.1:8333")), 500, 1000);
         var learnt = await cluster.Book.GetStatistics();
-        await ChainCluster.Await(async () => (await ReadStored(cluster)).Count == learnt.New, () => Task.FromResult("the addresses were not stored"));
+        cluster.Time.Advance(TimeSpan.FromSeconds(2));
+        await Eventually.Passes(async () => Assert.Equal(learnt.New, (await ReadStored(cluster)).Count));
 
         await cluster.Kill(cluster.Silo);
         await cluster.Restart();

@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Chain;
 using BloomCoin.Grains.Sync;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Storage;
@@ -14,11 +15,9 @@ using Orleans.Metadata;
 namespace BloomCoin.Grains.Tests.Chain;
 
 /// <summary>The Chain and Sync grains of a sealer call each other. Orleans starts and ends them when silos join or leave.</summary>
+/// <remarks>The clock stands still, and calls time out only after a hang, so neither a timer nor a retry resolves a deadlock.</remarks>
 public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProvider, IConfigureGrainContext
 {
-    /// <summary>Well below Orleans' time limit of 30 s for a call.</summary>
-    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(20);
-
     private static readonly DeactivationReason Duplicate = new(DeactivationReasonCode.DuplicateActivation, "activated elsewhere");
 
     private readonly ConcurrentDictionary<string, IGrainContext> _activations = [];
@@ -47,13 +46,13 @@ public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProv
                 && NameOf(call.SourceContext) is "chain" or "sync" && callers.TryAdd(NameOf(call.SourceContext), true))
             {
                 bothCall.Signal();
-                bothCall.Wait(Soon);
+                bothCall.Wait(Eventually.Limit);
             }
 
             return call.Invoke();
         }));
 
-        await Task.WhenAll(_cluster.Chain.GetTip(), Sync.GetStatus()).WaitAsync(Soon, TestContext.Current.CancellationToken);
+        await Task.WhenAll(_cluster.Chain.GetTip(), Sync.GetStatus());
 
         Assert.True(bothCall.IsSet);
     }
@@ -74,14 +73,14 @@ public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProv
             await call.Invoke();
         }));
         await _cluster.Chain.GetTip();
-        await chainCalls.Task;
+        await chainCalls.Task.WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken);
         var status = Sync.GetStatus();
-        await syncCalls.Task;
+        await syncCalls.Task.WaitAsync(Eventually.Limit, TestContext.Current.CancellationToken);
 
         foreach (var grain in (string[])["chain", "sync"]) _activations[grain].Deactivate(Duplicate, CancellationToken.None);
         haveEnded.SetResult();
 
-        Assert.Equal(20, (await status.WaitAsync(Soon, TestContext.Current.CancellationToken)).Height);
+        Assert.Equal(20, (await status).Height);
     }
 
     [Fact]   // the silo would report that tip for ever, while the chain grows on another silo
@@ -108,7 +107,7 @@ public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProv
 
         _activations["chain"].Deactivate(Duplicate, CancellationToken.None);
 
-        Assert.Equal(20, (await _cluster.Chain.GetTip().WaitAsync(Soon, TestContext.Current.CancellationToken)).Height);
+        Assert.Equal(20, (await _cluster.Chain.GetTip()).Height);
     }
 
     bool IConfigureGrainContextProvider.TryGetConfigurator(
@@ -120,7 +119,7 @@ public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProv
     {
         _activations[NameOf(context)] = context;
         var waiting = context.GetType().GetProperty("WaitingCount")!;
-        context.Scheduler.QueueAction(() => SpinWait.SpinUntil(() => waiting.GetValue(context) is > 0, Soon));
+        context.Scheduler.QueueAction(() => SpinWait.SpinUntil(() => waiting.GetValue(context) is > 0, Eventually.Limit));
     }
 
     private static string NameOf(IGrainContext? activation) => $"{activation?.GrainId.Type}";
@@ -129,6 +128,8 @@ public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProv
     /// <param name="answer">Gets the name of each called method of the store, and returns its result; null for the store's own.</param>
     private Task Restart(Action<ISiloBuilder>? adjust = null, Func<string, object?>? answer = null) => _cluster.Restart(silo =>
     {
+        // It would start the chain before the test does, and its open call would keep an ended activation alive until the clock moves.
+        silo.Services.Remove(silo.Services.Single(service => service.ImplementationType == typeof(AmendmentFollower)));
         silo.Services.AddSingleton<IConfigureGrainContextProvider>(this);
         ImmediateStore.Replace<IChainStore>(silo.Services, answer);
         ImmediateStore.Replace<ICoinStore>(silo.Services, answer);

@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Chain;
 
@@ -83,7 +84,7 @@ public sealed class ChainGrainTests : IAsyncLifetime
     [Fact]
     public async Task A_block_from_the_future_is_refused_and_may_become_valid()   // rule 4: at most 7200 s ahead
     {
-        var ahead = (uint)(DateTimeOffset.UnixEpoch.AddSeconds(TestBranch.Parameters.Genesis.Header.Timestamp) - TimeProvider.System.GetUtcNow()).Duration().TotalSeconds;
+        var ahead = (uint)_cluster.Time.GetUtcNow().ToUnixTimeSeconds() - TestBranch.Parameters.Genesis.Header.Timestamp;
         var report = await _cluster.Chain.Append(TestBranch.BatchOf([TestBranch.FromGenesis().Next(nonce: 1, seconds: ahead + 8000)]));
         Assert.Equal((0, RefusalKind.TooEarly, 4), (report.Accepted, report.Refusal!.Kind, report.Refusal.Rule));
     }
@@ -151,7 +152,7 @@ public sealed class ChainGrainTests : IAsyncLifetime
     {
         var branch = TestBranch.FromGenesis().Extend(3, nonce: 1);
         await _cluster.Chain.Append(branch.Batch(1));
-        Assert.True(SpinWait.SpinUntil(() => !_cluster.Peers.Tips.IsEmpty, TimeSpan.FromSeconds(10)));
+        await Eventually.True("a tip is pushed", () => !_cluster.Peers.Tips.IsEmpty);
         Assert.True(_cluster.Peers.Tips.TryDequeue(out var news));
         Assert.Equal((4, branch.Tip), (news.Headers.End, BlockHeader.HashOf(news.Headers[news.Headers.Count - 1])));
     }

@@ -173,7 +173,7 @@ public sealed class FencingTests
         var branch = TestBranch.FromGenesis().Extend(3, nonce: 1);
         await cluster.Chain.GetTip();
         await LoseAnswer(failing, cluster, branch.Batch(1));
-        await cluster.AwaitTip(branch.Tip);
+        await cluster.PassTime(() => cluster.AssertTip(branch.Tip), step: TimeSpan.FromSeconds(1));
         await cluster.AwaitTipNews(branch.Tip);
     }
 
@@ -184,7 +184,7 @@ public sealed class FencingTests
         var branch = TestBranch.FromGenesis().Extend(3, nonce: 1);
         await cluster.Chain.GetTip();
         await AppendElsewhere(cluster, branch.Batch(1));
-        await cluster.AwaitTip(branch.Tip);
+        await cluster.PassTime(() => cluster.AssertTip(branch.Tip), step: TimeSpan.FromSeconds(1));
     }
 
     private static async Task LoseAnswer(FailingStore failing, ChainCluster cluster, BlockBatch blocks)

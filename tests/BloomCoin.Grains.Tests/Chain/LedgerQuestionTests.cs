@@ -6,6 +6,8 @@ using BloomCoin.Grains.Workers;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+using Orleans.TestingHost;
 
 namespace BloomCoin.Grains.Tests.Chain;
 
@@ -17,16 +19,22 @@ public sealed class LedgerQuestionTests
     [Fact]
     public async Task A_question_ends_in_the_store_when_its_caller_has_given_up()
     {
-        var ledger = new LedgerGrain(null!, _coins, null!, ChainParameters.Mainnet, new HastyTime());
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(ledger.GetSupply);
+        var time = new FakeTimeProvider();
+        var question = new LedgerGrain(null!, _coins, null!, ChainParameters.Mainnet, time).GetSupply();
+        await ((SlowStore)_coins).Asked(1);
+        Assert.False(question.IsCompleted);
+
+        time.Advance(TimeSpan.FromMinutes(1));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => question.WaitAsync(Eventually.Limit));
     }
 
     [Fact]
     public async Task Slow_questions_do_not_delay_the_others()
     {
-        await using var cluster = await TestSilos.Start(1, checksSerializers: true, configure: silo => silo.Services
+        await using var cluster = await TestSilos.Prepare(1, checksSerializers: true, configure: silo => silo.Services
             .AddSingleton(_coins).AddSingleton(DispatchProxy.Create<IChainStore, SlowStore>()).AddSingleton(ChainParameters.Mainnet)
-            .AddSingleton(DispatchProxy.Create<IVoteStore, SlowStore>()).AddSingleton<TimeProvider>(new ShiftedTime()));
+            .AddSingleton(DispatchProxy.Create<IVoteStore, SlowStore>()).AddSingleton<TimeProvider>(new FakeTimeProvider())
+            .UseTimeProviderForBackgroundAreas(TimeProvider.System)).WithPatientCalls().Start();
         var ledger = cluster.Client.GetGrain<ILedgerGrain>(0);
 
         var slow = Enumerable.Range(0, 4 * Environment.ProcessorCount).Select(_ => ledger.GetSupply()).ToList();
@@ -36,13 +44,6 @@ public sealed class LedgerQuestionTests
 
         ((SlowStore)_coins).Answer();
         await Task.WhenAll(slow);
-    }
-
-    /// <summary>Ten seconds pass at once.</summary>
-    private sealed class HastyTime : TimeProvider
-    {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
-            base.CreateTimer(callback, state, dueTime / 10_000, period);
     }
 }
 
@@ -57,7 +58,7 @@ public class SlowStore : DispatchProxy
     /// <summary>Completes when the supply was asked for a number of times.</summary>
     public async Task Asked(int times)
     {
-        for (; times > 0; times--) await _asked.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20));
+        for (; times > 0; times--) await _asked.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Limit);
     }
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) => targetMethod!.Name switch

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Chain;
 
@@ -33,8 +34,7 @@ public sealed class LostNewsTests : IAsyncLifetime
         var report = await AppendUntold(heavier.Batch(5));
         Assert.Equal((8, null, heavier.Tip), (report.Accepted, report.Refusal, report.Tip.Hash));
         await _cluster.AwaitTipNews(heavier.Tip);
-        await ChainCluster.Await(
-            () => Task.FromResult(_called.Contains(nameof(IMempoolGrain.OnTip))), () => Task.FromResult("the mempool was not notified"));
+        await Eventually.True("the mempool is notified", () => _called.Contains(nameof(IMempoolGrain.OnTip)));
     }
 
     [Fact]   // the headers it reads do not follow the cached ones

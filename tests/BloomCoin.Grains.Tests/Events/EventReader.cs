@@ -1,22 +1,23 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Events;
 
 /// <summary>Reads a cluster's event log from its current position on, and continues after the silo of the log has died.</summary>
 internal sealed class EventReader
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
-    private readonly IEventLogGrain _log;
+    private readonly ChainCluster _cluster;
     private readonly Queue<NodeEvent> _read = [];
-    private EventPosition _position;
+    private EventPosition? _position;
 
-    private EventReader(IEventLogGrain log, EventPosition position) => (_log, _position) = (log, position);
+    private EventReader(ChainCluster cluster) => _cluster = cluster;
 
-    public static async Task<EventReader> Start(IGrainFactory grains)
+    public static async Task<EventReader> Start(ChainCluster cluster)
     {
-        var log = grains.GetGrain<IEventLogGrain>(IEventLogGrain.Key);
-        return new EventReader(log, (await log.Read(null, 1)).End);
+        var reader = new EventReader(cluster);
+        await reader.ReadPage();
+        return reader;
     }
 
     /// <summary>Returns the next events of a kind and skips others.</summary>
@@ -34,23 +35,15 @@ internal sealed class EventReader
 
     public async Task<NodeEvent> Next()
     {
-        using var limit = new CancellationTokenSource(Patience);
-        while (_read.Count == 0)
-        {
-            limit.Token.ThrowIfCancellationRequested();
-            try
-            {
-                var page = await _log.Read(_position, IEventLogGrain.Capacity).WaitAsync(limit.Token);
-                foreach (var what in page.Events) _read.Enqueue(what);
-                _position = page.End;
-            }
-            catch (SiloUnavailableException)
-            {
-                // The silo of the log died. The next call reaches a new activation.
-            }
-        }
-
+        if (_read.Count == 0)
+            await Eventually.True("an event arrives", async () => await ChainCluster.Succeeds(ReadPage) && _read.Count > 0);
         return _read.Dequeue();
     }
 
+    private async Task ReadPage()
+    {
+        var page = await _cluster.Grains.GetGrain<IEventLogGrain>(IEventLogGrain.Key).Read(_position, IEventLogGrain.Capacity);
+        foreach (var what in _position is null ? [] : page.Events) _read.Enqueue(what);
+        _position = page.End;
+    }
 }

@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Testing;
 using static BloomCoin.Ledger.Tests.Support.Contributions;
 
 namespace BloomCoin.Grains.Tests.Events;
@@ -12,7 +13,7 @@ public sealed class PublishedEventsTests
     public async Task Every_new_tip_is_published_with_the_number_of_added_and_undone_blocks()
     {
         await using var cluster = await ChainCluster.Start();
-        var reader = await EventReader.Start(cluster.Grains);
+        var reader = await EventReader.Start(cluster);
         var branch = TestBranch.FromGenesis().Extend(5, nonce: 1);
         await cluster.Chain.Append(branch.Batch(1, 4));
         await cluster.Chain.Append(branch.Batch(5));
@@ -30,7 +31,7 @@ public sealed class PublishedEventsTests
     public async Task Accepted_transactions_are_published_and_refused_ones_are_not()
     {
         await using var cluster = await ChainCluster.StartFunded();
-        var reader = await EventReader.Start(cluster.Grains);
+        var reader = await EventReader.Start(cluster);
         var (first, second) = (cluster.Pay(1), cluster.Pay(2));
         await cluster.Submit(first);
         await cluster.Submit(first, second);   // the first is already in the mempool
@@ -43,7 +44,7 @@ public sealed class PublishedEventsTests
     public async Task A_merge_is_published_when_it_starts_and_when_it_passes_each_threshold()
     {
         await using var cluster = await ChainCluster.Start();
-        var reader = await EventReader.Start(cluster.Grains);
+        var reader = await EventReader.Start(cluster);
         var worker = cluster.Grains.GetGrain<IPhaseMergeGrain>(0);
         foreach (var spread in new[] { 3, 3, 2.1, 2.1, 1.5, 3, 1.5 }) await worker.Merge(Batch(5, Of(1, Around(0, spread))));
         await worker.Merge(Batch(6, Of(1, Around(0, 1.5)), Of(2, Around(0, 1.5))));
@@ -59,7 +60,7 @@ public sealed class PublishedEventsTests
     public async Task Bans_are_published_when_they_start_and_when_they_are_lifted()
     {
         await using var cluster = await ChainCluster.Start();
-        var reader = await EventReader.Start(cluster.Grains);
+        var reader = await EventReader.Start(cluster);
         var bans = cluster.Grains.GetGrain<IBanListGrain>(IBanListGrain.Key);
         var now = cluster.Time.GetUtcNow();
         var (short_, long_) = (new AddressBan("203.0.113.7", now, now.AddHours(1), "loud", true), new AddressBan("203.0.113.8", now, now.AddDays(9), "", false));
@@ -79,7 +80,7 @@ public sealed class PublishedEventsTests
     public async Task Changed_connection_counts_are_published_for_each_gateway_at_most_every_two_seconds()
     {
         await using var cluster = await ChainCluster.Start();
-        var reader = await EventReader.Start(cluster.Grains);
+        var reader = await EventReader.Start(cluster);
         var directory = cluster.Grains.GetGrain<IGatewayDirectoryGrain>(IGatewayDirectoryGrain.Key);
         foreach (var connections in new[] { 3, 4, 5 }) await directory.Report(new GatewayReport(cluster.Silo, 1, [], connections, []));
         cluster.Time.Advance(TimeSpan.FromSeconds(2));
@@ -110,7 +111,7 @@ public sealed class PublishedEventsTests
     public async Task After_the_death_of_the_logs_silo_a_reader_learns_that_it_missed_events_and_gets_the_next_ones()
     {
         await using var cluster = await ChainCluster.Start(count: 2);
-        var reader = await EventReader.Start(cluster.Grains);
+        var reader = await EventReader.Start(cluster);
         var branch = TestBranch.FromGenesis().Extend(3, nonce: 1);
         await cluster.Chain.Append(branch.Batch(1, 1));
         var before = Assert.Single(await reader.Take<TipMoved>(1));
@@ -121,19 +122,9 @@ public sealed class PublishedEventsTests
         Assert.Null(missed.Count);
         Assert.NotEqual(before.Position.Epoch, missed.Position.Epoch);
 
-        await ChainCluster.Await(
-            async () =>
-            {
-                try
-                {
-                    return (await cluster.Chain.Append(branch.Batch(2, 1))).Accepted == 1;
-                }
-                catch (Exception failure) when (failure is Orleans.Runtime.OrleansException or TimeoutException)
-                {
-                    return false;   // the silo that died may have hosted the chain's grain
-                }
-            },
-            () => Task.FromResult("the chain goes on"));
+        // The silo that died may have hosted the chain's grain.
+        await Eventually.True("the chain goes on", () => ChainCluster.Succeeds(
+            async () => Assert.Equal(1, (await cluster.Chain.Append(branch.Batch(2, 1))).Accepted)));
         Assert.Equal(2, Assert.Single(await reader.Take<TipMoved>(1)).Height);
     }
 }

@@ -5,6 +5,7 @@ using BloomCoin.Chain.Finality;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Finality;
 
@@ -21,19 +22,19 @@ public sealed class FinalityGrainTests
         var position = (await events.Read(null, 1)).End;
 
         await cluster.Submit(cluster.Pay(1, fee: 1000));
-        await cluster.Grains.GetGrain<IMinerGrain>(MinerName.Of(0)).Mine();
-        await ChainCluster.Await(
-            async () => (await events.Read(position, 100)).Events.Any(what => what is TipMoved { FinalHeight: 21, Added: 0, Height: 21 })
-                && cluster.Peers.Votes.Any(news => news.Final is not null),
-            async () => $"the chain ends in {await cluster.Chain.GetEnd()}");
+        await cluster.RunMiners([cluster.Grains.GetGrain<IMinerGrain>(MinerName.Of(0))], async () =>
+        {
+            Assert.Contains((await events.Read(position, 100)).Events, what => what is TipMoved { FinalHeight: 21, Added: 0, Height: 21 });
+            Assert.Contains(cluster.Peers.Votes, news => news.Final is not null);
+        });
 
         var view = await cluster.Grains.GetGrain<IFinalityGrain>(0).GetView();
         var commits = (await cluster.Grains.GetGrain<ILedgerGrain>(0).FindCommits(1))!;
         Assert.Equal((21, 21, true), (view.Scope.FinalHeight, view.Scope.TipHeight, view.IsTipFinal));
         Assert.True(view.Scope.FinalList!.IsCommittedBy(commits));
         Assert.Equal(commits.ToArray(), Assert.Single(view.Greeting).ToArray());
-        Assert.Equal(
-            [VoteKind.Prepare, VoteKind.Commit], cluster.Peers.Votes.SelectMany(news => news.Votes).Select(votes => votes.Ballot.Kind));
+        await Eventually.Passes(() => Assert.Equal(
+            [VoteKind.Prepare, VoteKind.Commit], cluster.Peers.Votes.SelectMany(news => news.Votes).Select(votes => votes.Ballot.Kind)));
     }
 
     [Fact]

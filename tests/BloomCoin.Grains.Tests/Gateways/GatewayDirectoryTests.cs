@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Gateways;
 
@@ -17,7 +18,7 @@ public sealed class GatewayDirectoryTests
 
         var answer = await directory.Report(new GatewayReport(silos[1], 2, ["203.0.113.7:8333"], 0, []));
         Assert.Equal([1UL, 2UL], answer.Nonces.Order());
-        await ChainCluster.Await(() => Task.FromResult(!cluster.Peers.Views.IsEmpty), () => Task.FromResult("the first gateway was not notified of the second"));
+        await Eventually.True("the first gateway is notified of the second", () => !cluster.Peers.Views.IsEmpty);
         var pushed = Assert.Single(cluster.Peers.Views);
         Assert.Equal([1UL, 2UL], pushed.Nonces.Order());
         Assert.Equal(["203.0.113.7:8333"], pushed.Addresses);
@@ -38,9 +39,7 @@ public sealed class GatewayDirectoryTests
         await directory.Report(new GatewayReport(silos[1], 2, [], 9, []));
         await directory.Leave(silos[1]);
         await directory.Leave(silos[1]);   // a second call has no effect
-        await ChainCluster.Await(
-            () => Task.FromResult(cluster.Peers.Views.Any(view => view is { Gateways: 1, OtherConnections: 0 })),
-            () => Task.FromResult("the remaining gateway was not notified"));
+        await Eventually.Passes(() => Assert.Contains(cluster.Peers.Views, view => view is { Gateways: 1, OtherConnections: 0 }));
         var left = await directory.Report(new GatewayReport(silos[0], 1, [], 3, []));
         Assert.Equal([1UL], left.Nonces);
     }
@@ -56,8 +55,8 @@ public sealed class GatewayDirectoryTests
         var (stays, dies) = (holder!, silos.Single(silo => !silo.Equals(holder)));
         await directory.Report(new GatewayReport(dies, 2, [], 9, []));
         await cluster.Kill(dies);
-        await ChainCluster.Await(
-            async () => (await directory.Report(new GatewayReport(stays, 3, [], 0, []))).Nonces is [3],
-            () => Task.FromResult("the dead gateway is still a member"));
+        directory = cluster.Grains.GetGrain<IGatewayDirectoryGrain>(IGatewayDirectoryGrain.Key);
+        await Eventually.True(
+            "the dead gateway is no member", async () => (await directory.Report(new GatewayReport(stays, 3, [], 0, []))).Nonces is [3]);
     }
 }

@@ -1,7 +1,6 @@
 using BloomCoin.Grains.Health;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Peering;
-using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Grains.Tests.Health;
@@ -15,14 +14,10 @@ public sealed class NoGatewayTests
         var conditions = cluster.Silos.Single().ServiceProvider.GetRequiredService<NodeConditions>();
         Assert.False(IsReported());
 
-        await Eventually.True("the gateway is missed", () =>
-        {
-            cluster.Time.Advance(GatewaysWatch.Restart / 100);
-            return IsReported();
-        });
+        await cluster.PassTime(() => Assert.True(IsReported()), step: NodeConditions.Period);
         await cluster.Add();
 
-        await Eventually.True("the condition ends", () => !IsReported());
+        await cluster.PassTime(() => Assert.False(IsReported()), step: NodeConditions.Period);
         Assert.False(ConditionKind.NoGateway.PreventsWork());
 
         bool IsReported() => conditions.Active.Any(condition => condition.Kind == ConditionKind.NoGateway);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Reflection;
 using BloomCoin.Abstractions;
@@ -79,7 +80,7 @@ public sealed class NodeConditionsTests
         using var scene = new Scene();
         var silo = scene.Add("a");
         silo.Own.Report(ConditionKind.ClockDiffers, Late);
-        await scene.Until(() => silo.Log.Count > 0);
+        await scene.Until(() => !silo.Log.IsEmpty);
         await scene.Pass(NodeConditions.Period * 3);
         Assert.Equal(0, silo.Calls);
         Assert.Equal([Late], silo.Texts);
@@ -91,11 +92,11 @@ public sealed class NodeConditionsTests
         using var scene = new Scene();
         var (here, there) = (scene.Add("a"), scene.Add("b"));
         here.Own.Report(ConditionKind.ClockDiffers, Late);
-        await scene.Until(() => there.Texts.Count == 1);
+        await scene.Until(() => there.Texts.Count == 1 && !here.Log.IsEmpty);
         here.Own.Report(ConditionKind.ClockDiffers, $"{Late} of all");
         await scene.Until(() => there.Texts is [$"a: {Late} of all"]);
         here.Own.Report(ConditionKind.ClockDiffers, null);
-        await scene.Until(() => there.Texts.Count == 0);
+        await scene.Until(() => there.Texts.Count == 0 && here.Log.Count > 1);
         Assert.Equal([$"Warning ClockDiffers: {Late}", "Information ClockDiffers has ended"], here.Log);
         Assert.Empty(there.Log);
     }
@@ -117,7 +118,8 @@ public sealed class NodeConditionsTests
         await using var cluster = await ChainCluster.Start(count: 2, roles: [SiloRoles.Gateway, SiloRoles.Compute]);
         var silos = cluster.Silos.Select(silo => silo.ServiceProvider).ToList();
         silos[1].GetRequiredService<SiloConditions>().Report(ConditionKind.TooFewSealers, Waits);
-        await Eventually.True("the gateway shows it", () => silos[0].GetRequiredService<NodeConditions>().Active is [{ Text: Waits, IsHere: false }]);
+        var gateway = silos[0].GetRequiredService<NodeConditions>();
+        await cluster.PassTime(() => Assert.Equal([new NodeCondition(ConditionKind.TooFewSealers, Waits, IsHere: false)], gateway.Active));
     }
 
     [Fact]
@@ -196,7 +198,7 @@ public sealed class NodeConditionsTests
         /// <summary>The number of calls of the grain.</summary>
         public int Calls { get; private set; }
 
-        public List<string> Log { get; } = [];
+        public ConcurrentQueue<string> Log { get; } = [];
 
         public IReadOnlyList<string> Texts => [.. _node.Active.Select(condition => condition.Text)];
 
@@ -230,7 +232,7 @@ public sealed class NodeConditionsTests
         bool ILogger.IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
 
         void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            Log.Add($"{logLevel} {formatter(state, exception)}");
+            Log.Enqueue($"{logLevel} {formatter(state, exception)}");
     }
 
     /// <summary>The membership, as far as silos ask for it.</summary>

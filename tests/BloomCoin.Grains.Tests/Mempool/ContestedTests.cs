@@ -101,7 +101,7 @@ public sealed class ContestedTests : IAsyncLifetime
         await _cluster.Submit(Peer, _cluster.Pay(1, fee: 1));
         await _cluster.Append(fork.Extend(2, nonce: 2), 21);
         await _cluster.Mempool.OnTip();
-        await ChainCluster.Await(async () => (await _cluster.Mempool.SelectForBlock(1 << 20)).Tip == (await _cluster.Chain.GetTip()).Hash, () => Task.FromResult("the mempool does not follow"));
+        Assert.Equal(fork.Tip, (await _cluster.Mempool.SelectForBlock(1 << 20)).Tip);
         Assert.Equal([true], await Contested(payment));
     }
 

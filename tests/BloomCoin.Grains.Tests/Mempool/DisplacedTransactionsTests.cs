@@ -25,16 +25,15 @@ public sealed class DisplacedTransactionsTests
         var child = cluster.Miner.Pay(parent, 5000);
         await cluster.Submit(parent, child);
         await cluster.Append(cluster.Branch.Mine(1, cluster.Pay(1, fee: 2000)), 21);
-        await AwaitPool();
+        await AwaitEmptyPool();
         await cluster.Restart();
-        await AwaitPool();
+        await AwaitEmptyPool();
 
         await cluster.Append(fork.Mine(2, parent).Extend(1, nonce: 2), 21);
-        await AwaitPool(child.Id);
-        await cluster.AwaitNews(child.Id, news => news.Again);
+        await cluster.PassTime(async () => Assert.Equal([child.Id], await cluster.Held()));
+        await cluster.PassTime(() => Assert.NotNull(cluster.FindNews(child.Id, news => news.Again)));
 
-        Task AwaitPool(params Hash256[] txids) =>
-            Eventually.True("the pool has these", async () => (await cluster.Held()).SequenceEqual(txids));
+        Task AwaitEmptyPool() => Eventually.Passes(async () => Assert.Empty(await cluster.Held()));
     }
 
     [Theory]
@@ -45,7 +44,7 @@ public sealed class DisplacedTransactionsTests
         await using var cluster = await ChainCluster.StartFunded(network: hasVotes ? Network : ChainParameters.Sealed(Sealed));
         var payment = cluster.Pay(1);
         await cluster.Submit(Guid.NewGuid(), payment);
-        await cluster.AwaitNews(payment.Id, news => news.Again);
+        await cluster.PassTime(() => Assert.NotNull(cluster.FindNews(payment.Id, news => news.Again)));
     }
 
     [Fact]

@@ -4,11 +4,11 @@ using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger;
 using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Mempool;
 
 /// <summary>The mempool over time: restarts, expiry, repeated announcements, eviction and orphans.</summary>
-[Trait("Needs", "Time")]
 public sealed class EnduranceTests
 {
     private static readonly MempoolLimits Beating = new() { Upkeep = TimeSpan.FromMilliseconds(20) };
@@ -56,7 +56,7 @@ public sealed class EnduranceTests
         cluster.Failing.LosesAnswers = true;
         await Assert.ThrowsAnyAsync<Exception>(() => cluster.Submit(cluster.Pay(3)));
         cluster.Failing.LosesAnswers = false;
-        await cluster.AwaitHeld(cluster.Pay(1).Id, cluster.Pay(3).Id);
+        await cluster.PassTime(() => cluster.AssertHeld(cluster.Pay(1).Id, cluster.Pay(3).Id));
         Assert.Equal(SubmitOutcome.Accepted, (await cluster.Submit(cluster.Pay(2)))[0].Outcome);
     }
 
@@ -70,7 +70,7 @@ public sealed class EnduranceTests
         await cluster.Submit(cluster.Miner.Pay(old, 5), cluster.Pay(2));
         await cluster.AwaitHeld(old.Id, cluster.Miner.Pay(old, 5).Id, cluster.Pay(2).Id);
         cluster.Time.Advance(TimeSpan.FromDays(1));
-        await cluster.AwaitHeld(cluster.Pay(2).Id);
+        await cluster.PassTime(() => cluster.AssertHeld(cluster.Pay(2).Id));
     }
 
     [Fact]
@@ -81,7 +81,8 @@ public sealed class EnduranceTests
         cluster.Time.Advance(TimeSpan.FromDays(14));
         await cluster.Restart();
         await cluster.AwaitHeld();
-        Assert.Contains("Removed 1 expired transactions from the mempool", cluster.Log.Select(line => line.Text));
+        await Eventually.Passes(
+            () => Assert.Contains("Removed 1 expired transactions from the mempool", cluster.Log.Select(line => line.Text)));
     }
 
     [Fact]   // only those of this node's clients; other nodes announce their own
@@ -95,7 +96,8 @@ public sealed class EnduranceTests
         {
             cluster.Peers.Transactions.Clear();
             cluster.Time.Advance(TimeSpan.FromMinutes(12.5));
-            var news = await cluster.AwaitNews(local.Id, one => one.Again);
+            await cluster.PassTime(() => Assert.NotNull(cluster.FindNews(local.Id, one => one.Again)));
+            var news = cluster.FindNews(local.Id, one => one.Again)!;
             Assert.Equal((null, local.Id), (news.Source, Assert.Single(ChainCluster.IdsOf(news.Txids))));
         }
     }

@@ -211,7 +211,7 @@ public sealed class FollowingTests : IAsyncLifetime
         _cluster.Failing.IsBroken = false;
         await _cluster.Restart();
         await _cluster.AwaitHeld(undone.Id, _cluster.Pay(1).Id);
-        Assert.Empty(await _cluster.Kept.ReadUndone(10));
+        await Eventually.Passes(async () => Assert.Empty(await _cluster.Kept.ReadUndone(10)));
     }
 
     [Fact]   // a refused transaction can be valid after the next block
@@ -226,8 +226,7 @@ public sealed class FollowingTests : IAsyncLifetime
 
         await _cluster.Append(_cluster.Branch.Mine(1), 21);
         await _cluster.Mempool.OnTip();
-        await ChainCluster.Await(
-            async () => (await _cluster.Mempool.FindUnknown(asked)).Length == asked.Length, () => Task.FromResult("it stays refused"));
+        await Eventually.Passes(async () => Assert.Equal(asked.Length, (await _cluster.Mempool.FindUnknown(asked)).Length));
         Assert.Equal(SubmitOutcome.Accepted, (await _cluster.Submit(locked))[0].Outcome);
         Assert.Equal([orphan.Id, forged.Id], ChainCluster.IdsOf(await _cluster.Mempool.FindUnknown(asked)));
     }

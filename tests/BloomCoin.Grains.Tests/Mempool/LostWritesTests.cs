@@ -36,7 +36,7 @@ public sealed class LostWritesTests : IAsyncLifetime
     {
         await _cluster.Submit(_cluster.Pay(1), _cluster.Pay(2));
         await FailOver("mempool", () => _cluster.Failing.Lose(_cluster.Pay(2).Id));
-        await _cluster.AwaitHeld(_cluster.Pay(1).Id, _cluster.Pay(2).Id);
+        await _cluster.PassTime(() => _cluster.AssertHeld(_cluster.Pay(1).Id, _cluster.Pay(2).Id));
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class LostWritesTests : IAsyncLifetime
 
         await FailOver("bans", () => _cluster.Storage.Reputation.ChangeBans(
             _cluster.Failing.Writers["bans"], new AddressBan("203.0.113.2", since, since.AddDays(1), "a test", IsManual: true), ["203.0.113.3"]));
-        await ChainCluster.Await(async () => (await Stored()).SequenceEqual(["203.0.113.1", "203.0.113.3"]), async () => $"the store has {string.Join(", ", await Stored())}");
+        await _cluster.PassTime(async () => Assert.Equal(["203.0.113.1", "203.0.113.3"], await Stored()));
 
         async Task<IEnumerable<string>> Stored() => (await _cluster.Storage.Reputation.ReadBans(since, 10)).Select(ban => ban.Address).Order(StringComparer.Ordinal);
     }
@@ -69,7 +69,7 @@ public sealed class LostWritesTests : IAsyncLifetime
         await Assert.ThrowsAnyAsync<Exception>(() => _cluster.Submit(_cluster.Pay(2)));
         _cluster.FailOver();
         _cluster.Failing.IsBroken = false;
-        await _cluster.AwaitHeld(pending.Id);
+        await _cluster.PassTime(() => _cluster.AssertHeld(pending.Id));
         Assert.Equal(21, (await _cluster.Chain.GetTip()).Height);
     }
 
@@ -109,7 +109,7 @@ public sealed class LostWritesTests : IAsyncLifetime
     private async Task FailOver(string writer, Func<Task> lose)
     {
         _cluster.Failing.IsBroken = true;
-        await ChainCluster.Await(() => Task.FromResult(_cluster.Failing.FailedChecks.Contains(writer)), () => Task.FromResult("the failure was not noticed"));
+        await _cluster.PassTime(() => Assert.Contains(writer, _cluster.Failing.FailedChecks));
         await lose();
         _cluster.Failing.IsBroken = false;
     }

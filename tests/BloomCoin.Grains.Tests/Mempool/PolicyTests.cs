@@ -53,7 +53,7 @@ public sealed class PolicyTests
         Assert.Equal(FormerFeeRate.Limit / large[0].Bytes.Length, await CountAccepted(peer, large[..^1]));
         Assert.Equal(0, await CountAccepted(peer, large[^1]));
 
-        cluster.Time.ClockError = new MempoolLimits().Expiry;
+        cluster.Time.Error = new MempoolLimits().Expiry;
         Assert.Equal(0, await CountAccepted(peer, cluster.Pay(16, 2 * Length)));
 
         async Task<int> CountAccepted(Guid? source, params Transaction[] batch) =>

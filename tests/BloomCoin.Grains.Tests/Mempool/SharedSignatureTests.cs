@@ -14,6 +14,9 @@ public sealed class SharedSignatureTests : IAsyncLifetime
 {
     private const int Share = SharedSignatureChecks.MinShare;
 
+    /// <summary>How long the mempool waits for a gateway.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(500);
+
     private ChainCluster _cluster = null!;
     private Transaction _divided = null!;
     private int _spent;
@@ -31,7 +34,6 @@ public sealed class SharedSignatureTests : IAsyncLifetime
     public async Task Each_gateway_checks_its_share_and_finds_the_forged_payments_in_it()
     {
         IServiceProvider[] gateways = [await _cluster.AddGateway(), await _cluster.AddGateway()];
-        _cluster.Time.TimerFactor = 100;
 
         await PayWithForgeries(6 * Share);
 
@@ -43,7 +45,6 @@ public sealed class SharedSignatureTests : IAsyncLifetime
     public async Task Gateways_take_turns_with_small_batches_and_get_nothing_of_smaller_ones()
     {
         IServiceProvider[] gateways = [await _cluster.AddGateway(), await _cluster.AddGateway()];
-        _cluster.Time.TimerFactor = 100;
 
         await PayWithForgeries(2 * Share);
         await PayWithForgeries(2 * Share);
@@ -56,7 +57,6 @@ public sealed class SharedSignatureTests : IAsyncLifetime
     public async Task A_gateway_names_the_input_whose_signature_is_invalid()
     {
         var gateway = await _cluster.AddGateway();
-        _cluster.Time.TimerFactor = 100;
         var signed = _cluster.Miner.Pay(2 * _divided.Outputs[0].Amount, 1, [new(_divided.Id, 300), new(_divided.Id, 301)]);
         var forged = Transaction.Create([signed.Inputs[0], signed.Inputs[1] with { Signature = default }], signed.Outputs);
 
@@ -77,14 +77,17 @@ public sealed class SharedSignatureTests : IAsyncLifetime
             await call.Invoke();
         });
 
-        await PayWithForgeries(2 * Share);
+        var paying = PayWithForgeries(2 * Share);
+        await Eventually.True("the mempool waits for the gateway", () => calls == 1 && (!hangs || _cluster.Time.HasStartedTimer(Timeout)));
+        if (hangs) _cluster.Time.Advance(Timeout);
+        await paying;
         await PayWithForgeries(2 * Share);
         Assert.Equal(4 * Share, _cluster.Metrics.Find("bloom.mempool.verified"));
 
         released.SetResult();
         _cluster.Time.Advance(SharedSignatureChecks.RetryAfter);
         await PayWithForgeries(2 * Share);
-        await Eventually.True("the gateway is asked again", () => calls == 2);
+        Assert.Equal(2, calls);
     }
 
     private static double? Verified(IServiceProvider silo) =>

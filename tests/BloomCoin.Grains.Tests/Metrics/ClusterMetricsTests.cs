@@ -27,8 +27,7 @@ public sealed class ClusterMetricsTests : IAsyncLifetime
         await Wake();
         var holder = Assert.Single(Showing(name));
         await _cluster.Kill(holder.SiloAddress);
-        await ChainCluster.Await(
-            async () => await IsAwake() && Showing(name).Count == 1, () => Task.FromResult($"{Showing(name).Count} silos show {name}"));
+        await Eventually.True($"one silo shows {name}", async () => await ChainCluster.Succeeds(Wake) && Showing(name).Count == 1);
         Assert.NotEqual(holder.SiloAddress, Showing(name)[0].SiloAddress);
     }
 
@@ -41,10 +40,10 @@ public sealed class ClusterMetricsTests : IAsyncLifetime
         Assert.Equal(12, shown.Find("bloom.chain.height"));
         Assert.Equal(12, shown.Find("bloom.chain.blocks", "branch=Best"));
         Assert.Equal(0, shown.Find("bloom.chain.blocks", "branch=Side"));
-        Assert.InRange(shown.Find("bloom.chain.tip_unchanged")!.Value, 0, 60);
+        Assert.Equal(0, shown.Find("bloom.chain.tip_unchanged"));
         _cluster.Time.Advance(TimeSpan.FromMinutes(10));
-        Assert.InRange(Of(silo).Find("bloom.chain.tip_unchanged")!.Value, 600, 660);
-        Assert.Equal(600, Of(silo).Find("bloom.chain.tip_age")!.Value - shown.Find("bloom.chain.tip_age")!.Value, tolerance: 60);
+        Assert.Equal(600, Of(silo).Find("bloom.chain.tip_unchanged"));
+        Assert.Equal(600, Of(silo).Find("bloom.chain.tip_age")!.Value - shown.Find("bloom.chain.tip_age")!.Value, tolerance: 0.001);
     }
 
     [Fact]
@@ -61,30 +60,18 @@ public sealed class ClusterMetricsTests : IAsyncLifetime
     [Fact]
     public async Task Each_silo_reports_the_members_that_it_sees()
     {
-        await ChainCluster.Await(() => Task.FromResult(_cluster.SilosOf(SiloRoles.All).Count == 3), () => Task.FromResult("the silos do not know each other"));
-        Assert.All(_cluster.SilosOf(SiloRoles.All), silo => Assert.Equal(3, Of(silo).Find("bloom.cluster.silos", "roles=All")));
+        Assert.Equal(3, _cluster.SilosOf(SiloRoles.All).Count);
+        await Eventually.Passes(
+            () => Assert.All(_cluster.SilosOf(SiloRoles.All), silo => Assert.Equal(3, Of(silo).Find("bloom.cluster.silos", "roles=All"))));
     }
 
     private async Task Append(int start, int count) => Assert.Null((await _cluster.Chain.Append(Branch.Batch(start, count))).Refusal);
 
     private async Task Wake()
     {
+        await _cluster.Chain.GetTip();
         await _cluster.Grains.GetGrain<IMempoolGrain>(0).GetInventory(1);
         await _cluster.Sync.GetStatus();
-    }
-
-    private async Task<bool> IsAwake()
-    {
-        try
-        {
-            await _cluster.Chain.GetTip().WaitAsync(TimeSpan.FromSeconds(2));
-            await Wake().WaitAsync(TimeSpan.FromSeconds(2));
-            return true;
-        }
-        catch (Exception exception) when (exception is OrleansException or TimeoutException)
-        {
-            return false;
-        }
     }
 
     private List<InProcessSiloHandle> Showing(string name) => [.. _cluster.Silos.Where(silo => Of(silo).Find(name) is not null)];

@@ -3,6 +3,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -21,7 +22,7 @@ public sealed class MinerGrainTests : IAsyncLifetime
     public async Task Its_blocks_are_accepted_by_the_chain_and_pay_its_owner()
     {
         var miner = await Mine(0);
-        await AwaitHeight(_cluster.Branch.Height + 5);
+        await MineUpTo(_cluster.Branch.Height + 5, miner);
         await miner.Stop();
 
         var tip = await _cluster.Chain.GetTip();
@@ -40,7 +41,7 @@ public sealed class MinerGrainTests : IAsyncLifetime
         await _cluster.Submit(payments);
 
         var miner = await Mine(0);
-        await AwaitHeight(_cluster.Branch.Height + 1);
+        await MineUpTo(_cluster.Branch.Height + 1, miner);
         await miner.Stop();
 
         var found = (await _cluster.Grains.GetGrain<ILedgerGrain>(0).GetBlockAt(_cluster.Branch.Height + 1))!;
@@ -57,9 +58,8 @@ public sealed class MinerGrainTests : IAsyncLifetime
         var miner = await Mine(0);
         var report = await _cluster.Chain.Append(rival.Batch(_cluster.Branch.Height + 1));
         Assert.Null(report.Refusal);
-        await ChainCluster.Await(
-            async () => (await _cluster.Chain.GetTip()).Height > rival.Height && (await miner.GetState()).Height > rival.Height,
-            async () => $"the miner is at {await miner.GetState()}");
+        await MineUpTo(rival.Height + 1, miner);
+        Assert.InRange((await miner.GetState()).Height, rival.Height + 1, int.MaxValue);
         Assert.Equal(rival.Tip, BlockHeader.Read((await _cluster.Grains.GetGrain<ILedgerGrain>(0).GetBlockAt(rival.Height + 1))!.Bytes).PrevHash);
     }
 
@@ -67,27 +67,26 @@ public sealed class MinerGrainTests : IAsyncLifetime
     public async Task It_contributes_its_phases_and_adopts_the_merge()
     {
         var miner = await Mine(0);
-        await ChainCluster.Await(
-            async () =>
-            {
-                // Contributes to the height that is being mined now.
-                var height = (await _cluster.Chain.GetTip()).Height + 1;
-                await _cluster.Grains.GetGrain<IPhaseMergeGrain>(0).Merge(Contributions.Batch(height, Contributions.Of(1, Contributions.Around(1, 2))));
-                return (await miner.GetState()).Merges > 5;
-            },
-            async () => $"the miner is at {await miner.GetState()}");
+        await _cluster.RunMiners([miner], async () =>
+        {
+            // Contributes to the height that is being mined now.
+            var batch = Contributions.Batch((await _cluster.Chain.GetTip()).Height + 1, Contributions.Of(1, Contributions.Around(1, 2)));
+            await _cluster.Grains.GetGrain<IPhaseMergeGrain>(0).Merge(batch);
+            Assert.InRange((await miner.GetState()).Merges, 6, long.MaxValue);
+        });
     }
 
     [Fact]   // others recognise a key on two nodes by two blocks of one height
     public async Task Several_miners_of_a_cluster_never_seal_two_blocks_of_one_height()
     {
         var miners = new[] { await Mine(0), await Mine(1), await Mine(2) };
-        await AwaitHeight(_cluster.Branch.Height + 5);
+        await MineUpTo(_cluster.Branch.Height + 5, miners);
+        await _cluster.RunMiners(miners, async () => Assert.NotEqual(0, (await ReadStates()).Sum(state => state.Merges)));
         foreach (var miner in miners) await miner.Stop();
 
-        var states = await Task.WhenAll(miners.Select(miner => miner.GetState()));
-        Assert.Equal((await _cluster.Chain.GetTip()).Height - _cluster.Branch.Height, states.Sum(state => state.Blocks));
-        Assert.True(states.Sum(state => state.Merges) > 0);
+        Assert.Equal((await _cluster.Chain.GetTip()).Height - _cluster.Branch.Height, (await ReadStates()).Sum(state => state.Blocks));
+
+        Task<MinerState[]> ReadStates() => Task.WhenAll(miners.Select(miner => miner.GetState()));
     }
 
     [Fact]
@@ -95,7 +94,7 @@ public sealed class MinerGrainTests : IAsyncLifetime
     {
         var miner = await Mine(0);
         MinerState state = null!;
-        await ChainCluster.Await(async () => (state = await miner.GetState()).IsMining, () => Task.FromResult("it does not mine"));
+        await _cluster.RunMiners([miner], async () => Assert.True((state = await miner.GetState()) is { IsMining: true, Round: > 0 }));
         Assert.Equal(BloomCoin.Phases.OrderParameter.Of(MemoryMarshal.Cast<byte, ushort>(state.Phases)).R, state.Coherence, 1e-3);
         await miner.Stop();
         Assert.Empty((await miner.GetState()).Phases);
@@ -105,9 +104,9 @@ public sealed class MinerGrainTests : IAsyncLifetime
     public async Task It_stops_as_soon_as_its_silo_begins_to_stop()
     {
         var miner = await Mine(0);
-        await ChainCluster.Await(async () => (await miner.GetState()).IsMining, () => Task.FromResult("it does not mine"));
+        await Eventually.True("it mines", async () => (await miner.GetState()).IsMining);
         _cluster.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication();
-        await ChainCluster.Await(async () => !(await miner.GetState()).IsMining, () => Task.FromResult("it still mines"));
+        await Eventually.True("it has stopped", async () => !(await miner.GetState()).IsMining);
 
         await miner.Mine();   // the order that every silo repeats
         Assert.False((await miner.GetState()).IsMining);
@@ -120,6 +119,6 @@ public sealed class MinerGrainTests : IAsyncLifetime
         return miner;
     }
 
-    private Task AwaitHeight(int height) => ChainCluster.Await(
-        async () => (await _cluster.Chain.GetTip()).Height >= height, async () => $"the tip is {await _cluster.Chain.GetTip()}, not at {height}");
+    private Task MineUpTo(int height, params IMinerGrain[] miners) =>
+        _cluster.RunMiners(miners, async () => Assert.InRange((await _cluster.Chain.GetTip()).Height, height, int.MaxValue));
 }

@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Core.Internal;
 using Orleans.Runtime;
@@ -37,8 +38,11 @@ public sealed class PeerGrainTests(SharedCluster shared) : IClassFixture<SharedC
         await grain.Note(PeerEvent.SlowResponse, 1);
         await grain.Note(PeerEvent.SlowResponse, 2);
         await grain.Note(PeerEvent.ValidBlock, 1);
-        await ChainCluster.Await(async () => (await grain.GetState()).CountOf(PeerEvent.ValidBlock) == 1, () => Task.FromResult("nothing is counted"));
-        Assert.Equal((3, 0), ((await grain.GetState()).CountOf(PeerEvent.SlowResponse), (await grain.GetState()).CountOf(PeerEvent.InvalidBlock)));
+        await Eventually.Passes(async () =>
+        {
+            var state = await grain.GetState();
+            Assert.Equal([1, 3, 0], new[] { PeerEvent.ValidBlock, PeerEvent.SlowResponse, PeerEvent.InvalidBlock }.Select(state.CountOf));
+        });
     }
 
     [Fact]
@@ -76,13 +80,11 @@ public sealed class PeerGrainTests(SharedCluster shared) : IClassFixture<SharedC
         Assert.Equal(peer.Connection, (await grain.GetState()).Connection?.Connection);
 
         await grain.Disconnected(peer.Connection, "RemoteClosed: it left");
-        await ChainCluster.Await(
-            async () =>
-            {
-                await management.ForceActivationCollection(TimeSpan.Zero);
-                return (await grain.GetState()).LastDisconnect is null;
-            },
-            () => Task.FromResult("the grain is not collected"));
+        await Eventually.True("the grain is collected", async () =>
+        {
+            await management.ForceActivationCollection(TimeSpan.Zero);
+            return (await grain.GetState()).LastDisconnect is null;
+        });
     }
 
     [Fact]
@@ -92,7 +94,7 @@ public sealed class PeerGrainTests(SharedCluster shared) : IClassFixture<SharedC
         var began = (await grain.GetState()).FirstSeen;
         await grain.RequestHeaders(_cluster.SocketOf(peer), 1, 30);
         await grain.Note(PeerEvent.ValidBlock, 7);
-        await ChainCluster.Await(async () => (await grain.GetState()).CountOf(PeerEvent.ValidBlock) == 7, () => Task.FromResult("nothing is counted"));
+        await Eventually.Passes(async () => Assert.Equal(7, (await grain.GetState()).CountOf(PeerEvent.ValidBlock)));
         _cluster.Time.Advance(TimeSpan.FromMinutes(5));
         await grain.Connected(Report(peer, outbound: true, transactions: 2));
         await grain.Connected(Report(peer, outbound: true, transactions: 3));
@@ -133,14 +135,12 @@ public sealed class PeerGrainTests(SharedCluster shared) : IClassFixture<SharedC
 
         await cluster.Kill(gateway);
 
-        await ChainCluster.Await(async () => (await grain.GetRecord()).Connection is null, () => Task.FromResult("it is still connected"));
-        await ChainCluster.Await(
-            async () =>
-            {
-                await management.ForceActivationCollection([survivor.SiloAddress], TimeSpan.Zero);
-                return await management.GetActivationAddress(grain) is null;
-            },
-            () => Task.FromResult("the grain is not collected"));
+        await cluster.PassTime(async () => Assert.Null((await grain.GetRecord()).Connection), step: TimeSpan.FromSeconds(30));
+        await Eventually.True("the grain is collected", async () =>
+        {
+            await management.ForceActivationCollection([survivor.SiloAddress], TimeSpan.Zero);
+            return await management.GetActivationAddress(grain) is null;
+        });
     }
 
     [Fact]   // the gateway repeats its report
@@ -199,11 +199,11 @@ public sealed class PeerGrainTests(SharedCluster shared) : IClassFixture<SharedC
     {
         var (peer, grain) = await Connected("peer:moved");
         await grain.AsReference<IGrainManagementExtension>().DeactivateOnIdle();
-        await ChainCluster.Await(async () => (await grain.GetState()).Connection is null, () => Task.FromResult("the grain did not begin anew"));
+        await Eventually.True("the grain has begun anew", async () => (await grain.GetState()).Connection is null);
 
         Assert.Equal(30, (await grain.RequestHeaders(_cluster.SocketOf(peer), 1, 30)).Count);
         await grain.Disconnect(_cluster.SocketOf(peer), PeerFault.InvalidHeader, "rule 5");
-        Assert.Equal((PeerFault.InvalidHeader, "rule 5"), await peer.Ended.Task.WaitAsync(TimeSpan.FromSeconds(10)));
+        Assert.Equal((PeerFault.InvalidHeader, "rule 5"), await peer.Ended.Task.WaitAsync(Eventually.Limit));
     }
 
     [Fact]   // a gateway ignores a failed report to the grain
@@ -220,7 +220,7 @@ public sealed class PeerGrainTests(SharedCluster shared) : IClassFixture<SharedC
     {
         var (peer, grain) = await Connected("peer:bad");
         await grain.Disconnect(_cluster.SocketOf(peer), PeerFault.InvalidBlock, "rule 3");
-        Assert.Equal((PeerFault.InvalidBlock, "rule 3"), await peer.Ended.Task.WaitAsync(TimeSpan.FromSeconds(10)));
+        Assert.Equal((PeerFault.InvalidBlock, "rule 3"), await peer.Ended.Task.WaitAsync(Eventually.Limit));
     }
 
     private async Task<(ScriptedPeer Peer, IPeerGrain Grain)> Connected(string key, bool outbound = true)
@@ -240,7 +240,7 @@ public sealed class PeerGrainTests(SharedCluster shared) : IClassFixture<SharedC
     {
         var management = _cluster.Grains.GetGrain<IManagementGrain>(0);
         await grain.AsReference<IGrainManagementExtension>().DeactivateOnIdle();
-        await ChainCluster.Await(async () => await management.GetActivationAddress(grain) is null, () => Task.FromResult("the grain stays"));
+        await Eventually.True("the grain is gone", async () => await management.GetActivationAddress(grain) is null);
     }
 }
 

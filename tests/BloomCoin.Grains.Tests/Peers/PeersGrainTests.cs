@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Peers;
 
@@ -48,8 +49,8 @@ public sealed class PeersGrainTests
         await using var cluster = await Start();
         await Reputation(cluster, "10.0.0.2").Note(PeerEvent.InvalidBlock, 1);
         await Reputation(cluster, "10.0.0.3").Note(PeerEvent.ValidBlock, 1);
-        await ChainCluster.Await(
-            async () => Names((await Peers(cluster).List(PeerOrder.Score, descending: true, 3)).Peers) == "3 1 2", () => Task.FromResult("not by score"));
+        await Eventually.Passes(
+            async () => Assert.Equal("3 1 2", Names((await Peers(cluster).List(PeerOrder.Score, descending: true, 3)).Peers)));
 
         var list = await Peers(cluster).List(PeerOrder.Score, descending: false, 3);
         Assert.Equal("2 1 3", Names(list.Peers));

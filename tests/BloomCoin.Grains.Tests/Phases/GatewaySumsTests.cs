@@ -5,6 +5,7 @@ using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Phases;
+using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.TestingHost;
 using static BloomCoin.Ledger.Tests.Support.Contributions;
@@ -87,6 +88,7 @@ public sealed class GatewaySumsTests : IAsyncLifetime
         await Gateway(0).Merge(Batch(Working, Of(1, Around(0, 1))));
         await Gateway(1).Merge(Batch(Working, Of(2, Around(0, 1))));
         await _cluster.Kill((await _cluster.Grains.GetGrain<IManagementGrain>(0).GetActivationAddress(Height))!);
+        await Eventually.True("the height has moved", () => ChainCluster.Succeeds(Height.GetMerged));
         _cluster.Time.Advance(SiloPhases.Repeat);
         await AwaitContributors(2);
     }
@@ -127,19 +129,6 @@ public sealed class GatewaySumsTests : IAsyncLifetime
         if (batch.Count > 0) lock (_lock) _received.Add(batch);
     }
 
-    private Task AwaitContributors(int count) => ChainCluster.Await(
-        async () => ((await Merged())?.Contributors ?? 0) == count, async () => $"{(await Merged())?.Contributors} contribute, not {count}");
-
-    /// <summary>Returns the merge; null also while the grain's silo is lost.</summary>
-    private async Task<MergedPhases?> Merged()
-    {
-        try
-        {
-            return await Height.GetMerged();
-        }
-        catch (OrleansException)
-        {
-            return null;
-        }
-    }
+    private Task AwaitContributors(int count) =>
+        Eventually.Passes(async () => Assert.Equal(count, (await Height.GetMerged())?.Contributors ?? 0));
 }

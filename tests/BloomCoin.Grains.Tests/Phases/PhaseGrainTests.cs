@@ -3,6 +3,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Phases;
+using BloomCoin.Testing;
 using static BloomCoin.Ledger.Tests.Support.Contributions;
 
 namespace BloomCoin.Grains.Tests.Phases;
@@ -95,7 +96,7 @@ public sealed class PhaseGrainTests(SharedCluster shared) : IClassFixture<Shared
         var round = (await Height(_height).Describe())!;
         Assert.Equal([("miner:0", 0ul), (null, 9ul)], round.Contributors.Select(one => (one.Miner, one.Network)));
         Assert.Equal(1, round.Merged.Contributors);
-        Assert.All(round.Contributors, one => Assert.InRange(one.Age, TimeSpan.Zero, TimeSpan.FromSeconds(20)));
+        Assert.All(round.Contributors, one => Assert.Equal(TimeSpan.Zero, one.Age));
     }
 
     [Fact]   // spec/networks 4.2
@@ -122,6 +123,5 @@ public sealed class PhaseGrainTests(SharedCluster shared) : IClassFixture<Shared
 
     private IPhaseHeightGrain Height(int height) => _cluster.Grains.GetGrain<IPhaseHeightGrain>(height);
 
-    private Task AwaitTold(int times) => ChainCluster.Await(
-        () => Task.FromResult(Told.Count() == times), () => Task.FromResult($"told {Told.Count()} times, not {times}"));
+    private Task AwaitTold(int times) => Eventually.Passes(() => Assert.Equal(times, Told.Count()));
 }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Hosting;
 using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Concurrency;
 using Orleans.Placement;
@@ -20,22 +21,20 @@ public sealed class PlacementTests(ClusterOfRoles shared) : IClassFixture<Cluste
         foreach (var (number, caller) in _cluster.SilosOf(SiloRoles.Gateway).Concat(_cluster.SilosOf(SiloRoles.Compute)).Index())
         {
             var grains = GrainsOf(caller);
-            await Retry(() => grains.GetGrain<IChainGrain>(0).GetTip());
+            await grains.GetGrain<IChainGrain>(0).GetTip();
             for (var host = 0; host < 20; host++)
-                await Retry(() => grains.GetGrain<IReputationGrain>($"ip:20.0.{number}.{host}").GetReputation());
+                await grains.GetGrain<IReputationGrain>($"ip:20.0.{number}.{host}").GetReputation();
         }
 
         // Every compute silo gets some of the grains. Orleans prefers the silo with the least load, as it was reported a moment ago.
         var (compute, more) = (_cluster.SilosOf(SiloRoles.Compute), 0);
-        await ChainCluster.Await(
-            async () =>
-            {
-                var grains = GrainsOf(_cluster.Silos.ElementAt(more % _cluster.Silos.Count()));
-                await Retry(() => grains.GetGrain<IReputationGrain>($"ip:21.0.{more / 256}.{more % 256}").GetReputation());
-                more++;
-                return Homes().Distinct().Count() == compute.Count;
-            },
-            () => Task.FromResult("a compute silo gets no grains"));
+        await Eventually.True("every compute silo has grains", async () =>
+        {
+            var grains = GrainsOf(_cluster.Silos.ElementAt(more % _cluster.Silos.Count()));
+            await grains.GetGrain<IReputationGrain>($"ip:21.0.{more / 256}.{more % 256}").GetReputation();
+            more++;
+            return Homes().Distinct().Count() == compute.Count;
+        });
         Assert.True(Homes().Count > 80);
         Assert.Equal(compute.Select(silo => silo.SiloAddress).ToHashSet(), Homes().ToHashSet());
 
@@ -49,10 +48,10 @@ public sealed class PlacementTests(ClusterOfRoles shared) : IClassFixture<Cluste
         foreach (var (number, caller) in _cluster.Silos.Index())
         {
             var grains = GrainsOf(caller);
-            await Retry(() => grains.GetGrain<IMempoolGrain>(0).List(1));
-            await Retry(() => grains.GetGrain<IChainGrain>(0).GetTip());
+            await grains.GetGrain<IMempoolGrain>(0).List(1);
+            await grains.GetGrain<IChainGrain>(0).GetTip();
             for (var miner = 0; miner < 4; miner++)
-                await Retry(() => grains.GetGrain<IMinerGrain>(MinerName.Of((4 * number) + miner)).GetState());
+                await grains.GetGrain<IMinerGrain>(MinerName.Of((4 * number) + miner)).GetState();
         }
 
         var homes = shared.Calls.Where(call => call.Grain.Type.ToString() is "chain" or "mempool" or "miner").ToList();
@@ -77,16 +76,14 @@ public sealed class PlacementTests(ClusterOfRoles shared) : IClassFixture<Cluste
     {
         await using var cluster = await ChainCluster.Start(count: 2, roles: [SiloRoles.Compute, SiloRoles.Gateway, SiloRoles.Compute]);
         var grains = GrainsOf(cluster.SilosOf(SiloRoles.Gateway)[0]);
-        await Retry(() => grains.GetGrain<IChainGrain>(0).GetTip());
+        await grains.GetGrain<IChainGrain>(0).GetTip();
         await cluster.Kill(cluster.SilosOf(SiloRoles.Compute)[0].SiloAddress);
 
         // BloomCoin.Client retries calls that fail with exactly this type.
-        await ChainCluster.Await(
-            async () => (await Record.ExceptionAsync(() => grains.GetGrain<IChainGrain>(0).GetTip()))?.GetType() == typeof(OrleansException),
-            () => Task.FromResult("the chain is still there"));
+        await Eventually.Passes(() => Assert.ThrowsAsync<OrleansException>(() => grains.GetGrain<IChainGrain>(0).GetTip()));
 
         await cluster.Add();
-        await Retry(() => grains.GetGrain<IChainGrain>(0).GetTip());
+        await Eventually.True("the new silo answers", () => ChainCluster.Succeeds(grains.GetGrain<IChainGrain>(0).GetTip));
     }
 
     [Fact]
@@ -102,22 +99,6 @@ public sealed class PlacementTests(ClusterOfRoles shared) : IClassFixture<Cluste
         where T : Attribute => Attribute.IsDefined(type, typeof(T));
 
     private static IGrainFactory GrainsOf(InProcessSiloHandle silo) => silo.ServiceProvider.GetRequiredService<IGrainFactory>();
-
-    private static async Task<bool> Fails(Func<Task> call)
-    {
-        try
-        {
-            await call().WaitAsync(TimeSpan.FromSeconds(2));
-            return false;
-        }
-        catch (Exception exception) when (exception is OrleansException or TimeoutException)
-        {
-            return true;
-        }
-    }
-
-    /// <summary>Retries a call, because the cluster needs time to notice a joined or lost silo.</summary>
-    private static Task Retry(Func<Task> call) => ChainCluster.Await(async () => !await Fails(call), () => Task.FromResult("no compute silo answers"));
 }
 
 /// <summary>Two gateways and two compute silos for all tests of a class.</summary>

@@ -4,9 +4,9 @@ using BloomCoin.Grains.Hosting;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Keys;
 using BloomCoin.Peering;
+using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Orleans.Runtime.MembershipService.SiloMetadata;
 
 namespace BloomCoin.Grains.Tests.Placement;
 
@@ -23,8 +23,6 @@ public sealed class SealerKeyRolloutTests
         await miner.Stop();   // activates it on the silo without a key
 
         var keyed = await cluster.Add(key);
-        await Until(() => cluster.Silos.All(one => cluster.Silos.All(
-            other => one.ServiceProvider.GetRequiredService<ISiloMetadataCache>().SealerOf(other.SiloAddress) is not null)));
         Assert.Contains("no key", (await Assert.ThrowsAsync<InvalidOperationException>(miner.Mine)).Message, StringComparison.Ordinal);
         await miner.GetState();
         await cluster.Chain.GetTip();
@@ -35,7 +33,7 @@ public sealed class SealerKeyRolloutTests
         cluster.Time.Advance(SiloKeysWatch.Rollout);
         Assert.Contains($"({key.Address} at {keyed.Name}; none at {old.Name})", Difference(), StringComparison.Ordinal);
         await cluster.Stop(old);
-        await Until(() => Difference() is null);
+        await Eventually.Passes(() => Assert.Null(Difference()));
 
         string? Difference()
         {
@@ -44,7 +42,4 @@ public sealed class SealerKeyRolloutTests
             return conditions.SingleOrDefault(condition => condition.Kind == ConditionKind.SiloKeysDiffer)?.Text;
         }
     }
-
-    private static Task Until(Func<bool> condition) =>
-        ChainCluster.Await(() => Task.FromResult(condition()), () => Task.FromResult("the silos do not agree"));
 }

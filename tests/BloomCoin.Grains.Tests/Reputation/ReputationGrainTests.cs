@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Reputation;
 
@@ -128,13 +129,12 @@ public sealed class ReputationGrainTests(SharedCluster shared) : IClassFixture<S
         await AwaitScore(Of($"{_network}.7"), 0.7);
 
         var management = _cluster.Grains.GetGrain<IManagementGrain>(0);
-        await ChainCluster.Await(
-            async () =>
-            {
-                await management.ForceActivationCollection(TimeSpan.Zero);
-                return (await management.GetDetailedGrainStatistics()).All(grain => !grain.GrainType.Contains("Reputation", StringComparison.Ordinal));
-            },
-            () => Task.FromResult("the grains are not collected"));
+        await Eventually.Passes(async () =>
+        {
+            await management.ForceActivationCollection(TimeSpan.Zero);
+            var active = await management.GetDetailedGrainStatistics();
+            Assert.DoesNotContain(active, grain => grain.GrainType.Contains("Reputation", StringComparison.Ordinal));
+        });
         await AwaitScore(Of($"{_network}.7"), 0.7);
         Assert.Equal("by hand", (await Of($"{_network}.8").GetReputation()).Ban!.Reason);
     }
@@ -155,12 +155,10 @@ public sealed class ReputationGrainTests(SharedCluster shared) : IClassFixture<S
 
     private IReputationGrain Of(string address) => _cluster.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(address));
 
-    private static Task AwaitScore(IReputationGrain grain, double score) => ChainCluster.Await(
-        async () => Math.Abs((await grain.GetReputation()).Score - score) < 0.001,
-        async () => $"the score is {(await grain.GetReputation()).Score}, not {score}");
+    private static Task AwaitScore(IReputationGrain grain, double score) =>
+        Eventually.Passes(async () => Assert.Equal(score, (await grain.GetReputation()).Score, tolerance: 0.001));
 
     private Task AwaitBan(string address) => AwaitPush(news => news.Bans is [{ IsManual: false } ban] && ban.Address == address);
 
-    private Task AwaitPush(Func<BanNews, bool> expected) => ChainCluster.Await(
-        () => Task.FromResult(_cluster.Peers.Bans.Any(expected)), () => Task.FromResult("the gateway was not notified"));
+    private Task AwaitPush(Func<BanNews, bool> expected) => Eventually.True("the gateway is notified", () => _cluster.Peers.Bans.Any(expected));
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Reputation;
 
@@ -19,7 +20,7 @@ public sealed class ReputationKeyTests(SharedCluster shared) : IClassFixture<Sha
     {
         var (canonical, other) = (_grains.GetReputation(IPAddress.Parse(address)), _grains.GetGrain<IReputationGrain>(key));
         await other.Note(PeerEvent.ValidBlock, 10);
-        await ChainCluster.Await(async () => (await canonical.GetReputation()).Score > 1.5, () => Task.FromResult("nothing is counted"));
+        await Eventually.True("the blocks are counted", async () => (await canonical.GetReputation()).Score > 1.5);
         Assert.True((await other.GetReputation()).Score > 1.5);
 
         await other.Ban(TimeSpan.FromDays(1), "by another key");

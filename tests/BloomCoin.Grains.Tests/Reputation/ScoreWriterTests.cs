@@ -22,14 +22,17 @@ public sealed class ScoreWriterTests
         var grains = Enumerable.Range(1, 200)
             .Select(host => cluster.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf($"8.1.1.{host}")));
         await Task.WhenAll(grains.Select(grain => grain.Note(PeerEvent.InvalidBlock, 2)));
+        foreach (var grain in grains) await Eventually.True("the score has fallen", async () => (await grain.GetReputation()).Score < 0.1);
+        Assert.Equal(0, reports);
 
-        await Eventually.True("all scores are stored", async () => (await cluster.Storage.Reputation.ReadScores(1000)).Count == 200);
+        await cluster.PassTime(
+            async () => Assert.Equal(200, (await cluster.Storage.Reputation.ReadScores(1000)).Count), step: TimeSpan.FromSeconds(1));
         await Eventually.True("the address is not dialled", async () =>
         {
             var offered = await book.Select(new AddressQuery(1, [], []));
             foreach (var address in offered) await book.Left(address);
             return offered.Length == 0;
         });
-        Assert.InRange(reports, 1, 10);
+        Assert.Equal(1, reports);
     }
 }

@@ -14,15 +14,21 @@ using BloomCoin.Phases.Kuramoto;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Orleans.Configuration;
 using Orleans.Runtime.MembershipService.SiloMetadata;
 using Orleans.TestingHost;
 
 namespace BloomCoin.Grains.Tests.Support;
 
 /// <summary>One or more silos with the real grains on a real SQLite store in a separate folder. The peers are scripted.</summary>
+/// <remarks>
+/// The grains, their timers and our services run on <see cref="PoolFixture.Time"/>, so none of their deadlines passes because the machine
+/// is busy. Orleans' background work runs on real time.
+/// </remarks>
 internal sealed class ChainCluster(ChainParameters network) : PoolFixture(network), IAsyncDisposable
 {
+    /// <summary>The longest pause of <see cref="Eventually"/>, so that the clock never gets more than 30 s ahead of real time.</summary>
+    private static readonly TimeSpan UsualStep = TimeSpan.FromMilliseconds(250);
+
     private readonly string _folder = StoreFolder.Create("bloom-grains-").FullName;
     private readonly FailingStore _store = new();
     private readonly ConcurrentQueue<SiloRoles> _nextRoles = new();
@@ -31,6 +37,10 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
     private ChainStorage? _standby;
     private PrivateKey? _nextKey;
     private IncomingGrainCallFilterDelegate? _nextFilter;
+    private bool _hasLostSilo;
+
+    /// <summary>The number of calls in flight in which a miner asks for payments.</summary>
+    private int _selections;
 
     /// <summary>Changes the services of each silo.</summary>
     private Action<ISiloBuilder>? _configure;
@@ -53,7 +63,8 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
 
     public ICoinStore Coins => _storage.Coins;
 
-    public IGrainFactory Grains => _silos.Client;
+    /// <summary>The client; after a kill, a surviving silo. The client could send a call to the dead silo, and wait for ever.</summary>
+    public IGrainFactory Grains => _hasLostSilo ? Silos.First().ServiceProvider.GetRequiredService<IGrainFactory>() : _silos.Client;
 
     public IChainGrain Chain => Grains.GetGrain<IChainGrain>(0);
 
@@ -88,13 +99,6 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
         Array.ForEach(roles, cluster._nextRoles.Enqueue);
         cluster._configure = silo =>
         {
-            silo.Services.Configure<ClusterMembershipOptions>(options =>
-            {
-                // A killed silo is declared dead within seconds.
-                options.ProbeTimeout = TimeSpan.FromMilliseconds(500);
-                options.NumMissedProbesLimit = 2;
-                options.NumVotesForDeathDeclaration = 1;
-            });
             if (wrap is not null) silo.Services.AddSingleton(wrap(cluster.Store));
             if (onCall is null) return;
             silo.AddIncomingGrainCallFilter(context =>
@@ -127,6 +131,7 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
         // A sealer that starts on an empty store waits until a gateway has tried its peers.
         if (network is not null) await cluster.Announce();
         await cluster.Append(cluster.Branch, 1);
+        await cluster.Mempool.OnTip();
         return cluster;
     }
 
@@ -138,10 +143,7 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
     {
         _nextRoles.Enqueue(SiloRoles.Gateway);
         _nextFilter = filter;
-        var gateway = await _silos.StartAdditionalSiloAsync();
-        var metadata = Services.GetRequiredService<ISiloMetadataCache>();
-        await Eventually.True("the first silo knows the gateway", () => metadata.HasRole(gateway.SiloAddress, SiloRoles.Gateway));
-        return gateway.ServiceProvider;
+        return (await Add()).ServiceProvider;
     }
 
     /// <summary>Stops the silo and starts another on the same store.</summary>
@@ -188,17 +190,65 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
     public IEnumerable<InProcessSiloHandle> Silos => _silos.Silos.Where(silo => silo.IsActive);
 
     /// <summary>Starts another silo, which may have a sealer's key.</summary>
-    public Task<InProcessSiloHandle> Add(PrivateKey? key = null)
+    public async Task<InProcessSiloHandle> Add(PrivateKey? key = null)
     {
         _nextKey = key;
-        return _silos.StartAdditionalSiloAsync();
+        var added = await _silos.StartAdditionalSiloAsync();
+        await AwaitAcquaintance();
+        return added;
     }
 
     /// <summary>Stops a silo gracefully.</summary>
     public Task Stop(InProcessSiloHandle silo) => _silos.StopSiloAsync(silo);
 
-    /// <summary>Kills a silo without a shutdown.</summary>
-    public Task Kill(SiloAddress silo) => _silos.KillSiloAsync(_silos.Silos.First(handle => handle.SiloAddress.Equals(silo)));
+    /// <summary>Kills a silo without a shutdown. When the task completes, the other silos know that it is dead.</summary>
+    public Task Kill(SiloAddress silo)
+    {
+        _hasLostSilo = true;
+        return _silos.Kill(silo);
+    }
+
+    /// <summary>Returns false if a call fails because its grain is moving away from a dead silo.</summary>
+    public static async Task<bool> Succeeds(Func<Task> call)
+    {
+        try
+        {
+            await call();
+            return true;
+        }
+        catch (OrleansException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Advances the clock in steps until the assertions pass.</summary>
+    /// <remarks>The steps do not wait for the silos, so the assertions must not depend on a deadline that has not passed yet.</remarks>
+    public Task PassTime(Func<Task> assertions, TimeSpan? step = null) => Eventually.Passes(() =>
+    {
+        Time.Advance(step ?? UsualStep);
+        return assertions();
+    });
+
+    /// <inheritdoc cref="PassTime(Func{Task}, TimeSpan?)"/>
+    public Task PassTime(Action assertions, TimeSpan? step = null) => PassTime(
+        () =>
+        {
+            assertions();
+            return Task.CompletedTask;
+        },
+        step);
+
+    /// <summary>Lets miners work until the assertions pass. Their orders and the gateway's reports are repeated, as in a node.</summary>
+    public Task RunMiners(IMinerGrain[] miners, Func<Task> assertions) => Eventually.Passes(async () =>
+    {
+        await Announce();
+        foreach (var miner in miners) await miner.Mine();
+
+        // A miner that waits 2 s for the mempool seals an empty block.
+        if (Volatile.Read(ref _selections) == 0) Time.Advance(RoundPacer.Tick);
+        await assertions();
+    });
 
     /// <summary>Connects a peer that claims the height of its branch, and reports it to the sync.</summary>
     public async Task Connect(ScriptedPeer peer, uint claims)
@@ -216,20 +266,25 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
         new GatewayPeers(Silo, [.. peers.Select(entry => new SyncPeer(entry.Peer.Key, entry.Peer.Connection, entry.Claims, null))]));
 
     /// <summary>Completes when the tip is the expected one.</summary>
-    public Task AwaitTip(Hash256 expected) =>
-        Await(async () => (await Chain.GetTip()).Hash == expected, async () => $"the tip is {await Chain.GetTip()}, not {expected}");
+    public Task AwaitTip(Hash256 expected) => Eventually.Passes(() => AssertTip(expected));
+
+    public async Task AssertTip(Hash256 expected) => Assert.Equal(expected, (await Chain.GetTip()).Hash);
 
     /// <summary>Completes when a block was pushed to the gateway as the new tip.</summary>
-    public Task AwaitTipNews(Hash256 tip) => Await(
-        () => Task.FromResult(Peers.Tips.Any(news => BlockHeader.HashOf(news.Headers[news.Headers.Count - 1]) == tip)),
-        () => Task.FromResult($"{tip} was not announced"));
+    public Task AwaitTipNews(Hash256 tip) => Eventually.True(
+        $"{tip} is announced", () => Peers.Tips.Any(news => BlockHeader.HashOf(news.Headers[news.Headers.Count - 1]) == tip));
 
     /// <summary>Completes when the sync has stopped.</summary>
-    public Task AwaitIdle() => Await(async () => !(await Sync.GetStatus()).IsRunning, async () => $"the sync still runs: {await Sync.GetStatus()}");
+    public Task AwaitIdle() => Eventually.True("the sync has stopped", async () => !(await Sync.GetStatus()).IsRunning);
 
     public async ValueTask DisposeAsync()
     {
-        await _silos.DisposeAsync();
+        var stopping = _silos.DisposeAsync().AsTask();
+
+        // A running sync and a waiting reader of events end only with their next timer. Other silos stop sooner without timers.
+        await stopping.WaitAsync(TimeSpan.FromSeconds(1)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!stopping.IsCompleted) await PassTime(() => Assert.True(stopping.IsCompleted, "the silos do not stop"));
+        await stopping;
         await _storage.DisposeAsync();
         if (_standby is not null) await _standby.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
@@ -237,9 +292,9 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
 
     private async Task StartSilos(int count, Action<ISiloBuilder>? adjust = null)
     {
-        (_storage, Peers) = (await ChainStorage.OpenSqlite(_folder), new ScriptedPeers());
+        (_storage, Peers, _hasLostSilo) = (await ChainStorage.OpenSqlite(_folder), new ScriptedPeers(), false);
         Failing.Around(_store.Around(_storage.Mempool), _store.Around(_storage.Writers));
-        _silos = await TestSilos.Start(count, silo =>
+        var builder = TestSilos.Prepare(count, silo =>
         {
             silo.AddGrainService<ScriptedGateway>();
             silo.AddMemoryGrainStorage(GrainStorage.Name);
@@ -255,11 +310,36 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
             silo.Services.AddSingleton<TimeProvider>(Time);
             silo.Services.AddSingleton(new MinerSettings(_nextKey, KuramotoProfile.Standard, 0, TimeSpan.FromSeconds(1)));
             silo.AddBloomCoinGrains(_nextRoles.TryDequeue(out var roles) ? roles : SiloRoles.All, _nextKey?.Address);
+            silo.Services.AddKeyedSingleton<TimeProvider>(TimeProviderNames.Grains, Time);   // the other keys keep the SteadyClock
             silo.Services.AddSingleton<ILogger<MempoolGrain>>(Log);
+            silo.AddOutgoingGrainCallFilter(call => call.MethodName == nameof(IMempoolGrain.SelectForBlock) ? Count(call) : call.Invoke());
             if (_nextFilter is not null) silo.AddIncomingGrainCallFilter(_nextFilter);
             _configure?.Invoke(silo);
             adjust?.Invoke(silo);
         });
+        _silos = await builder.WithPatientCalls().Start();
         Silo = _silos.Silos[0].SiloAddress;
+        await AwaitAcquaintance();
     }
+
+    private async Task Count(IOutgoingGrainCallContext selection)
+    {
+        Interlocked.Increment(ref _selections);
+        try
+        {
+            await selection.Invoke();
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _selections);
+        }
+    }
+
+    /// <summary>Completes when each silo knows all others and their roles. Placement and pushes to gateways depend on that.</summary>
+    private Task AwaitAcquaintance() => Eventually.True("the silos know each other", () => Silos.All(silo =>
+    {
+        var active = silo.ServiceProvider.GetRequiredService<ISiloStatusOracle>().GetApproximateSiloStatuses(onlyActive: true);
+        var metadata = silo.ServiceProvider.GetRequiredService<ISiloMetadataCache>();
+        return Silos.All(other => active.ContainsKey(other.SiloAddress) && metadata.RolesOf(other.SiloAddress) is not null);
+    }));
 }

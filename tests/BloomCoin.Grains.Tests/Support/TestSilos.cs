@@ -18,7 +18,13 @@ internal static class TestSilos
     /// <param name="configure">Runs once for each silo.</param>
     /// <param name="hasClient">False saves a quarter of the start. Calls must then come from a silo, and are not serialized.</param>
     /// <param name="checksSerializers">Whether Orleans looks for a serializer for each parameter of each grain. One test is enough for that.</param>
-    public static async Task<InProcessTestCluster> Start(int count, Action<ISiloBuilder> configure, bool hasClient = true, bool checksSerializers = false)
+    public static Task<InProcessTestCluster> Start(
+        int count, Action<ISiloBuilder> configure, bool hasClient = true, bool checksSerializers = false) =>
+        Prepare(count, configure, hasClient, checksSerializers).Start();
+
+    /// <summary>Returns the builder of such silos, for a test that configures the client too.</summary>
+    public static InProcessTestClusterBuilder Prepare(
+        int count, Action<ISiloBuilder> configure, bool hasClient = true, bool checksSerializers = false)
     {
         var builder = new InProcessTestClusterBuilder((short)count) { Options = { ConfigureFileLogging = false, InitializeClientOnDeploy = hasClient } };
         builder.ConfigureHost(host => host.Services
@@ -33,6 +39,23 @@ internal static class TestSilos
             // However busy the machine is, a silo is dead only when the test kills it.
             silo.Services.PostConfigure<ClusterMembershipOptions>(options => options.NumMissedProbesLimit = 1000);
         });
+        return builder;
+    }
+
+    /// <summary>Lets a call time out only when it hangs, and not after Orleans' 30 s.</summary>
+    /// <remarks>Orleans times its placements with the clock of the grains. If that stands still, a delayed retry never happens.</remarks>
+    public static InProcessTestClusterBuilder WithPatientCalls(this InProcessTestClusterBuilder builder) => builder.ConfigureHost(
+        host => host.Services
+            .Configure<SiloMessagingOptions>(options =>
+            {
+                options.ResponseTimeout = Eventually.Limit;
+                options.PlacementRetryBaseDelay = TimeSpan.Zero;
+                options.PlacementTimeout = TimeSpan.FromDays(1);   // the most that Orleans accepts
+            })
+            .Configure<ClientMessagingOptions>(options => options.ResponseTimeout = Eventually.Limit));
+
+    public static async Task<InProcessTestCluster> Start(this InProcessTestClusterBuilder builder)
+    {
         var silos = new InProcessTestCluster(builder.Options, new MemoryPorts());
         await silos.DeployAsync();
         return silos;

@@ -1,6 +1,7 @@
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Sync;
 
@@ -28,35 +29,24 @@ public sealed class LostSiloTests : IAsyncLifetime
             BeforeBlocks = request => early.Contains(request[0]) ? Task.CompletedTask : HoldUntilKilled(),
         };
         await _cluster.Connect(peer, claims: 3_000);
-        await ChainCluster.Await(
-            async () => await IsHeard(peer) && Volatile.Read(ref _held) > 0 && (await _cluster.Store.ReadTip())!.Height > 0,
-            () => Task.FromResult("the sync did not begin"));
+        await Eventually.True(
+            "the sync has begun", async () => Volatile.Read(ref _held) > 0 && await _cluster.Store.ReadTip() is { Height: > 0 });
 
         await _cluster.Kill(holder);
-        _isKilled.SetResult();
         Assert.NotEqual(Branch.Tip, (await _cluster.Store.ReadTip())!.Hash);
-        await ChainCluster.Await(
-            async () => await IsHeard(peer) && (await _cluster.Store.ReadTip())!.Hash == Branch.Tip,
-            async () => $"the tip is {await _cluster.Store.ReadTip()}");
+        _isKilled.SetResult();
+
+        // The first reports of the surviving gateway can fail because of the lost silo.
+        await _cluster.PassTime(async () =>
+        {
+            Assert.True(await ChainCluster.Succeeds(() => _cluster.Announce((peer, 3_000))));
+            Assert.Equal(Branch.Tip, (await _cluster.Store.ReadTip())!.Hash);
+        });
     }
 
     private Task HoldUntilKilled()
     {
         Interlocked.Increment(ref _held);
         return _isKilled.Task;
-    }
-
-    /// <summary>Sends a report of the surviving gateway. The first ones can fail because of the lost silo.</summary>
-    private async Task<bool> IsHeard(ScriptedPeer peer)
-    {
-        try
-        {
-            await _cluster.Announce((peer, 3_000)).WaitAsync(TimeSpan.FromSeconds(2));
-            return true;
-        }
-        catch (Exception exception) when (exception is OrleansException or TimeoutException)
-        {
-            return false;
-        }
     }
 }

@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Sync;
 
@@ -74,7 +75,7 @@ public sealed class SyncTests : IAsyncLifetime
             ChangeHeaders = answer => answer.Count < 15 ? answer : answer with { Blob = Flip(answer.Blob.ToArray(), (14 * BlockHeader.Length) + 72) },
         };
         await _cluster.Connect(peer, claims: 20);
-        var (fault, detail) = await peer.Ended.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        var (fault, detail) = await peer.Ended.Task.WaitAsync(Eventually.Limit);
         Assert.Equal(PeerFault.InvalidHeader, fault);
         Assert.Contains("rule 5", detail, StringComparison.Ordinal);
         await _cluster.AwaitIdle();
@@ -89,7 +90,7 @@ public sealed class SyncTests : IAsyncLifetime
             ChangeHeaders = answer => answer.Count == 0 ? answer : answer with { Blob = Flip(answer.Blob.ToArray(), 4) },
         };
         await _cluster.Connect(peer, claims: 3);
-        Assert.Equal(PeerFault.InvalidHeader, (await peer.Ended.Task.WaitAsync(TimeSpan.FromSeconds(20))).Fault);
+        Assert.Equal(PeerFault.InvalidHeader, (await peer.Ended.Task.WaitAsync(Eventually.Limit)).Fault);
     }
 
     [Fact]
@@ -102,7 +103,7 @@ public sealed class SyncTests : IAsyncLifetime
             ChangeBlock = block => block.Hash == branch.Blocks[11].Hash ? Flip(block.Bytes.ToArray(), BlockHeader.Length + 4) : block.Bytes.ToArray(),
         };
         await _cluster.Connect(bad, claims: 20);
-        Assert.Equal(PeerFault.InvalidBlock, (await bad.Ended.Task.WaitAsync(TimeSpan.FromSeconds(20))).Fault);
+        Assert.Equal(PeerFault.InvalidBlock, (await bad.Ended.Task.WaitAsync(Eventually.Limit)).Fault);
         Assert.Equal(10, (await _cluster.Chain.GetTip()).Height);
 
         var good = new ScriptedPeer("peer:good", branch);

@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Testing;
 using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Ledger.Tests.Blocks;
@@ -56,15 +57,17 @@ public sealed class JudgementCostTests : IAsyncLifetime
     public async Task An_honest_block_is_stored_while_the_signatures_of_a_costly_one_are_verified()
     {
         var branch = PayingBranch.FromGenesis(_alice).Extend(10);
-        Transaction[] splits = [.. Enumerable.Range(1, 3).Select(height => _alice.Pay(branch.Coinbase(height), 0, outputs: 2400))];
-        branch.Mine(1, splits);
         Assert.Null((await _scene.Writer.Append(branch.Batch(1))).Refusal);
         var honest = branch.ForkAt(branch.Height).Extend(1, nonce: 7);
-        branch.Mine(1, [.. splits.SelectMany(split => Enumerable.Range(0, 2400).Select(output => _alice.Pay(split, 0, output)))]);
+        branch.Mine(1, _alice.Pay(branch.Coinbase(1), fee: 0));
+        var verified = new TaskCompletionSource();
+        _scene.Cores.HoldNextSignatures(verified.Task);
 
         var costly = _scene.Writer.Offer(branch.Batch(branch.Height), null);
-        var report = await _scene.Writer.Offer(honest.Batch(honest.Height), null);
+        await Eventually.True("the signatures are being verified", () => _scene.Cores.HaveSignaturesBegun);
+        var report = await _scene.Writer.Offer(honest.Batch(honest.Height), null).WaitAsync(Eventually.Limit);
         Assert.Equal((1, honest.Tip, false), (report.Accepted, report.Tip.Hash, costly.IsCompleted));
+        verified.SetResult();
 
         // The costly block is judged again by the current chain: of equal work, the first stored block stays the tip.
         Assert.Equal((1, null, honest.Tip), ((await costly).Accepted, (await costly).Refusal, (await costly).Tip.Hash));

@@ -7,14 +7,13 @@ using CsCheck;
 namespace BloomCoin.Ledger.Tests.Histories;
 
 /// <summary>spec/chain 8: after blocks in any order, a node has the best valid chain and its outputs.</summary>
-[Trait("Needs", "Processes")]
 public sealed class HistoryTests(PostgreSqlServer server)
 {
     private const long SqliteCases = 100, PostgreSqlCases = 10;
 
     private readonly HistoryCounts _counts = new();
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Any_history_ends_with_the_tip_and_outputs_of_the_model_on_SQLite()
     {
         var root = StoreFolder.Create("bloom-histories-");
@@ -33,7 +32,7 @@ public sealed class HistoryTests(PostgreSqlServer server)
         _counts.CheckWorth(SqliteCases);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task Any_history_ends_with_the_tip_and_outputs_of_the_model_on_PostgreSQL()
     {
         var start = await server.CreateDatabase();

@@ -2,6 +2,7 @@ using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Ledger.Tests.Pool;
 
@@ -181,7 +182,7 @@ public sealed class SubmitTests : IAsyncLifetime
         var answers = new TaskCompletionSource();
         _scene.Failing.Held = answers.Task;
         var first = _scene.Submit(_scene.Pay(1));
-        await PoolScene.Await(() => Task.FromResult(_scene.Failing.Changes == 1), () => Task.FromResult("the first payment is not being stored"));
+        await Eventually.True("the first payment is being stored", () => _scene.Failing.Changes == 1);
         var others = Enumerable.Range(2, 10).Select(coinbase => _scene.Submit(_scene.Pay(coinbase))).ToList();
         await AwaitQueue("Client", 10);
         answers.SetResult();
@@ -197,7 +198,7 @@ public sealed class SubmitTests : IAsyncLifetime
         var answers = new TaskCompletionSource();
         _scene.Failing.Held = answers.Task;
         var first = _scene.Submit(_scene.Pay(1));
-        await PoolScene.Await(() => Task.FromResult(_scene.Failing.Changes == 1), () => Task.FromResult("the first payment is not being stored"));
+        await Eventually.True("the first payment is being stored", () => _scene.Failing.Changes == 1);
         var garbage = TransactionBatch.Of(Enumerable.Repeat<ReadOnlyMemory<byte>>(new byte[1], 1000));
         var waiting = Enumerable.Range(0, SubmitQueue.MaxWaiting / 1000).Select(_ => _scene.Mempool.Submit(garbage, source: null)).ToList();
         await AwaitQueue("Client", SubmitQueue.MaxWaiting);
@@ -211,8 +212,8 @@ public sealed class SubmitTests : IAsyncLifetime
         await Task.WhenAll([first, .. waiting]);
     }
 
-    private Task AwaitQueue(string sender, int length) => PoolScene.Await(
-        () => Task.FromResult(_scene.Metrics.Find("bloom.mempool.queue", $"sender={sender}") == length), () => Task.FromResult($"not {length} transactions wait"));
+    private Task AwaitQueue(string sender, int length) =>
+        Eventually.Passes(() => Assert.Equal(length, _scene.Metrics.Find("bloom.mempool.queue", $"sender={sender}")));
 
     private static SubmitOutcome[] Outcomes(IEnumerable<SubmitVerdict> verdicts) => [.. verdicts.Select(verdict => verdict.Outcome)];
 }

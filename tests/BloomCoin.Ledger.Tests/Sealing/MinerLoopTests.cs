@@ -11,35 +11,24 @@ using Microsoft.Extensions.Time.Testing;
 namespace BloomCoin.Ledger.Tests.Sealing;
 
 /// <summary>The miner's loop with a scripted chain and mempool: its behaviour when they fail.</summary>
-public sealed partial class MinerLoopTests : IAsyncDisposable
+public sealed partial class MinerLoopTests
 {
     private static readonly Owner Miner = new("miner");
 
     private static readonly ChainParameters Network = Owner.NetworkOf(Miner);
 
-    private static readonly MinerSettings Settings = new(Miner.Key, KuramotoProfile.Standard, RoundsPerSecond: 20_000, TimeSpan.FromSeconds(10));
-
-    private readonly ScriptedChain _chain = new(Network);
-    private readonly CancellationTokenSource _stopping = new();
-    private Task _run = Task.CompletedTask;
-
-    public async ValueTask DisposeAsync()
-    {
-        await _stopping.CancelAsync();
-        await _run;
-        _stopping.Dispose();
-    }
+    private static readonly MinerSettings Settings = new(Miner.Key, KuramotoProfile.Standard, RoundsPerSecond: 100, TimeSpan.FromHours(1));
 
     [Fact]
     public async Task After_a_refused_block_the_next_one_is_empty_and_later_ones_are_full()
     {
-        _chain.Waiting = [_chain.Payment];
-        _chain.Verdict = block => block.Transactions.Count > 1 && _chain.Blocks.Count == 0
+        await using var miner = new SimulatedMiner(Network);
+        miner.Chain.Waiting = [miner.Chain.Payment];
+        miner.Chain.Verdict = block => block.Transactions.Count > 1 && miner.Chain.Blocks.Count == 0
             ? new BlockRefusal(1, 6, "a payment that the mempool should not have chosen", RefusalKind.Invalid, block.Hash)
             : null;
-        Start();
-        await _chain.AwaitOffered(4);
-        Assert.Equal([2, 1, 2, 2], _chain.Offered.Take(4).Select(block => block.Transactions.Count));
+        miner.RunUntil(() => miner.Chain.Offered.Count >= 4);
+        Assert.Equal([2, 1, 2, 2], miner.Chain.Offered.Take(4).Select(block => block.Transactions.Count));
     }
 
     [Fact]
@@ -60,43 +49,44 @@ public sealed partial class MinerLoopTests : IAsyncDisposable
     [Fact]
     public async Task Mining_continues_after_a_temporary_failure_of_the_chain()
     {
+        await using var miner = new SimulatedMiner(Network);
         var failures = 0;
-        _chain.Verdict = _ => ++failures <= 2 ? throw new TimeoutException("the chain is away") : null;
-        Start();
-        await _chain.AwaitOffered(4);
-        Assert.True(_chain.Blocks.Count >= 1);
+        miner.Chain.Verdict = _ => ++failures <= 2 ? throw new TimeoutException("the chain is away") : null;
+        miner.RunUntil(() => miner.Chain.Offered.Count >= 4);
+        Assert.True(miner.Chain.Blocks.Count >= 1);
     }
 
     [Fact]
     public async Task The_mempool_is_asked_again_if_its_tip_differs()
     {
-        _chain.MempoolTip = new Hash256(new byte[32]);
-        Start();
-        await _chain.AwaitSelections(3);
-        Assert.Empty(_chain.Offered);
-        _chain.MempoolTip = null;
-        await _chain.AwaitOffered(1);
+        await using var miner = new SimulatedMiner(Network);
+        miner.Chain.MempoolTip = new Hash256(new byte[32]);
+        miner.RunUntil(() => miner.Chain.Selections >= 3);
+        Assert.Empty(miner.Chain.Offered);
+        miner.Chain.MempoolTip = null;
+        miner.RunUntil(() => miner.Chain.Offered.Count >= 1);
     }
 
     [Fact]   // else the sealer misses its turns for as long as the mempool recovers from an outage
     public async Task While_the_mempool_does_not_answer_blocks_are_empty_and_later_ones_are_full()
     {
-        _chain.Waiting = [_chain.Payment];
-        _chain.MempoolAnswers = new TaskCompletionSource();
-        Start();
-        await _chain.AwaitOffered(1);
-        _chain.MempoolAnswers.SetResult();
-        await Eventually.True("a block has the payment", () => _chain.Offered[^1].Transactions.Count == 2);
-        Assert.Single(_chain.Offered[0].Transactions);
+        await using var miner = new SimulatedMiner(Network);
+        miner.Chain.Waiting = [miner.Chain.Payment];
+        miner.Chain.MempoolAnswers = new TaskCompletionSource();
+        miner.RunUntil(() => miner.Chain.Offered.Count >= 1);
+        await Task.Run(miner.Chain.MempoolAnswers.SetResult, TestContext.Current.CancellationToken);
+        miner.RunUntil(() => miner.Chain.Offered[^1].Transactions.Count == 2);
+        Assert.Single(miner.Chain.Offered[0].Transactions);
     }
 
     [Fact]
     public async Task Each_block_extends_the_previous_one()
     {
-        Start();
-        await _chain.AwaitOffered(5);
+        await using var miner = new SimulatedMiner(Network);
+        miner.RunUntil(() => miner.Chain.Offered.Count >= 5);
         Assert.Equal(
-            _chain.Blocks.Take(4).Select(block => block.Hash).Prepend(Network.GenesisHash), _chain.Blocks.Take(5).Select(block => block.Header.PrevHash));
+            miner.Chain.Blocks.Take(4).Select(block => block.Hash).Prepend(Network.GenesisHash),
+            miner.Chain.Blocks.Take(5).Select(block => block.Header.PrevHash));
     }
 
     [Fact]   // spec/networks 2.9
@@ -227,19 +217,6 @@ public sealed partial class MinerLoopTests : IAsyncDisposable
         return ChainParameters.Sealed(Owner.NetworkOf(Miner, older, newest).Definition! with { IdleTime = 600, BlockTime = 5 });
     }
 
-    private static MinerLoop Loop(ScriptedChain chain, ChainParameters network, TimeProvider time, MinerSettings settings) => new(
-        "miner:0", settings, chain, end => new BlockTemplate(end, (SealedRules)network.Rules, Miner.Key),
-        new MinerFigures(), time, NullLogger.Instance)
-    {
-        FirstAttempt = 0,
-    };
-
-    private void Start()
-    {
-        var loop = Loop(_chain, Network, TimeProvider.System, Settings);
-        _run = Task.Run(() => loop.Run(_stopping.Token));
-    }
-
     /// <summary>A miner without peers on a simulated clock.</summary>
     private sealed class SimulatedMiner : IAsyncDisposable
     {
@@ -250,7 +227,12 @@ public sealed partial class MinerLoopTests : IAsyncDisposable
         public SimulatedMiner(ChainParameters network)
         {
             (Time, Chain) = (new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(network.Genesis.Header.Timestamp)), new ScriptedChain(network));
-            _loop = Loop(Chain, network, Time, Settings with { RoundsPerSecond = 100, GossipInterval = TimeSpan.FromHours(1) });
+            _loop = new MinerLoop(
+                "miner:0", Settings, Chain, end => new BlockTemplate(end, (SealedRules)network.Rules, Miner.Key),
+                new MinerFigures(), Time, NullLogger.Instance)
+            {
+                FirstAttempt = 0,
+            };
             _run = _loop.Run(_stopping.Token);
         }
 
@@ -267,6 +249,12 @@ public sealed partial class MinerLoopTests : IAsyncDisposable
             for (var passed = TimeSpan.Zero; passed < time; passed += RoundPacer.Tick) Time.Advance(RoundPacer.Tick);
         }
 
+        public void RunUntil(Func<bool> condition)
+        {
+            for (var end = Time.GetUtcNow().AddMinutes(10); !condition(); Time.Advance(RoundPacer.Tick))
+                Assert.True(Time.GetUtcNow() < end, "the condition does not hold within ten simulated minutes");
+        }
+
         public async ValueTask DisposeAsync()
         {
             await _stopping.CancelAsync();
@@ -280,7 +268,6 @@ public sealed partial class MinerLoopTests : IAsyncDisposable
     {
         private readonly Lock _lock = new();
         private readonly List<Block> _blocks = [], _offered = [];
-        private int _selections;
         private TaskCompletionSource _changed = new();
 
         public Transaction Payment { get; } = new Owner("payer").Pay(1000, 10, [new OutPoint(network.GenesisHash, 0)]);
@@ -297,6 +284,9 @@ public sealed partial class MinerLoopTests : IAsyncDisposable
 
         /// <summary>The number of calls that asked for the tip or for payments.</summary>
         public int Questions { get; private set; }
+
+        /// <summary>The number of calls that asked for the payments of a block.</summary>
+        public int Selections { get; private set; }
 
         public Hash256? MempoolTip { get; set; }
 
@@ -326,8 +316,6 @@ public sealed partial class MinerLoopTests : IAsyncDisposable
         }
 
         public Task AwaitOffered(int count) => Eventually.True($"{count} blocks are offered", () => Offered.Count >= count);
-
-        public Task AwaitSelections(int count) => Eventually.True($"the mempool is asked {count} times", () => _selections >= count);
 
         private Task<ChainTip> GetTip() => Task.FromResult(new ChainTip(Headers()[^1].Hash, Headers().Count - 1, new ChainWork(1)));
 
@@ -368,7 +356,7 @@ public sealed partial class MinerLoopTests : IAsyncDisposable
 
         public async Task<BlockSelection> SelectForBlock(int maxBytes)
         {
-            Interlocked.Increment(ref _selections);
+            Selections++;
             await MempoolAnswers.Task;
             return new BlockSelection(MempoolTip ?? Headers()[^1].Hash, 0, TransactionBatch.Of(Waiting.Select(one => one.Bytes)));
         }

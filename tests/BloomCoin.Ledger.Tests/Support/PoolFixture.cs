@@ -15,7 +15,8 @@ internal abstract class PoolFixture(ChainParameters network)
     /// <summary>The chain that funds the owner: 20 blocks, whose coinbases are mature up to height 14.</summary>
     public PayingBranch Branch => field ??= PayingBranch.FromGenesis(Miner, network).Extend(20);
 
-    public ShiftedTime Time { get; } = new();
+    /// <summary>The clock of the product's code and timers. It stands still unless the test advances it.</summary>
+    public JumpingTime Time { get; } = new(TimeProvider.System.GetUtcNow());
 
     public FailingMempool Failing { get; } = new();
 
@@ -41,36 +42,26 @@ internal abstract class PoolFixture(ChainParameters network)
     /// <summary>Returns the stored txids, which would survive a crash.</summary>
     public async Task<Hash256[]> KeptIds() => [.. (await Kept.ReadTransactions(0, 5000)).Select(one => one.Id)];
 
-    /// <summary>Completes when exactly these transactions are in the mempool and in the store.</summary>
-    public Task AwaitHeld(params Hash256[] ids) => Await(
-        async () => ids.ToHashSet().SetEquals(await Held()) && ids.ToHashSet().SetEquals(await KeptIds()),
-        async () => $"the mempool has {string.Join(", ", await Held())}, and the store {string.Join(", ", await KeptIds())}, not {string.Join(", ", ids)}");
+    /// <summary>Asserts that exactly these transactions are in the mempool and in the store.</summary>
+    public async Task AssertHeld(params Hash256[] ids)
+    {
+        Assert.Equal(ids.Order(), (await Held()).Order());
+        Assert.Equal(ids.Order(), (await KeptIds()).Order());
+    }
 
-    /// <summary>Returns the next announcement that contains a transaction.</summary>
+    /// <summary>Completes when exactly these transactions are in the mempool and in the store.</summary>
+    public Task AwaitHeld(params Hash256[] ids) => Eventually.Passes(() => AssertHeld(ids));
+
+    /// <summary>Returns the first announcement that contains a transaction; null if there is none.</summary>
+    public TransactionNews? FindNews(Hash256 id, Func<TransactionNews, bool>? which = null) =>
+        Announcements.FirstOrDefault(one => IdsOf(one.Txids).Contains(id) && which?.Invoke(one) != false);
+
+    /// <summary>Waits for an announcement that contains a transaction, and returns it.</summary>
     public async Task<TransactionNews> AwaitNews(Hash256 id, Func<TransactionNews, bool>? which = null)
     {
-        TransactionNews? news = null;
-        await Await(
-            () =>
-            {
-                news = Announcements.FirstOrDefault(one => IdsOf(one.Txids).Contains(id) && which?.Invoke(one) != false);
-                return Task.FromResult(news is not null);
-            },
-            () => Task.FromResult($"{id} was not announced"));
-        return news!;
+        await Eventually.True($"{id} is announced", () => FindNews(id, which) is not null);
+        return FindNews(id, which)!;
     }
 
     public static Hash256[] IdsOf(byte[] txids) => [.. txids.Chunk(Hash256.Length).Select(id => new Hash256(id))];
-
-    /// <summary>Checks a condition every 10 ms until it holds, for at most a minute.</summary>
-    public static async Task Await(Func<Task<bool>> condition, Func<Task<string>> failure)
-    {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (!await condition())
-        {
-            if (deadline.IsCancellationRequested) Assert.Fail(await failure());
-            await poll.WaitForNextTickAsync(CancellationToken.None);
-        }
-    }
 }

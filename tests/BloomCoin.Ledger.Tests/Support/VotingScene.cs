@@ -14,7 +14,6 @@ using BloomCoin.Phases.Kuramoto;
 using BloomCoin.Testing;
 using BloomCoin.Testing.Peers;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Ledger.Tests.Support;
 
@@ -273,30 +272,6 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
     Task<bool> IReplicaHost.HasPayments() => Task.FromResult(false);
 
     private string NewDirectory() => _folder.CreateSubdirectory(Path.GetRandomFileName()).FullName;
-}
-
-/// <summary>Cores whose next work can be held up.</summary>
-internal sealed class HeldCores : Cores
-{
-    private Task? _next;
-
-    public void HoldNext(Task until) => _next = until;
-
-    public override async Task<T> Run<T>(Func<T> work)
-    {
-        await (Interlocked.Exchange(ref _next, null) ?? Task.CompletedTask);
-        return await base.Run(work);
-    }
-}
-
-/// <summary>A simulated clock whose time of day can be wrong, while its durations are right.</summary>
-internal sealed class JumpingTime(DateTimeOffset start) : FakeTimeProvider(start)
-{
-    public TimeSpan Error { get; set; }
-
-    public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + Error;
-
-    public override long GetTimestamp() => base.GetUtcNow().Ticks;
 }
 
 /// <summary>A store of votes whose steps fail on request, before or after their commit.</summary>

@@ -30,6 +30,8 @@ internal sealed class WriterScene : IAsyncDisposable
     /// <summary>The blocks that the writer published with new tips.</summary>
     public ConcurrentQueue<StoredBlock> Published { get; } = new();
 
+    public HeldCores Cores { get; } = new();
+
     public RecordingLog<ChainWriter> Log { get; } = new();
 
     public static async Task<WriterScene> Start(ChainParameters? parameters = null)
@@ -54,7 +56,10 @@ internal sealed class WriterScene : IAsyncDisposable
             {
                 foreach (var block in change.Blocks) Published.Enqueue(block);
                 return Task.CompletedTask;
-            });
+            })
+        {
+            Cores = Cores,
+        };
         await writer.Load();
         return writer;
     }

@@ -43,6 +43,7 @@ public abstract partial class ChainStoreRules
     [Fact]   // a read after the takeover returns every acknowledged write and no other
     public async Task A_takeover_during_writes_sees_every_acknowledged_write()
     {
+        const int Most = 1_000_000;   // the writes go on for as long as a busy machine delays the takeover
         for (var round = 0; round < 10; round++)
         {
             var old = await Writers.TakeOver("a");
@@ -52,7 +53,7 @@ public abstract partial class ChainStoreRules
             {
                 for (var number = 0; ; number++)
                 {
-                    await Mempool.Change(old, new MempoolChange([Kept((round * 1000) + number)], [], []));
+                    await Mempool.Change(old, new MempoolChange([Kept((round * Most) + number)], [], []));
                     Interlocked.Increment(ref acknowledged);
                     begun.TrySetResult();
                 }
@@ -60,9 +61,9 @@ public abstract partial class ChainStoreRules
             await begun.Task;
 
             var newest = await Writers.TakeOver("a");
-            var found = await Mempool.ReadTransactions(0, 1000);
+            var found = await Mempool.ReadTransactions(0, Most);
             await Refused(() => writing);
-            Assert.Equal(found.Select(one => one.Id), (await Mempool.ReadTransactions(0, 1000)).Select(one => one.Id));
+            Assert.Equal(found.Select(one => one.Id), (await Mempool.ReadTransactions(0, Most)).Select(one => one.Id));
             Assert.Equal(acknowledged, found.Count);
             await Mempool.Change(newest, new MempoolChange([], [.. found.Select(one => one.Id)], []));
         }

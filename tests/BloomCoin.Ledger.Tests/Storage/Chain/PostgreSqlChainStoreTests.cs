@@ -7,7 +7,7 @@ using Npgsql;
 namespace BloomCoin.Ledger.Tests.Storage.Chain;
 
 /// <summary>Runs the rules on PostgreSQL, in the layout of a new database.</summary>
-[Trait("Needs", "Processes")]
+[Trait("Needs", "PostgreSQL")]
 public class PostgreSqlChainStoreTests(PostgreSqlServer server) : ChainStoreRules
 {
     /// <summary>An empty database in each layout. Copying it takes less time than to run the scripts again for each test.</summary>

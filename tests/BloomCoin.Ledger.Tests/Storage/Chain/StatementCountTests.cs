@@ -8,7 +8,7 @@ namespace BloomCoin.Ledger.Tests.Storage.Chain;
 /// Limits the round trips to PostgreSQL per append. Between two machines each takes about a millisecond. To allow more, change the number
 /// here and give the reason.
 /// </summary>
-[Trait("Needs", "Processes")]
+[Trait("Needs", "PostgreSQL")]
 public sealed class StatementCountTests(PostgreSqlServer server)
 {
     [Theory]

@@ -7,7 +7,6 @@ using BloomCoin.Testing.Processes;
 namespace BloomCoin.Ledger.Tests.Storage.Crash;
 
 /// <summary>Kills a process in the middle of its writes (kill -9). Every acknowledged write must survive.</summary>
-[Trait("Needs", "Processes")]
 [Trait("Needs", "Time")]
 public sealed class CrashTests(PostgreSqlServer server)
 {
@@ -21,7 +20,7 @@ public sealed class CrashTests(PostgreSqlServer server)
         directory.Delete(recursive: true);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task PostgreSQL_has_one_consistent_tip_whenever_the_writer_is_killed() =>
         await KillManyTimes("postgresql", await server.CreateDatabase());
 

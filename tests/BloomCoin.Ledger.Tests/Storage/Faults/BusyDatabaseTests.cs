@@ -6,7 +6,7 @@ using Npgsql;
 namespace BloomCoin.Ledger.Tests.Storage.Faults;
 
 /// <summary>Maintenance of a PostgreSQL database while silos use it.</summary>
-[Trait("Needs", "Processes")]
+[Trait("Needs", "PostgreSQL")]
 public sealed partial class BusyDatabaseTests(PostgreSqlServer server)
 {
     private static readonly SchemaScript Script =
@@ -73,6 +73,6 @@ public sealed partial class BusyDatabaseTests(PostgreSqlServer server)
         await command.ExecuteNonQueryAsync();
     }
 
-    [GeneratedRegex("```sql\n(?<sql>[^`]*)```", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("```sql\n(?<sql>[^`]*)```", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: Timeout.Infinite)]
     private static partial Regex SqlBlock();
 }

@@ -5,9 +5,9 @@ using Npgsql;
 namespace BloomCoin.Ledger.Tests.Storage.Faults;
 
 /// <summary>A database with a primary and a standby, both in the connection string.</summary>
-[Trait("Needs", "Processes")]
+[Trait("Needs", "PostgreSQL")]
 [Trait("Needs", "Time")]
-public sealed class FailoverTests
+public sealed class FailoverTests(PostgreSqlServer server)
 {
     /// <summary>Takes a minute, and two more seconds after it was cancelled. Npgsql then gives the connection up, and would avoid the host for ten seconds.</summary>
     private const string Stubborn = "DO $$ BEGIN PERFORM pg_sleep(60); EXCEPTION WHEN query_canceled THEN PERFORM pg_sleep(2); END $$";
@@ -45,22 +45,25 @@ public sealed class FailoverTests
     [Fact]
     public async Task One_statement_that_takes_too_long_leaves_the_host_in_use()
     {
-        await using var server = PostgreSqlServer.Own();
-        var connectionString = new NpgsqlConnectionStringBuilder(await server.CreateDatabase()) { CommandTimeout = 1, CancellationTimeout = 100 };
-        connectionString.Host = $"{connectionString.Host}:{connectionString.Port},{connectionString.Host}:1";
+        using var closed = new ClosedPort();
+        var database = await server.CreateDatabase();
+        var connectionString = new NpgsqlConnectionStringBuilder(database) { CancellationTimeout = 100 };
+        connectionString.Host = $"{HostOf(database)},{closed}";
         await using var hosts = new PostgreSqlHosts(connectionString);
         await hosts.Start();
         await using (var slow = hosts.CreateCommand(Stubborn))
+        {
+            slow.CommandTimeout = 1;
             await Assert.ThrowsAsync<NpgsqlException>(() => slow.ExecuteNonQueryAsync());
+        }
 
         await using var next = hosts.CreateCommand("SELECT 1");
         Assert.Equal(1, await next.ExecuteScalarAsync());
     }
 
-    [Theory, InlineData(3, 60, true), InlineData(10, 3, false)]   // one round of questions takes 2 s
+    [Theory, InlineData(3, 180, true), InlineData(180, 3, false)]   // one round of questions takes 2 s
     public async Task A_slow_primary_has_the_timeout_of_the_connection_string(int delay, int timeout, bool isFound)
     {
-        await using var server = PostgreSqlServer.Own();
         using var closed = new ClosedPort();
         var database = await server.CreateDatabase();
         await using var hosts = new PostgreSqlHosts(new NpgsqlConnectionStringBuilder(database)

@@ -5,12 +5,12 @@ using Npgsql;
 namespace BloomCoin.Ledger.Tests.Storage.Faults;
 
 /// <summary>Somebody or something keeps the store from writing, although it answers reads. The probe names it.</summary>
-[Trait("Needs", "Processes")]
 public sealed class HeldTipTests(PostgreSqlServer server)
 {
     [Theory]
     [InlineData("SELECT * FROM tip FOR UPDATE")]
     [InlineData("LOCK TABLE tip")]
+    [Trait("Needs", "PostgreSQL")]
     public async Task A_forgotten_session_is_named_with_the_way_to_end_it(string statement)
     {
         var connectionString = await server.CreateDatabase();
@@ -30,7 +30,7 @@ public sealed class HeldTipTests(PostgreSqlServer server)
         Assert.NotNull(await storage.Chain.ProbeWrite());
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task An_ordinary_login_can_name_a_session_of_another_user()
     {
         var connectionString = await server.CreateDatabase();
@@ -49,7 +49,7 @@ public sealed class HeldTipTests(PostgreSqlServer server)
         await Run(administrator, $"ROLLBACK; REASSIGN OWNED BY {login} TO CURRENT_USER; DROP OWNED BY {login}; DROP ROLE {login}");
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task A_silo_that_writes_for_long_is_no_fault()
     {
         var connectionString = await server.CreateDatabase();
@@ -62,7 +62,7 @@ public sealed class HeldTipTests(PostgreSqlServer server)
         Assert.True(busy is { IsTransient: true, Condition: null }, busy.Message);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task A_missing_synchronous_standby_is_named()
     {
         await using var own = PostgreSqlServer.Own();
@@ -71,11 +71,14 @@ public sealed class HeldTipTests(PostgreSqlServer server)
         await using var administrator = await Open(connectionString);
         await Run(administrator, "ALTER SYSTEM SET synchronous_standby_names = 'standby1'");
         await Run(administrator, "SELECT pg_reload_conf()");
-        ChainStoreException? fault = null;
-        await Eventually.True("the server has read its settings", async () => (fault = await Record.ExceptionAsync(() => storage.Chain.ProbeWrite()) as ChainStoreException) is not null);
 
-        Assert.Equal("commits wait for a synchronous standby: synchronous_standby_names is 'standby1', and none is connected", fault!.Message);
-        Assert.Equal(ConditionKind.TipHeld, fault.Condition);
+        await Eventually.Passes(async () =>
+        {
+            var fault = await Assert.ThrowsAsync<ChainStoreException>(() => storage.Chain.ProbeWrite());
+            Assert.Equal(
+                "commits wait for a synchronous standby: synchronous_standby_names is 'standby1', and none is connected", fault.Message);
+            Assert.Equal(ConditionKind.TipHeld, fault.Condition);
+        });
     }
 
     [Fact]

@@ -5,7 +5,7 @@ using Npgsql;
 namespace BloomCoin.Ledger.Tests.Storage.Faults;
 
 /// <summary>More questions than a silo has connections to PostgreSQL. They hang here, because the table that they read is locked.</summary>
-[Trait("Needs", "Processes")]
+[Trait("Needs", "PostgreSQL")]
 public sealed class PoolTests(PostgreSqlServer server)
 {
     private const string Lock = "BEGIN; LOCK TABLE reputation";

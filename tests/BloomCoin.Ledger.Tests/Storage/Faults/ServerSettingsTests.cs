@@ -4,7 +4,7 @@ using BloomCoin.Testing;
 namespace BloomCoin.Ledger.Tests.Storage.Faults;
 
 /// <summary>What an administrator has set up on the server does no harm, or is reported.</summary>
-[Trait("Needs", "Processes")]
+[Trait("Needs", "PostgreSQL")]
 public sealed class ServerSettingsTests(PostgreSqlServer server)
 {
     [Theory, InlineData("off", "on"), InlineData("local", "local"), InlineData("remote_apply", "remote_apply")]

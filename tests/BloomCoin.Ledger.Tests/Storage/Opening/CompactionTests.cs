@@ -6,7 +6,7 @@ using Npgsql;
 namespace BloomCoin.Ledger.Tests.Storage.Opening;
 
 /// <summary>The step from the tables that all versions can write to those that take half the disk.</summary>
-[Trait("Needs", "Processes")]
+[Trait("Needs", "PostgreSQL")]
 public sealed class CompactionTests(PostgreSqlServer server) : IAsyncLifetime
 {
     private const string IsCompact = "SELECT to_regclass('maker') IS NOT NULL";

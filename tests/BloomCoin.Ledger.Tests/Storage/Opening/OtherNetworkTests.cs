@@ -7,7 +7,6 @@ using Npgsql;
 namespace BloomCoin.Ledger.Tests.Storage.Opening;
 
 /// <summary>The chain of another network is refused before its schema is changed, so that the older version that wrote it can still open it.</summary>
-[Trait("Needs", "Processes")]
 public sealed class OtherNetworkTests(PostgreSqlServer server)
 {
     private const int OlderSchema = 7;
@@ -26,7 +25,7 @@ public sealed class OtherNetworkTests(PostgreSqlServer server)
         folder.Delete(recursive: true);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task On_PostgreSQL()
     {
         var connectionString = await server.CreateDatabase();

@@ -5,7 +5,6 @@ using Npgsql;
 namespace BloomCoin.Ledger.Tests.Storage.Opening;
 
 /// <summary>What changes the place of a store, and what must not (spec/finality 4).</summary>
-[Trait("Needs", "Processes")]
 public sealed class PlaceTests(PostgreSqlServer server) : IDisposable
 {
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-place-");
@@ -46,7 +45,7 @@ public sealed class PlaceTests(PostgreSqlServer server) : IDisposable
         Assert.False((await Step(data)).IsRestored);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task A_database_keeps_its_place_through_compaction_and_for_every_login_but_a_copy_has_its_own()
     {
         var database = await server.CreateDatabase();
@@ -65,7 +64,7 @@ public sealed class PlaceTests(PostgreSqlServer server) : IDisposable
         Assert.NotEqual(place, await PlaceOf(await server.CopyDatabase(database)));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task A_table_that_is_restored_into_the_same_database_has_another_place()
     {
         var database = await server.CreateDatabase();

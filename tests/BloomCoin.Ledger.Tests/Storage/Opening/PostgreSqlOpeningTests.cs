@@ -9,7 +9,6 @@ using Npgsql;
 namespace BloomCoin.Ledger.Tests.Storage.Opening;
 
 /// <summary>The errors when PostgreSQL cannot be opened, and when it fails later.</summary>
-[Trait("Needs", "Processes")]
 public sealed class PostgreSqlOpeningTests(PostgreSqlServer server)
 {
     [Fact]
@@ -26,7 +25,7 @@ public sealed class PostgreSqlOpeningTests(PostgreSqlServer server)
         Assert.DoesNotContain("open-sesame", refusal.ToString(), StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task The_error_quotes_the_message_of_a_server_that_refuses_the_connection()
     {
         var settings = new NpgsqlConnectionStringBuilder(await server.CreateDatabase()) { Database = "nowhere" };
@@ -60,6 +59,7 @@ public sealed class PostgreSqlOpeningTests(PostgreSqlServer server)
     [InlineData("MaxAutoPrepare=0;GssEncryptionMode=Prefer", 0, GssEncryptionMode.Prefer)]
     [InlineData("max auto prepare=0", 0, GssEncryptionMode.Disable)]
     [InlineData("Auto Prepare Min Usages=2", 64, GssEncryptionMode.Disable)]
+    [Trait("Needs", "PostgreSQL")]
     public async Task A_default_applies_unless_the_setting_is_given_in_any_spelling(string given, int prepared, GssEncryptionMode gss)
     {
         await using var storage = await ChainStorage.OpenPostgreSql($"{await server.CreateDatabase()};{given}");
@@ -68,7 +68,7 @@ public sealed class PostgreSqlOpeningTests(PostgreSqlServer server)
         Assert.Equal((prepared, gss), (used.MaxAutoPrepare, used.GssEncryptionMode));
     }
 
-    [Fact]   // Orleans logs the data source's connection string
+    [Fact, Trait("Needs", "PostgreSQL")]   // Orleans logs the data source's connection string
     public async Task The_data_source_does_not_reveal_the_password()
     {
         var settings = new NpgsqlConnectionStringBuilder(await server.CreateDatabase()) { Password = "open-sesame" };
@@ -77,7 +77,7 @@ public sealed class PostgreSqlOpeningTests(PostgreSqlServer server)
         Assert.DoesNotContain("open-sesame", storage.Orleans.ConnectionString, StringComparison.Ordinal);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task A_lost_connection_is_transient_and_the_next_call_opens_a_new_one()
     {
         var chain = TestChain.New(10);
@@ -114,7 +114,7 @@ public sealed class PostgreSqlOpeningTests(PostgreSqlServer server)
         Assert.Equal(ConditionKind.DatabaseUnavailable, failure.Condition);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task Processes_that_start_together_on_a_new_database_can_all_open_it()
     {
         var connectionString = await server.CreateDatabase();

@@ -17,7 +17,7 @@ public sealed class SqliteOrleansTableTests : OrleansTableRules
 }
 
 /// <summary>Runs the rules on PostgreSQL.</summary>
-[Trait("Needs", "Processes")]
+[Trait("Needs", "PostgreSQL")]
 public sealed class PostgreSqlOrleansTableTests(PostgreSqlServer server) : OrleansTableRules
 {
     protected override async Task<ChainStorage> OpenEmpty() => await ChainStorage.OpenPostgreSql(await server.CreateDatabase());

@@ -5,7 +5,7 @@ using Npgsql;
 namespace BloomCoin.Ledger.Tests.Storage.Schema;
 
 /// <summary>Runs the rules on PostgreSQL.</summary>
-[Trait("Needs", "Processes")]
+[Trait("Needs", "PostgreSQL")]
 public sealed class PostgreSqlSchemaTests(PostgreSqlServer server) : SchemaRules
 {
     private string _connectionString = "";

@@ -1,11 +1,12 @@
 using System.Data.Common;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Ledger.Tests.Storage.Schema;
 
 /// <summary>Runs the rules on SQLite.</summary>
 public sealed class SqliteSchemaTests : SchemaRules
 {
-    private readonly string _directory = Directory.CreateTempSubdirectory("bloom-schema-").FullName;
+    private readonly string _directory = StoreFolder.Create("bloom-schema-").FullName;
 
     private protected override SqlDialect Dialect => SqlDialect.Sqlite;
 
