@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Grains.Tests.Addresses;
 
+[Trait("Needs", "Time")]
 public sealed class AddressBookGrainTests
 {
     private static readonly AddressQuery Any = new(1, [], []);

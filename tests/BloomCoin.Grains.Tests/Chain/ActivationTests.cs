@@ -16,6 +16,7 @@ namespace BloomCoin.Grains.Tests.Chain;
 
 /// <summary>The Chain and Sync grains of a sealer call each other. Orleans starts and ends them when silos join or leave.</summary>
 /// <remarks>The clock stands still, and calls time out only after a hang, so neither a timer nor a retry resolves a deadlock.</remarks>
+[Trait("Needs", "Time")]
 public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProvider, IConfigureGrainContext
 {
     private static readonly DeactivationReason Duplicate = new(DeactivationReasonCode.DuplicateActivation, "activated elsewhere");

@@ -11,6 +11,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace BloomCoin.Grains.Tests.Chain;
 
 /// <summary>The store's tip is authoritative: the blocks of a second writer are detected, not overwritten.</summary>
+[Trait("Needs", "Time")]
 public sealed class FencingTests
 {
     private readonly Owner _alice = new("alice");

@@ -9,6 +9,7 @@ namespace BloomCoin.Grains.Tests.Chain;
 /// <summary>
 /// Lost notifications of segments: the write still succeeds, the other recipients are notified, and the segment detects the change by itself.
 /// </summary>
+[Trait("Needs", "Time")]
 public sealed class LostNewsTests : IAsyncLifetime
 {
     private readonly ConcurrentQueue<string> _called = new();

@@ -6,6 +6,7 @@ using BloomCoin.Ledger.Tests.Support;
 namespace BloomCoin.Grains.Tests.Chain;
 
 /// <summary>Reads of headers and blocks: from segments for the best chain, from the block reader for any branch.</summary>
+[Trait("Needs", "Time")]
 public sealed class SegmentTests : IAsyncLifetime
 {
     private ChainCluster _cluster = null!;

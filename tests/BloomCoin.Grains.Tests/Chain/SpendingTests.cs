@@ -7,6 +7,7 @@ using BloomCoin.Ledger.Tests.Support;
 namespace BloomCoin.Grains.Tests.Chain;
 
 /// <summary>spec/chain 7.6: spending rules on the tip, on side branches, and for descendants of invalid blocks.</summary>
+[Trait("Needs", "Time")]
 public sealed class SpendingTests : IAsyncLifetime
 {
     private readonly Owner _alice = new("alice");

@@ -7,6 +7,7 @@ using static BloomCoin.Ledger.Tests.Support.Contributions;
 namespace BloomCoin.Grains.Tests.Events;
 
 /// <summary>The events that the grains publish, as seen by a reader of the event log.</summary>
+[Trait("Needs", "Time")]
 public sealed class PublishedEventsTests
 {
     [Fact]

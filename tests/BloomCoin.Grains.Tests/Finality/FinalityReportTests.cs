@@ -149,7 +149,7 @@ public sealed class FinalityReportTests
         Assert.NotNull(await node.Read(ConditionKind.FinalityStalled));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_node_that_joins_asks_for_a_quorum_in_every_stretch_and_keeps_past_ones()
     {
         await using var node = await VotingScene.Start();

@@ -5,6 +5,7 @@ using BloomCoin.Testing;
 namespace BloomCoin.Grains.Tests.Gateways;
 
 /// <summary>The directory's grain in a cluster. The tests send the reports in place of gateways.</summary>
+[Trait("Needs", "Time")]
 public sealed class GatewayDirectoryTests
 {
     [Fact]   // spec/wire-protocol 3.4: the other gateways must know the nonce of a new one

@@ -4,6 +4,7 @@ using BloomCoin.Grains.Tests.Support;
 namespace BloomCoin.Grains.Tests.Gateways;
 
 /// <summary>The list of silos, which comes from memory and must say the same as Orleans' membership table.</summary>
+[Trait("Needs", "Time")]
 public sealed class SilosTests
 {
     [Fact]

@@ -5,6 +5,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Grains.Tests.Health;
 
+[Trait("Needs", "Time")]
 public sealed class NoGatewayTests
 {
     [Fact]

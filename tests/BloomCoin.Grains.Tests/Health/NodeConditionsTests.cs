@@ -112,7 +112,7 @@ public sealed class NodeConditionsTests
         Assert.Equal(0, here.Metric(ConditionKind.ClockDiffers));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_gateway_shows_what_a_compute_silo_reports()
     {
         await using var cluster = await ChainCluster.Start(count: 2, roles: [SiloRoles.Gateway, SiloRoles.Compute]);

@@ -7,6 +7,7 @@ using BloomCoin.Ledger.Storage;
 namespace BloomCoin.Grains.Tests.Mempool;
 
 /// <summary>A payment that only this node knows must reach the sealers.</summary>
+[Trait("Needs", "Time")]
 public sealed class AnnouncingAgainTests : IAsyncLifetime
 {
     private ChainCluster _cluster = null!;

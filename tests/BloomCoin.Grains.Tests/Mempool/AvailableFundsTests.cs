@@ -7,6 +7,7 @@ using BloomCoin.Ledger.Tests.Support;
 namespace BloomCoin.Grains.Tests.Mempool;
 
 /// <summary>What an address can pay with: its outputs on the chain and those of pending transactions.</summary>
+[Trait("Needs", "Time")]
 public sealed class AvailableFundsTests : IAsyncLifetime
 {
     private readonly Owner _friend = new("friend");

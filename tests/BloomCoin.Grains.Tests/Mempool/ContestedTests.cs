@@ -6,6 +6,7 @@ using BloomCoin.Ledger.Tests.Support;
 namespace BloomCoin.Grains.Tests.Mempool;
 
 /// <summary>Two nodes can accept payments that spend the same output. Each learns from the other that its own can be lost.</summary>
+[Trait("Needs", "Time")]
 public sealed class ContestedTests : IAsyncLifetime
 {
     private static readonly Guid Peer = Guid.NewGuid();

@@ -9,6 +9,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace BloomCoin.Grains.Tests.Mempool;
 
 /// <summary>On a network with votes, an accepted payment is not given up while it can still become final.</summary>
+[Trait("Needs", "Time")]
 public sealed class DisplacedTransactionsTests
 {
     private static readonly NetworkDefinition Sealed = Owner.NetworkOf(new Owner("miner")).Definition!;

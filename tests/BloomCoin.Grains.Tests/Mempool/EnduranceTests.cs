@@ -9,6 +9,7 @@ using BloomCoin.Testing;
 namespace BloomCoin.Grains.Tests.Mempool;
 
 /// <summary>The mempool over time: restarts, expiry, repeated announcements, eviction and orphans.</summary>
+[Trait("Needs", "Time")]
 public sealed class EnduranceTests
 {
     private static readonly MempoolLimits Beating = new() { Upkeep = TimeSpan.FromMilliseconds(20) };

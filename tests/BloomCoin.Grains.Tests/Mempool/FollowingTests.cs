@@ -40,6 +40,7 @@ public sealed class FollowingTests : IAsyncLifetime
     }
 
     [Theory, InlineData(false), InlineData(true)]
+    [Trait("Needs", "Time")]
     public async Task The_transactions_of_a_long_block_leave_the_store_in_parts_unless_it_is_undone_meanwhile(bool isUndone)
     {
         var divided = _cluster.Pay(1, outputs: Ledger.Pool.Mempool.DeletedAtOnce + 5);
@@ -72,7 +73,7 @@ public sealed class FollowingTests : IAsyncLifetime
         Assert.DoesNotContain(_cluster.StoreCalls.Skip(before), call => call is "ReadBlocks" or "ReadHeaders" or "ReadUndone");
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task The_silo_has_the_tip_while_it_hosts_the_chain()
     {
         await _cluster.Append(_cluster.Branch.Mine(1, _cluster.Pay(1)), 21);
@@ -146,7 +147,7 @@ public sealed class FollowingTests : IAsyncLifetime
         Assert.Equal([undone.Id], (await _cluster.Mempool.List(10)).Transactions.Single(one => one.Txid == undoneChild.Id).DependsOn);
     }
 
-    [Fact]   // payments wait meanwhile, so the work must not grow with the pool
+    [Fact, Trait("Needs", "Time")]   // payments wait meanwhile, so the work must not grow with the pool
     public async Task A_reorganisation_judges_only_the_transactions_of_the_undone_blocks()
     {
         var divided = _cluster.Pay(1, outputs: (2 * Recovery.PageSize) + 1);
@@ -165,6 +166,7 @@ public sealed class FollowingTests : IAsyncLifetime
     }
 
     [Theory, InlineData(false), InlineData(true)]   // the same miner has the same coinbase on both branches
+    [Trait("Needs", "Time")]
     public async Task Transactions_leave_the_pool_when_a_reorganisation_takes_the_outputs_that_they_spend(bool isSameMiner)
     {
         var fork = _cluster.Branch.ForkAt(20, isSameMiner ? null : new Owner("other"));
@@ -181,6 +183,7 @@ public sealed class FollowingTests : IAsyncLifetime
     }
 
     [Theory, InlineData(20), InlineData(125 - ConnectedBlocks.MaxBlocks)]   // rule 6 is checked at the new height, which is lower here
+    [Trait("Needs", "Time")]
     public async Task Transactions_that_a_reorganisation_makes_immature_or_locked_are_removed(int fork)
     {
         await _cluster.Append(_cluster.Branch.Extend(106), 21);                                // 126
@@ -197,6 +200,7 @@ public sealed class FollowingTests : IAsyncLifetime
     }
 
     [Fact]   // the store lists undone blocks until their transactions are stored, so a crash in between loses none
+    [Trait("Needs", "Time")]
     public async Task Undone_blocks_are_returned_at_the_next_start_when_the_first_try_failed()
     {
         var fork = _cluster.Branch.ForkAt(20);

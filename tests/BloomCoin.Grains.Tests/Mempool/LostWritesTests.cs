@@ -5,6 +5,7 @@ using BloomCoin.Grains.Tests.Support;
 namespace BloomCoin.Grains.Tests.Mempool;
 
 /// <summary>A failover to a standby that had not received the last writes: what the grains have in memory is stored again.</summary>
+[Trait("Needs", "Time")]
 public sealed class LostWritesTests : IAsyncLifetime
 {
     private ChainCluster _cluster = null!;

@@ -7,6 +7,7 @@ using BloomCoin.Ledger.Tests.Support;
 namespace BloomCoin.Grains.Tests.Mempool;
 
 /// <summary>spec/payments 7: what mempools refuse although blocks may contain it.</summary>
+[Trait("Needs", "Time")]
 public sealed class PolicyTests
 {
     /// <summary>The bytes of a transaction with one input and one output.</summary>

@@ -10,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace BloomCoin.Grains.Tests.Mempool;
 
 /// <summary>The gateways take their share of the mempool's signatures, and every signature is checked whatever they do.</summary>
+[Trait("Needs", "Time")]
 public sealed class SharedSignatureTests : IAsyncLifetime
 {
     private const int Share = SharedSignatureChecks.MinShare;

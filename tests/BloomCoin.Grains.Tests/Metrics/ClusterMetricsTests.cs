@@ -10,6 +10,7 @@ using Orleans.TestingHost;
 namespace BloomCoin.Grains.Tests.Metrics;
 
 /// <summary>The state of a cluster-wide grain is reported only by the silo that hosts it.</summary>
+[Trait("Needs", "Time")]
 public sealed class ClusterMetricsTests : IAsyncLifetime
 {
     private static readonly TestBranch Branch = TestBranch.FromGenesis().Extend(12, nonce: 1);

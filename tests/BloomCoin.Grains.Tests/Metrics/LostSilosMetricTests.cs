@@ -10,6 +10,7 @@ namespace BloomCoin.Grains.Tests.Metrics;
 
 /// <summary>Only a silo that ended without a graceful stop counts as lost: BloomSiloLost must not fire after a rollout.</summary>
 /// <remarks>The membership table of these silos answers synchronously, so a notification is counted when its call returns.</remarks>
+[Trait("Needs", "Time")]
 public sealed class LostSilosMetricTests : IAsyncLifetime
 {
     private InProcessTestCluster _cluster = null!;

@@ -123,7 +123,7 @@ public sealed class PeerGrainTests(SharedCluster shared) : IClassFixture<SharedC
         Assert.Equal(2, (await grain.GetRecord()).Transactions);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_connection_ends_with_its_gateway_and_the_grain_is_collected()
     {
         await using var cluster = await ChainCluster.Start(count: 2);

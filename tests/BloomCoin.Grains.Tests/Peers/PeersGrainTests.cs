@@ -43,7 +43,7 @@ public sealed class PeersGrainTests
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Peers(cluster).List(PeerOrder.Age, false, IPeersGrain.Limit + 1));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_peer_has_the_score_of_its_address_and_the_worst_is_first_however_young_its_connection_is()
     {
         await using var cluster = await Start();
@@ -59,6 +59,7 @@ public sealed class PeersGrainTests
     }
 
     [Theory, InlineData(false, "2"), InlineData(true, "3")]
+    [Trait("Needs", "Time")]
     public async Task The_worst_and_the_best_are_found_among_more_peers_than_an_answer_has(bool descending, string first)
     {
         await using var cluster = await Start();
@@ -72,6 +73,7 @@ public sealed class PeersGrainTests
     }
 
     [Theory, InlineData(PeerOrder.Address), InlineData(PeerOrder.Score)]
+    [Trait("Needs", "Time")]
     public async Task The_pages_have_each_of_3000_peers_once(PeerOrder order)
     {
         await using var cluster = await Start();
@@ -83,7 +85,7 @@ public sealed class PeersGrainTests
         Assert.Empty((await Pages(cluster).ListPage(order, descending: false, int.MaxValue, 900)).Peers);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Addresses_without_a_connection_are_listed_by_score_with_their_bans()
     {
         await using var cluster = await Start();
@@ -96,7 +98,7 @@ public sealed class PeersGrainTests
         Assert.Equal((3, "10.2.0.2"), (total, Assert.Single((await Pages(cluster).ListScores(descending: true, 2, 2)).Addresses).Address));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_gateway_that_does_not_answer_is_counted_and_the_others_are_listed()
     {
         await using var cluster = await Start(silos: 2);
@@ -109,7 +111,7 @@ public sealed class PeersGrainTests
         Assert.Single(await Peers(cluster).GetLoads());
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_gateway_dials_and_all_gateways_end_connections()
     {
         await using var cluster = await Start();

@@ -13,6 +13,7 @@ using static BloomCoin.Ledger.Tests.Support.Contributions;
 namespace BloomCoin.Grains.Tests.Phases;
 
 /// <summary>The workers of each gateway merge the phases of its peers, and the height adds one sum from each gateway.</summary>
+[Trait("Needs", "Time")]
 public sealed class GatewaySumsTests : IAsyncLifetime
 {
     private const int Working = 5;

@@ -11,6 +11,7 @@ using Orleans.TestingHost;
 namespace BloomCoin.Grains.Tests.Placement;
 
 /// <summary>Gateways can die at any time, so grains with state are placed on compute silos (docs/architecture.md).</summary>
+[Trait("Needs", "Time")]
 public sealed class PlacementTests(ClusterOfRoles shared) : IClassFixture<ClusterOfRoles>
 {
     private readonly ChainCluster _cluster = shared.Cluster;

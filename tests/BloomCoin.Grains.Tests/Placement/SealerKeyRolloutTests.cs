@@ -11,6 +11,7 @@ using Microsoft.Extensions.Hosting;
 namespace BloomCoin.Grains.Tests.Placement;
 
 /// <summary>A cluster that only reads becomes a sealer: for a while, only its youngest silo has the key.</summary>
+[Trait("Needs", "Time")]
 public sealed class SealerKeyRolloutTests
 {
     [Fact]

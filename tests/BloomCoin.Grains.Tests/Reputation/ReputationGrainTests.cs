@@ -160,5 +160,6 @@ public sealed class ReputationGrainTests(SharedCluster shared) : IClassFixture<S
 
     private Task AwaitBan(string address) => AwaitPush(news => news.Bans is [{ IsManual: false } ban] && ban.Address == address);
 
-    private Task AwaitPush(Func<BanNews, bool> expected) => Eventually.True("the gateway is notified", () => _cluster.Peers.Bans.Any(expected));
+    private Task AwaitPush(Func<BanNews, bool> expected) =>
+        Eventually.True("the gateway is notified", () => _cluster.Peers.Bans.Any(expected));
 }

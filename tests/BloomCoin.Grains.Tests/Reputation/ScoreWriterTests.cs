@@ -6,6 +6,7 @@ using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Reputation;
 
+[Trait("Needs", "Time")]
 public sealed class ScoreWriterTests
 {
     [Fact]

@@ -13,7 +13,7 @@ public sealed class StandingBansTests
 
     public StandingBansTests() => _bans = new StandingBans(_time);
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public void With_no_room_the_ban_of_a_score_that_ends_first_goes_and_one_by_hand_never()
     {
         Add("by hand", hours: 0.5, isManual: true);

@@ -6,6 +6,7 @@ using BloomCoin.Testing;
 namespace BloomCoin.Grains.Tests.Sync;
 
 /// <summary>docs/scenarios 25 on two silos: the silo that hosts the sync, the chain's writer or the peers' grains dies during a sync.</summary>
+[Trait("Needs", "Time")]
 public sealed class LostSiloTests : IAsyncLifetime
 {
     private static readonly TestBranch Branch = TestBranch.FromGenesis().Extend(3_000, nonce: 1);

@@ -15,7 +15,7 @@ public sealed class SyncTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_chain_that_needs_several_requests_is_synced_completely()
     {
         var branch = TestBranch.FromGenesis().Extend(4_100, nonce: 1);
@@ -144,7 +144,7 @@ public sealed class SyncTests : IAsyncLifetime
         Assert.Equal((10, 10), (status.Height, status.HeaderHeight));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task After_a_lost_connection_the_stored_blocks_remain_and_the_next_peer_continues()
     {
         var branch = TestBranch.FromGenesis().Extend(1_200, nonce: 1);

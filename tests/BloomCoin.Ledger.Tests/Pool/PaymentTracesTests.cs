@@ -33,7 +33,7 @@ public sealed class PaymentTracesTests
         Assert.Equal(block.SpanId, Assert.Single(own[1].Links).Context.SpanId);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public void The_oldest_trace_is_forgotten_at_the_limit()
     {
         var all = Enumerable.Range(1, PaymentTraces.Limit + 1).Select(Pay).ToList();

@@ -9,6 +9,7 @@ public sealed class AloneInTheProcess;
 
 /// <summary>The pool is bounded in memory, so the calculated cost of an entry must cover its actual cost.</summary>
 [Collection(nameof(PoolMemoryTests))]
+[Trait("Needs", "Time")]
 public sealed class PoolMemoryTests
 {
     /// <summary>The tolerance for allocations in the background, in bytes.</summary>

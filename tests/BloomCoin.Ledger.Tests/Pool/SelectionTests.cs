@@ -16,6 +16,7 @@ public sealed class SelectionTests
     [Theory]
     [InlineData(0, Length), InlineData(1, Length), InlineData(-1, Length)]
     [InlineData(0, Length / 2), InlineData(1, Length / 2), InlineData(-1, Length / 2)]
+    [Trait("Needs", "Time")]
     public void A_long_chain_is_selected_from_its_start_in_linear_time(int rise, int fitting)
     {
         var pool = new TransactionPool(long.MaxValue);

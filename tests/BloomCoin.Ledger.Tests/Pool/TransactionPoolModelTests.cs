@@ -7,6 +7,7 @@ using CsCheck;
 namespace BloomCoin.Ledger.Tests.Pool;
 
 /// <summary>After any sequence of additions and removals the pool equals a simple model based on a list.</summary>
+[Trait("Needs", "Time")]
 public sealed class TransactionPoolModelTests
 {
     /// <summary>A pool for about fifteen small transactions.</summary>

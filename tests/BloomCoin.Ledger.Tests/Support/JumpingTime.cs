@@ -27,7 +27,7 @@ internal sealed class JumpingTime(DateTimeOffset start) : FakeTimeProvider(start
         return timer;
     }
 
-    /// <summary>A periodic timer that skips missed periods, as a real one does. Otherwise a jump of two weeks has a million ticks.</summary>
+    /// <summary>A periodic timer that skips missed periods, as a real one does. A jump of two weeks is one tick.</summary>
     private sealed class SkippingTimer : ITimer
     {
         private readonly Lock _lock = new();

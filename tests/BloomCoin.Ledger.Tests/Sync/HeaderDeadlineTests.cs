@@ -80,7 +80,7 @@ public sealed class HeaderDeadlineTests
         Assert.True(source.MayAsk);
     }
 
-    [Fact]   // three peers in parallel, each for at most a minute while others wait
+    [Fact, Trait("Needs", "Time")]   // three peers in parallel, each for at most a minute while others wait
     public void A_fourth_peer_is_asked_after_a_minute_of_three_peers_with_endless_headers()
     {
         var ours = TestBranch.FromGenesis().Extend(236, nonce: 1, seconds: 1).Extend(5_764, nonce: 1);

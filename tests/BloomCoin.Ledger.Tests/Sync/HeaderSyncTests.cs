@@ -70,7 +70,7 @@ public sealed class HeaderSyncTests
             answers++ < fullAnswers || answer.Count == 0 ? answer : answer with { Blob = answer.Blob[..BlockHeader.Length] };
     }
 
-    [Fact]   // spec/wire-protocol 5.3: a slow peer is replaced by another
+    [Fact, Trait("Needs", "Time")]   // spec/wire-protocol 5.3: a slow peer is replaced by another
     public void A_source_whose_headers_delay_the_blocks_is_replaced_by_a_faster_peer()
     {
         var branch = TestBranch.FromGenesis().Extend(14_000, nonce: 1);
@@ -84,7 +84,7 @@ public sealed class HeaderSyncTests
         Assert.Equal(0, slow.CountOf(PeerEvent.SlowResponse));
     }
 
-    [Fact]   // docs/scenarios 18: a peer must be able to repeat the headers that it has sent
+    [Fact, Trait("Needs", "Time")]   // docs/scenarios 18: a peer must be able to repeat the headers that it has sent
     public void A_peer_that_repeats_only_part_of_its_headers_contradicts_itself()
     {
         var (ours, theirs) = LongFork();
@@ -105,7 +105,7 @@ public sealed class HeaderSyncTests
         Assert.Contains("contradicts", dripper.Verdict!.Value.Detail, StringComparison.Ordinal);
     }
 
-    [Fact]   // reorganisations have no limit in depth; the branch takes constant memory until it has more work
+    [Fact, Trait("Needs", "Time")]   // reorganisations have no limit in depth; the branch takes constant memory until it has more work
     public void A_branch_with_more_work_is_followed_even_if_its_first_22000_headers_have_less()
     {
         var (ours, theirs) = LongFork();
@@ -115,7 +115,7 @@ public sealed class HeaderSyncTests
         Assert.Equal(theirs.Blocks.Skip(11).Select(block => block.Hash), scene.Chain.Appended);
     }
 
-    [Fact]   // docs/scenarios 18
+    [Fact, Trait("Needs", "Time")]   // docs/scenarios 18
     public void Headers_that_differ_when_they_are_requested_again_end_the_connection()
     {
         var (ours, theirs) = LongFork();

@@ -6,6 +6,7 @@ using BloomCoin.Ledger.Tests.Support;
 namespace BloomCoin.Ledger.Tests.Sync;
 
 /// <summary>Headers of a long chain come from several peers, but only those that the followed peer confirms count.</summary>
+[Trait("Needs", "Time")]
 public sealed class UnconfirmedHeadersTests
 {
     private const int Height = 16_000;

@@ -162,7 +162,7 @@ public sealed class ForgettingTests
         Assert.Equal(wasRunning ? null : WaitCause.Moved, node.State.Wait?.Cause);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_sealer_whose_database_has_moved_waits_whichever_call_of_its_start_fails()
     {
         for (var call = 1; ; call++)

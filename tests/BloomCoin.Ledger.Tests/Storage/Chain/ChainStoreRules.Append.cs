@@ -4,7 +4,7 @@ namespace BloomCoin.Ledger.Tests.Storage.Chain;
 
 public abstract partial class ChainStoreRules
 {
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task The_reference_chain_is_read_back_byte_for_byte_after_a_restart()
     {
         var chain = TestChain.Reference;

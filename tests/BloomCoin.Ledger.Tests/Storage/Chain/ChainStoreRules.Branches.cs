@@ -31,6 +31,7 @@ public abstract partial class ChainStoreRules
     }
 
     [Theory, InlineData(0, 10), InlineData(1, 2), InlineData(98, 1), InlineData(98, 3), InlineData(50, 400)]
+    [Trait("Needs", "Time")]
     public async Task Reorganisations_of_any_depth_can_be_reversed(int fork, int length)
     {
         var chain = TestChain.New(100);
@@ -98,7 +99,7 @@ public abstract partial class ChainStoreRules
         Assert.Equal(TestChain.Tip(chain[9]), await Consistency.Check(Store));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Exactly_one_of_several_reorganisations_and_appends_on_the_same_tip_succeeds()
     {
         var (beside, connections) = OpenBeside();

@@ -4,7 +4,7 @@ namespace BloomCoin.Ledger.Tests.Storage.Chain;
 
 public abstract partial class ChainStoreRules
 {
-    [Fact]   // reference-chain-2500.json: utxo_count, utxo_total
+    [Fact, Trait("Needs", "Time")]   // reference-chain-2500.json: utxo_count, utxo_total
     public async Task The_reference_chain_leaves_the_number_and_sum_of_outputs_that_it_documents()
     {
         await Fill(TestChain.Reference);

@@ -12,7 +12,7 @@ public abstract partial class ChainStoreRules
     protected Task WriteAsOlder(int above) => Execute(string.Create(CultureInfo.InvariantCulture,
         $"UPDATE {History} SET balance = NULL, outputs = NULL, supply = NULL, supply_outputs = NULL WHERE height > {above}"));
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task The_history_of_every_address_in_the_reference_chain_is_complete()
     {
         await Fill(TestChain.Reference);
@@ -38,7 +38,7 @@ public abstract partial class ChainStoreRules
         Assert.Equal(expected, listed);
     }
 
-    [Fact]   // an upgrade from schema version 6
+    [Fact, Trait("Needs", "Time")]   // an upgrade from schema version 6
     public async Task The_history_of_an_older_chain_is_added_in_steps_while_blocks_arrive_and_are_undone()
     {
         var chain = TestChain.New(700, seed: 6);
@@ -58,7 +58,7 @@ public abstract partial class ChainStoreRules
         await HistoryModel.Check(Coins, [.. chain[..101], .. branch], others: chain[101..]);
     }
 
-    [Fact]   // an upgrade from schema version 7
+    [Fact, Trait("Needs", "Time")]   // an upgrade from schema version 7
     public async Task Balances_are_right_while_they_are_added_to_the_history_of_an_older_version()
     {
         var chain = TestChain.New(700, seed: 10);

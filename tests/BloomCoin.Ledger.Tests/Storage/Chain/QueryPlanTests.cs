@@ -76,7 +76,9 @@ public sealed partial class QueryPlanTests : IAsyncLifetime
     }
 
     /// <summary>Matches a scan of a table that grows with the chain, by its name or by its alias in the statements.</summary>
-    [GeneratedRegex(@"^SCAN (header|body|best_chain|output|owner|entry|h|b|c|f|p|w|y)\b", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: Timeout.Infinite)]
+    [GeneratedRegex(
+        @"^SCAN (header|body|best_chain|output|owner|entry|h|b|c|f|p|w|y)\b",
+        RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: Timeout.Infinite)]
     private static partial Regex Whole();
 
     [GeneratedRegex("@[a-z]+", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: Timeout.Infinite)]

@@ -81,7 +81,7 @@ public sealed class HeldTipTests(PostgreSqlServer server)
         });
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_program_that_holds_the_lock_of_a_SQLite_file_is_reported()
     {
         var folder = StoreFolder.Create("bloom-held-");

@@ -11,15 +11,13 @@ public sealed class CompactionTests(PostgreSqlServer server) : IAsyncLifetime
 {
     private const string IsCompact = "SELECT to_regclass('maker') IS NOT NULL";
 
+    /// <summary>A database with the chain in the old layout. Each test gets a copy.</summary>
+    private static Task<string>? _filled;
+
     private readonly List<StoredBlock> _chain = TestChain.New(60, seed: 21);
     private string _database = "";
 
-    public async ValueTask InitializeAsync()
-    {
-        _database = await server.CreateDatabase();
-        await using var plain = await Open(Compaction.Never);
-        Assert.True(await plain.Chain.Append(null, _chain));
-    }
+    public async ValueTask InitializeAsync() => _database = await server.CopyDatabase(await (_filled ??= Fill()));
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
 
@@ -177,6 +175,14 @@ public sealed class CompactionTests(PostgreSqlServer server) : IAsyncLifetime
         var expected = _chain[^10..].Select(block => block.Height);
         Assert.Equal(expected, listed.Select(output => output.Height).Order());
         Assert.Equal(expected, largest.Select(output => output.Height).Order());
+    }
+
+    private async Task<string> Fill()
+    {
+        _database = await server.CreateDatabase();
+        await using var plain = await Open(Compaction.Never);
+        Assert.True(await plain.Chain.Append(null, _chain));
+        return _database;
     }
 
     private Task<ChainStorage> Open(Compaction compaction) => ChainStorage.OpenPostgreSql(_database, null, null, compaction, default);

@@ -42,7 +42,7 @@ public sealed class SqliteOpeningTests : IDisposable
         Assert.Equal(1L, await pragma.ExecuteScalarAsync());
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_second_process_on_the_same_folder_ends_with_the_same_error()
     {
         await using var storage = await ChainStorage.OpenSqlite(_directory);

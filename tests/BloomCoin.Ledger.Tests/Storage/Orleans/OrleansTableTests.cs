@@ -20,5 +20,15 @@ public sealed class SqliteOrleansTableTests : OrleansTableRules
 [Trait("Needs", "PostgreSQL")]
 public sealed class PostgreSqlOrleansTableTests(PostgreSqlServer server) : OrleansTableRules
 {
-    protected override async Task<ChainStorage> OpenEmpty() => await ChainStorage.OpenPostgreSql(await server.CreateDatabase());
+    /// <summary>An empty database. Copying it takes less time than to run the scripts again for each test.</summary>
+    private static Task<string>? _schema;
+
+    protected override async Task<ChainStorage> OpenEmpty() =>
+        await ChainStorage.OpenPostgreSql(await server.CopyDatabase(await (_schema ??= CreateSchema())));
+
+    private async Task<string> CreateSchema()
+    {
+        var database = await server.CreateDatabase();
+        await using (await ChainStorage.OpenPostgreSql(database)) return database;
+    }
 }
