@@ -35,7 +35,7 @@ public sealed class ChainGrainTests : IAsyncLifetime
         Assert.All(branch.Blocks.Zip(stored), pair => Assert.Equal(pair.First.Bytes.ToArray(), pair.Second));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Known_blocks_count_as_accepted_but_not_as_new()
     {
         var branch = TestBranch.FromGenesis().Extend(20, nonce: 1);
@@ -65,14 +65,14 @@ public sealed class ChainGrainTests : IAsyncLifetime
         Assert.Equal(branch.Tip, (await _cluster.Store.ReadTip())!.Hash);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Bytes_that_are_not_a_block_break_rule_1()
     {
         var report = await _cluster.Chain.Append(new BlockBatch([3, 0, 0, 0, 1, 2, 3]));
         Assert.Equal((0, 1), (report.Accepted, report.Refusal!.Rule));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_block_with_an_unknown_parent_is_an_orphan_and_may_become_valid()
     {
         var branch = TestBranch.FromGenesis().Extend(5, nonce: 1);
@@ -81,7 +81,7 @@ public sealed class ChainGrainTests : IAsyncLifetime
         Assert.StartsWith($"block {report.Refusal.Hash} breaks rule 4: ", report.Refusal.ToString(), StringComparison.Ordinal);   // its height is unknown
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_block_from_the_future_is_refused_and_may_become_valid()   // rule 4: at most 7200 s ahead
     {
         var ahead = (uint)_cluster.Time.GetUtcNow().ToUnixTimeSeconds() - TestBranch.Parameters.Genesis.Header.Timestamp;
@@ -102,7 +102,7 @@ public sealed class ChainGrainTests : IAsyncLifetime
         Assert.False((await _cluster.Store.FindHeader(side.Tip))!.OnBestChain);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Of_two_branches_with_equal_work_the_first_seen_stays_the_best_chain()
     {
         var first = TestBranch.FromGenesis().Extend(6, nonce: 1);
@@ -126,7 +126,7 @@ public sealed class ChainGrainTests : IAsyncLifetime
         Assert.Equal(longer.Tip, (await _cluster.Chain.Append(longer.Batch(11))).Tip.Hash);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_batch_can_contain_several_branches()
     {
         var best = TestBranch.FromGenesis().Extend(5, nonce: 1);
@@ -136,7 +136,7 @@ public sealed class ChainGrainTests : IAsyncLifetime
         Assert.Equal(side.Tip, report.Tip.Hash);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_branch_from_deep_below_the_retarget_window_is_judged_by_its_own_ancestors()
     {
         var best = TestBranch.FromGenesis().Extend(260, nonce: 1);
@@ -157,7 +157,7 @@ public sealed class ChainGrainTests : IAsyncLifetime
         Assert.Equal((4, branch.Tip), (news.Headers.End, BlockHeader.HashOf(news.Headers[news.Headers.Count - 1])));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Ancestors_are_returned_oldest_first_from_the_branch_of_the_block()
     {
         var best = TestBranch.FromGenesis().Extend(8, nonce: 1);

@@ -85,7 +85,7 @@ public sealed class FollowingTests : IAsyncLifetime
         Assert.Null(stopped.End);
     }
 
-    [Fact]   // a notification can be lost; the next submission catches up
+    [Fact, Trait("Needs", "Time")]   // a notification can be lost; the next submission catches up
     public async Task The_next_submission_catches_up_with_a_tip_whose_notification_was_lost()
     {
         await _cluster.Submit(_cluster.Pay(1));
@@ -95,7 +95,7 @@ public sealed class FollowingTests : IAsyncLifetime
         await _cluster.AwaitHeld();
     }
 
-    [Fact]   // users repeat a payment that had no answer; told of a double spend, they would pay twice
+    [Fact, Trait("Needs", "Time")]   // users repeat a payment that had no answer; told of a double spend, they would pay twice
     public async Task A_confirmed_transaction_that_is_sent_again_is_reported_with_the_height_of_its_block()
     {
         var (payment, rival) = (_cluster.Pay(1), _cluster.Pay(1, fee: 77));
@@ -108,7 +108,7 @@ public sealed class FollowingTests : IAsyncLifetime
         await _cluster.AwaitHeld();
     }
 
-    [Fact]   // a peer can send a confirmed transaction with its child: only the child is accepted
+    [Fact, Trait("Needs", "Time")]   // a peer can send a confirmed transaction with its child: only the child is accepted
     public async Task A_child_is_accepted_together_with_its_confirmed_parent()
     {
         var parent = _cluster.Pay(1);
@@ -119,7 +119,7 @@ public sealed class FollowingTests : IAsyncLifetime
         await _cluster.AwaitHeld(child.Id);
     }
 
-    [Fact]   // more blocks than are read one by one, so all transactions are judged again
+    [Fact, Trait("Needs", "Time")]   // more blocks than are read one by one, so all transactions are judged again
     public async Task After_many_blocks_at_once_the_transactions_that_are_still_valid_remain()
     {
         var left = _cluster.Pay(3);

@@ -51,7 +51,7 @@ public sealed class MinerGrainTests : IAsyncLifetime
         await _cluster.AwaitHeld();
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task After_a_new_tip_it_mines_on_that_tip()
     {
         var rival = _cluster.Branch.ForkAt(_cluster.Branch.Height).Extend(40, nonce: 9);
@@ -64,6 +64,7 @@ public sealed class MinerGrainTests : IAsyncLifetime
     }
 
     [Fact]   // spec/chain 9.4: in every gossip round its phases become the merge of its own with those of its peers
+    [Trait("Needs", "Time")]
     public async Task It_contributes_its_phases_and_adopts_the_merge()
     {
         var miner = await Mine(0);
@@ -76,7 +77,7 @@ public sealed class MinerGrainTests : IAsyncLifetime
         });
     }
 
-    [Fact]   // others recognise a key on two nodes by two blocks of one height
+    [Fact, Trait("Needs", "Time")]   // others recognise a key on two nodes by two blocks of one height
     public async Task Several_miners_of_a_cluster_never_seal_two_blocks_of_one_height()
     {
         var miners = new[] { await Mine(0), await Mine(1), await Mine(2) };
@@ -89,7 +90,7 @@ public sealed class MinerGrainTests : IAsyncLifetime
         Task<MinerState[]> ReadStates() => Task.WhenAll(miners.Select(miner => miner.GetState()));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Its_reported_coherence_and_mean_phase_match_its_phases()
     {
         var miner = await Mine(0);
@@ -100,7 +101,7 @@ public sealed class MinerGrainTests : IAsyncLifetime
         Assert.Empty((await miner.GetState()).Phases);
     }
 
-    [Fact]   // a block could not be published any more, which would log errors
+    [Fact, Trait("Needs", "Time")]   // a block could not be published any more, which would log errors
     public async Task It_stops_as_soon_as_its_silo_begins_to_stop()
     {
         var miner = await Mine(0);

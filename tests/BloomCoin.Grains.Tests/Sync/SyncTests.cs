@@ -37,7 +37,7 @@ public sealed class SyncTests : IAsyncLifetime
         Assert.Equal(180, peer.Delivered);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_fork_with_less_work_is_not_followed()
     {
         // More blocks, but slower ones, which have less work after the retarget.
@@ -51,7 +51,7 @@ public sealed class SyncTests : IAsyncLifetime
         Assert.False(peer.Ended.Task.IsCompleted);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_claimed_height_without_headers_does_not_block_the_sync_and_has_no_penalty()   // docs/scenarios 17
     {
         var liar = new ScriptedPeer("peer:liar", TestBranch.FromGenesis());
@@ -82,7 +82,7 @@ public sealed class SyncTests : IAsyncLifetime
         Assert.Equal((0, 0), ((await _cluster.Chain.GetTip()).Height, peer.Delivered));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Headers_of_another_network_end_the_connection()
     {
         var peer = new ScriptedPeer("peer:other", TestBranch.FromGenesis().Extend(3, nonce: 1))
@@ -121,7 +121,7 @@ public sealed class SyncTests : IAsyncLifetime
         await _cluster.AwaitTip(branch.Tip);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_peer_that_delivers_nothing_does_not_block_another()
     {
         var branch = TestBranch.FromGenesis().Extend(30, nonce: 1);
@@ -134,7 +134,7 @@ public sealed class SyncTests : IAsyncLifetime
         await _cluster.AwaitTip(branch.Tip);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task The_status_shows_the_tip_even_if_the_blocks_did_not_arrive_through_the_sync()
     {
         var branch = TestBranch.FromGenesis().Extend(10, nonce: 1);

@@ -9,6 +9,7 @@ using static BloomCoin.Chain.Finality.VoteKind;
 namespace BloomCoin.Ledger.Tests.Votes;
 
 /// <summary>Sealers that may have forgotten, and keys in two places (spec/finality 4). The node is the sealer a.</summary>
+[Trait("Needs", "Time")]
 public sealed class ForgettingTests
 {
     [Fact]
@@ -162,7 +163,7 @@ public sealed class ForgettingTests
         Assert.Equal(wasRunning ? null : WaitCause.Moved, node.State.Wait?.Cause);
     }
 
-    [Fact, Trait("Needs", "Time")]
+    [Fact]
     public async Task A_sealer_whose_database_has_moved_waits_whichever_call_of_its_start_fails()
     {
         for (var call = 1; ; call++)

@@ -87,7 +87,7 @@ public abstract partial class ChainStoreRules
         Assert.Equal(tip, await Consistency.Check(Store));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Large_and_small_blocks_are_stored_in_the_same_way()
     {
         var small = TestChain.New(1)[0];

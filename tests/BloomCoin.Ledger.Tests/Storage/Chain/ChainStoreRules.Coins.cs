@@ -52,7 +52,7 @@ public abstract partial class ChainStoreRules
         await CoinModel.Check(Coins, chain);
     }
 
-    [Fact]   // spec/chain 8: undone and applied atomically
+    [Fact, Trait("Needs", "Time")]   // spec/chain 8: undone and applied atomically
     public async Task A_reorganisation_restores_the_outputs_of_undone_blocks_and_spends_those_of_the_branch()
     {
         var chain = TestChain.New(60, seed: 3);

@@ -7,7 +7,7 @@ public abstract partial class ChainStoreRules
     /// <summary>Counts what the database reads for a question: rows and index entries, or steps of SQLite's program, of which each row needs several.</summary>
     protected abstract Task<long> CountRead(Func<ICoinStore, Task> question);
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task No_question_about_an_address_reads_more_than_its_answer()
     {
         const int Blocks = 20, Outputs = 1000, Limit = 1000;

@@ -64,8 +64,9 @@ public sealed class FailoverTests(PostgreSqlServer server)
     [Theory, InlineData(3, 180, true), InlineData(180, 3, false)]   // one round of questions takes 2 s
     public async Task A_slow_primary_has_the_timeout_of_the_connection_string(int delay, int timeout, bool isFound)
     {
+        await using var own = PostgreSqlServer.Own();   // on a shared server, signals from other sessions end the delay early
         using var closed = new ClosedPort();
-        var database = await server.CreateDatabase();
+        var database = await own.CreateDatabase();
         await using var hosts = new PostgreSqlHosts(new NpgsqlConnectionStringBuilder(database)
         {
             Host = $"{closed},{HostOf(database)}",
