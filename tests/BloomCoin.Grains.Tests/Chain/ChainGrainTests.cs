@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Chain;
 
@@ -34,7 +35,7 @@ public sealed class ChainGrainTests : IAsyncLifetime
         Assert.All(branch.Blocks.Zip(stored), pair => Assert.Equal(pair.First.Bytes.ToArray(), pair.Second));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Known_blocks_count_as_accepted_but_not_as_new()
     {
         var branch = TestBranch.FromGenesis().Extend(20, nonce: 1);
@@ -64,14 +65,14 @@ public sealed class ChainGrainTests : IAsyncLifetime
         Assert.Equal(branch.Tip, (await _cluster.Store.ReadTip())!.Hash);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Bytes_that_are_not_a_block_break_rule_1()
     {
         var report = await _cluster.Chain.Append(new BlockBatch([3, 0, 0, 0, 1, 2, 3]));
         Assert.Equal((0, 1), (report.Accepted, report.Refusal!.Rule));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_block_with_an_unknown_parent_is_an_orphan_and_may_become_valid()
     {
         var branch = TestBranch.FromGenesis().Extend(5, nonce: 1);
@@ -80,10 +81,10 @@ public sealed class ChainGrainTests : IAsyncLifetime
         Assert.StartsWith($"block {report.Refusal.Hash} breaks rule 4: ", report.Refusal.ToString(), StringComparison.Ordinal);   // its height is unknown
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_block_from_the_future_is_refused_and_may_become_valid()   // rule 4: at most 7200 s ahead
     {
-        var ahead = (uint)(DateTimeOffset.UnixEpoch.AddSeconds(TestBranch.Parameters.Genesis.Header.Timestamp) - TimeProvider.System.GetUtcNow()).Duration().TotalSeconds;
+        var ahead = (uint)_cluster.Time.GetUtcNow().ToUnixTimeSeconds() - TestBranch.Parameters.Genesis.Header.Timestamp;
         var report = await _cluster.Chain.Append(TestBranch.BatchOf([TestBranch.FromGenesis().Next(nonce: 1, seconds: ahead + 8000)]));
         Assert.Equal((0, RefusalKind.TooEarly, 4), (report.Accepted, report.Refusal!.Kind, report.Refusal.Rule));
     }
@@ -101,7 +102,7 @@ public sealed class ChainGrainTests : IAsyncLifetime
         Assert.False((await _cluster.Store.FindHeader(side.Tip))!.OnBestChain);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Of_two_branches_with_equal_work_the_first_seen_stays_the_best_chain()
     {
         var first = TestBranch.FromGenesis().Extend(6, nonce: 1);
@@ -125,7 +126,7 @@ public sealed class ChainGrainTests : IAsyncLifetime
         Assert.Equal(longer.Tip, (await _cluster.Chain.Append(longer.Batch(11))).Tip.Hash);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_batch_can_contain_several_branches()
     {
         var best = TestBranch.FromGenesis().Extend(5, nonce: 1);
@@ -135,7 +136,7 @@ public sealed class ChainGrainTests : IAsyncLifetime
         Assert.Equal(side.Tip, report.Tip.Hash);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_branch_from_deep_below_the_retarget_window_is_judged_by_its_own_ancestors()
     {
         var best = TestBranch.FromGenesis().Extend(260, nonce: 1);
@@ -151,12 +152,12 @@ public sealed class ChainGrainTests : IAsyncLifetime
     {
         var branch = TestBranch.FromGenesis().Extend(3, nonce: 1);
         await _cluster.Chain.Append(branch.Batch(1));
-        Assert.True(SpinWait.SpinUntil(() => !_cluster.Peers.Tips.IsEmpty, TimeSpan.FromSeconds(10)));
+        await Eventually.True("a tip is pushed", () => !_cluster.Peers.Tips.IsEmpty);
         Assert.True(_cluster.Peers.Tips.TryDequeue(out var news));
         Assert.Equal((4, branch.Tip), (news.Headers.End, BlockHeader.HashOf(news.Headers[news.Headers.Count - 1])));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Ancestors_are_returned_oldest_first_from_the_branch_of_the_block()
     {
         var best = TestBranch.FromGenesis().Extend(8, nonce: 1);

@@ -40,6 +40,7 @@ public sealed class FollowingTests : IAsyncLifetime
     }
 
     [Theory, InlineData(false), InlineData(true)]
+    [Trait("Needs", "Time")]
     public async Task The_transactions_of_a_long_block_leave_the_store_in_parts_unless_it_is_undone_meanwhile(bool isUndone)
     {
         var divided = _cluster.Pay(1, outputs: Ledger.Pool.Mempool.DeletedAtOnce + 5);
@@ -72,7 +73,7 @@ public sealed class FollowingTests : IAsyncLifetime
         Assert.DoesNotContain(_cluster.StoreCalls.Skip(before), call => call is "ReadBlocks" or "ReadHeaders" or "ReadUndone");
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task The_silo_has_the_tip_while_it_hosts_the_chain()
     {
         await _cluster.Append(_cluster.Branch.Mine(1, _cluster.Pay(1)), 21);
@@ -84,7 +85,7 @@ public sealed class FollowingTests : IAsyncLifetime
         Assert.Null(stopped.End);
     }
 
-    [Fact]   // a notification can be lost; the next submission catches up
+    [Fact, Trait("Needs", "Time")]   // a notification can be lost; the next submission catches up
     public async Task The_next_submission_catches_up_with_a_tip_whose_notification_was_lost()
     {
         await _cluster.Submit(_cluster.Pay(1));
@@ -94,7 +95,7 @@ public sealed class FollowingTests : IAsyncLifetime
         await _cluster.AwaitHeld();
     }
 
-    [Fact]   // users repeat a payment that had no answer; told of a double spend, they would pay twice
+    [Fact, Trait("Needs", "Time")]   // users repeat a payment that had no answer; told of a double spend, they would pay twice
     public async Task A_confirmed_transaction_that_is_sent_again_is_reported_with_the_height_of_its_block()
     {
         var (payment, rival) = (_cluster.Pay(1), _cluster.Pay(1, fee: 77));
@@ -107,7 +108,7 @@ public sealed class FollowingTests : IAsyncLifetime
         await _cluster.AwaitHeld();
     }
 
-    [Fact]   // a peer can send a confirmed transaction with its child: only the child is accepted
+    [Fact, Trait("Needs", "Time")]   // a peer can send a confirmed transaction with its child: only the child is accepted
     public async Task A_child_is_accepted_together_with_its_confirmed_parent()
     {
         var parent = _cluster.Pay(1);
@@ -118,7 +119,7 @@ public sealed class FollowingTests : IAsyncLifetime
         await _cluster.AwaitHeld(child.Id);
     }
 
-    [Fact]   // more blocks than are read one by one, so all transactions are judged again
+    [Fact, Trait("Needs", "Time")]   // more blocks than are read one by one, so all transactions are judged again
     public async Task After_many_blocks_at_once_the_transactions_that_are_still_valid_remain()
     {
         var left = _cluster.Pay(3);
@@ -146,7 +147,7 @@ public sealed class FollowingTests : IAsyncLifetime
         Assert.Equal([undone.Id], (await _cluster.Mempool.List(10)).Transactions.Single(one => one.Txid == undoneChild.Id).DependsOn);
     }
 
-    [Fact]   // payments wait meanwhile, so the work must not grow with the pool
+    [Fact, Trait("Needs", "Time")]   // payments wait meanwhile, so the work must not grow with the pool
     public async Task A_reorganisation_judges_only_the_transactions_of_the_undone_blocks()
     {
         var divided = _cluster.Pay(1, outputs: (2 * Recovery.PageSize) + 1);
@@ -165,6 +166,7 @@ public sealed class FollowingTests : IAsyncLifetime
     }
 
     [Theory, InlineData(false), InlineData(true)]   // the same miner has the same coinbase on both branches
+    [Trait("Needs", "Time")]
     public async Task Transactions_leave_the_pool_when_a_reorganisation_takes_the_outputs_that_they_spend(bool isSameMiner)
     {
         var fork = _cluster.Branch.ForkAt(20, isSameMiner ? null : new Owner("other"));
@@ -181,6 +183,7 @@ public sealed class FollowingTests : IAsyncLifetime
     }
 
     [Theory, InlineData(20), InlineData(125 - ConnectedBlocks.MaxBlocks)]   // rule 6 is checked at the new height, which is lower here
+    [Trait("Needs", "Time")]
     public async Task Transactions_that_a_reorganisation_makes_immature_or_locked_are_removed(int fork)
     {
         await _cluster.Append(_cluster.Branch.Extend(106), 21);                                // 126
@@ -197,6 +200,7 @@ public sealed class FollowingTests : IAsyncLifetime
     }
 
     [Fact]   // the store lists undone blocks until their transactions are stored, so a crash in between loses none
+    [Trait("Needs", "Time")]
     public async Task Undone_blocks_are_returned_at_the_next_start_when_the_first_try_failed()
     {
         var fork = _cluster.Branch.ForkAt(20);
@@ -211,7 +215,7 @@ public sealed class FollowingTests : IAsyncLifetime
         _cluster.Failing.IsBroken = false;
         await _cluster.Restart();
         await _cluster.AwaitHeld(undone.Id, _cluster.Pay(1).Id);
-        Assert.Empty(await _cluster.Kept.ReadUndone(10));
+        await Eventually.Passes(async () => Assert.Empty(await _cluster.Kept.ReadUndone(10)));
     }
 
     [Fact]   // a refused transaction can be valid after the next block
@@ -226,8 +230,7 @@ public sealed class FollowingTests : IAsyncLifetime
 
         await _cluster.Append(_cluster.Branch.Mine(1), 21);
         await _cluster.Mempool.OnTip();
-        await ChainCluster.Await(
-            async () => (await _cluster.Mempool.FindUnknown(asked)).Length == asked.Length, () => Task.FromResult("it stays refused"));
+        await Eventually.Passes(async () => Assert.Equal(asked.Length, (await _cluster.Mempool.FindUnknown(asked)).Length));
         Assert.Equal(SubmitOutcome.Accepted, (await _cluster.Submit(locked))[0].Outcome);
         Assert.Equal([orphan.Id, forged.Id], ChainCluster.IdsOf(await _cluster.Mempool.FindUnknown(asked)));
     }

@@ -7,6 +7,7 @@ using BloomCoin.Ledger.Tests.Support;
 namespace BloomCoin.Grains.Tests.Mempool;
 
 /// <summary>spec/payments 7: what mempools refuse although blocks may contain it.</summary>
+[Trait("Needs", "Time")]
 public sealed class PolicyTests
 {
     /// <summary>The bytes of a transaction with one input and one output.</summary>
@@ -53,7 +54,7 @@ public sealed class PolicyTests
         Assert.Equal(FormerFeeRate.Limit / large[0].Bytes.Length, await CountAccepted(peer, large[..^1]));
         Assert.Equal(0, await CountAccepted(peer, large[^1]));
 
-        cluster.Time.ClockError = new MempoolLimits().Expiry;
+        cluster.Time.Error = new MempoolLimits().Expiry;
         Assert.Equal(0, await CountAccepted(peer, cluster.Pay(16, 2 * Length)));
 
         async Task<int> CountAccepted(Guid? source, params Transaction[] batch) =>

@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Grains.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Peers;
 
@@ -42,14 +43,14 @@ public sealed class PeersGrainTests
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => Peers(cluster).List(PeerOrder.Age, false, IPeersGrain.Limit + 1));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_peer_has_the_score_of_its_address_and_the_worst_is_first_however_young_its_connection_is()
     {
         await using var cluster = await Start();
         await Reputation(cluster, "10.0.0.2").Note(PeerEvent.InvalidBlock, 1);
         await Reputation(cluster, "10.0.0.3").Note(PeerEvent.ValidBlock, 1);
-        await ChainCluster.Await(
-            async () => Names((await Peers(cluster).List(PeerOrder.Score, descending: true, 3)).Peers) == "3 1 2", () => Task.FromResult("not by score"));
+        await Eventually.Passes(
+            async () => Assert.Equal("3 1 2", Names((await Peers(cluster).List(PeerOrder.Score, descending: true, 3)).Peers)));
 
         var list = await Peers(cluster).List(PeerOrder.Score, descending: false, 3);
         Assert.Equal("2 1 3", Names(list.Peers));
@@ -58,6 +59,7 @@ public sealed class PeersGrainTests
     }
 
     [Theory, InlineData(false, "2"), InlineData(true, "3")]
+    [Trait("Needs", "Time")]
     public async Task The_worst_and_the_best_are_found_among_more_peers_than_an_answer_has(bool descending, string first)
     {
         await using var cluster = await Start();
@@ -71,6 +73,7 @@ public sealed class PeersGrainTests
     }
 
     [Theory, InlineData(PeerOrder.Address), InlineData(PeerOrder.Score)]
+    [Trait("Needs", "Time")]
     public async Task The_pages_have_each_of_3000_peers_once(PeerOrder order)
     {
         await using var cluster = await Start();
@@ -82,7 +85,7 @@ public sealed class PeersGrainTests
         Assert.Empty((await Pages(cluster).ListPage(order, descending: false, int.MaxValue, 900)).Peers);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Addresses_without_a_connection_are_listed_by_score_with_their_bans()
     {
         await using var cluster = await Start();
@@ -95,7 +98,7 @@ public sealed class PeersGrainTests
         Assert.Equal((3, "10.2.0.2"), (total, Assert.Single((await Pages(cluster).ListScores(descending: true, 2, 2)).Addresses).Address));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_gateway_that_does_not_answer_is_counted_and_the_others_are_listed()
     {
         await using var cluster = await Start(silos: 2);
@@ -108,7 +111,7 @@ public sealed class PeersGrainTests
         Assert.Single(await Peers(cluster).GetLoads());
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_gateway_dials_and_all_gateways_end_connections()
     {
         await using var cluster = await Start();

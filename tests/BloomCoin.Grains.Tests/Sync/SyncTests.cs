@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Grains.Tests.Sync;
 
@@ -14,7 +15,7 @@ public sealed class SyncTests : IAsyncLifetime
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_chain_that_needs_several_requests_is_synced_completely()
     {
         var branch = TestBranch.FromGenesis().Extend(4_100, nonce: 1);
@@ -36,7 +37,7 @@ public sealed class SyncTests : IAsyncLifetime
         Assert.Equal(180, peer.Delivered);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_fork_with_less_work_is_not_followed()
     {
         // More blocks, but slower ones, which have less work after the retarget.
@@ -50,7 +51,7 @@ public sealed class SyncTests : IAsyncLifetime
         Assert.False(peer.Ended.Task.IsCompleted);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_claimed_height_without_headers_does_not_block_the_sync_and_has_no_penalty()   // docs/scenarios 17
     {
         var liar = new ScriptedPeer("peer:liar", TestBranch.FromGenesis());
@@ -74,14 +75,14 @@ public sealed class SyncTests : IAsyncLifetime
             ChangeHeaders = answer => answer.Count < 15 ? answer : answer with { Blob = Flip(answer.Blob.ToArray(), (14 * BlockHeader.Length) + 72) },
         };
         await _cluster.Connect(peer, claims: 20);
-        var (fault, detail) = await peer.Ended.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        var (fault, detail) = await peer.Ended.Task.WaitAsync(Eventually.Limit);
         Assert.Equal(PeerFault.InvalidHeader, fault);
         Assert.Contains("rule 5", detail, StringComparison.Ordinal);
         await _cluster.AwaitIdle();
         Assert.Equal((0, 0), ((await _cluster.Chain.GetTip()).Height, peer.Delivered));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Headers_of_another_network_end_the_connection()
     {
         var peer = new ScriptedPeer("peer:other", TestBranch.FromGenesis().Extend(3, nonce: 1))
@@ -89,7 +90,7 @@ public sealed class SyncTests : IAsyncLifetime
             ChangeHeaders = answer => answer.Count == 0 ? answer : answer with { Blob = Flip(answer.Blob.ToArray(), 4) },
         };
         await _cluster.Connect(peer, claims: 3);
-        Assert.Equal(PeerFault.InvalidHeader, (await peer.Ended.Task.WaitAsync(TimeSpan.FromSeconds(20))).Fault);
+        Assert.Equal(PeerFault.InvalidHeader, (await peer.Ended.Task.WaitAsync(Eventually.Limit)).Fault);
     }
 
     [Fact]
@@ -102,7 +103,7 @@ public sealed class SyncTests : IAsyncLifetime
             ChangeBlock = block => block.Hash == branch.Blocks[11].Hash ? Flip(block.Bytes.ToArray(), BlockHeader.Length + 4) : block.Bytes.ToArray(),
         };
         await _cluster.Connect(bad, claims: 20);
-        Assert.Equal(PeerFault.InvalidBlock, (await bad.Ended.Task.WaitAsync(TimeSpan.FromSeconds(20))).Fault);
+        Assert.Equal(PeerFault.InvalidBlock, (await bad.Ended.Task.WaitAsync(Eventually.Limit)).Fault);
         Assert.Equal(10, (await _cluster.Chain.GetTip()).Height);
 
         var good = new ScriptedPeer("peer:good", branch);
@@ -120,7 +121,7 @@ public sealed class SyncTests : IAsyncLifetime
         await _cluster.AwaitTip(branch.Tip);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_peer_that_delivers_nothing_does_not_block_another()
     {
         var branch = TestBranch.FromGenesis().Extend(30, nonce: 1);
@@ -133,7 +134,7 @@ public sealed class SyncTests : IAsyncLifetime
         await _cluster.AwaitTip(branch.Tip);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task The_status_shows_the_tip_even_if_the_blocks_did_not_arrive_through_the_sync()
     {
         var branch = TestBranch.FromGenesis().Extend(10, nonce: 1);
@@ -143,7 +144,7 @@ public sealed class SyncTests : IAsyncLifetime
         Assert.Equal((10, 10), (status.Height, status.HeaderHeight));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task After_a_lost_connection_the_stored_blocks_remain_and_the_next_peer_continues()
     {
         var branch = TestBranch.FromGenesis().Extend(1_200, nonce: 1);

@@ -9,6 +9,7 @@ using static BloomCoin.Chain.Finality.VoteKind;
 namespace BloomCoin.Ledger.Tests.Votes;
 
 /// <summary>Sealers that may have forgotten, and keys in two places (spec/finality 4). The node is the sealer a.</summary>
+[Trait("Needs", "Time")]
 public sealed class ForgettingTests
 {
     [Fact]

@@ -4,7 +4,7 @@ namespace BloomCoin.Ledger.Tests.Storage.Chain;
 
 public abstract partial class ChainStoreRules
 {
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task The_reference_chain_is_read_back_byte_for_byte_after_a_restart()
     {
         var chain = TestChain.Reference;
@@ -87,7 +87,7 @@ public abstract partial class ChainStoreRules
         Assert.Equal(tip, await Consistency.Check(Store));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Large_and_small_blocks_are_stored_in_the_same_way()
     {
         var small = TestChain.New(1)[0];

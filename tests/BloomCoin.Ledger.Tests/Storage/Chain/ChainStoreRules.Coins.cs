@@ -4,7 +4,7 @@ namespace BloomCoin.Ledger.Tests.Storage.Chain;
 
 public abstract partial class ChainStoreRules
 {
-    [Fact]   // reference-chain-2500.json: utxo_count, utxo_total
+    [Fact, Trait("Needs", "Time")]   // reference-chain-2500.json: utxo_count, utxo_total
     public async Task The_reference_chain_leaves_the_number_and_sum_of_outputs_that_it_documents()
     {
         await Fill(TestChain.Reference);
@@ -52,7 +52,7 @@ public abstract partial class ChainStoreRules
         await CoinModel.Check(Coins, chain);
     }
 
-    [Fact]   // spec/chain 8: undone and applied atomically
+    [Fact, Trait("Needs", "Time")]   // spec/chain 8: undone and applied atomically
     public async Task A_reorganisation_restores_the_outputs_of_undone_blocks_and_spends_those_of_the_branch()
     {
         var chain = TestChain.New(60, seed: 3);
