@@ -9,7 +9,9 @@ namespace BloomCoin.Gateway.Tests.Addresses;
 /// <summary>ADDR and GET_ADDR between real gateways, grains and stores, and scripted peers.</summary>
 public sealed class AddressExchangeTests
 {
-    private static readonly GatewayOptions Options = new() { Trusted = "", Listen = "127.0.0.1:0", AllowPrivateAddresses = true };
+    /// <summary>The node dials nobody: the addresses of these tests are those of real machines.</summary>
+    private static readonly GatewayOptions Options =
+        new() { Trusted = "", Listen = "127.0.0.1:0", AllowPrivateAddresses = true, MaxPeers = 0 };
 
     private static DateTimeOffset Now => TimeProvider.System.GetUtcNow();
 
@@ -17,7 +19,7 @@ public sealed class AddressExchangeTests
     public async Task An_ADDR_flood_at_two_gateways_adds_one_address_per_gateway_and_both_still_answer()
     {
         await using var cluster = await GatewayCluster.Start(Options, Options);
-        await using var honest = await HonestWitness.Connect(cluster.EndPoint.Port);
+        await using var honest = await cluster.Witness();
         using var one = await ScriptedPeer.Establish(cluster.Gateways[0].EndPoint);
         using var other = await ScriptedPeer.Establish(cluster.Gateways[1].EndPoint);
         for (var message = 0; message < 25; message++)
@@ -29,18 +31,18 @@ public sealed class AddressExchangeTests
 
         await one.ExpectAnswerAmongOthers();
         await other.ExpectAnswerAmongOthers();
-        await GatewayCluster.Until(async () => (await cluster.Book.GetStatistics()).New > 0, "no address was stored");
-        Assert.InRange((await cluster.Book.GetStatistics()).New, 1, 6);   // one address per gateway, plus one per 10 s of run time
+        await Eventually.True("an address is stored", async () => (await cluster.Book.GetStatistics()).New > 0);
+        Assert.InRange((await cluster.Book.GetStatistics()).New, 1, 2);   // both gateways may have picked the same address
     }
 
     [Fact]   // docs/scenarios 22
     public async Task GET_ADDR_returns_known_addresses_once_per_connection()
     {
         await using var gateway = await Start(Options);
-        await using var honest = await HonestWitness.Connect(gateway.EndPoint.Port);
+        await using var honest = await gateway.Witness();
         using var teller = await ScriptedPeer.Establish(gateway.EndPoint);
         await teller.Send(Wire.Addr(Now - TimeSpan.FromHours(1), "8.1.1.1:8333"));   // too old to be passed on unasked
-        await GatewayCluster.Until(async () => (await gateway.Book.GetStatistics()).New == 1, "the address was not stored");
+        await Eventually.True("the address is stored", async () => (await gateway.Book.GetStatistics()).New == 1);
 
         using var asker = await ScriptedPeer.Establish(gateway.EndPoint);
         await asker.Send(Wire.GetAddr());
@@ -57,6 +59,7 @@ public sealed class AddressExchangeTests
         {
             Listen = "127.0.0.1:0",
             AllowPrivateAddresses = true,
+            MaxPeers = 0,
             Connect = [listener.EndPoint],
             ExternalAddress = "127.0.0.1:9999",
         });
@@ -70,7 +73,7 @@ public sealed class AddressExchangeTests
         string[] told = [.. Enumerable.Range(0, 100).Select(index => $"{20 + index}.1.1.1:8333")];
         await peer.Send(Wire.Addr(Now, [.. told, "127.0.0.1:9999"]), Wire.GetAddr());
         await peer.ExpectAnswerToPing();
-        await GatewayCluster.Until(async () => (await gateway.Book.GetStatistics()).New > 90, "the addresses of the answer were not stored");
+        await Eventually.True("the addresses of the answer are stored", async () => (await gateway.Book.GetStatistics()).New > 90);
         Assert.DoesNotContain((await gateway.Book.List(0, 1000)).Addresses, one => one.Address.Equals(IPEndPoint.Parse("127.0.0.1:9999")));
     }
 
@@ -83,7 +86,7 @@ public sealed class AddressExchangeTests
         await peer.ExpectAnswerToPing();
         using var other = await ScriptedPeer.Establish(gateway.EndPoint);
         await other.Send(Wire.Addr(Now, "8.1.1.1:8333"));
-        await GatewayCluster.Until(async () => (await gateway.Book.GetStatistics()).New > 0, "the address was not stored");
+        await Eventually.True("the address is stored", async () => (await gateway.Book.GetStatistics()).New > 0);
         Assert.Equal(IPEndPoint.Parse("8.1.1.1:8333"), Assert.Single((await gateway.Book.List(0, 10)).Addresses).Address);
     }
 

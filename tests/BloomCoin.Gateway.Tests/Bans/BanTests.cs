@@ -28,7 +28,7 @@ public sealed class BanTests : IAsyncLifetime
     [Fact]
     public async Task A_manual_ban_closes_and_refuses_connections_of_that_address_only()
     {
-        await using var honest = await HonestWitness.Connect(_gateway.EndPoint.Port, from: "127.1.0.1");
+        await using var honest = await _gateway.Witness("127.1.0.1");
         using var banned = await Establish("127.2.0.1");
         using var twin = await Establish("127.2.0.1");
         await Of("127.2.0.1").Ban(TimeSpan.FromHours(1), "too loud");
@@ -39,13 +39,13 @@ public sealed class BanTests : IAsyncLifetime
         await ExpectRefusal("127.2.0.1");
 
         await Of("127.2.0.1").Unban();
-        await GatewayCluster.Until(() => IsServed("127.2.0.1"), "the address is still refused");
+        await Eventually.True("the address is served again", () => IsServed("127.2.0.1"));
     }
 
     [Fact]   // each violation costs 0.3: three leave a score of 0.1, the fourth bans
     public async Task Repeated_violations_ban_the_address_on_every_port()
     {
-        await using var honest = await HonestWitness.Connect(_gateway.EndPoint.Port, from: "127.1.0.1");
+        await using var honest = await _gateway.Witness("127.1.0.1");
         for (var violation = 0; violation < 4; violation++)
         {
             using var peer = await Establish("127.3.0.1");
@@ -54,7 +54,7 @@ public sealed class BanTests : IAsyncLifetime
             Assert.Equal(DisconnectReason.ProtocolViolation, await _gateway.Events.EndOf(peer.Key));
         }
 
-        await GatewayCluster.Until(async () => !await IsServed("127.3.0.1"), "the banned address is still served");
+        await Eventually.True("the banned address is refused", async () => !await IsServed("127.3.0.1"));
         await ExpectRefusal("127.3.0.1");
         var reputation = await Of("127.3.0.1").GetReputation();
         Assert.Matches("last for ProtocolViolation: .*[Mm]agic", reputation.Ban!.Reason);
@@ -66,7 +66,7 @@ public sealed class BanTests : IAsyncLifetime
         using var peer = await ScriptedPeer.Connect(At("127.4.0.1"), from: "127.4.0.1");
         await peer.Send(Wire.Ping(1));
         await peer.ExpectClose();
-        await GatewayCluster.Until(async () => (await Of("127.4.0.1").GetReputation()).Score is > 0.69 and < 0.71, "the score did not change");
+        await Eventually.True("the score is 0.7", async () => (await Of("127.4.0.1").GetReputation()).Score is > 0.69 and < 0.71);
     }
 
     [Fact]   // the gateway requests headers on every new connection, so an unanswered request alone must not count
@@ -74,7 +74,8 @@ public sealed class BanTests : IAsyncLifetime
     {
         for (var visit = 0; visit < 100; visit++)
         {
-            await GatewayCluster.Until(() => Task.FromResult(_gateway.Sessions.All.Count() < 5), "closed connections are still listed");   // one network may have 7 connections
+            await Eventually.True(
+                "the closed connections are gone", () => _gateway.Sessions.All.Count() < 5);   // one network may have 7 connections
             using var visitor = await ScriptedPeer.Establish(At("127.7.0.1"), from: "127.7.0.1", services: NodeServices.Blocks);
             if (visit < 50) await visitor.Send(Wire.GetAddr());   // the budget of one address is 100 a minute
             while (visit < 10 && (await visitor.Next()).Type != MessageType.GetHeaders)
@@ -89,7 +90,7 @@ public sealed class BanTests : IAsyncLifetime
             await last.ExpectClose();
         }
 
-        await GatewayCluster.Until(async () => (await Of("127.7.0.1").GetReputation()).Score < 1, "the violation did not lower the score");
+        await Eventually.True("the violation has lowered the score", async () => (await Of("127.7.0.1").GetReputation()).Score < 1);
         Assert.InRange((await Of("127.7.0.1").GetReputation()).Score, 0.69, 0.71);
     }
 
@@ -109,7 +110,7 @@ public sealed class BanTests : IAsyncLifetime
             await Assert.ThrowsAsync<PeerUnavailableException>(() => asked);
         }
 
-        await GatewayCluster.Until(async () => (await Of("127.7.0.2").GetReputation()).Ban is not null, "it is not banned");
+        await Eventually.True("the address is banned", async () => (await Of("127.7.0.2").GetReputation()).Ban is not null);
     }
 
     [Fact]   // docs/scenarios 25: bans survive a restart

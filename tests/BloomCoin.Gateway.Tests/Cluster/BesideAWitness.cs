@@ -14,7 +14,7 @@ public abstract class BesideAWitness(ReferenceGateway gateway) : IAsyncLifetime
     private protected GatewayCluster Gateway { get; } = gateway.Cluster;
 
     public async ValueTask InitializeAsync() =>
-        _witness = await HonestWitness.Connect(Gateway.EndPoint.Port, from: ScriptedPeer.NewAddress().ToString());
+        _witness = await Gateway.Witness(ScriptedPeer.NewAddress().ToString());
 
     public async ValueTask DisposeAsync()
     {

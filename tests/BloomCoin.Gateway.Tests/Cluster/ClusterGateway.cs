@@ -47,6 +47,13 @@ internal sealed class ClusterGateway(IServiceProvider services, SiloAddress silo
     /// <summary>What the operator is told about this silo.</summary>
     public SiloConditions Conditions => services.GetRequiredService<SiloConditions>();
 
+    /// <summary>Whether the gateway accepts peers, and knows whether it has a key.</summary>
+    public bool IsReady =>
+        services.GetRequiredService<GatewayState>().IsOpen && services.GetRequiredService<CredentialRenewal>().IsAnswered;
+
+    /// <summary>Whether frames wait for the bandwidth limit.</summary>
+    public bool AwaitsBandwidth => services.GetRequiredService<GatewayContext>().Capacity.Bandwidth.AllWaiting > 0;
+
     /// <summary>The gateway's grain service, as grains call it.</summary>
     public IGatewayService Service => new GatewayCaller(services).At(silo);
 

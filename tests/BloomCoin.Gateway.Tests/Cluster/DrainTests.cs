@@ -17,18 +17,19 @@ public sealed class DrainTests
         const int Blocks = 500;
         await using var cluster = await GatewayCluster.Start(Options, Options);
         await cluster.Append(1, Blocks);
-        await using var witness = await HonestWitness.Connect(cluster.Gateways[1].EndPoint.Port);
+        await using var witness = await cluster.Witness(gateway: 1);
         var endPoint = cluster.Gateways[0].EndPoint;
         using var peer = await cluster.Gateways[0].Establish("127.0.0.1");
         await peer.Send(Wire.GetBlocks(ReferenceChain.Hashes(Enumerable.Range(1, Blocks))));
-        await ExpectBlock(peer);
+        await cluster.Time.RunUntil(ExpectBlocks(peer, 1));
 
         var stopping = cluster.Stop(cluster.Gateways[0]);
-        await GatewayCluster.Until(() => IsRefused(endPoint), "new connections are still accepted");
+        await Eventually.True("new connections are refused", () => IsRefused(endPoint));
         Assert.False(stopping.IsCompleted);
-        for (var block = 2; block <= Blocks; block++) await ExpectBlock(peer);
-        await peer.ExpectClose();
-        await stopping;
+        var arrived = ExpectBlocks(peer, Blocks - 1);
+        await cluster.Time.StepWhile(() => cluster.Gateways[0].AwaitsBandwidth, TimeSpan.FromMilliseconds(50), until: arrived);
+        await cluster.Time.RunUntil(peer.ExpectClose());
+        await cluster.Time.RunUntil(stopping);
     }
 
     [Fact]
@@ -38,16 +39,21 @@ public sealed class DrainTests
         await cluster.Append(1, 500);
         using var peer = await cluster.Gateways[1].Establish("127.0.0.1");
         await peer.Send(Wire.GetBlocks(ReferenceChain.Hashes(Enumerable.Range(1, 500))));
-        await ExpectBlock(peer);
-        await cluster.Stop(cluster.Gateways[1]);   // at 1000 bytes per second, the rest would take three minutes
-        await peer.ExpectClose();
+        await cluster.Time.RunUntil(ExpectBlocks(peer, 1));
+        var connection = cluster.Gateways[1].SessionOf(peer)!.Connection;
+
+        var stopping = cluster.Stop(cluster.Gateways[1]);
+        await cluster.Time.RunUntil(peer.ExpectClose());
+        await cluster.Time.RunUntil(stopping);
+        Assert.InRange(connection.BytesSent, 0, 150_000);   // at 1000 bytes per second, all would take three minutes
     }
 
-    /// <summary>Reads up to the next block; an announcement of the newest block may arrive in between.</summary>
-    private static async Task ExpectBlock(ScriptedPeer peer)
+    /// <summary>Reads blocks; an announcement of the newest block may arrive in between.</summary>
+    private static async Task ExpectBlocks(ScriptedPeer peer, int count)
     {
-        while ((await peer.Next()).Type != MessageType.Block)
+        while (count > 0)
         {
+            if ((await peer.Next()).Type == MessageType.Block) count--;
         }
     }
 

@@ -13,14 +13,17 @@ using BloomCoin.Ledger.Storage;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using Orleans.Configuration;
 using Orleans.TestingHost;
 
 namespace BloomCoin.Gateway.Tests.Cluster;
 
 /// <summary>
 /// A cluster of one or more silos. Each has a real gateway on a loopback port and real grains; all share a SQLite store in a temporary folder.
+/// Its clock stands still unless the test advances it.
 /// </summary>
 internal sealed class GatewayCluster : IAsyncDisposable
 {
@@ -29,11 +32,12 @@ internal sealed class GatewayCluster : IAsyncDisposable
     private readonly string _folder;
     private readonly InProcessTestCluster _silos;
     private readonly ChainStorage _storage;
+    private readonly TimeProvider _time;
 
     private GatewayCluster(
-        string folder, InProcessTestCluster silos, ChainStorage storage, GatewayEvents events, GrainCalls calls, ShiftedTime time,
+        string folder, InProcessTestCluster silos, ChainStorage storage, GatewayEvents events, GrainCalls calls, TimeProvider time,
         IReadOnlyList<ClusterGateway> gateways) =>
-        (_folder, _silos, _storage, Events, Calls, Time, Gateways) = (folder, silos, storage, events, calls, time, gateways);
+        (_folder, _silos, _storage, Events, Calls, _time, Gateways) = (folder, silos, storage, events, calls, time, gateways);
 
     public required ChainParameters Network { get; init; }
 
@@ -43,7 +47,7 @@ internal sealed class GatewayCluster : IAsyncDisposable
     public GrainCalls Calls { get; }
 
     /// <summary>The clock that all gateways and grains use.</summary>
-    public ShiftedTime Time { get; }
+    public StoppedClock Time => (StoppedClock)_time;
 
     /// <summary>All gateways, in the order in which their options were passed.</summary>
     public IReadOnlyList<ClusterGateway> Gateways { get; }
@@ -77,11 +81,13 @@ internal sealed class GatewayCluster : IAsyncDisposable
     /// <param name="connect">See <see cref="GatewayOptions.Connect"/>.</param>
     /// <param name="listen">See <see cref="GatewayOptions.Listen"/>.</param>
     /// <param name="fanout">See <see cref="GossipOptions.Fanout"/>.</param>
+    /// <param name="time">The clock of other nodes of the test; null for a new one.</param>
     public static async Task<GatewayCluster> Start(
-        int height = 0, int maxConnections = 125, IReadOnlyList<string>? connect = null, string listen = "127.0.0.1:0", int fanout = 3)
+        int height = 0, int maxConnections = 125, IReadOnlyList<string>? connect = null, string listen = "127.0.0.1:0", int fanout = 3,
+        StoppedClock? time = null)
     {
         var options = new GatewayOptions { Trusted = "", Listen = listen, MaxConnections = maxConnections, Connect = connect ?? [], BandwidthLimit = 0 };
-        var cluster = await Start(ChainParameters.Mainnet, options, new GossipOptions { Fanout = fanout });
+        var cluster = await Start(ChainParameters.Mainnet, options, new GossipOptions { Fanout = fanout }, time: time);
         if (height > 0) await cluster.AppendHistory(height);
         return cluster;
     }
@@ -89,7 +95,13 @@ internal sealed class GatewayCluster : IAsyncDisposable
     /// <summary>Starts a node without a PING rate limit, for tests that measure the connection and not the limit.</summary>
     public static Task<GatewayCluster> StartUnlimited() => Start(
         ChainParameters.Mainnet,
-        new GatewayOptions { Trusted = "", Listen = "127.0.0.1:0", RateLimits = new Dictionary<string, int> { ["PING"] = 0 } },
+        new GatewayOptions
+        {
+            Trusted = "",
+            Listen = "127.0.0.1:0",
+            BandwidthLimit = 0,
+            RateLimits = new Dictionary<string, int> { ["PING"] = 0 },
+        },
         new GossipOptions());
 
     /// <summary>Starts a node with one gateway.</summary>
@@ -99,23 +111,25 @@ internal sealed class GatewayCluster : IAsyncDisposable
     /// <param name="mining">The settings of its miners, which a test starts itself.</param>
     /// <param name="outbound">The intervals at which it looks for peers.</param>
     /// <param name="key">The key that it proves to its peers.</param>
+    /// <param name="time">The clock of other nodes of the test, or a real one; null for a new stopped clock.</param>
     public static Task<GatewayCluster> Start(
         ChainParameters network, GatewayOptions options, GossipOptions gossip, MinerSettings? mining = null,
-        OutboundSettings? outbound = null, PrivateKey? key = null) =>
-        StartIn(NewFolder(), network, [options], gossip, mining, outbound, key);
+        OutboundSettings? outbound = null, PrivateKey? key = null, TimeProvider? time = null) =>
+        StartIn(NewFolder(), time ?? new StoppedClock(), network, [options], gossip, mining, outbound, key);
 
     /// <summary>Starts a node with several gateways, one per silo, on one store.</summary>
-    public static Task<GatewayCluster> Start(params GatewayOptions[] gateways) =>
-        StartIn(NewFolder(), ChainParameters.Mainnet, gateways, new GossipOptions(), mining: null, outbound: null);
+    public static Task<GatewayCluster> Start(params GatewayOptions[] gateways) => Start(new StoppedClock(), gateways);
+
+    /// <summary>Starts such a node on the clock of other nodes.</summary>
+    public static Task<GatewayCluster> Start(StoppedClock time, params GatewayOptions[] gateways) =>
+        StartIn(NewFolder(), time, ChainParameters.Mainnet, gateways, new GossipOptions(), mining: null, outbound: null);
 
     /// <summary>Kills this node's only silo without a shutdown, and starts a new one on the same store.</summary>
     public async Task<GatewayCluster> Kill(GatewayOptions options, OutboundSettings? outbound = null)
     {
-        Running.TryRemove(_silos, out _);
         await _silos.KillSiloAsync(_silos.Silos[0]);
-        await _silos.DisposeAsync();
-        await _storage.DisposeAsync();
-        return await StartIn(_folder, ChainParameters.Mainnet, [options], new GossipOptions(), mining: null, outbound);
+        await Close();
+        return await StartIn(_folder, _time, ChainParameters.Mainnet, [options], new GossipOptions(), mining: null, outbound);
     }
 
     /// <summary>Returns the index in <see cref="Gateways"/> of the gateway whose silo holds the grain's activation.</summary>
@@ -125,8 +139,12 @@ internal sealed class GatewayCluster : IAsyncDisposable
         return Gateways.ToList().FindIndex(gateway => gateway.Silo.Equals(silo));
     }
 
-    /// <summary>Kills one gateway with its silo, without a shutdown.</summary>
-    public Task Kill(ClusterGateway gateway) => _silos.KillSiloAsync(_silos.Silos.Single(silo => silo.SiloAddress.Equals(gateway.Silo)));
+    /// <summary>Kills one gateway with its silo, without a shutdown. The other silos know that when the task completes.</summary>
+    public Task Kill(ClusterGateway gateway)
+    {
+        Time.Forget(gateway.Sessions);
+        return _silos.Kill(gateway.Silo);
+    }
 
     /// <summary>Shuts one gateway down, as SIGTERM does. The task completes when the silo has stopped.</summary>
     public Task Stop(ClusterGateway gateway) => _silos.StopSiloAsync(_silos.Silos.Single(silo => silo.SiloAddress.Equals(gateway.Silo)));
@@ -139,13 +157,12 @@ internal sealed class GatewayCluster : IAsyncDisposable
     private static string NewFolder() => StoreFolder.Create("bloom-gateway-").FullName;
 
     private static async Task<GatewayCluster> StartIn(
-        string folder, ChainParameters network, GatewayOptions[] gateways, GossipOptions gossip, MinerSettings? mining,
-        OutboundSettings? outbound, PrivateKey? key = null)
+        string folder, TimeProvider time, ChainParameters network, GatewayOptions[] gateways, GossipOptions gossip,
+        MinerSettings? mining, OutboundSettings? outbound, PrivateKey? key = null)
     {
         var storage = await ChainStorage.OpenSqlite(folder);
         var events = new GatewayEvents();
         var calls = new GrainCalls();
-        var time = new ShiftedTime();
         var waiting = new ConcurrentQueue<GatewayOptions>(gateways);
         var silos = await TestSilos.Start(gateways.Length, hasClient: gateways.Length > 1, configure: silo =>
         {
@@ -155,7 +172,6 @@ internal sealed class GatewayCluster : IAsyncDisposable
             silo.AddIncomingGrainCallFilter(calls);
             silo.AddBloomCoinStore(storage);
             silo.Services.AddSingleton(network);
-            silo.Services.AddSingleton<TimeProvider>(time);
             silo.Services.AddSingleton(Options.Create(waiting.TryDequeue(out var options) ? options : throw new InvalidOperationException("a silo too many")));
             silo.Services.AddSingleton(Options.Create(gossip));
             if (options.AllowPrivateAddresses is { } allowPrivate) silo.Services.AddSingleton(new AddressBookSettings(allowPrivate));
@@ -164,15 +180,46 @@ internal sealed class GatewayCluster : IAsyncDisposable
             silo.Services.AddSingleton(new NodeKey(key));
             silo.AddBloomCoinGrains();
             silo.AddBloomCoinGateway();
+            UseClock(silo, time);
         });
         var started = silos.Silos.Select(silo => new ClusterGateway(silo.ServiceProvider, silo.SiloAddress)).ToList();
         Running[silos] = [.. started.Select(gateway => gateway.Sessions)];
+        if (time is StoppedClock clock) await Task.WhenAll(started.Select(gateway => Open(gateway, clock)));
         return new GatewayCluster(
             folder, silos, storage, events, calls, time, [.. started.OrderBy(gateway => Array.IndexOf(gateways, gateway.Options))])
         {
             Network = network,
         };
     }
+
+    /// <summary>Gives a clock to the gateway, the grains and their timers. Call it last. Orleans itself stays on real time.</summary>
+    public static void UseClock(ISiloBuilder silo, TimeProvider time)
+    {
+        silo.Services.AddSingleton(time).UseTimeProviderForBackgroundAreas(TimeProvider.System);
+        silo.Configure<SiloMessagingOptions>(options => options.ResponseTimeout = Eventually.Limit);
+        silo.Configure<HostOptions>(options => options.ShutdownTimeout = Eventually.Limit);
+    }
+
+    /// <summary>Stops silos. A fake clock runs meanwhile, because a gateway gives its peers some seconds to leave.</summary>
+    public static Task ShutDown(InProcessTestCluster silos, TimeProvider time)
+    {
+        var stopping = silos.DisposeAsync().AsTask();
+        return time is StoppedClock clock ? clock.StepWhile(() => true, TimeSpan.FromSeconds(1), until: stopping) : stopping;
+    }
+
+    private static async Task Open(ClusterGateway gateway, StoppedClock clock)
+    {
+        await clock.RunUntil("the gateway is open", () => gateway.IsReady);
+        clock.Watch(gateway.Sessions, gateway.Blocks);
+
+        // The heartbeat to the sync waits in real time, but the sync forgets a gateway's peers by this clock.
+        var period = TimeSpan.FromSeconds(2);
+        clock.CreateTimer(_ => gateway.Sessions.SignalChange(), null, period, period);
+    }
+
+    /// <summary>Connects an honest peer, which must get all its answers until it is disposed of.</summary>
+    public Task<HonestWitness> Witness(string from = "127.0.0.1", int gateway = 0) =>
+        HonestWitness.Connect(Gateways[gateway].EndPoint.Port, from, _time);
 
     /// <summary>Appends blocks of the reference chain.</summary>
     public async Task Append(int start, int count)
@@ -195,14 +242,14 @@ internal sealed class GatewayCluster : IAsyncDisposable
             await witness.Expect(MessageType.Headers);
         }
 
-        await Until(() => Task.FromResult(!Sessions.All.Any()), "the witness did not leave");
+        await Eventually.True("the witness has left", () => !Sessions.All.Any());
     }
 
     /// <summary>Returns the grain of a peer as soon as the grain knows the peer's connection.</summary>
     public async Task<IPeerGrain> GrainOf(ScriptedPeer peer)
     {
         var grain = Grains.GetGrain<IPeerGrain>(peer.Key);
-        await Until(async () => (await grain.GetState()).Connection is not null, $"{peer.Key} is not reported");
+        await Eventually.True($"{peer.Key} is reported", async () => (await grain.GetState()).Connection is not null);
         return grain;
     }
 
@@ -215,27 +262,18 @@ internal sealed class GatewayCluster : IAsyncDisposable
         return (peer, new ConnectedPeer(grain, new PeerSocket(connection.Gateway, connection.Connection)));
     }
 
-    /// <summary>Polls a condition every 10 ms until it holds.</summary>
-    /// <param name="condition">The condition to wait for.</param>
-    /// <param name="failure">The message of the assertion that fails at the deadline.</param>
-    /// <param name="seconds">The deadline in seconds.</param>
-    public static async Task Until(Func<Task<bool>> condition, string failure, int seconds = 60)
-    {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(seconds));
-        using var poll = new PeriodicTimer(TimeSpan.FromMilliseconds(10));
-        while (!await condition())
-        {
-            Assert.False(deadline.IsCancellationRequested, failure);
-            await poll.WaitForNextTickAsync(CancellationToken.None);
-        }
-    }
-
     public async ValueTask DisposeAsync()
     {
-        Running.TryRemove(_silos, out _);
-        await _silos.DisposeAsync();
-        await _storage.DisposeAsync();
+        await Close();
         Directory.Delete(_folder, recursive: true);
         Assert.Empty(Events.Faults);
+    }
+
+    private async Task Close()
+    {
+        Running.TryRemove(_silos, out var gateways);
+        foreach (var sessions in gateways!) (_time as StoppedClock)?.Forget(sessions);
+        await ShutDown(_silos, _time);
+        await _storage.DisposeAsync();
     }
 }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using Microsoft.Extensions.Logging;
 
@@ -30,11 +31,11 @@ internal sealed class GatewayEvents : ILoggerProvider, ILogger
     /// <summary>True when a gateway stopped dialling an address because the address belongs to its own cluster.</summary>
     public bool HasDialledItself { get; private set; }
 
-    /// <summary>Returns the reason for which the connection of a peer ended, and waits up to 20 s for it.</summary>
-    public Task<DisconnectReason> EndOf(string peer) => End(peer).Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+    /// <summary>Returns the reason for which the connection of a peer ended, and waits for it.</summary>
+    public Task<DisconnectReason> EndOf(string peer) => End(peer).Task.WithinLimit();
 
-    /// <summary>Returns the first peer whose connection ended for the given reason, and waits up to 20 s for it.</summary>
-    public Task<string> FirstToEnd(DisconnectReason reason) => First(reason).Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+    /// <summary>Returns the first peer whose connection ended for the given reason, and waits for it.</summary>
+    public Task<string> FirstToEnd(DisconnectReason reason) => First(reason).Task.WithinLimit();
 
     public ILogger CreateLogger(string categoryName) => this;
 

@@ -43,8 +43,8 @@ public sealed class NetworkShareTests : IAsyncLifetime
         for (var network = 1; network <= 5; network++) await Establish(1, $"127.{network}.0.1");
 
         // One network has 7 of 12 connections. It loses 5, because 7 connections are left then, and the share is not limited below 8 connections.
-        await GatewayCluster.Until(() => Task.FromResult(_cluster.Gateways[0].Admission.Connections == 2), "the connections over the share remain");
-        await GatewayCluster.Until(() => Task.FromResult(_cluster.Events.Ends.Count == 5), "the number of closed connections is not 5");
+        await _cluster.Time.RunUntil("the connections over the share are closed", () => _cluster.Gateways[0].Admission.Connections == 2);
+        await Eventually.True("five connections have ended", () => _cluster.Events.Ends.Count == 5);
         Assert.All(_cluster.Events.Ends, end => Assert.Equal(DisconnectReason.OverNetworkShare, end.Reason));
         Assert.Equal([_peers[0].Key, useful.Key], _cluster.Gateways[0].Sessions.All.Select(session => session.Key).Order(StringComparer.Ordinal));
         foreach (var peer in _peers[7..]) await peer.ExpectAnswerToPing();
@@ -52,9 +52,13 @@ public sealed class NetworkShareTests : IAsyncLifetime
 
     private static GatewayOptions Options() => new() { Listen = "127.0.0.1:0", Trusted = "" };
 
-    private async Task Establish(int gateway, string from) => _peers.Add(await _cluster.Gateways[gateway].Establish(from));
+    private async Task Establish(int gateway, string from)
+    {
+        _cluster.Time.Advance(TimeSpan.FromMilliseconds(1));   // age is one of a peer's merits
+        _peers.Add(await _cluster.Gateways[gateway].Establish(from));
+    }
 
     /// <summary>Waits until a gateway knows how many connections the other one has.</summary>
-    private Task UntilKnown(int gateway, int connections) => GatewayCluster.Until(
-        () => Task.FromResult(_cluster.Gateways[gateway].Admission.Others == connections), "a gateway does not know what the other has");
+    private Task UntilKnown(int gateway, int connections) => _cluster.Time.RunUntil(
+        "a gateway knows what the other has", () => _cluster.Gateways[gateway].Admission.Others == connections);
 }

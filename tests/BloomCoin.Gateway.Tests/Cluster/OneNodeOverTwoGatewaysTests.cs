@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Globalization;
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Tests.Scripted;
@@ -11,29 +9,20 @@ using BloomCoin.Testing.Peers;
 namespace BloomCoin.Gateway.Tests.Cluster;
 
 /// <summary>spec/wire-protocol 9, over real sockets: all gateways share bans and message budgets.</summary>
-public sealed class OneNodeOverTwoGatewaysTests : IAsyncLifetime
+public sealed class OneNodeOverTwoGatewaysTests(OneNodeOverTwoGatewaysTests.Node node) : IClassFixture<OneNodeOverTwoGatewaysTests.Node>
 {
-    private const string Stranger = "127.9.0.1";
+    private readonly GatewayCluster _cluster = node.Cluster;
 
-    private static GatewayOptions Options => new() { Listen = "127.0.0.1:0", Trusted = "" };
-
-    private GatewayCluster _cluster = null!;
-
-    public async ValueTask InitializeAsync() => _cluster = await GatewayCluster.Start(Options, Options);
-
-    public ValueTask DisposeAsync() => _cluster.DisposeAsync();
+    /// <summary>An address whose budget and score no other test has changed.</summary>
+    private string Stranger { get; } = ScriptedPeer.NewAddress().ToString();
 
     [Fact]   // docs/scenarios 24: a ban applies at every gateway, to open connections and to new ones
     public async Task A_ban_earned_at_one_gateway_closes_and_refuses_connections_at_the_other()
     {
-        await using var honest = await HonestWitness.Connect(_cluster.Gateways[1].EndPoint.Port, from: "127.8.0.1");
+        await using var honest = await _cluster.Witness(ScriptedPeer.NewAddress().ToString(), gateway: 1);
         using var there = await _cluster.Gateways[1].Establish(Stranger);
-        for (var violation = 0; violation < 3; violation++) await Violate();
-        var start = Stopwatch.GetTimestamp();
-        await Violate();
+        for (var violation = 0; violation < 4; violation++) await Violate();
         await there.ExpectClose();
-        TestContext.Current.TestOutputHelper?.WriteLine(string.Create(
-            CultureInfo.InvariantCulture, $"closed at the other gateway {Stopwatch.GetElapsedTime(start).TotalMilliseconds:0} ms after the violation began"));
         Assert.Equal(DisconnectReason.Banned, await _cluster.Events.EndOf(there.Key));
 
         using var again = await ScriptedPeer.Connect(_cluster.Gateways[1].EndPoint, from: Stranger);
@@ -49,20 +38,16 @@ public sealed class OneNodeOverTwoGatewaysTests : IAsyncLifetime
     [InlineData(MessageType.Tx, 100)]
     public async Task An_address_that_floods_both_gateways_spends_one_budget(MessageType type, int perMinute)
     {
-        await using var honest = await HonestWitness.Connect(_cluster.Gateways[0].EndPoint.Port, from: "127.8.0.1");
+        await using var honest = await _cluster.Witness(ScriptedPeer.NewAddress().ToString());
         using var first = await ScriptedPeer.Establish(_cluster.Gateways[0].EndPoint, from: Stranger);
         using var second = await ScriptedPeer.Establish(_cluster.Gateways[1].EndPoint, from: Stranger);
-        var (start, message) = (Stopwatch.GetTimestamp(), Wire.Sample(type));
+        var message = Wire.Sample(type);
         await Task.WhenAll(Flood(first), Flood(second));
-        await GatewayCluster.Until(() => Task.FromResult(_cluster.Gateways.All(IsHeard)), "not everything was read");
+        await Eventually.True("everything is read", () => _cluster.Gateways.All(IsHeard));
 
-        var (reputation, spent) = (_cluster.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(Stranger)), 0L);
-        await GatewayCluster.Until(() => Task.FromResult((spent = _cluster.Gateways.Sum(gateway => gateway.SpentBy(Stranger, type))) > 0), "no message was charged to the budget");
-
-        // A gateway whose lease is late, as on a busy machine, goes on with a quarter of the budget. Without leases, two budgets would be spent.
-        const double Late = 2.0 / LeasedBudget.Share;
-        Assert.InRange(spent, 1, perMinute * (1 + Late + Stopwatch.GetElapsedTime(start).TotalMinutes));
-        await GatewayCluster.Until(async () => (await reputation.GetReputation()).Score < 1, "rate_limited was not counted");
+        var reputation = _cluster.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(Stranger));
+        await Eventually.True("rate_limited is counted", async () => (await reputation.GetReputation()).Score < 1);
+        Assert.InRange(_cluster.Gateways.Sum(gateway => gateway.SpentBy(Stranger, type)), 1, perMinute);
 
         // Below three times the limit, at which the gateway would close the connection.
         Task Flood(ScriptedPeer peer) => peer.Send([.. Enumerable.Repeat(message, perMinute * 5 / 2)]);
@@ -98,5 +83,17 @@ public sealed class OneNodeOverTwoGatewaysTests : IAsyncLifetime
         using var peer = await ScriptedPeer.Establish(_cluster.Gateways[0].EndPoint, from: Stranger);
         await peer.SendInVain([1, 2, 3, 4]);   // no magic
         await peer.ExpectClose();
+    }
+
+    /// <summary>The node that the tests share.</summary>
+    public sealed class Node : IAsyncLifetime
+    {
+        private static GatewayOptions Options => new() { Listen = "127.0.0.1:0", Trusted = "" };
+
+        internal GatewayCluster Cluster { get; private set; } = null!;
+
+        public async ValueTask InitializeAsync() => Cluster = await GatewayCluster.Start(Options, Options);
+
+        public ValueTask DisposeAsync() => Cluster.DisposeAsync();
     }
 }

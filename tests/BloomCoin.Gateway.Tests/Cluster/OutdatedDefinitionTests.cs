@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Keys;
 using BloomCoin.Peering;
 using BloomCoin.Testing.Peers;
@@ -9,6 +10,8 @@ namespace BloomCoin.Gateway.Tests.Cluster;
 /// <summary>spec/networks 1.5, with two nodes, of which only one has the new definition.</summary>
 public sealed class OutdatedDefinitionTests
 {
+    private readonly StoppedClock _time = new();
+
     [Fact]
     public async Task A_node_with_an_outdated_definition_says_so_keeps_its_peer_and_goes_on_with_the_new_one()
     {
@@ -21,8 +24,7 @@ public sealed class OutdatedDefinitionTests
         await using var node = await Start(outdated, newer.EndPoint.ToString());
 
         // The node learns of an unknown sealer from a block that a peer pushes.
-        await GatewayCluster.Until(
-            () => Task.FromResult(node.Sessions.AllEstablished.Any() && newer.Sessions.AllEstablished.Any()), "the nodes do not connect");
+        await Eventually.True("the nodes are connected", () => node.Sessions.AllEstablished.Any() && newer.Sessions.AllEstablished.Any());
         var end = new SealedBlocks.ChainEnd(outdated.GenesisHash, 0, outdated.Genesis.Header.Timestamp, outdated.Genesis.Header.Difficulty);
         for (var height = 1; height <= 5; height++)
         {
@@ -34,21 +36,21 @@ public sealed class OutdatedDefinitionTests
         }
 
         var conditions = node.Gateways[0].Conditions;
-        await GatewayCluster.Until(
-            () => Task.FromResult(conditions.Active is [{ Kind: ConditionKind.DefinitionOutdated, Text: var text }]
+        await node.Time.RunUntil(
+            "the node notices that its definition is outdated",
+            () => conditions.Active is [{ Kind: ConditionKind.DefinitionOutdated, Text: var text }]
                 && text.StartsWith($"blocks of other nodes are sealed by {$"{successor.Address}"[..8]}..., which is no sealer at height ", StringComparison.Ordinal)
-                && text.EndsWith(" definition network.json: get the new file (bloom network export)", StringComparison.Ordinal)),
-            "the node does not notice that its definition is outdated");
-        await GatewayCluster.Until(async () => (await node.Chain.GetTip()).Height == 2, "the node does not have the blocks that it can check");
+                && text.EndsWith(" definition network.json: get the new file (bloom network export)", StringComparison.Ordinal));
+        await node.Time.RunUntil("the node has the blocks that it can check", async () => (await node.Chain.GetTip()).Height == 2);
         Assert.Empty(node.Events.Ends);
 
         outdated.Redefine(after);
-        await GatewayCluster.Until(async () => (await node.Chain.GetTip()).Hash == end.Hash, "the node does not go on", seconds: 40);
-        await GatewayCluster.Until(() => Task.FromResult(conditions.Active.Count == 0), "the node still reports an outdated definition");
+        await node.Time.RunUntil("the node goes on", async () => (await node.Chain.GetTip()).Hash == end.Hash);
+        await node.Time.RunUntil("the node reports no condition", () => conditions.Active.Count == 0);
         Assert.Empty(node.Events.Ends);
         Assert.True((await node.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf("127.0.0.1")).GetReputation()).Score >= 1);
     }
 
-    private static Task<GatewayCluster> Start(ChainParameters network, params string[] connect) =>
-        GatewayCluster.Start(network, new GatewayOptions { Listen = "127.0.0.1:0", Connect = connect, MaxPeers = 0 }, new GossipOptions());
+    private Task<GatewayCluster> Start(ChainParameters network, params string[] connect) => GatewayCluster.Start(
+        network, new GatewayOptions { Listen = "127.0.0.1:0", Connect = connect, MaxPeers = 0 }, new GossipOptions(), time: _time);
 }

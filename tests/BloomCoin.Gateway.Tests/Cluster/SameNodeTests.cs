@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Gateway.Tests.Cluster;
@@ -7,6 +8,8 @@ namespace BloomCoin.Gateway.Tests.Cluster;
 /// <summary>spec/wire-protocol 3.6: several connections to one trusted node count once.</summary>
 public sealed class SameNodeTests
 {
+    private readonly StoppedClock _time = new();
+
     [Fact]
     public async Task Two_nodes_that_dial_each_other_are_one_peer_and_both_use_the_same_connection()
     {
@@ -14,12 +17,12 @@ public sealed class SameNodeTests
         await using var one = await Start(ports.One, ports.Other);
         await using var other = await Start(ports.Other, ports.One);
         foreach (var node in (GatewayCluster[])[one, other])
-            await GatewayCluster.Until(() => Task.FromResult(node.Sessions.AllEstablished.Count() == 2), "the nodes have not dialled each other");
+            await one.Time.RunUntil("the nodes have dialled each other", () => node.Sessions.AllEstablished.Count() == 2);
 
         var (ours, theirs) = (Assert.Single(one.Sessions.Nodes), Assert.Single(other.Sessions.Nodes));
         Assert.NotEqual(ours.Outbound, theirs.Outbound);
         var sync = one.Grains.GetGrain<ISyncGrain>(0);
-        await GatewayCluster.Until(async () => (await sync.GetStatus()).Peers == 1, "the other node does not count as one peer");
+        await one.Time.RunUntil("the other node counts as one peer", async () => (await sync.GetStatus()).Peers == 1);
     }
 
     [Fact]
@@ -30,10 +33,11 @@ public sealed class SameNodeTests
             ChainParameters.Mainnet,
             new GatewayOptions { Listen = "127.0.0.1:0", MaxPeers = 0, Connect = [.. cluster.Gateways.Select(gateway => gateway.EndPoint.ToString())] },
             new GossipOptions());
-        await GatewayCluster.Until(() => Task.FromResult(peer.Sessions.AllEstablished.Count() == 2), "a gateway is not connected");
+        await Eventually.True("both gateways are connected", () => peer.Sessions.AllEstablished.Count() == 2);
         Assert.Single(peer.Sessions.Nodes);
     }
 
-    private static Task<GatewayCluster> Start(string listen, string connect) =>
-        GatewayCluster.Start(ChainParameters.Devnet, new GatewayOptions { Listen = listen, Connect = [connect], MaxPeers = 0 }, new GossipOptions());
+    private Task<GatewayCluster> Start(string listen, string connect) => GatewayCluster.Start(
+        ChainParameters.Devnet, new GatewayOptions { Listen = listen, Connect = [connect], MaxPeers = 0 }, new GossipOptions(),
+        time: _time);
 }

@@ -36,8 +36,8 @@ public sealed class ScalingTests : IDisposable
         for (var network = 1; network <= 5; network++) _peers.Add(await full.Establish($"127.{network}.0.1"));
         for (var host = 1; host <= 110; host++) _peers.Add(await full.Establish($"127.200.0.{host}"));
 
-        await GatewayCluster.Until(
-            () => Task.FromResult(cluster.Events.Ends.Count(end => end.Reason == DisconnectReason.Rebalanced) >= 2), "nobody was shed");
+        await cluster.Time.RunUntil(
+            "two peers are shed", () => cluster.Events.Ends.Count(end => end.Reason == DisconnectReason.Rebalanced) >= 2);
         foreach (var trusted in _peers[5..]) await trusted.ExpectAnswerAmongOthers();
 
         static GatewayOptions Options() => new() { Listen = "127.0.0.1:0", Trusted = "127.200.0.0/16" };

@@ -15,12 +15,13 @@ public sealed class SelfConnectionTests
             new GatewayOptions { Trusted = "", Listen = first },
             new GatewayOptions { Trusted = "", Listen = "127.0.0.1:0", Connect = [first] });
 
-        await using var honest = await HonestWitness.Connect(cluster.EndPoint.Port, from: "127.8.0.1");
-        await GatewayCluster.Until(() => Task.FromResult(cluster.Events.HasDialledItself), "the gateway did not detect that it connected to itself");
-        await GatewayCluster.Until(() => Task.FromResult(cluster.Events.Ends.Count >= 2), "one side did not close its connection");
+        await using var honest = await cluster.Witness("127.8.0.1");
+        await cluster.Time.RunUntil("the gateway has detected that it dialled itself", () => cluster.Events.HasDialledItself);
+        await Eventually.True("both sides have closed the connection", () => cluster.Events.Ends.Count >= 2);
         Assert.All(cluster.Events.Ends, end => Assert.Equal(DisconnectReason.SelfConnection, end.Reason));
         Assert.Equal(["inbound", "outbound"], cluster.Events.Ends.Select(end => end.Direction).Order(StringComparer.Ordinal));
         Assert.True(cluster.Gateways[1].Members.Addresses.Contains(cluster.Gateways[0].EndPoint));
+        await honest.ExpectAnswer();   // the gateway has completed its handshake too
         Assert.Single(cluster.Gateways.SelectMany(gateway => gateway.Sessions.AllEstablished));   // the honest one
         foreach (var (peer, _, _) in cluster.Events.Ends)
             Assert.All((await cluster.Grains.GetGrain<Abstractions.IPeerGrain>(peer).GetState()).Events, count => Assert.Equal(0, count));
@@ -34,8 +35,8 @@ public sealed class SelfConnectionTests
             new GatewayOptions { Trusted = "", Listen = "127.0.0.1:0", ExternalAddress = "203.0.113.2:8333" });
         foreach (var gateway in cluster.Gateways)
         {
-            await GatewayCluster.Until(
-                () => Task.FromResult(cluster.Gateways.All(other => gateway.Members.Holds(other.Nonce))), "a gateway does not know another");
+            await cluster.Time.RunUntil(
+                "the gateway knows all others", () => cluster.Gateways.All(other => gateway.Members.Holds(other.Nonce)));
             Assert.True(gateway.Members.Addresses.Contains(EndpointAttribute.Parse("203.0.113.1:8333")));
             Assert.True(gateway.Members.Addresses.Contains(EndpointAttribute.Parse("203.0.113.2:8333")));
             Assert.False(gateway.Members.Addresses.Contains(cluster.EndPoint));   // a loopback address means a different machine to every reader

@@ -1,4 +1,3 @@
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 
 namespace BloomCoin.Gateway.Tests.Connections;
@@ -45,7 +44,7 @@ public sealed class AllocationTests
         {
             var all = pair.Connection.BytesReceived + ((long)flushes * flush.Length);
             for (var count = 0; count < flushes; count++) await pair.Peer.Send(flush);
-            await GatewayCluster.Until(() => Task.FromResult(pair.Connection.BytesReceived == all), "not everything arrived");
+            await Eventually.True("everything has arrived", () => pair.Connection.BytesReceived == all);
         }
     }
 }

@@ -1,4 +1,3 @@
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering.Protocol;
 
@@ -62,7 +61,7 @@ public sealed class BandwidthTests
         Assert.InRange((pair.Time.GetUtcNow() - started).TotalSeconds, 1.7, double.MaxValue);
     }
 
-    [Fact]   // docs/scenarios.md: a PING is answered within 2 s, even when a long frame to this peer has begun and other peers wait for bandwidth
+    [Fact]   // a long frame to this peer has begun, and other peers wait for bandwidth
     public async Task A_PONG_waits_only_for_the_rest_of_the_current_frame_and_not_for_other_peers()
     {
         using var shared = new SessionContext(bandwidthLimit: 100 * Limit);
@@ -76,15 +75,20 @@ public sealed class BandwidthTests
 
         pair.Session.Send(new TxMessage(new byte[100_000]));
         await Pass(pair, () => pair.Connection.BytesSent >= 4000);
-        var unsent = pair.Connection.Unsent;
         await pair.Peer.Send(Wire.Ping(1));
-        await GatewayCluster.Until(() => Task.FromResult(pair.Connection.Unsent > unsent), "the PONG was not queued");
+        await Eventually.True("the PONG is queued", IsUrgent);
         var asked = pair.Time.GetUtcNow();
-        await Pass(pair, () => pair.Connection.Unsent == 0);
-        await pair.Peer.Expect(MessageType.Tx);
-        await pair.Peer.Expect(MessageType.Pong);
+        await pair.Time.StepWhile(IsUrgent, TimeSpan.FromMilliseconds(20), until: ReadBoth());
         Assert.InRange((pair.Time.GetUtcNow() - asked).TotalSeconds, 0, 2);   // 0.1 s for the rest of the frame; 3 s if it took turns with other peers
         foreach (var other in others) await other.DisposeAsync();
+
+        bool IsUrgent() => shared.Context.Capacity.Bandwidth.Waiting(Peering.Limits.BandwidthRank.Urgent) > 0;
+
+        async Task ReadBoth()
+        {
+            await pair.Peer.Expect(MessageType.Tx);
+            await pair.Peer.Expect(MessageType.Pong);
+        }
     }
 
     [Fact]   // spec/wire-protocol 6.4: a peer whose frames are delayed by the bandwidth limit is not a slow reader
@@ -101,13 +105,11 @@ public sealed class BandwidthTests
         await answer;
     }
 
-    private static Task Pass(SessionPair pair, Func<bool> until) => GatewayCluster.Until(
-        () =>
-        {
-            for (var step = 0; step < 10 && !until(); step++) pair.Time.Advance(TimeSpan.FromMilliseconds(1));
-            return Task.FromResult(until());
-        },
-        "what was paced did not come");
+    private static Task Pass(SessionPair pair, Func<bool> until) => Eventually.True("the paced frames are sent", () =>
+    {
+        for (var step = 0; step < 10 && !until(); step++) pair.Time.Advance(TimeSpan.FromMilliseconds(1));
+        return until();
+    });
 
     private static async Task<List<byte[]>> ReadUntilPong(SessionPair pair)
     {

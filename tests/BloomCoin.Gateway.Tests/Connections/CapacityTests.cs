@@ -25,7 +25,7 @@ public sealed class CapacityTests(ReferenceGateway gateway)
         var key = second.Key;
         second.Dispose();
         await small.Events.EndOf(key);
-        await GatewayCluster.Until(() => Admits(small), "a new peer is refused although another one left");
+        await Eventually.True("a new peer is admitted", () => Admits(small));
     }
 
     [Fact]   // spec/wire-protocol 6.4: at most 4 MiB are queued for one peer, and no other peer is delayed by it
@@ -36,7 +36,8 @@ public sealed class CapacityTests(ReferenceGateway gateway)
         for (var count = 0; count < 40; count++) await greedy.Send(request, Wire.GetHeaders(0, 2000));
 
         var session = await Established(greedy);
-        await GatewayCluster.Until(() => Task.FromResult(session.Connection.WaitForRoom() is { IsCompleted: false }), "no answer is waiting for the peer that does not read");
+        await Eventually.True(
+            "an answer waits for the peer that does not read", () => session.Connection.WaitForRoom() is { IsCompleted: false });
         using var other = await ScriptedPeer.Establish(_gateway.EndPoint);
         for (var nonce = 0u; nonce < 50; nonce++)
         {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using BloomCoin.Gateway.Connections;
+using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing;
@@ -25,7 +26,7 @@ public sealed class EncryptedEndTests
         pair.Connection.Finish(DisconnectReason.ShuttingDown, "the test ends it");
         Assert.Equal(0, await pair.Socket.ReceiveAsync(new byte[100], Cancellation));
         pair.Socket.Dispose();
-        Assert.Equal(DisconnectReason.ShuttingDown, (await ended.WaitAsync(Eventually.Limit, Cancellation)).Reason);
+        Assert.Equal(DisconnectReason.ShuttingDown, (await ended.WithinLimit()).Reason);
     }
 
     [Fact]
@@ -42,7 +43,7 @@ public sealed class EncryptedEndTests
                 : Task.CompletedTask;
             await Leave(pair, way: round % 5);
             await finishing;
-            var cause = await ended.WaitAsync(Eventually.Limit, Cancellation);
+            var cause = await ended.WithinLimit();
             Assert.Equal((DisconnectReason.RemoteClosed, null), (cause.Reason, cause.Fault));
         }
     }

@@ -18,7 +18,7 @@ public sealed class FinishTests
         await pair.Peer.Expect(MessageType.Version);
         await pair.Peer.ExpectClose();
         pair.Peer.Dispose();
-        Assert.Equal(DisconnectReason.SelfConnection, (await pair.Ended.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken)).Reason);
+        Assert.Equal(DisconnectReason.SelfConnection, (await pair.Ended).Reason);
     }
 
     [Fact]   // without the close, the second VERSION would be accepted and the large block buffered
@@ -33,7 +33,7 @@ public sealed class FinishTests
         Assert.True(pair.Connection.IsOpen);
         Assert.InRange(pair.Connection.BufferedCapacity, 0, 64 * 1024);
         pair.Pass(0.1);
-        Assert.Equal(DisconnectReason.SelfConnection, (await pair.Ended.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken)).Reason);
+        Assert.Equal(DisconnectReason.SelfConnection, (await pair.Ended).Reason);
     }
 
     [Fact]   // the violation has no penalty, because the connection is already closing
@@ -43,6 +43,6 @@ public sealed class FinishTests
         await pair.Peer.Send(Wire.Version(nonce: Ours));
         await pair.Peer.Expect(MessageType.Version);
         await pair.Peer.Send(new byte[64]);
-        Assert.Equal(DisconnectReason.SelfConnection, (await pair.Ended.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken)).Reason);
+        Assert.Equal(DisconnectReason.SelfConnection, (await pair.Ended).Reason);
     }
 }

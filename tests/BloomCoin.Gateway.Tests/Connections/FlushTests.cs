@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Tests.Phases;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering.Protocol;
@@ -47,13 +49,18 @@ public sealed class FlushTests
         for (var nonce = 0ul; nonce < 50; nonce++) await pair.Peer.ExpectAnswerToPing(nonce);
     }
 
-    [Fact]   // another thread queues while the send loop runs: all waiting frames go in one call
+    [Fact]   // all waiting frames go in one call
     public async Task A_thousand_PHASEs_queued_back_to_back_by_another_thread_cost_fewer_system_calls_than_frames()
     {
         await using var pair = await SessionPair.Establish();
         var before = pair.Connection.Flushes;
-        var phases = TestPhases.Make(1);
+        var (phases, woken) = (TestPhases.Make(1), new ConcurrentQueue<IThreadPoolWorkItem>());
+
+        // The send loop gets no thread meanwhile. Otherwise the scheduler would decide how many frames it finds at a time.
+        pair.Connection.Queue.WakeQueue = new WakeQueue(woken.Enqueue);
         for (var count = 0; count < Frames; count++) pair.Session.Send(new PhaseMessage(1, phases.Coherence, phases.Phases));
+        pair.Connection.Queue.WakeQueue = null;
+        foreach (var loop in woken) WakeQueue.ScheduleInPool(loop);
         for (var count = 0; count < Frames; count++) await pair.Peer.Expect(MessageType.Phase);
         Report(pair.Connection.Flushes - before);
         Assert.InRange(pair.Connection.Flushes - before, 1, Frames / 2);

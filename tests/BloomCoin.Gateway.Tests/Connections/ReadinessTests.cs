@@ -21,7 +21,7 @@ public sealed class ReadinessTests
         await peer.Send(Wire.Ping(1), Wire.Ping(2));
         var ended = connection.Run(sink);
 
-        await sink.Second.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await sink.Second.Task.WithinLimit();
         connection.Dispose();
         await ended;
     }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using BloomCoin.Gateway.Connections;
+using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 using CsCheck;
@@ -121,7 +122,7 @@ public sealed class SendLaneTests
         for (var nonce = 1ul; nonce < SendQueue.MostHeld; nonce++) Assert.True(_queue.TryAdd(new PongMessage(nonce)));
         Assert.False(_queue.TryPeek(1 << 20, out _));
         Assert.True(_queue.TryAdd(new PongMessage(0)));
-        await waiting.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await waiting.WithinLimit();
         Assert.True(_queue.TryPeek(1 << 20, out var piece));
         Assert.Equal(SendQueue.MostHeld, TypesOf(piece.Bytes.ToArray()).Length);
     }
@@ -134,7 +135,7 @@ public sealed class SendLaneTests
         Assert.True(_queue.TryAdd(new PongMessage(1)));
         _time.Advance(SendQueue.LongestHeld);
         Assert.True(_queue.TryAdd(new PongMessage(2)));
-        await waiting.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await waiting.WithinLimit();
     }
 
     [Fact]
@@ -145,7 +146,7 @@ public sealed class SendLaneTests
         Assert.True(_queue.TryAdd(new PongMessage(1)));
         Assert.False(_queue.TryPeek(1 << 20, out _));
         _queue.Release();
-        await waiting.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await waiting.WithinLimit();
         Assert.True(_queue.TryPeek(1 << 20, out _));
     }
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using BloomCoin.Gateway.Connections;
+using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 using CsCheck;
@@ -62,7 +63,7 @@ public sealed class SendQueueTests
         Take(_queue, 10);
         Assert.False(room.IsCompleted);
         Take(_queue, 1);
-        await room.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await room.WithinLimit();
     }
 
     [Fact]
@@ -72,7 +73,7 @@ public sealed class SendQueueTests
         var room = _queue.WaitForRoom(TestContext.Current.CancellationToken);
         _queue.Close();
         _queue.Close();
-        await room.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await room.WithinLimit();
         Assert.True(_queue.TryAdd(new PingMessage(1)));
         Assert.Equal(Mebibyte, _queue.Queued);
         Assert.False(_queue.TryPeek(Mebibyte, out _));

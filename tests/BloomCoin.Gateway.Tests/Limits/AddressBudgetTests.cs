@@ -49,7 +49,7 @@ public sealed class AddressBudgetTests : IDisposable
     {
         Assert.False(_budget.Ready.IsCompleted);
         Pass(0.25);
-        await _budget.Ready.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await _budget.Ready.WithinLimit();
         Assert.Equal(25, Taken());
 
         Answer(100);
@@ -60,7 +60,7 @@ public sealed class AddressBudgetTests : IDisposable
     public async Task A_late_lease_that_is_used_up_when_it_arrives_is_renewed_at_once()
     {
         Pass(0.25);
-        await _budget.Ready.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await _budget.Ready.WithinLimit();
         Assert.True(_budget.TryTake(MessageType.Ping));
 
         Answer(1);

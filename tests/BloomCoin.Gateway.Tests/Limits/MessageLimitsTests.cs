@@ -59,7 +59,8 @@ public sealed class MessageLimitsTests : IDisposable
         var message = Wire.Sample(type);
         await pair.Peer.Send([.. Enumerable.Repeat(message, 3 * perMinute)]);
         await pair.Peer.Send(Wire.Ping(1));
-        await GatewayCluster.Until(() => Task.FromResult(_gateway.Peers.Noted(pair.Session.Key, PeerEvent.RateLimited).Length == 1), "nothing was over the limit");
+        await Eventually.True(
+            "a message is over the limit", () => _gateway.Peers.Noted(pair.Session.Key, PeerEvent.RateLimited).Length == 1);
         Assert.True(pair.Connection.IsOpen);
 
         await pair.Peer.SendInVain(message);
@@ -88,8 +89,8 @@ public sealed class MessageLimitsTests : IDisposable
         await ExpectPongs(first, 0, 70);
         await Ping(second, 0, 70);
         await ExpectPongs(second, 0, 30);
-        await GatewayCluster.Until(
-            () => Task.FromResult(_gateway.Peers.Noted(second.Session.Key, PeerEvent.RateLimited) is [1]), "the address was not held to its budget");
+        await Eventually.True(
+            "the address is held to its budget", () => _gateway.Peers.Noted(second.Session.Key, PeerEvent.RateLimited) is [1]);
     }
 
     [Fact]
@@ -110,7 +111,7 @@ public sealed class MessageLimitsTests : IDisposable
         await using var pair = await SessionPair.Establish(_gateway);
         pair.Pass(60);
         await pair.Peer.Send(Wire.Frame(MessageType.Pong, await pair.Peer.Expect(MessageType.Ping)));
-        await GatewayCluster.Until(() => Task.FromResult(pair.Session.Keepalive.RoundTrip is not null), "the PONG did not arrive");
+        await Eventually.True("the PONG has arrived", () => pair.Session.Keepalive.RoundTrip is not null);
         pair.Connection.Close(DisconnectReason.Requested, "enough");
         await pair.Ended;
         Assert.Empty(_gateway.Reputation.Reports);
@@ -136,8 +137,7 @@ public sealed class MessageLimitsTests : IDisposable
         await using var pair = await SessionPair.Establish(_gateway);
         await Ping(pair, 0, 60);
         await ExpectPongs(pair, 0, 25);
-        await GatewayCluster.Until(
-            () => Task.FromResult(_gateway.Peers.Noted(pair.Session.Key, PeerEvent.RateLimited) is [1]), "more than a quarter went on");
+        await Eventually.True("the rest is dropped", () => _gateway.Peers.Noted(pair.Session.Key, PeerEvent.RateLimited) is [1]);
     }
 
     [Fact]

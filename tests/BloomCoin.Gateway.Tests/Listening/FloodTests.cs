@@ -29,7 +29,11 @@ public sealed class FloodTests(ITestOutputHelper output) : IAsyncLifetime
             MaxConnections = Room,
             Trusted = "",
         });
-        for (var network = 1; network <= Honest; network++) _honest.Add(await Gateway.Establish($"127.{network}.0.1"));
+        for (var network = 1; network <= Honest; network++)
+        {
+            _honest.Add(await Gateway.Establish($"127.{network}.0.1"));
+            Age();
+        }
     }
 
     public async ValueTask DisposeAsync()
@@ -46,11 +50,11 @@ public sealed class FloodTests(ITestOutputHelper output) : IAsyncLifetime
         {
             _crowd.Add(await ScriptedPeer.Connect(Gateway.EndPoint, from: $"127.200.{host / 250}.{(host % 250) + 1}"));
             Assert.InRange(Gateway.Admission.Handshakes, 0, PendingHandshakes.MaxPerNetwork);
+            if (host % 25 == 0) await watching.ExpectAnswer();
         }
 
-        // On a slow machine, the first handshakes time out after 10 s, and new ones take their slots.
-        await GatewayCluster.Until(() => Task.FromResult(Refused() + Gateway.Admission.Handshakes + TimedOut() == 1000), "not all other connections were refused");
-        Assert.InRange(Gateway.Admission.Refusals[AdmissionRefusal.PendingHandshakes], 1, 992);
+        await Eventually.Passes(() => Assert.Equal((992, 8), (Refused(), Gateway.Admission.Handshakes)));
+        Assert.Equal(992, Gateway.Admission.Refusals[AdmissionRefusal.PendingHandshakes]);
         await ExpectHonest(watching);
         for (var network = 201; network < 203; network++) _honest.Add(await Gateway.Establish($"127.{network}.0.1"));
     }
@@ -63,10 +67,12 @@ public sealed class FloodTests(ITestOutputHelper output) : IAsyncLifetime
         {
             await ComeAndTalk($"127.200.{host / 250}.{(host % 250) + 1}");
             Assert.InRange(Gateway.Admission.Handshakes, 0, PendingHandshakes.MaxPerNetwork);
+            if (host % 25 == 0) await watching.ExpectAnswer();
         }
 
-        await GatewayCluster.Until(() => Task.FromResult(Refused() == 990), "not all other connections were refused");
-        Assert.Equal(10, Gateway.Sessions.All.Count(session => session.Connection.Remote.Address.GetAddressBytes()[1] == 200));
+        await Eventually.True("all other connections are refused", () => Refused() == 990);
+        await Eventually.Passes(() => Assert.Equal(
+            10, Gateway.Sessions.All.Count(session => session.Connection.Remote.Address.GetAddressBytes()[1] == 200)));
         Assert.Equal(0, Gateway.Admission.Evicted);
         await ExpectHonest(watching);
     }
@@ -75,25 +81,32 @@ public sealed class FloodTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task A_thousand_peers_of_200_networks_evict_each_other_and_no_older_or_useful_peer()
     {
         await using var watching = Watch();
-        for (var number = 0; number < 500; number++) await ComeAndTalk($"127.{40 + (number % 200)}.0.{(number / 200) + 1}");
+        for (var number = 0; number < 500; number++) await Join(number);
         await UntilAllBut(Room - Honest, of: 500);
 
         // This peer connects last, from an ordinary network, when the gateway is full. The block that it sends protects it from eviction.
         var late = await Gateway.Establish("127.250.0.1");
         _honest.Add(late);
         await late.Send(Wire.Block(ReferenceChain.Block(1)));
-        await GatewayCluster.Until(() => Task.FromResult(Gateway.SessionOf(late)?.Merits.LastBlock > 0), "the block is not recorded for its sender");
+        await Eventually.True("the block is recorded for its sender", () => Gateway.SessionOf(late)?.Merits.LastBlock > 0);
 
-        for (var number = 500; number < 1000; number++) await ComeAndTalk($"127.{40 + (number % 200)}.0.{(number / 200) + 1}");
+        for (var number = 500; number < 1000; number++) await Join(number);
         await UntilAllBut(Room - Honest, of: 1001);
         Assert.Equal(Room, Gateway.Admission.Connections);
         await ExpectHonest(watching);
+
+        async Task Join(int number)
+        {
+            await ComeAndTalk($"127.{40 + (number % 200)}.0.{(number / 200) + 1}");
+            if (number % 25 == 0) await watching.ExpectAnswer();
+        }
     }
 
     private Task UntilAllBut(int stay, int of) =>
-        GatewayCluster.Until(() => Task.FromResult(Refused() + Gateway.Admission.Evicted == of - stay), "not all other connections were refused or evicted");
+        Eventually.True("all other connections are refused or evicted", () => Refused() + Gateway.Admission.Evicted == of - stay);
 
-    private int TimedOut() => _cluster.Events.Ends.Count(end => end.Reason == DisconnectReason.HandshakeTimeout);
+    /// <summary>Makes the present connections older than the next one.</summary>
+    private void Age() => _cluster.Time.Advance(TimeSpan.FromMilliseconds(1));
 
     private long Refused() => Enum.GetValues<AdmissionRefusal>().Sum(reason => Gateway.Admission.Refusals[reason]);
 
@@ -102,14 +115,15 @@ public sealed class FloodTests(ITestOutputHelper output) : IAsyncLifetime
     {
         var peer = await ScriptedPeer.Connect(Gateway.EndPoint, from: from);
         _crowd.Add(peer);
+        Age();
         await peer.SendInVain(Wire.Version(), Wire.Verack());
     }
 
-    /// <summary>Checks that the first honest peer gets each answer within 2 s for as long as the flood lasts.</summary>
+    /// <summary>Checks that the first honest peer gets each answer for as long as the flood lasts.</summary>
     private HonestWitness Watch()
     {
         var nonce = 0UL;
-        return new HonestWitness(() => _honest[0].ExpectAnswerAmongOthers(++nonce));
+        return new HonestWitness(() => _honest[0].ExpectAnswerAmongOthers(++nonce), time: _cluster.Time);
     }
 
     private async Task ExpectHonest(HonestWitness watching)

@@ -4,7 +4,6 @@ using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Outbound;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Keys;
 using BloomCoin.Peering;
@@ -118,7 +117,7 @@ public sealed class PeerConditionsTests : IAsyncDisposable
     {
         var port = ReservedPorts.TakeEndPoint();
         var conditions = Make(new GatewayOptions { Connect = [port] });
-        await GatewayCluster.Until(() => Task.FromResult(_configured.Missing.Any()), "the peer was not dialled");
+        await Eventually.True("the peer is dialled", () => _configured.Missing.Any());
         conditions.Beat();
         Assert.Empty(_conditions.Active);   // it may just be restarting
         _gateway.Time.Advance(TimeSpan.FromMinutes(2));
@@ -127,18 +126,12 @@ public sealed class PeerConditionsTests : IAsyncDisposable
 
         using var listener = new ScriptedListener(port);
         var accepted = listener.AcceptAndEstablish();
-        await GatewayCluster.Until(
-            () =>
-            {
-                _gateway.Time.Advance(TimeSpan.FromSeconds(1));
-                return Task.FromResult(!_configured.Missing.Any());
-            },
-            "the peer is not connected");
+        await _gateway.Time.RunUntil("the peer is connected", () => !_configured.Missing.Any(), TimeSpan.FromSeconds(1));
         conditions.Beat();
         Assert.Empty(_conditions.Active);
 
         (await accepted).Dispose();
-        await GatewayCluster.Until(() => Task.FromResult(_configured.Missing.Any()), "the end of the connection went unnoticed");
+        await Eventually.True("the end of the connection is noticed", () => _configured.Missing.Any());
         _gateway.Time.Advance(TimeSpan.FromSeconds(30));
         conditions.Beat();
         Assert.StartsWith($"configured peer {port} cannot be reached for 30 s: ", TextOf(ConditionKind.PeerUnreachable), StringComparison.Ordinal);
@@ -152,7 +145,7 @@ public sealed class PeerConditionsTests : IAsyncDisposable
         using var peer = await listener.Accept();
         await peer.Expect(MessageType.Version);
         await peer.Send(Wire.Version(genesisHash: ChainParameters.Mainnet.GenesisHash.ToArray()));
-        await GatewayCluster.Until(() => Task.FromResult(_configured.Missing.Any()), "the peer was accepted");
+        await Eventually.True("the peer is refused", () => _configured.Missing.Any());
         conditions.Beat();
         Assert.Equal(
             $"configured peer {listener.EndPoint} belongs to another network: this node is on devnet with the genesis hash {ChainParameters.Devnet.GenesisHash}, "
@@ -166,7 +159,7 @@ public sealed class PeerConditionsTests : IAsyncDisposable
         var port = ReservedPorts.TakeEndPoint();
         _gateway.Book.Choose = query => _gateway.Book.Heard.IsEmpty || query.Excluded.Length > 0 ? [] : [IPEndPoint.Parse(port)];
         var conditions = Make(new GatewayOptions { Seeds = [port] });
-        await GatewayCluster.Until(() => Task.FromResult(_outbound.Seeds.Missing.Any()), "the seed was not dialled");
+        await Eventually.True("the seed is dialled", () => _outbound.Seeds.Missing.Any());
         _gateway.Time.Advance(TimeSpan.FromMinutes(2));
         conditions.Beat();
         Assert.Equal($"seed {port} cannot be reached for 2 minutes: connection refused", TextOf(ConditionKind.PeerUnreachable));
@@ -180,7 +173,7 @@ public sealed class PeerConditionsTests : IAsyncDisposable
     {
         var port = ReservedPorts.TakeEndPoint();
         var conditions = Make(new GatewayOptions { Seeds = [port] });
-        await GatewayCluster.Until(() => Task.FromResult(!_gateway.Book.Heard.IsEmpty), "the seed was not resolved");
+        await Eventually.True("the seed is resolved", () => !_gateway.Book.Heard.IsEmpty);
         await _stopping.CancelAsync();
         await _dialling;
         _outbound.Seeds.Failed(IPEndPoint.Parse(port), new CloseCause(DisconnectReason.SelfConnection, "this node itself"));

@@ -24,7 +24,7 @@ public sealed class SessionHostTests
         var host = new SessionHost(gateway.Context, gateway.Sessions, gateway.Messages, gateway.Admission);
         var held = host.HoldOutbound(socket, onEstablished: established.SetResult);
         using var peer = await listener.AcceptAndEstablish();
-        var session = await established.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        var session = await established.Task.WithinLimit();
         await Reported(1);
 
         for (var i = 0; i < 5; i++) session.Merits.BroughtTransaction();
@@ -38,13 +38,11 @@ public sealed class SessionHostTests
         Assert.Equal([0, 5, 1], reports.Select(report => report.Transactions).Where((count, i) => i == 0 || count > 0));
         Assert.Equal([session.Connection.Id], gateway.Peers.Ends);
 
-        Task Reported(int count, TimeSpan passing = default) => GatewayCluster.Until(
-            () =>
-            {
-                gateway.Time.Advance(passing);
-                return Task.FromResult(gateway.Peers.Reports.Count >= count);
-            },
-            $"the peer is not reported {count} times");
+        Task Reported(int count, TimeSpan passing = default) => Eventually.True($"the peer is reported {count} times", () =>
+        {
+            gateway.Time.Advance(passing);
+            return gateway.Peers.Reports.Count >= count;
+        });
     }
 
     [Theory]   // a gateway with many idle connections would otherwise activate as many grains
@@ -62,7 +60,7 @@ public sealed class SessionHostTests
         var established = new TaskCompletionSource<PeerSession>(TaskCreationOptions.RunContinuationsAsynchronously);
         var held = new SessionHost(gateway.Context, gateway.Sessions, gateway.Messages, gateway.Admission).Hold(socket, slot, onEstablished: established.SetResult);
         await peer.Send(Wire.Version(), Wire.Verack());
-        var session = await established.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        var session = await established.Task.WithinLimit();
         if (hasEvent) session.Note(PeerEvent.ValidBlock, 1);
         session.Connection.Close(DisconnectReason.Requested, "the test ends");
         await held;

@@ -30,7 +30,7 @@ public sealed class TrustedPeerTests
         }
 
         var reputation = cluster.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(Trusted));
-        await GatewayCluster.Until(async () => (await reputation.GetReputation()).Score < 0.11, "the violations did not lower the score");
+        await Eventually.True("the violations have lowered the score", async () => (await reputation.GetReputation()).Score < 0.11);
         Assert.Null((await reputation.GetReputation()).Ban);
         await peers[9].ExpectAnswerAmongOthers();
         peers.ForEach(peer => peer.Dispose());
@@ -41,13 +41,13 @@ public sealed class TrustedPeerTests
     {
         var before = await GatewayCluster.Start(new GatewayOptions { Listen = "127.0.0.1:0", Trusted = "" });
         await Of(before).Note(PeerEvent.InvalidBlock, 2);
-        await GatewayCluster.Until(async () => (await Of(before).GetReputation()).Ban is not null, "the address is not banned");
+        await Eventually.True("the address is banned", async () => (await Of(before).GetReputation()).Ban is not null);
 
         await using var after = await before.Kill(new GatewayOptions { Listen = "127.0.0.1:0", Trusted = "127.0.0.1/32" });
         using var peer = await ScriptedPeer.Establish(after.EndPoint, from: Trusted);
         await peer.ExpectAnswerAmongOthers();
         var bans = after.Grains.GetGrain<IBanListGrain>(IBanListGrain.Key);
-        await GatewayCluster.Until(async () => (await bans.List(0, 10)).Length == 0, "the trusted address is listed as banned");
+        await Eventually.True("the ban is lifted", async () => (await bans.List(0, 10)).Length == 0);
 
         static IReputationGrain Of(GatewayCluster cluster) => cluster.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(Trusted));
     }

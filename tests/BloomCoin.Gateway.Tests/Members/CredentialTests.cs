@@ -21,26 +21,28 @@ public sealed class CredentialTests
     public async Task A_gateway_without_the_key_waits_for_a_compute_silo_and_renews_hourly_and_a_client_gets_nothing()
     {
         var folder = StoreFolder.Create("bloom-credential-");
-        await using (var storage = await ChainStorage.OpenSqlite(folder.FullName))
+        var storage = await ChainStorage.OpenSqlite(folder.FullName);
+        var (time, started) = (new StoppedClock(), 0);
+        var silos = await TestSilos.Start(1, silo =>
         {
-            var (time, started) = (new ShiftedTime(), 0);
-            await using var silos = await TestSilos.Start(1, silo =>
-            {
-                var isGateway = started++ == 0;
-                silo.AddMemoryGrainStorage(GrainStorage.Name).AddBloomCoinStore(storage);
-                silo.Services.AddSingleton(ChainParameters.Sealed(Private)).AddSingleton<TimeProvider>(time);
-                silo.Services.AddSingleton(Options.Create(new GatewayOptions { Listen = "127.0.0.1:0", Trusted = "" }));
-                silo.AddBloomCoinGrains(isGateway ? SiloRoles.Gateway : SiloRoles.Compute);
-                if (isGateway) silo.AddBloomCoinGateway();
-                else silo.Services.AddSingleton(new NodeKey(Sealers[0]));
-            });
+            var isGateway = started++ == 0;
+            silo.AddMemoryGrainStorage(GrainStorage.Name).AddBloomCoinStore(storage);
+            silo.Services.AddSingleton(ChainParameters.Sealed(Private));
+            silo.Services.AddSingleton(Options.Create(new GatewayOptions { Listen = "127.0.0.1:0", Trusted = "" }));
+            silo.AddBloomCoinGrains(isGateway ? SiloRoles.Gateway : SiloRoles.Compute);
+            if (isGateway) silo.AddBloomCoinGateway();
+            else silo.Services.AddSingleton(new NodeKey(Sealers[0]));
+            GatewayCluster.UseClock(silo, time);
+        });
+        try
+        {
             var services = silos.Silos[0].ServiceProvider;
             var (gateway, membership) =
                 (new ClusterGateway(services, silos.Silos[0].SiloAddress), services.GetRequiredService<GatewayContext>().Membership);
             Assert.True(membership.Credential is null && services.GetRequiredService<GatewayHost>().LocalEndPoint is null);
 
             var compute = await silos.StartAdditionalSiloAsync();
-            await Eventually.True(
+            await time.RunUntil(
                 "the gateway is open", () => services.GetRequiredService<GatewayState>().IsOpen && membership.Credential is not null);
             using var peer = await ScriptedPeer.Connect(gateway.EndPoint);
             await peer.Encrypt(TestCertificate);
@@ -53,12 +55,16 @@ public sealed class CredentialTests
             foreach (var claimed in (SiloAddress[])[gateway.Silo, compute.SiloAddress, SiloAddress.New(gateway.Silo.Endpoint, 1)])
                 await Assert.ThrowsAsync<UnauthorizedAccessException>(() => grain.Issue(claimed, Guid.NewGuid()));
 
-            time.ClockError = CredentialRenewal.Period;
-            await Eventually.True("the credential is renewed", () => membership.Credential!.End >= first.End + 3600);
+            time.Advance(CredentialRenewal.Period);
+            await time.RunUntil("the credential is renewed", () => membership.Credential!.End >= first.End + 3600);
             await peer.ExpectAnswerAmongOthers();
         }
-
-        folder.Delete(recursive: true);
+        finally
+        {
+            await GatewayCluster.ShutDown(silos, time);
+            await storage.DisposeAsync();
+            folder.Delete(recursive: true);
+        }
     }
 
     [Fact]

@@ -70,7 +70,8 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
 
         foreach (var left in (TimeSpan[])[TimeSpan.FromSeconds(-1), TimeSpan.FromDays(8.1)])
         {
-            var peer = await Complete(await _network.Greet(node, Version(TestCertificate.Certify(Sealers[1], GenesisHash, left))));
+            var credential = TestCertificate.Certify(Sealers[1], GenesisHash, left, node.Time);
+            var peer = await Complete(await _network.Greet(node, Version(credential)));
             Assert.True(node.Gateways[0].SessionOf(peer) is { Rank: PeerRank.Stranger, Trust.Key: null });
         }
 
@@ -150,6 +151,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
 
         async Task Refused(Func<ScriptedPeer, Task> act)
         {
+            _network.AllowHandshake();
             var peer = await _network.Connect(node);
             var key = peer.Key;
             await Record.ExceptionAsync(() => act(peer));   // a client of TLS 1.3 may not notice the refusal before it reads
@@ -169,7 +171,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
         {
             var expected = connection.BytesReceived + piece.Length;
             await peer.Send(piece);
-            await Cluster.GatewayCluster.Until(() => Task.FromResult(connection.BytesReceived == expected), "the piece does not arrive");
+            await Eventually.True("the piece has arrived", () => connection.BytesReceived == expected);
             connection.AskAgain();
         }
 

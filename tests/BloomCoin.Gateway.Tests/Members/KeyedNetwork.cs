@@ -27,8 +27,13 @@ internal sealed class KeyedNetwork : IAsyncDisposable
 
     public static readonly Hash256 GenesisHash = ChainParameters.Sealed(Open).GenesisHash;
 
+    private static readonly TimeSpan HandshakeInterval = TimeSpan.FromSeconds(1.0 / TlsPace.PerSecond);
+
     private readonly List<GatewayCluster> _nodes = [];
     private readonly List<ScriptedPeer> _peers = [];
+
+    /// <summary>The clock of all nodes.</summary>
+    public StoppedClock Time { get; } = new();
 
     /// <summary>Returns the VERSION of a new node that knows TLS.</summary>
     public static byte[] Version(byte[]? credential = null, ulong? nonce = null, Hash256? genesis = null) => Wire.Version(
@@ -39,7 +44,7 @@ internal sealed class KeyedNetwork : IAsyncDisposable
     public static async Task<string> AwaitCondition(GatewayCluster node, ConditionKind kind)
     {
         string? text = null;
-        await Eventually.True($"the node reports {kind}", () => (text = ConditionOf(node, kind)) is not null);
+        await node.Time.RunUntil($"the node reports {kind}", () => (text = ConditionOf(node, kind)) is not null);
         return text!;
     }
 
@@ -50,7 +55,7 @@ internal sealed class KeyedNetwork : IAsyncDisposable
     public static async Task<PeerSession> AwaitPeer(GatewayCluster node, PrivateKey key)
     {
         PeerSession? found = null;
-        await Eventually.True(
+        await node.Time.RunUntil(
             "the key is connected",
             () => (found = node.Sessions.AllEstablished.FirstOrDefault(peer => peer.Trust.Key == key.Address)) is not null);
         return found!;
@@ -69,7 +74,7 @@ internal sealed class KeyedNetwork : IAsyncDisposable
             MaxConnections = maxConnections,
         };
         var gossip = new GossipOptions { Interval = TimeSpan.FromMilliseconds(100) };
-        _nodes.Add(await GatewayCluster.Start(ChainParameters.Sealed(definition), options, gossip, key: key));
+        _nodes.Add(await GatewayCluster.Start(ChainParameters.Sealed(definition), options, gossip, key: key, time: Time));
         return _nodes[^1];
     }
 
@@ -80,9 +85,16 @@ internal sealed class KeyedNetwork : IAsyncDisposable
         return _peers[^1];
     }
 
+    /// <summary>Advances the clock so far that a node allows one more TLS handshake.</summary>
+    public void AllowHandshake() => Time.Advance(HandshakeInterval);
+
+    /// <summary>Advances the clock only while TLS handshakes wait for their turn, until a task has ended.</summary>
+    public Task AllowHandshakesUntil(Task task) => Time.StepWhile(() => Time.HasDelay(HandshakeInterval), 5 * HandshakeInterval, task);
+
     /// <summary>Connects with TLS and sends a VERSION.</summary>
     public async Task<ScriptedPeer> Greet(GatewayCluster node, byte[] version, string? from = null, PeerCertificate? certificate = null)
     {
+        AllowHandshake();
         var peer = await Connect(node, from);
         await peer.Encrypt(certificate ?? TestCertificate);
         await peer.SendInVain(version);

@@ -39,7 +39,7 @@ public sealed class PrivateNetworkTests : IAsyncLifetime
             (Version(), DisconnectReason.NotAdmitted),
             (Version(nonce: node.Gateways[0].Nonce), DisconnectReason.NotAdmitted),
             (Version(TestCertificate.Certify(Outsider, GenesisHash)), DisconnectReason.NotAdmitted),
-            (Version(TestCertificate.Certify(Member, GenesisHash, TimeSpan.FromSeconds(-1))), DisconnectReason.NotAdmitted),
+            (Version(TestCertificate.Certify(Member, GenesisHash, TimeSpan.FromSeconds(-1), node.Time)), DisconnectReason.NotAdmitted),
             (Version(TestCertificate.Certify(Member, elsewhere), genesis: elsewhere), DisconnectReason.NotAdmitted),
             (Version(TestCertificate.Certify(Member, elsewhere)), DisconnectReason.ProtocolViolation),
             (Version(new PeerCertificate().Certify(Member, GenesisHash)), DisconnectReason.ProtocolViolation),
@@ -77,7 +77,7 @@ public sealed class PrivateNetworkTests : IAsyncLifetime
         // A relay that answers plain, without the bit, cannot talk the node out of TLS.
         for (var attempt = 0; attempt < 2; attempt++)
         {
-            using var relay = await listener.Accept();
+            using var relay = await node.Time.RunUntil(listener.Accept());
             Assert.Equal(PeerTls.FirstByte, await relay.PeekFirstByte());
             await relay.SendInVain(Wire.Version(), Wire.Verack());
             relay.EndSending();
@@ -118,15 +118,15 @@ public sealed class PrivateNetworkTests : IAsyncLifetime
         var (staying, leaving) = (await _network.Establish(node, Sealers[1]), await _network.Establish(node, Sealers[2]));
         node.Network.Redefine(Private);
         foreach (var peer in new[] { plain, keyless, outsider })
-            Assert.Equal(DisconnectReason.NotAdmitted, await node.Events.EndOf(peer.Key));
+            await ExpectDismissal(node, peer);
 
         var member = await _network.Establish(node, Member);
         node.Network.Redefine(Open with { Members = [], Changes = [new(2, [Sealers[1].Address])] });
-        Assert.Equal(DisconnectReason.NotAdmitted, await node.Events.EndOf(member.Key));
+        await ExpectDismissal(node, member);
         await leaving.ExpectAnswerAmongOthers();   // it is in charge until the change
 
         await AppendTwoBlocks(node);
-        Assert.Equal(DisconnectReason.NotAdmitted, await node.Events.EndOf(leaving.Key));
+        await ExpectDismissal(node, leaving);
         Assert.False(await (await _network.Greet(node, Version(TestCertificate.Certify(Sealers[2], GenesisHash)))).IsAnswered());
         await staying.ExpectAnswerAmongOthers();
     }
@@ -138,15 +138,15 @@ public sealed class PrivateNetworkTests : IAsyncLifetime
         var node = await _network.Start(definition, Member);
         var leaving = await _network.Establish(node, Sealers[2]);
         var session = node.Gateways[0].SessionOf(leaving)!;
-        await Eventually.True("the gateway knows the final block", () => session.Context.Finality is not null);
+        await _network.Time.RunUntil("the gateway knows the final block", () => session.Context.Finality is not null);
         var tip = await AppendTwoBlocks(node);
-        await Eventually.True("the gateway knows the tip", () => session.Context.Tip.Height == 2);
+        await _network.Time.RunUntil("the gateway knows the tip", () => session.Context.Tip.Height == 2);
         session.CheckDeadlines();
         await leaving.ExpectAnswerAmongOthers();
 
         var ballot = new Ballot(VoteKind.Commit, 2, tip, SealerList.At(definition, 2)!.Hash);
         await node.Grains.GetGrain<IFinalityGrain>(0).AddVotes(new VoteSet(ballot, [Sealers[1].Vote(ballot, GenesisHash)]), source: null);
-        Assert.Equal(DisconnectReason.NotAdmitted, await node.Events.EndOf(leaving.Key));
+        await ExpectDismissal(node, leaving);
     }
 
     [Fact]
@@ -163,14 +163,17 @@ public sealed class PrivateNetworkTests : IAsyncLifetime
         // Its own file has the key now, and that of the sealer not yet.
         var changed = Private with { Members = [Member.Address, Outsider.Address] };
         newcomer.Network.Redefine(changed);
-        await Eventually.True("it says that it is refused", () =>
+        await _network.Time.RunUntil("it says that it is refused", () =>
             ConditionOf(newcomer, ConditionKind.NotAdmitted)?.Contains($"refuse this one: {remedy}", StringComparison.Ordinal) == true);
 
         sealer.Network.Redefine(changed);
         await AwaitPeer(sealer, Outsider);
-        await Eventually.True("the condition ends", () => ConditionOf(newcomer, ConditionKind.NotAdmitted) is null);
+        await _network.Time.RunUntil("the condition ends", () => ConditionOf(newcomer, ConditionKind.NotAdmitted) is null);
         Assert.Null(ConditionOf(sealer, ConditionKind.NotAdmitted));
     }
+
+    private static async Task ExpectDismissal(GatewayCluster node, ScriptedPeer peer) =>
+        Assert.Equal(DisconnectReason.NotAdmitted, await node.Time.RunUntil(node.Events.EndOf(peer.Key)));
 
     /// <summary>Appends a block of each of the first two sealers, and returns the hash of the second.</summary>
     private static async Task<Hash256> AppendTwoBlocks(GatewayCluster node)

@@ -1,5 +1,6 @@
 using System.Net;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using Microsoft.Extensions.Time.Testing;
 
@@ -23,7 +24,7 @@ public sealed class TlsPaceTests
         var sealer = _pace.AwaitTurn(Sealer, CancellationToken.None);
 
         _time.Advance(TimeSpan.FromSeconds(2.5 / TlsPace.PerSecond));
-        Assert.True(await sealer.WaitAsync(Testing.Eventually.Limit));
+        Assert.True(await sealer.WithinLimit());
         await end.CancelAsync();
         Assert.Equal(TlsPace.PerSecond + 1, (await Task.WhenAll(flood)).Count(hasBegun => hasBegun));
     }
@@ -35,8 +36,8 @@ public sealed class TlsPaceTests
         _pace.Remember(Sealer);
         var flood = Flood(1000, number => new IPAddress([(byte)(11 + (number / 250)), (byte)(number % 250), 0, 1]), end.Token);
 
-        Assert.True(await _pace.AwaitTurn(Sealer, CancellationToken.None).WaitAsync(Testing.Eventually.Limit));
-        Assert.True(await _pace.AwaitTurn(IPAddress.Loopback, CancellationToken.None).WaitAsync(Testing.Eventually.Limit));
+        Assert.True(await _pace.AwaitTurn(Sealer, CancellationToken.None).WithinLimit());
+        Assert.True(await _pace.AwaitTurn(IPAddress.Loopback, CancellationToken.None).WithinLimit());
         await end.CancelAsync();
         Assert.Equal(TlsPace.PerSecond, (await Task.WhenAll(flood)).Count(hasBegun => hasBegun));
     }
@@ -46,19 +47,19 @@ public sealed class TlsPaceTests
     {
         await using var network = new KeyedNetwork();
         var node = await network.Start(KeyedNetwork.Private, KeyedNetwork.Sealers[0]);
-        var start = TimeProvider.System.GetTimestamp();
+        var start = node.Time.GetTimestamp();
         var strangers = Task.WhenAll(Enumerable.Range(1, 6).Select(async group =>
         {
             for (var host = 1; host <= TlsPace.PerSecond / 2; host++)
             {
-                using var stranger = await Scripted.ScriptedPeer.Connect(node.EndPoint, from: $"127.{group}.0.{host}");
+                using var stranger = await ScriptedPeer.Connect(node.EndPoint, from: $"127.{group}.0.{host}");
                 await stranger.Encrypt(KeyedNetwork.TestCertificate);
             }
         }));
 
-        await network.Establish(node, KeyedNetwork.Sealers[1], from: "127.9.0.1");
-        await strangers;
-        Assert.True(TimeProvider.System.GetElapsedTime(start) >= TimeSpan.FromSeconds(2), "the handshakes of three seconds take two");
+        await network.AllowHandshakesUntil(network.Establish(node, KeyedNetwork.Sealers[1], from: "127.9.0.1"));
+        await network.AllowHandshakesUntil(strangers);
+        Assert.True(node.Time.GetElapsedTime(start) >= TimeSpan.FromSeconds(2), "the handshakes of three seconds take two");
     }
 
     private Task<bool>[] Flood(int count, Func<int, IPAddress> from, CancellationToken end) =>

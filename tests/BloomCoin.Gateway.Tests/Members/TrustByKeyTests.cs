@@ -1,7 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Listening;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Phases;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Gateway.Transactions;
@@ -34,11 +33,11 @@ public sealed class TrustByKeyTests : IAsyncLifetime
         var (own, other) = (TestPhases.Make(1), TestPhases.Make(2));
         await member.Send(Wire.Phase(1, other.Coherence, other.Phases));
         var height = node.Grains.GetGrain<IPhaseHeightGrain>(1);
-        await Eventually.True("the member's phases are shown", async () => (await height.Describe())?.Contributors.Length == 1);
+        await node.Time.RunUntil("the member's phases are shown", async () => (await height.Describe())?.Contributors.Length == 1);
 
         var sealer = await _network.Start(Private, Sealers[1], [$"{node.EndPoint}"]);
         await AwaitPeer(node, Sealers[1]);
-        await Eventually.True("only the sealer is merged", async () =>
+        await node.Time.RunUntil("only the sealer is merged", async () =>
         {
             // A miner repeats its phases too: the push to its gateway may be lost.
             await sealer.Grains.GetGrain<IPhaseHeightGrain>(1).ContributeOwn(MinerName.Of(0), own.Coherence, own.Phases);
@@ -128,15 +127,18 @@ public sealed class TrustByKeyTests : IAsyncLifetime
             var late = await _network.Connect(node);
             for (var more = 0; more < 2 * Places; more++) await (await _network.Connect(node, $"127.{200 + more}.0.1"))
                 .SendInVain(HalfHello);
-            await late.Encrypt(TestCertificate);
+            await _network.AllowHandshakesUntil(late.Encrypt(TestCertificate));
             await late.Send(Version(TestCertificate.Certify(Sealers[2], GenesisHash), nonce: 2));
             await Complete(late);
             await honest.ExpectAnswerAmongOthers();
         }
 
-        node.Time.Advance(Handshake.Timeout);
-        await Eventually.True("the handshakes have timed out", () => admission.Handshakes == 0);
-        Assert.Contains(node.Events.Ends, end => end.Reason == DisconnectReason.HandshakeTimeout);
+        await Eventually.Passes(() =>
+        {
+            node.Time.Advance(Handshake.Timeout);
+            Assert.Equal(0, admission.Handshakes);
+            Assert.Contains(node.Events.Ends, end => end.Reason == DisconnectReason.HandshakeTimeout);
+        });
     }
 
     [Fact]
@@ -157,7 +159,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
 
         // After a restart, the connection from before is silent.
         node.Time.Advance(DuplicateKey.Overlap);
-        await AnswerPing(after);
+        await node.Time.RunUntil(AnswerPing(after));
         node.Time.Advance(TimeSpan.FromSeconds(6));
         await AnswerPing(after);
         Assert.Null(ConditionOf(node, ConditionKind.SealerKeyTwice));
@@ -165,15 +167,23 @@ public sealed class TrustByKeyTests : IAsyncLifetime
         await AnswerPing(before);
         Assert.Equal(
             $"Two nodes are connected with the key of the sealer {Sealers[1].Address}. Ask its owner to stop one of them",
-            await AwaitCondition(node, ConditionKind.SealerKeyTwice));
+            await AwaitDuplicate());
         before.Dispose();
-        await Eventually.True("the condition ends", () => ConditionOf(node, ConditionKind.SealerKeyTwice) is null);
+        await node.Time.RunUntil("the condition ends", () => ConditionOf(node, ConditionKind.SealerKeyTwice) is null);
 
         var twin = await _network.Establish(node, Sealers[0]);
         node.Time.Advance(DuplicateKey.Overlap);
         await AnswerPing(twin);
-        Assert.StartsWith("Another node is connected with this node's key", await AwaitCondition(node, ConditionKind.SealerKeyTwice),
+        Assert.StartsWith("Another node is connected with this node's key", await AwaitDuplicate(),
             StringComparison.Ordinal);
+
+        // One beat, and no more: a peer that is silent for long does not count.
+        async Task<string> AwaitDuplicate()
+        {
+            node.Time.Advance(TimeSpan.FromSeconds(1));
+            await Eventually.Passes(() => Assert.NotNull(ConditionOf(node, ConditionKind.SealerKeyTwice)));
+            return ConditionOf(node, ConditionKind.SealerKeyTwice)!;
+        }
     }
 
     [Fact]
@@ -182,7 +192,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
         var node = await _network.Start(Open, Sealers[0]);
         var peer = await _network.Establish(node, Outsider);
         node.Network.Redefine(Open with { Changes = [new(1000, [Outsider.Address])] });
-        Assert.Equal(DisconnectReason.Reconnecting, await node.Events.EndOf(peer.Key));
+        Assert.Equal(DisconnectReason.Reconnecting, await node.Time.RunUntil(node.Events.EndOf(peer.Key)));
         Assert.True(node.Gateways[0].SessionOf(await _network.Establish(node, Outsider))!.Rank.MergesPhases());
     }
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
@@ -26,7 +25,9 @@ public sealed class DiscoveryTests
         WorthKeepingAfter = TimeSpan.Zero,
     };
 
-    private static DateTimeOffset Now => TimeProvider.System.GetUtcNow();
+    private readonly StoppedClock _time = new();
+
+    private DateTimeOffset Now => _time.GetUtcNow();
 
     [Fact]
     public async Task A_node_dials_its_seed_and_then_the_addresses_that_the_seed_returns()
@@ -36,29 +37,30 @@ public sealed class DiscoveryTests
         using var second = new ScriptedListener();
         await using var gateway = await Start(Options([seed.EndPoint]));
 
-        using var asked = await seed.AcceptAndEstablish();
+        using var asked = await _time.RunUntil(seed.AcceptAndEstablish());
         await asked.Send(Wire.Addr(Now, first.EndPoint, second.EndPoint));
-        using var one = await first.AcceptAndEstablish();
-        using var other = await second.AcceptAndEstablish();
-        await GatewayCluster.Until(async () => (await gateway.Book.GetStatistics()).Tried == 3, "not all three peers are in the table of tried addresses");
+        var both = await _time.RunUntil(Task.WhenAll(first.AcceptAndEstablish(), second.AcceptAndEstablish()));
+        using ScriptedPeer one = both[0], other = both[1];
+        await _time.RunUntil("all three peers are tried", async () => (await gateway.Book.GetStatistics()).Tried == 3);
     }
 
     [Fact]
     public async Task A_sync_that_its_peer_limits_gets_its_blocks_over_another_connection_and_closes_it()
     {
         using var seed = new ScriptedListener();
-        await using var source = await GatewayCluster.Start(height: 500);
+        await using var source = await GatewayCluster.Start(height: 500, time: _time);
         await using var node = await Start(new GatewayOptions { Listen = "127.0.0.1:0", AllowPrivateAddresses = true, MaxPeers = 1, Seeds = [seed.EndPoint] });
-        using var chosen = await seed.AcceptAndEstablish();
+        using var chosen = await _time.RunUntil(seed.AcceptAndEstablish());
         await chosen.Send(Wire.Addr(Now, $"{source.EndPoint}"));
 
         var chain = new ServedChain(Enumerable.Range(0, 501).Select(height => ReferenceChain.Batch(height, 1).Split()[0].ToArray()));
         var synced = new TaskCompletionSource();
+        _time.ExpectsLateAnswers = true;
         await using var slow = await ChainPeer.Connect(new PeerScript(IPAddress.Parse("127.5.0.1"), chain) { BeforeBlock = _ => synced.Task }, node.EndPoint.Port);
         try
         {
-            await Eventually.True("the node has all blocks", async () => (await node.Chain.GetTip()).Height == 500);
-            await Eventually.True("it keeps no connection of the pool", () => !source.Sessions.All.Any());
+            await _time.RunUntil("the node has all blocks", async () => (await node.Chain.GetTip()).Height == 500);
+            await _time.RunUntil("it keeps no connection of the pool", () => !source.Sessions.All.Any());
         }
         finally
         {
@@ -71,8 +73,8 @@ public sealed class DiscoveryTests
     {
         using var seed = new ScriptedListener();
         var network = ChainParameters.Sealed(NetworkDefinition.Devnet with { Seeds = [seed.EndPoint] });
-        await using var gateway = await GatewayCluster.Start(network, Options([]), new GossipOptions(), outbound: Hurried);
-        using var asked = await seed.AcceptAndEstablish();
+        await using var gateway = await GatewayCluster.Start(network, Options([]), new GossipOptions(), outbound: Hurried, time: _time);
+        using var asked = await _time.RunUntil(seed.AcceptAndEstablish());
     }
 
     [Fact]
@@ -81,11 +83,13 @@ public sealed class DiscoveryTests
         await using var seed = await Start(Options([]));
         var address = ReservedPorts.TakeEndPoint("127.2.0.1");
         await using var known = await Start(Options([seed.EndPoint.ToString()], listen: address, external: address));
-        await GatewayCluster.Until(async () => await seed.Book.GetStatistics() is { New: 1 } or { Tried: 1 }, "the seed did not receive the node's address");
+        await _time.RunUntil(
+            "the seed has the node's address", async () => await seed.Book.GetStatistics() is { New: 1 } or { Tried: 1 });
 
         await using var finder = await Start(Options([seed.EndPoint.ToString()]));
-        await GatewayCluster.Until(
-            () => Task.FromResult(finder.Sessions.AllEstablished.Any(session => session.Key == PeerAddress.KeyOf(IPEndPoint.Parse(address)))), "the node was not found");
+        await _time.RunUntil(
+            "the node is found",
+            () => finder.Sessions.AllEstablished.Any(session => session.Key == PeerAddress.KeyOf(IPEndPoint.Parse(address))));
     }
 
     [Fact]   // spec/wire-protocol 8.3: one outbound peer per network
@@ -97,10 +101,10 @@ public sealed class DiscoveryTests
         using var third = new ScriptedListener("127.3.0.1");
         await using var gateway = await Start(Options([seed.EndPoint]));
 
-        using var asked = await seed.AcceptAndEstablish();
+        using var asked = await _time.RunUntil(seed.AcceptAndEstablish());
         await asked.Send(Wire.Addr(Now, sameNetwork.EndPoint, second.EndPoint, third.EndPoint));
-        using var one = await second.AcceptAndEstablish();
-        using var other = await third.AcceptAndEstablish();
+        var both = await _time.RunUntil(Task.WhenAll(second.AcceptAndEstablish(), third.AcceptAndEstablish()));
+        using ScriptedPeer one = both[0], other = both[1];
         Assert.Null((await Find(gateway, sameNetwork.EndPoint)).LastTry);
     }
 
@@ -109,16 +113,18 @@ public sealed class DiscoveryTests
     {
         using var good = new ScriptedListener();
         var first = await Start(Options([good.EndPoint], maxPeers: 1));
-        using (var peer = await good.AcceptAndEstablish())
+        using (var peer = await _time.RunUntil(good.AcceptAndEstablish()))
         {
-            await peer.Send(Wire.Addr(Now, Enumerable.Range(1, 30).Select(index => $"127.77.0.{index}:1")));
-            await GatewayCluster.Until(
-                async () => (await first.KeptAddresses.ReadAddresses(after: null, 100)) is { Count: > 20 } kept && kept.Any(one => one.LastHeld > 0),
-                "the address book lacks the peer or an address that it sent");
+            var closed = ReservedPorts.Take();
+            await peer.Send(Wire.Addr(Now, Enumerable.Range(1, 30).Select(index => $"127.77.0.{index}:{closed}")));
+            await _time.RunUntil(
+                "the address book has saved the peer and its addresses",
+                async () => (await first.KeptAddresses.ReadAddresses(after: null, 100)) is { Count: > 20 } kept
+                    && kept.Any(one => one.LastHeld > 0));
         }
 
         await using var second = await first.Kill(Options([], maxPeers: 1), Hurried);
-        using var again = await good.AcceptAndEstablish();
+        using var again = await _time.RunUntil(good.AcceptAndEstablish());
         var known = (await second.Book.List(0, 100)).Addresses;
         Assert.InRange(known.Length, 21, 31);
         Assert.All(known.Where(one => one.Address.ToString() != good.EndPoint), one => Assert.Null(one.LastTry));
@@ -128,15 +134,16 @@ public sealed class DiscoveryTests
     public async Task The_delay_between_dials_grows_while_no_node_answers()
     {
         using var dead = new ScriptedListener();
-        var began = Stopwatch.StartNew();
+        var began = _time.GetTimestamp();
         await using var gateway = await Start(Options([dead.EndPoint]));
         for (var attempt = 0; attempt < 4; attempt++)
         {
-            using var peer = await dead.Accept();   // closes the connection at once
+            using var peer = await _time.RunUntil(dead.Accept());   // closes the connection at once
         }
 
-        Assert.True(began.Elapsed > TimeSpan.FromSeconds(0.5 + 1 + 2), $"four attempts in {began.Elapsed}");
-        Assert.Equal((1, 0), ((await Find(gateway, dead.EndPoint)).Failures, (await gateway.Book.GetStatistics()).Tried));
+        Assert.InRange(_time.GetElapsedTime(began), TimeSpan.FromSeconds(0.5 + 1 + 2), TimeSpan.MaxValue);
+        await Eventually.Passes(async () =>
+            Assert.Equal((1, 0), ((await Find(gateway, dead.EndPoint)).Failures, (await gateway.Book.GetStatistics()).Tried)));
     }
 
     [Fact]
@@ -145,15 +152,15 @@ public sealed class DiscoveryTests
         using var kept = new ScriptedListener();
         using var felt = new ScriptedListener();
         await using var gateway = await Start(Options([kept.EndPoint], maxPeers: 1), Hurried with { Pace = Unhurried with { FeelerEvery = TimeSpan.FromMilliseconds(100) } });
-        using var peer = await kept.AcceptAndEstablish();
+        using var peer = await _time.RunUntil(kept.AcceptAndEstablish());
         await peer.Send(Wire.Addr(Now, felt.EndPoint));
 
-        using var feeler = await felt.Accept();
+        using var feeler = await _time.RunUntil(felt.Accept());
         await feeler.Expect(MessageType.Version);
         await feeler.Send(Wire.Version(), Wire.Verack());
         Assert.EndsWith(felt.EndPoint, await gateway.Events.FirstToEnd(DisconnectReason.Feeler), StringComparison.Ordinal);
-        await GatewayCluster.Until(async () => (await Find(gateway, felt.EndPoint)).IsTried, "the address is not in the table of tried addresses");
-        Assert.Single(gateway.Sessions.AllEstablished, session => session.Outbound);
+        await _time.RunUntil("the address is tried", async () => (await Find(gateway, felt.EndPoint)).IsTried);
+        await Eventually.Passes(() => Assert.Single(gateway.Sessions.AllEstablished, session => session.Outbound));
         await peer.ExpectAnswerToPing();
     }
 
@@ -165,13 +172,14 @@ public sealed class DiscoveryTests
         using var other = new ScriptedListener("127.2.0.1");
         await using var gateway = await Start(
             Options([seed.EndPoint]), Hurried with { Pace = Unhurried with { AskWhileLacking = TimeSpan.FromMilliseconds(200) } });
-        using var first = await seed.AcceptAndEstablish();
+        using var first = await _time.RunUntil(seed.AcceptAndEstablish());
         await first.Send(Wire.Addr(Now, sameNetwork.EndPoint));
-        using var asked = await sameNetwork.AcceptAndEstablish();
+        using var asked = await _time.RunUntil(sameNetwork.AcceptAndEstablish());
         await asked.Send(Wire.GetHeaders(0, 1), Wire.Addr(Now, other.EndPoint));
         await asked.Expect(MessageType.Headers);
-        await asked.ExpectClose();
-        using var found = await other.AcceptAndEstablish();
+        var next = other.AcceptAndEstablish();
+        await _time.RunUntil(asked.ExpectClose());
+        using var found = await _time.RunUntil(next);
         Assert.EndsWith(sameNetwork.EndPoint, await gateway.Events.FirstToEnd(DisconnectReason.ExchangeOver), StringComparison.Ordinal);
     }
 
@@ -182,7 +190,9 @@ public sealed class DiscoveryTests
         await using var gateway = await Start(Options([seed.EndPoint], maxPeers: 0));
         using var teller = await ScriptedPeer.Establish(gateway.EndPoint);
         await teller.Send(Wire.Addr(Now, seed.EndPoint));
-        await GatewayCluster.Until(async () => (await gateway.Book.GetStatistics()).New == 1, "the address was not stored");
+        await Eventually.True("the address is stored", async () => (await gateway.Book.GetStatistics()).New == 1);
+        var end = Now + (20 * Hurried.Beat);
+        await _time.RunUntil("many beats have passed", () => Now >= end, Hurried.Beat);
         await teller.ExpectAnswerToPing();
         Assert.Null((await Find(gateway, seed.EndPoint)).LastTry);
     }
@@ -198,8 +208,8 @@ public sealed class DiscoveryTests
             Trusted = "",
         };
 
-    private static Task<GatewayCluster> Start(GatewayOptions options, OutboundSettings? outbound = null) =>
-        GatewayCluster.Start(ChainParameters.Mainnet, options, new GossipOptions(), outbound: outbound ?? Hurried);
+    private Task<GatewayCluster> Start(GatewayOptions options, OutboundSettings? outbound = null) =>
+        GatewayCluster.Start(ChainParameters.Mainnet, options, new GossipOptions(), outbound: outbound ?? Hurried, time: _time);
 
     private static async Task<AddressView> Find(GatewayCluster gateway, string address) =>
         Assert.Single((await gateway.Book.List(0, 1000)).Addresses, one => one.Address.Equals(IPEndPoint.Parse(address)));

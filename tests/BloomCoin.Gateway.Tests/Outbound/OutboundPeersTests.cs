@@ -37,7 +37,7 @@ public sealed class OutboundPeersTests : IDisposable
 
         using var stopping = new CancellationTokenSource();
         var running = Make().Run(stopping.Token);
-        Assert.True(await isLeftAlone.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken));
+        Assert.True(await isLeftAlone.Task.WithinLimit());
         await stopping.CancelAsync();
         await running;
     }
@@ -52,7 +52,7 @@ public sealed class OutboundPeersTests : IDisposable
 
         using var stopping = new CancellationTokenSource();
         var running = Make().Run(stopping.Token);
-        using (await better.AcceptAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(TimeSpan.FromSeconds(20)))
+        using (await better.AcceptAsync(TestContext.Current.CancellationToken).AsTask().WithinLimit())
             Assert.False(worse.Poll(TimeSpan.Zero, SelectMode.SelectRead));
         await stopping.CancelAsync();
         await running;
@@ -67,7 +67,7 @@ public sealed class OutboundPeersTests : IDisposable
 
         using var stopping = new CancellationTokenSource();
         var running = Make($"{seed.LocalEndPoint}").Run(stopping.Token);
-        using (var dialled = await seed.AcceptAsync(TestContext.Current.CancellationToken).AsTask().WaitAsync(TimeSpan.FromMinutes(1)))
+        using (var dialled = await seed.AcceptAsync(TestContext.Current.CancellationToken).AsTask().WithinLimit())
             Assert.True(dialled.Connected);
         await stopping.CancelAsync();
         await running;

@@ -75,7 +75,7 @@ public sealed class AskingTests : PhaseSessions
         await pair.Peer.Send(Wire.GetPhase(0, 399, 502, 1_000_000, uint.MaxValue));
         await pair.Peer.Send(Wire.GetPhase(400));
         await pair.Peer.ExpectAnswerToPing();
-        await Cluster.GatewayCluster.Until(() => Task.FromResult(Gateway.Phases.Called.Any()), "the phases of height 400 were not requested");
+        await Eventually.True("the phases of height 400 are requested", () => Gateway.Phases.Called.Any());
         Assert.Equal([400], Gateway.Phases.Called);
     }
 

@@ -6,15 +6,12 @@ using BloomCoin.Gateway.Tests.Scripted;
 namespace BloomCoin.Gateway.Tests.Phases;
 
 /// <summary>
-/// Counts grain calls instead of measuring time, so that a regression is detected reliably. A change that needs more calls must raise the limit here
-/// and give the reason.
+/// Counts grain calls instead of measuring time, so that a regression is detected reliably. A change that needs more calls must
+/// raise the count here and give the reason.
 /// </summary>
 public sealed class GrainCallTests
 {
     private const int Working = 11, Frames = 1000;
-
-    /// <summary>One call per hundred frames, plus a few for batches that a busy machine splits.</summary>
-    private const int MostCalls = (Frames / PhaseBatch.MaxCount) + 5;
 
     [Theory, InlineData(true), InlineData(false)]   // the busiest grain gets one call per gateway and batch, however many peers there are
     public async Task The_merge_grain_and_the_height_grain_get_one_call_per_hundred_PHASEs_and_strangers_share_one_a_second(bool isTrusted)
@@ -33,19 +30,21 @@ public sealed class GrainCallTests
         await peer.ExpectAnswerAmongOthers();
 
         var (merges, heights) = (gateway.Calls.Of<IPhaseMergeGrain>(), gateway.Calls.Of<IPhaseHeightGrain>());
-        var start = TimeProvider.System.GetTimestamp();
-        for (var sent = 0; sent < Frames; sent += PhaseBatch.MaxCount)
+        const int Batches = Frames / PhaseBatch.MaxCount;
+        for (var batch = 0; batch < Batches; batch++) await SendBatch();
+        Assert.Equal((Batches, isTrusted ? Batches : 1), CountCalls());
+
+        gateway.Time.Advance(TimeSpan.FromSeconds(1));
+        await SendBatch();
+        Assert.Equal((Batches + 1, isTrusted ? Batches + 1 : 2), CountCalls());
+
+        (int, int) CountCalls() => (gateway.Calls.Of<IPhaseMergeGrain>() - merges, gateway.Calls.Of<IPhaseHeightGrain>() - heights);
+
+        async Task SendBatch()
         {
             await peer.Send([.. Enumerable.Repeat(TestPhases.Make(1).Frame(Working), PhaseBatch.MaxCount)]);
             await peer.ExpectAnswerAmongOthers();
-            await GatewayCluster.Until(() => Task.FromResult(gateway.Gateways[0].PhaseBatches == 0), "a batch still waits for the merge");
+            await Eventually.True("the batch is merged", () => gateway.Gateways[0].PhaseBatches == 0);
         }
-
-        var seconds = (int)TimeProvider.System.GetElapsedTime(start).TotalSeconds;
-        (merges, heights) = (gateway.Calls.Of<IPhaseMergeGrain>() - merges, gateway.Calls.Of<IPhaseHeightGrain>() - heights);
-        TestContext.Current.TestOutputHelper?.WriteLine($"{Frames} frames: {merges} calls into the merge, {heights} into the height");
-        Assert.InRange(merges, Frames / PhaseBatch.MaxCount, MostCalls + (10 * seconds));
-        if (isTrusted) Assert.InRange(heights, merges, merges + 3 + (2 * seconds));
-        else Assert.InRange(heights, 1, 5 + (3 * seconds));
     }
 }

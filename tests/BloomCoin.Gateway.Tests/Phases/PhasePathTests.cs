@@ -21,13 +21,13 @@ public sealed class PhasePathTests
         var (one, other) = (TestPhases.Make(1, spread: 0.2), TestPhases.Make(2, spread: 0.2));
 
         await first.Send(one.Frame(Working));
-        var acknowledged = await first.Expect(MessageType.Coherence);
+        var acknowledged = await gateway.Time.RunUntil(first.Expect(MessageType.Coherence));
         Assert.True(CoherenceMessage.TryRead(acknowledged, out var coherence, out _));
         Assert.Equal((Working, 1), (coherence.Pairs[0].Height, coherence.Pairs.Count));
         Assert.Equal(one.Frame(Working)[FrameHeader.Size..], await second.Expect(MessageType.Phase));
 
         await second.Send(other.Frame(Working));
-        await second.Expect(MessageType.Coherence);
+        await gateway.Time.RunUntil(second.Expect(MessageType.Coherence));
         await first.Send(Wire.GetPhase(Working));
         Assert.Equal(Merge(one, other), TestPhases.Of(await first.Expect(MessageType.Phase)));
     }
@@ -36,14 +36,14 @@ public sealed class PhasePathTests
     public async Task A_false_coherence_is_neither_acknowledged_nor_relayed()
     {
         await using var gateway = await Start();
-        await using var witness = await HonestWitness.Connect(gateway.EndPoint.Port);
+        await using var witness = await gateway.Witness();
         using var liar = await Establish(gateway);
         using var honest = await Establish(gateway);
         var phases = TestPhases.Make(1, spread: 3);
 
         await liar.Send(Wire.Phase(Working, 1, phases.Phases));
         await liar.Send(phases.Frame(Working));
-        Assert.True(CoherenceMessage.TryRead(await liar.Expect(MessageType.Coherence), out var answer, out _));
+        Assert.True(CoherenceMessage.TryRead(await gateway.Time.RunUntil(liar.Expect(MessageType.Coherence)), out var answer, out _));
         Assert.Equal(1, answer.Pairs.Count);
         await liar.ExpectAnswerToPing();   // the two PHASEs got one acknowledgement
         await honest.ExpectAnswerToPing();

@@ -140,14 +140,12 @@ public sealed class TakingTests : PhaseSessions
         var running = Gateway.Gossip.Run(stopping.Token);
         var pair = await Connect();
         await pair.Peer.Send(TestPhases.Make(1).Frame(Working));
-        var acknowledged = pair.Peer.Expect(MessageType.Coherence);
-        while (!acknowledged.IsCompleted)
-        {
-            Gateway.Time.Advance(TimeSpan.FromMilliseconds(100));
-            await Task.WhenAny(acknowledged, Task.Delay(TimeSpan.FromMilliseconds(10), TimeProvider.System));
-        }
+        await Eventually.True("the batch has begun", () => Gateway.Time.HasDelay(TimeSpan.FromMilliseconds(100)));
+        Gateway.Time.Advance(TimeSpan.FromMilliseconds(99));
+        await pair.Peer.ExpectAnswerToPing();
 
-        await acknowledged;
+        Gateway.Time.Advance(TimeSpan.FromMilliseconds(1));
+        await pair.Peer.Expect(MessageType.Coherence);
         await stopping.CancelAsync();
         await running;
     }

@@ -1,17 +1,15 @@
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
-using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Gateway.Tests.Phases;
 
 /// <summary>Two gateways connected to each other. A message of one must not start an endless exchange.</summary>
 public sealed class TwoGatewaysTests : IAsyncLifetime
 {
-    private readonly FakeTimeProvider _time = new();
+    private readonly StoppedClock _time = new();
     private SessionContext[] _gateways = [];
     private PeerSession[] _sessions = [];
     private Task<CloseCause>[] _ended = [];
@@ -90,7 +88,7 @@ public sealed class TwoGatewaysTests : IAsyncLifetime
             new PeerConnection(_wire.Ends[index], _time), outbound: index == 0, _gateways[index].Context, _gateways[index].Messages, _ => established[index].SetResult()))];
         for (var index = 0; index < 2; index++) _gateways[index].Sessions.Add(_sessions[index]);
         _ended = [.. _sessions.Select(session => session.Run())];
-        await Task.WhenAll(established.Select(one => one.Task)).WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await Task.WhenAll(established.Select(one => one.Task)).WithinLimit();
         await Settle();
     }
 
@@ -119,19 +117,18 @@ public sealed class TwoGatewaysTests : IAsyncLifetime
             var pongs = _wire.Count(MessageType.Pong);
             await Sent();
             foreach (var session in _sessions) session.Send(new PingMessage(1));
-            await GatewayCluster.Until(() => Task.FromResult(_wire.Count(MessageType.Pong) == pongs + 2), "no PONG");
+            await Eventually.True("both PONGs have arrived", () => _wire.Count(MessageType.Pong) == pongs + 2);
             foreach (var gateway in _gateways) gateway.Gossip.Inbox.Flush();
             await Sent();
             foreach (var session in _sessions) session.Send(new PingMessage(2));
-            await GatewayCluster.Until(() => Task.FromResult(_wire.Count(MessageType.Pong) == pongs + 4), "no PONG");
+            await Eventually.True("both PONGs have arrived", () => _wire.Count(MessageType.Pong) == pongs + 4);
             if (Frames() == before) return;
         }
     }
 
     /// <summary>A PING overtakes answers and frames in other lanes, so the tests wait until everything else is sent.</summary>
-    private Task Sent() => GatewayCluster.Until(
-        () => Task.FromResult(_sessions.All(session => session.Answers.IsIdle && session.Connection.Unsent == 0)),
-        "not everything was sent");
+    private Task Sent() => Eventually.True(
+        "everything is sent", () => _sessions.All(session => session.Answers.IsIdle && session.Connection.Unsent == 0));
 
     private (int Coherences, int Requests, int Phases) Frames() =>
         (_wire.Count(MessageType.Coherence), _wire.Count(MessageType.GetPhase), _wire.Count(MessageType.Phase));

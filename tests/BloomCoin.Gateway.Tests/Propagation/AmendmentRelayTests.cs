@@ -264,6 +264,7 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
             return;
         }
 
+        await Eventually.True("the gateway waits for a proof", () => _gateway.Time.HasDelay(OtherDefinition.ProofTimeout));
         _gateway.Time.Advance(OtherDefinition.ProofTimeout);
         Assert.Equal(DisconnectReason.InvalidBlock, (await peer.Ended).Reason);
     }

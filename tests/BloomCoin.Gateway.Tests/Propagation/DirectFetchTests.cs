@@ -2,12 +2,10 @@ using System.Buffers.Binary;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Blocks;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Protocol;
-using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Gateway.Tests.Propagation;
 
@@ -19,7 +17,7 @@ public sealed class DirectFetchTests : IAsyncDisposable
     /// <summary>A gateway whose clock shows the time of the next block.</summary>
     private readonly SessionContext _gateway = new(
         trusted: TrustedNetworks.Parse("127.77.0.1/32"),
-        time: new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(BlockHeader.Read(ReferenceChain.Headers(Next, 1)).Timestamp)));
+        time: new StoppedClock(DateTimeOffset.FromUnixTimeSeconds(BlockHeader.Read(ReferenceChain.Headers(Next, 1)).Timestamp)));
 
     public DirectFetchTests() => _gateway.Tip.MoveTo(Tip, new Hash256(ReferenceChain.Hash(Tip)));
 
@@ -32,7 +30,7 @@ public sealed class DirectFetchTests : IAsyncDisposable
         await AnnounceFirst(peers);
 
         await peers[0].Peer.Send(Wire.Block(ReferenceChain.Block(Next)));
-        await Await(() => _gateway.Chain.Offers.Count == 1, "the block was not offered");
+        await Eventually.Passes(() => Assert.Single(_gateway.Chain.Offers));
         Assert.Equal(ReferenceChain.Block(Next), _gateway.Chain.Offers.Single());
     }
 
@@ -54,7 +52,7 @@ public sealed class DirectFetchTests : IAsyncDisposable
         await Announce(peer);
         await ExpectRequest(peer);
         await peer.Peer.Send(Wire.Block(ReferenceChain.Block(Next)));
-        await Await(() => _gateway.Chain.Offers.Count == 11, "the block was dropped");
+        await Eventually.Passes(() => Assert.Equal(11, _gateway.Chain.Offers.Count));
     }
 
     [Fact]   // docs/scenarios 19
@@ -73,7 +71,7 @@ public sealed class DirectFetchTests : IAsyncDisposable
         await peers[0].Peer.ExpectAnswerToPing();
         await peers[4].Peer.Send(Wire.Block(ReferenceChain.Block(Next)));
         await peers[4].Peer.ExpectAnswerToPing();
-        await Await(() => _gateway.Chain.Offers.Count == 1, "the late block was not offered");
+        await Eventually.Passes(() => Assert.Single(_gateway.Chain.Offers));
         Assert.Single(_gateway.Chain.Offers);
     }
 
@@ -87,7 +85,7 @@ public sealed class DirectFetchTests : IAsyncDisposable
         await peer.Peer.ExpectAnswerToPing();
         Assert.Empty(_gateway.Peers.Noted(peer.Session.Key, PeerEvent.SlowResponse));
         _gateway.Time.Advance(TimeSpan.FromSeconds(0.1));
-        await Await(() => _gateway.Peers.Noted(peer.Session.Key, PeerEvent.SlowResponse).SequenceEqual([1]), "the peer got no penalty");
+        await Eventually.Passes(() => Assert.Equal([1], _gateway.Peers.Noted(peer.Session.Key, PeerEvent.SlowResponse)));
     }
 
     [Fact]
@@ -102,7 +100,7 @@ public sealed class DirectFetchTests : IAsyncDisposable
             await peer.Peer.Send(Wire.NotFound(ReferenceChain.Hash(Next)));
         }
 
-        Assert.True(await _gateway.Sessions.WaitForChange(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken));
+        Assert.True(await _gateway.Sessions.WaitForChange(Eventually.Limit, TestContext.Current.CancellationToken));
         Assert.All(peers, peer => Assert.Equal([1], _gateway.Peers.Noted(peer.Session.Key, PeerEvent.SlowResponse)));
     }
 
@@ -114,11 +112,11 @@ public sealed class DirectFetchTests : IAsyncDisposable
         await AnnounceFirst(peers);
         await peers[0].Peer.Send(Wire.Block([.. ReferenceChain.Block(Next), 0]));
         Assert.Equal(DisconnectReason.InvalidBlock, (await peers[0].Ended).Reason);
-        Assert.Equal([1], _gateway.Peers.Noted(peers[0].Session.Key, PeerEvent.InvalidBlock));
+        await Eventually.Passes(() => Assert.Equal([1], _gateway.Peers.Noted(peers[0].Session.Key, PeerEvent.InvalidBlock)));
 
         await ExpectRequest(peers[1]);
         await peers[1].Peer.Send(Wire.Block(ReferenceChain.Block(Next)));
-        await Await(() => _gateway.Chain.Offers.Count == 2, "the valid block was not offered");
+        await Eventually.Passes(() => Assert.Equal(2, _gateway.Chain.Offers.Count));
     }
 
     [Fact]
@@ -131,7 +129,7 @@ public sealed class DirectFetchTests : IAsyncDisposable
         await peers[0].Peer.ExpectAnswerToPing();
         await Announce(peers[1]);
         isJudged.SetResult(null);
-        await Await(() => _gateway.Peers.Noted(peers[0].Session.Key, PeerEvent.ValidBlock).Length == 1, "the block was not accepted");
+        await Eventually.Passes(() => Assert.Single(_gateway.Peers.Noted(peers[0].Session.Key, PeerEvent.ValidBlock)));
         await Announce(peers[2]);
         foreach (var peer in peers[1..]) await peer.Peer.ExpectAnswerToPing();
     }
@@ -159,7 +157,7 @@ public sealed class DirectFetchTests : IAsyncDisposable
         await Announce(peers[1]);
         await ExpectRequest(peers[1]);
         await peers[1].Peer.Send(Wire.Block(ReferenceChain.Block(Next)));
-        await Await(() => _gateway.Chain.Offers.Count == 1, "the true block was delayed");
+        await Eventually.Passes(() => Assert.Single(_gateway.Chain.Offers));
 
         // spec/wire-protocol 6.2, message_timeout
         peers[0].Pass(30);
@@ -188,10 +186,10 @@ public sealed class DirectFetchTests : IAsyncDisposable
             await peers[i].Peer.Send(new byte[30 * Mebibyte]);
         }
 
-        await Await(
+        await Eventually.True(
+            "one block is evicted",
             () => _gateway.Context.Capacity.IncomingBlocks.Bytes is > 0 and <= Bounds.IncomingBlocks
-                && peers.Count(peer => !peer.Blocks.BlockRequests.Any) == 1,
-            "no block was evicted");
+                && peers.Count(peer => !peer.Blocks.BlockRequests.Any) == 1);
         Assert.All(peers, peer => Assert.True(peer.Connection.IsOpen));
     }
 
@@ -229,6 +227,4 @@ public sealed class DirectFetchTests : IAsyncDisposable
 
     private Task<SessionPair> Establish(string from) =>
         SessionPair.Establish(_gateway, NodeServices.Blocks, from: from);
-
-    private static Task Await(Func<bool> condition, string failure) => GatewayCluster.Until(() => Task.FromResult(condition()), failure);
 }

@@ -36,7 +36,6 @@ public sealed class FetchAndSyncTests : IAsyncLifetime
     {
         for (var i = 0; i < 4; i++) await Connect(gateway: 0);
         await UntilExamined();
-        _node.Time.TimerFactor = 20;   // on a busy machine, a peer can need longer for a block than the gateway waits
         var examined = _peers.Sum(peer => peer.HeadersAsked.Count);
         while (_height < Held + 20) await Find(_height + 1);
 
@@ -49,7 +48,6 @@ public sealed class FetchAndSyncTests : IAsyncLifetime
     {
         for (var i = 0; i < 4; i++) await Connect(gateway: i % 2);
         await UntilExamined();
-        _node.Time.TimerFactor = 20;
         while (_height < Held + 20) await Find(_height + 1);
         Assert.All(
             _peers.SelectMany(peer => peer.BlocksAsked).GroupBy(height => height), requests => Assert.InRange(requests.Count(), 1, _node.Gateways.Count));
@@ -61,7 +59,7 @@ public sealed class FetchAndSyncTests : IAsyncLifetime
         var refused = 0;
         var peer = await Connect(gateway: 0, script => script with { Block = height => Interlocked.Exchange(ref refused, 1) == 0 ? null : _chain.BlockAt(height) });
         await UntilExamined();
-        await Find(Held + 1);
+        await _node.Time.RunUntil(Find(Held + 1));
         Assert.Equal([Held + 1, Held + 1], peer.BlocksAsked);
         Assert.Contains(Held + 1, peer.HeadersAsked);
     }
@@ -75,9 +73,11 @@ public sealed class FetchAndSyncTests : IAsyncLifetime
         await UntilExamined();
         _height++;
         await hostile.Announce(_height);
-        await GatewayCluster.Until(() => Task.FromResult(hostile.BlocksAsked.Count == 1), "the first announcer was not asked");
+        await Eventually.True("the first announcer is asked", () => hostile.BlocksAsked.Count == 1);
         await _peers[1].Announce(_height);
-        await GatewayCluster.Until(async () => (await _node.Chain.GetTip()).Height == _height, "the block did not arrive from the other peer");
+        await Task.WhenAll(_peers.Select(peer => peer.Ping()));   // the gateway has handled both announcements
+        _node.Time.Advance(TimeSpan.FromMilliseconds(400));
+        await Eventually.True("the block has arrived from the other peer", async () => (await _node.Chain.GetTip()).Height == _height);
         Assert.Equal([_height], _peers[1].BlocksAsked);
         never.SetResult();
     }
@@ -95,15 +95,16 @@ public sealed class FetchAndSyncTests : IAsyncLifetime
     }
 
     /// <summary>Waits until the sync has asked every new peer for headers, as it always does, and has ended.</summary>
-    private Task UntilExamined() => GatewayCluster.Until(
-        async () => _peers.TrueForAll(peer => !peer.HeadersAsked.IsEmpty) && !(await _node.Grains.GetGrain<ISyncGrain>(0).GetStatus()).IsRunning,
-        "the sync did not examine all peers");
+    private Task UntilExamined() => _node.Time.RunUntil(
+        "the sync has examined all peers",
+        async () => _peers.TrueForAll(peer => !peer.HeadersAsked.IsEmpty)
+            && !(await _node.Grains.GetGrain<ISyncGrain>(0).GetStatus()).IsRunning);
 
     /// <summary>Lets all peers announce the next block at the same moment, and waits until all gateways know that the node has it.</summary>
     private async Task Find(int height)
     {
         _height = height;
         await Task.WhenAll(_peers.Select(peer => peer.Announce(height)));
-        await GatewayCluster.Until(() => Task.FromResult(_node.Gateways.All(gateway => gateway.Tip.Height == height)), $"block {height} was not downloaded");
+        await Eventually.True($"block {height} is downloaded", () => _node.Gateways.All(gateway => gateway.Tip.Height == height));
     }
 }

@@ -1,6 +1,5 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering.Protocol;
 
@@ -27,14 +26,12 @@ public sealed class LostNewsTests : IDisposable
 
         _gateway.Chain.Height = 11;
         var changed = _gateway.Time.GetTimestamp();
-        await GatewayCluster.Until(
-            () =>
-            {
-                _gateway.Time.Advance(TimeSpan.FromMilliseconds(100));
-                _gateway.Sessions.SignalChange();
-                return Task.FromResult(_gateway.Tip.Current is { IsAnnounced: true, Height: 11 });
-            },
-            "the tip was not announced");
+        await Eventually.True("the tip is announced", () =>
+        {
+            _gateway.Time.Advance(TimeSpan.FromMilliseconds(100));
+            _gateway.Sessions.SignalChange();
+            return _gateway.Tip.Current is { IsAnnounced: true, Height: 11 };
+        });
 
         Assert.True(_gateway.Time.GetElapsedTime(changed) >= TimeSpan.FromSeconds(1), "its push could still have come");
         Assert.Equal(Wire.Headers(11, ReferenceChain.Headers(11, 1))[FrameHeader.Size..], await pair.Peer.Expect(MessageType.Headers));

@@ -83,7 +83,7 @@ public sealed class PropagationTests
         // The failure does not condemn the hash: the same header with its correct body is accepted.
         var honest = (await Establish(gateway, 1))[0];
         await honest.Send(Wire.Block(ReferenceChain.Block(11)));
-        await GatewayCluster.Until(async () => (await gateway.Chain.GetTip()).Height == 11, "the block with the valid body was not added");
+        await Eventually.True("the block with the valid body is added", async () => (await gateway.Chain.GetTip()).Height == 11);
     }
 
     [Fact]   // missing parents are requested
@@ -102,7 +102,7 @@ public sealed class PropagationTests
 
         // Block 13 arrived earlier as an orphan, and is connected without another request.
         await peer.Send(Wire.Block(ReferenceChain.Block(11)), Wire.Block(ReferenceChain.Block(12)), Wire.NotFound(ReferenceChain.Hash(13)));
-        await GatewayCluster.Until(async () => (await gateway.Chain.GetTip()).Height == 13, "the orphan was not connected");
+        await Eventually.True("the orphan is connected", async () => (await gateway.Chain.GetTip()).Height == 13);
     }
 
     [Fact]   // spec/wire-protocol 6.3: 10 unsolicited blocks a minute per peer

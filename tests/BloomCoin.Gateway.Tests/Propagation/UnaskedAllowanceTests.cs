@@ -1,6 +1,5 @@
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
@@ -130,10 +129,11 @@ public sealed class UnaskedAllowanceTests : IDisposable
             await peers[i].Peer.Send(new byte[30 * Mebibyte]);
         }
 
-        await GatewayCluster.Until(
-            () => Task.FromResult(peers.Count(peer => peer.Connection.BufferedCapacity > ReceiveBuffer.Ahead) == 2), "no block made room for the others");
+        await Eventually.True(
+            "one block is evicted", () => peers.Count(peer => peer.Connection.BufferedCapacity > ReceiveBuffer.Ahead) == 2);
         var evicted = peers.Single(peer => peer.Connection.BufferedCapacity <= ReceiveBuffer.Ahead);
-        Assert.Equal(new Hash256(ReferenceChain.Hash(Array.IndexOf(peers, evicted) + 1)), evicted.Blocks.Announced);
+        var hash = new Hash256(ReferenceChain.Hash(Array.IndexOf(peers, evicted) + 1));
+        await Eventually.Passes(() => Assert.Equal(hash, evicted.Blocks.Announced));
         Assert.All(peers, peer => Assert.True(peer.Connection.IsOpen));
 
         await using var honest = await SessionPair.Establish(_gateway);

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
@@ -128,5 +127,5 @@ public sealed class UnaskedBlocksTests : IAsyncDisposable
     }
 
     private static Task Await(Func<bool> condition) =>
-        GatewayCluster.Until(() => Task.FromResult(condition()), "the condition did not become true");
+        Eventually.True("the peer grains have the events", condition);
 }

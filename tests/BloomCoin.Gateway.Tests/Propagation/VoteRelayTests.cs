@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Keys;
 using BloomCoin.Peering;
@@ -80,7 +79,7 @@ public sealed class VoteRelayTests : IAsyncDisposable
             Votes(VoteKind.Prepare, 51 + VoteScope.Window, 0), Votes(VoteKind.Prepare, 51, 3), otherList,
         ];
         await Deliver(peer, [.. dropped.Select(votes => Wire.Frame(MessageType.Votes, [.. votes.ToArray()[..^8], .. new byte[8]]))]);
-        await GatewayCluster.Until(() => Task.FromResult(peer.Session.Answers.IsIdle), "the old quorum still waits");
+        await Eventually.True("the old quorum is handled", () => peer.Session.Answers.IsIdle);
         Assert.True(peer.Connection.IsOpen);
         Assert.Empty(Counted);
     }
@@ -91,7 +90,7 @@ public sealed class VoteRelayTests : IAsyncDisposable
         await Reach(Votes(VoteKind.Commit, 50, 0, 1));
         var peer = await Connect();
         await peer.Peer.Send(Frame(Votes(VoteKind.Commit, 5000, 0, 1)), Frame(Votes(VoteKind.Commit, 7, 0, 1)));
-        await GatewayCluster.Until(() => Task.FromResult(Counted.Count == 2), "the quorums are not counted");
+        await Eventually.True("the quorums are counted", () => Counted.Count == 2);
     }
 
     [Fact]
@@ -168,7 +167,7 @@ public sealed class VoteRelayTests : IAsyncDisposable
         Assert.Equal([0, 0, 7, 209], await peer.Peer.Expect(MessageType.GetVotes));
 
         await peer.Peer.Send(Frame(Votes(VoteKind.Commit, 2001, 0, 1)));
-        await GatewayCluster.Until(() => Task.FromResult(Counted.Count == 1), "the answer is not counted");
+        await Eventually.True("the answer is counted", () => Counted.Count == 1);
     }
 
     [Fact]
@@ -194,7 +193,7 @@ public sealed class VoteRelayTests : IAsyncDisposable
         Assert.False(_gateway.Context.IsBlockRequested());
 
         await hub.Peer.Send(Request(key: 0, now + 1, signed: now));
-        await GatewayCluster.Until(() => Task.FromResult(!hub.Connection.IsOpen), "the forger is still connected");
+        await Eventually.True("the forger is disconnected", () => !hub.Connection.IsOpen);
         Assert.False(_gateway.Context.IsBlockRequested());
 
         byte[] Request(int key, uint time, uint signed) =>

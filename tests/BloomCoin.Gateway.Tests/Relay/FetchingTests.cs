@@ -107,7 +107,7 @@ public sealed class FetchingTests : IAsyncLifetime
         await Deliver(_first, TestTransactions.Make(1000..1800));
         await _first.Peer.Send(Wire.Tx(TestTransactions.Make(1800)));
 
-        var cause = await _first.Ended.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        var cause = await _first.Ended;
         Assert.Equal(DisconnectReason.ProtocolViolation, cause.Reason);
     }
 
@@ -230,7 +230,7 @@ public sealed class FetchingTests : IAsyncLifetime
         await _first.Peer.Expect(MessageType.GetTx);
         for (var sent = 0; sent <= 300; sent++) await _first.Peer.Send(Wire.Frame(MessageType.Tx, new byte[100]));
 
-        var cause = await _first.Ended.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        var cause = await _first.Ended;
         Assert.Equal(DisconnectReason.ProtocolViolation, cause.Reason);
     }
 

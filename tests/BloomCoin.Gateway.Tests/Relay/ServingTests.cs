@@ -1,7 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Sessions;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Gateway.Transactions;
 using BloomCoin.Peering.Protocol;
@@ -170,14 +169,11 @@ public sealed class ServingTests : IAsyncLifetime
         await _pair.Peer.ExpectAnswerToPing();
     }
 
-    /// <summary>Advances the clock until no answer is pending.</summary>
-    private Task UntilAnswered() => GatewayCluster.Until(
-        () =>
-        {
-            _gateway.Time.Advance(TimeSpan.FromMilliseconds(100));
-            return Task.FromResult(_pair.Session.Answers.IsIdle);
-        },
-        "the answer is still owed");
+    /// <summary>Advances the clock during the pauses between the gateway's attempts, until no answer is pending.</summary>
+    private Task UntilAnswered() => _gateway.Time.StepWhile(
+        () => _gateway.Time.HasDelay(pause => pause <= TimeSpan.FromSeconds(1)),
+        TimeSpan.FromMilliseconds(250),
+        until: Eventually.True("the answer is sent", () => _pair.Session.Answers.IsIdle));
 
     private static byte[] Payload(byte[] frame) => frame[FrameHeader.Size..];
 }

@@ -28,7 +28,7 @@ public sealed class TransactionPathTests
         await sender.Send(Wire.Inventory(payment.Id()));
         Assert.Equal(Payload(Wire.GetTx(payment.Id())), await sender.Expect(MessageType.GetTx));
         await sender.Send(Wire.Tx(payment));
-        Assert.Equal(Payload(Wire.Inventory(payment.Id())), await receiver.Expect(MessageType.Mempool));
+        Assert.Equal(Payload(Wire.Inventory(payment.Id())), await gateway.Time.RunUntil(receiver.Expect(MessageType.Mempool)));
         await receiver.Send(Wire.GetTx(payment.Id()));
         Assert.Equal(payment.Bytes.ToArray(), await receiver.Expect(MessageType.Tx));
         await sender.ExpectAnswerToPing();   // no message before the PONG: the transaction is not announced to its sender
@@ -52,9 +52,9 @@ public sealed class TransactionPathTests
         var payment = Spend(ReferenceChain.Block(11));
         await honest.Send(Wire.Tx(payment));
         for (var nonce = 0u; nonce < 20; nonce++) await honest.ExpectAnswerToPing(nonce);
-        Assert.Equal(Payload(Wire.Inventory(payment.Id())), await other.Expect(MessageType.Mempool));
+        Assert.Equal(Payload(Wire.Inventory(payment.Id())), await gateway.Time.RunUntil(other.Expect(MessageType.Mempool)));
         await flood;
-        await flooder.Expect(MessageType.Mempool);
+        await gateway.Time.RunUntil(flooder.Expect(MessageType.Mempool));
         await flooder.ExpectAnswerToPing();   // the excess is dropped without a disconnect
     }
 

@@ -25,7 +25,7 @@ public sealed class CostlyInputTests(CostlyInputTests.Node node) : IClassFixture
     private readonly GatewayCluster _cluster = node.Cluster;
     private HonestWitness _honest = null!;
 
-    public async ValueTask InitializeAsync() => _honest = await HonestWitness.Connect(_cluster.EndPoint.Port, from: "127.1.0.1");
+    public async ValueTask InitializeAsync() => _honest = await _cluster.Witness("127.1.0.1");
 
     public ValueTask DisposeAsync() => _honest.DisposeAsync();
 
@@ -35,11 +35,12 @@ public sealed class CostlyInputTests(CostlyInputTests.Node node) : IClassFixture
         using var forger = await Establish("127.2.0.1");
         using var peer = await Establish("127.3.0.1");
         for (var height = 10; height < 14; height++) await forger.Send(Wire.Tx(Forge(Spend(height))));
-        Assert.Equal(DisconnectReason.Banned, await _cluster.Events.EndOf(forger.Key));
+        Assert.Equal(DisconnectReason.Banned, await _cluster.Time.RunUntil(_cluster.Events.EndOf(forger.Key)));
 
         await peer.Send(Wire.Tx(Spend(10)));   // the forged copy does not prevent this one
-        await GatewayCluster.Until(
-            async () => (await _cluster.Grains.GetGrain<Abstractions.IMempoolGrain>(0).List(10)).Count == 1, "the honest transaction is not held");
+        await _cluster.Time.RunUntil(
+            "the honest transaction is held",
+            async () => (await _cluster.Grains.GetGrain<Abstractions.IMempoolGrain>(0).List(10)).Count == 1);
         Assert.InRange(await ScoreOf("127.3.0.1"), 1, 2);
     }
 
@@ -56,7 +57,7 @@ public sealed class CostlyInputTests(CostlyInputTests.Node node) : IClassFixture
         await stranger.Send(Wire.Block(costly.Bytes.ToArray()));
         await stranger.ExpectAnswerAmongOthers();   // the gateway has passed the block to the chain
         await peer.Send(Wire.Block(cheap.Bytes.ToArray()));
-        await GatewayCluster.Until(async () => await _cluster.Store.FindHeader(costly.Hash) is not null, "the costly block is not stored");
+        await Eventually.True("the costly block is stored", async () => await _cluster.Store.FindHeader(costly.Hash) is not null);
         Assert.Equal(cheap.Hash, (await _cluster.Chain.GetTip()).Hash);
     }
 
@@ -76,7 +77,7 @@ public sealed class CostlyInputTests(CostlyInputTests.Node node) : IClassFixture
 
         var honest = await Mine([]);
         await peer.Send(Wire.Block(honest.Bytes.ToArray()));
-        await GatewayCluster.Until(async () => (await _cluster.Chain.GetTip()).Hash == honest.Hash, "the honest block is not stored");
+        await Eventually.True("the honest block is stored", async () => (await _cluster.Chain.GetTip()).Hash == honest.Hash);
         Assert.InRange(await ScoreOf("127.6.0.1"), 1, 2);   // no penalty, because the node's own clock may be wrong
     }
 

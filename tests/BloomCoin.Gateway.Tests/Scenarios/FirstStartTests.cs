@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Tests.Cluster;
+using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Keys;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Phases.Kuramoto;
@@ -24,15 +25,16 @@ public sealed class FirstStartTests
         PrivateKey[] keys = [.. Enumerable.Range(0, 3).Select(_ => PrivateKey.Generate())];
         var network = ChainParameters.Sealed(new NetworkDefinition("new", 1_735_689_600 + (uint)start, BlockTime: 2, [.. keys.Select(key => key.Address)], [], []));
         string[] addresses = [.. keys.Select(_ => ReservedPorts.TakeEndPoint())];
+        var time = new StoppedClock();
         var nodes = await Task.WhenAll(keys.Select((key, i) => GatewayCluster.Start(
             network,
             new GatewayOptions { Listen = addresses[i], MaxPeers = 0, Connect = [.. addresses.Skip(i + 1)] },
             new GossipOptions { Interval = TimeSpan.FromSeconds(1) },
-            new MinerSettings(key, KuramotoProfile.Standard, RoundsPerSecond: 400, TimeSpan.FromSeconds(1)))));
+            new MinerSettings(key, KuramotoProfile.Standard, RoundsPerSecond: 400, TimeSpan.FromSeconds(1)),
+            time: time)));
         try
         {
-            await Task.WhenAll(nodes.Select(node => node.Grains.GetGrain<IMinerGrain>(MinerName.Of(0)).Mine()));
-            await GatewayCluster.Until(async () => (await Task.WhenAll(nodes.Select(node => node.Chain.GetTip()))).All(tip => tip.Height >= 4), $"start {start}: no block 4", seconds: 60);
+            await Miners.Reach(nodes, height: 4);
             var second = await Task.WhenAll(nodes.Select(node => node.Store.ReadHeaders(2, 1)));
             Assert.All(second, header => Assert.Equal(second[0], header));
         }

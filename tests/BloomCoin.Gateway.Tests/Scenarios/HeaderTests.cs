@@ -28,7 +28,7 @@ public sealed class HeaderTests : IAsyncLifetime
         // have to wait for new ones.
         _cluster = await GatewayCluster.Start(new GatewayOptions { Trusted = "127.8.0.1/32", Listen = "127.0.0.1:0", MaxPeers = 0 });
         await _cluster.Append(1, Held);
-        _honest = await HonestWitness.Connect(Port, from: "127.8.0.1");
+        _honest = await _cluster.Witness("127.8.0.1");
     }
 
     public async ValueTask DisposeAsync()
@@ -44,11 +44,11 @@ public sealed class HeaderTests : IAsyncLifetime
         await using var hostile = await ChainPeer.Connect(
             new PeerScript(IPAddress.Parse(Stranger), shown) { Headers = (start, count) => Spoil(shown, start, count, fault) }, Port);
         Assert.Equal(DisconnectReason.InvalidHeader, await _cluster.Events.EndOf(PeerAddress.KeyOf(hostile.EndPoint)));
-        await GatewayCluster.Until(async () => (await Score()) is > 0.69 and < 0.71, "the score is not 0.7");
+        await Eventually.True("the score is 0.7", async () => (await Score()) is > 0.69 and < 0.71);
         Assert.Empty(hostile.BlocksAsked);
 
         await using var good = await ChainPeer.Connect(new PeerScript(IPAddress.Parse("127.7.0.1"), ReferenceChain.ServedTo(Held + 20)), Port);
-        await GatewayCluster.Until(async () => (await _cluster.Chain.GetTip()).Hash == shown.Tip, "the honest chain was not reached");
+        await _cluster.Time.RunUntil("the honest chain is reached", async () => (await _cluster.Chain.GetTip()).Hash == shown.Tip);
     }
 
     [Fact]   // 14; spec/wire-protocol 5.1: the search goes back by 1, 2, 4, ... heights
@@ -56,7 +56,7 @@ public sealed class HeaderTests : IAsyncLifetime
     {
         var theirs = ReferenceChain.ServedTo(10).Extend(40, nonce: 1, withBlocks: true);
         await using var peer = await ChainPeer.Connect(new PeerScript(IPAddress.Parse(Stranger), theirs), Port);
-        await GatewayCluster.Until(async () => (await _cluster.Chain.GetTip()).Hash == theirs.Tip, "the other branch was not found");
+        await _cluster.Time.RunUntil("the other branch is found", async () => (await _cluster.Chain.GetTip()).Hash == theirs.Tip);
         Assert.Equal([31, 30, 28, 24, 16, 1], peer.HeadersAsked.Take(6));
         Assert.InRange(await Score(), 1, 2);
         Assert.False(peer.Ended.IsCompleted);
@@ -90,7 +90,7 @@ public sealed class HeaderTests : IAsyncLifetime
         Assert.Equal((1, Held), (await Score(), (await _cluster.Chain.GetTip()).Height));
 
         _cluster.Time.Advance(TimeSpan.FromHours(2));
-        await GatewayCluster.Until(async () => (await _cluster.Chain.GetTip()).Hash == theirs.Tip, "the branch was not tried again");
+        await _cluster.Time.RunUntil("the branch is tried again", async () => (await _cluster.Chain.GetTip()).Hash == theirs.Tip);
         Assert.False(peer.Ended.IsCompleted);
     }
 
@@ -111,11 +111,11 @@ public sealed class HeaderTests : IAsyncLifetime
         }
     }
 
-    private static Task UntilAsked(ChainPeer peer, int times = 1) =>
-        GatewayCluster.Until(() => Task.FromResult(peer.HeadersAsked.Count >= times), "the peer received too few GET_HEADERS");
+    private Task UntilAsked(ChainPeer peer, int times = 1) =>
+        _cluster.Time.RunUntil("the peer has the requests for headers", () => peer.HeadersAsked.Count >= times);
 
-    private Task UntilIdle() => GatewayCluster.Until(
-        async () => !(await _cluster.Grains.GetGrain<ISyncGrain>(0).GetStatus()).IsRunning, "the sync does not end");
+    private Task UntilIdle() => _cluster.Time.RunUntil(
+        "the sync has ended", async () => !(await _cluster.Grains.GetGrain<ISyncGrain>(0).GetStatus()).IsRunning);
 
     private async Task<double> Score() =>
         (await _cluster.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(Stranger)).GetReputation()).Score;

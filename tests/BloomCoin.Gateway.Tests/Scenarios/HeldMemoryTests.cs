@@ -31,7 +31,7 @@ public sealed class HeldMemoryTests(ITestOutputHelper output) : IAsyncLifetime
         _cluster = await GatewayCluster.Start(
             new GatewayOptions { Listen = "127.0.0.1:0", BandwidthLimit = 0, Trusted = "" });
         await _cluster.Append(1, Height);
-        _honest = await HonestWitness.Connect(_cluster.EndPoint.Port, from: "127.8.0.1");
+        _honest = await _cluster.Witness("127.8.0.1");
     }
 
     public async ValueTask DisposeAsync()
@@ -48,12 +48,12 @@ public sealed class HeldMemoryTests(ITestOutputHelper output) : IAsyncLifetime
         {
             var stranger = await Come(network);
             await stranger.Send(Wire.Header(MessageType.Block, 32 * Mebibyte - FrameHeader.Size));
-            await GatewayCluster.Until(() => Task.FromResult(Gateway.SessionOf(stranger)!.Connection.FrameAge is not null), "the header did not arrive");
+            await Eventually.True("the header has arrived", () => Gateway.SessionOf(stranger)!.Connection.FrameAge is not null);
         }
 
         var honest = await Come(network: 62);
         await honest.Send(Wire.Block(ReferenceChain.Block(Height + 1)));
-        await GatewayCluster.Until(async () => (await _cluster.Chain.GetTip()).Height == Height + 1, "the honest peer's block was not added");
+        await Eventually.True("the honest peer's block is added", async () => (await _cluster.Chain.GetTip()).Height == Height + 1);
     }
 
     [Fact]   // regression: ten known headers with empty bodies raised the score to 2
@@ -69,9 +69,9 @@ public sealed class HeldMemoryTests(ITestOutputHelper output) : IAsyncLifetime
 
         // The chain grain processes the blocks in order. When the last one, which is valid, is the tip, all others have been judged.
         await stranger.Send(Wire.Block(ReferenceChain.Block(Height + 1)));
-        await GatewayCluster.Until(async () => (await _cluster.Chain.GetTip()).Height == Height + 1, "the next block was not added");
+        await Eventually.True("the next block is added", async () => (await _cluster.Chain.GetTip()).Height == Height + 1);
         var peer = await _cluster.GrainOf(stranger);
-        await GatewayCluster.Until(async () => (await peer.GetState()).CountOf(PeerEvent.ValidBlock) > 0, "the next block did not count as valid");
+        await Eventually.True("the next block counts as valid", async () => (await peer.GetState()).CountOf(PeerEvent.ValidBlock) > 0);
         Assert.Equal(1, (await peer.GetState()).CountOf(PeerEvent.ValidBlock));
         var reputation = await _cluster.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf("127.60.0.1")).GetReputation();
         Assert.InRange(reputation.Score, 1.0, 1.1);
@@ -88,8 +88,8 @@ public sealed class HeldMemoryTests(ITestOutputHelper output) : IAsyncLifetime
             await stranger.Send(Wire.GetBlocks(block.Hash.ToArray()));
         }
 
-        await GatewayCluster.Until(
-            () => Task.FromResult(_strangers.TrueForAll(stranger => Gateway.SessionOf(stranger)!.Connection.Unsent > 16 * Mebibyte)), "not all are answered", seconds: 60);
+        await Eventually.True(
+            "all are answered", () => _strangers.TrueForAll(stranger => Gateway.SessionOf(stranger)!.Connection.Unsent > 16 * Mebibyte));
         var grown = (Environment.WorkingSet - process) / Mebibyte;
         var held = (GC.GetTotalMemory(forceFullCollection: true) - before) / Mebibyte;
         output.WriteLine($"{held} MiB are held for 30 peers; the process, which had {process / Mebibyte} MiB, grew by {grown}");

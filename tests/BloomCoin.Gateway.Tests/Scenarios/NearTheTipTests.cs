@@ -16,12 +16,14 @@ public sealed class NearTheTipTests
     {
         await using var cluster = await GatewayCluster.Start();
         await cluster.Append(1, 150);
-        await using var honest = await HonestWitness.Connect(cluster.EndPoint.Port, from: "127.8.0.1");
+        await using var honest = await cluster.Witness("127.8.0.1");
         using var peer = await ScriptedPeer.Establish(cluster.EndPoint, from: Stranger);
 
         var (near, far) = (ReferenceChain.ServedTo(100).Extend(1, nonce: 1, withBlocks: true), ReferenceChain.ServedTo(20).Extend(1, nonce: 1, withBlocks: true));
         await peer.Send(Wire.Block(ReferenceChain.Block(160)), Wire.Block(far.BlockAt(21)), Wire.Block(near.BlockAt(101)));
-        await GatewayCluster.Until(async () => await cluster.Store.FindHeader(near.Tip) is not null, "the block near the tip was not stored");   // the last of the three
+        await Eventually.True(
+            "the block near the tip is stored",
+            async () => await cluster.Store.FindHeader(near.Tip) is not null);   // the last of the three
         Assert.Null(await cluster.Store.FindHeader(far.Tip));
         Assert.Null(await cluster.Store.FindHeader(new Hash256(ReferenceChain.Hash(160))));
         Assert.Equal(150, (await cluster.Chain.GetTip()).Height);
@@ -29,6 +31,6 @@ public sealed class NearTheTipTests
         Assert.InRange((await cluster.Grains.GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(Stranger)).GetReputation()).Score, 1, 2);
 
         await peer.Send(Wire.Block(ReferenceChain.Block(151)));
-        await GatewayCluster.Until(async () => (await cluster.Chain.GetTip()).Height == 151, "the next block was not added");
+        await Eventually.True("the next block is added", async () => (await cluster.Chain.GetTip()).Height == 151);
     }
 }

@@ -19,7 +19,10 @@ public sealed class SaturatedPeerTests
 
         await using var peer = await ChainPeer.Connect(script, node.EndPoint.Port);
 
-        await Eventually.True("the node has decided", () => peer.HeadersAsked.Count(height => height == 1) > 1 || peer.Ended.IsCompleted);
+        await node.Time.RunUntil(
+            "the node has decided",
+            () => peer.HeadersAsked.Count(height => height == 1) > 1 || peer.Ended.IsCompleted,
+            step: TimeSpan.FromMilliseconds(500));
         Assert.False(peer.Ended.IsCompleted);
     }
 }

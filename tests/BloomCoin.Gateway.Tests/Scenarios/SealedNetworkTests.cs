@@ -40,7 +40,7 @@ public sealed class SealedNetworkTests(SealedNetworkTests.ThreeNodes network) : 
         await network.Withstands(async () =>
         {
             await using var peer = await Connect(new ServedChain(blocks.Select(block => block.Bytes.ToArray())) { Parameters = network.Parameters });
-            await peer.Ended.WaitAsync(Patience);
+            await network.Time.RunUntil(peer.Ended);
             Assert.Equal(DisconnectReason.InvalidHeader, await network.Nodes[0].Events.EndOf(PeerAddress.KeyOf(peer.EndPoint)));
             Assert.Equal([1], peer.BlocksAsked);
         });
@@ -53,7 +53,7 @@ public sealed class SealedNetworkTests(SealedNetworkTests.ThreeNodes network) : 
         await network.Withstands(async () =>
         {
             await using var peer = await Connect(chain, script => script with { Claims = 10_000_000, Headers = chain.HeadersWithoutEnd });
-            await peer.Ended.WaitAsync(Patience);
+            await network.Time.RunUntil(peer.Ended);
             Assert.Equal(DisconnectReason.InvalidHeader, await network.Nodes[0].Events.EndOf(PeerAddress.KeyOf(peer.EndPoint)));
             Assert.Single(peer.HeadersAsked.Distinct(), height => height == 1);
         });
@@ -110,7 +110,7 @@ public sealed class SealedNetworkTests(SealedNetworkTests.ThreeNodes network) : 
             await ExpectRefused(block.Hash);
             using var honest = await Establish();
             await honest.Send(Wire.Block(block.Bytes.Span));
-            await GatewayCluster.Until(async () => await network.Nodes[0].Store.FindHeader(block.Hash) is not null, "the true block was refused too");
+            await Eventually.True("the true block is stored", async () => await network.Nodes[0].Store.FindHeader(block.Hash) is not null);
         });
     }
 
@@ -122,7 +122,7 @@ public sealed class SealedNetworkTests(SealedNetworkTests.ThreeNodes network) : 
             var first = await network.SealOwn();
             using var peer = await Establish();
             await peer.Send(Wire.Block(first.Bytes.Span));
-            await GatewayCluster.Until(async () => await network.Nodes[0].Store.FindHeader(first.Hash) is not null, "the first block was refused");
+            await Eventually.True("the first block is stored", async () => await network.Nodes[0].Store.FindHeader(first.Hash) is not null);
             var end = new SealedBlocks.ChainEnd(first.Hash, HeightOf(first), first.Header.Timestamp, first.Header.Difficulty);
             var second = SealedBlocks.Next(network.Parameters, end, ThreeNodes.Own, first.Header.Timestamp + 1);
             await peer.Send(Wire.Block(second.Bytes.Span));
@@ -162,9 +162,7 @@ public sealed class SealedNetworkTests(SealedNetworkTests.ThreeNodes network) : 
         });
     }
 
-    private static TimeSpan Patience => TimeSpan.FromSeconds(60);
-
-    private static long Now => TimeProvider.System.GetUtcNow().ToUnixTimeSeconds();
+    private long Now => network.Time.GetUtcNow().ToUnixTimeSeconds();
 
     private static int HeightOf(Block block) => (int)block.Transactions[0].Inputs[0].Spends.Index;
 
@@ -202,13 +200,13 @@ public sealed class SealedNetworkTests(SealedNetworkTests.ThreeNodes network) : 
 
         private static readonly PrivateKey[] Keys = [.. Enumerable.Range(0, 4).Select(i => PrivateKey.FromSeed(SHA256.HashData(Encoding.ASCII.GetBytes($"sealer {i}"))))];
 
-        private readonly CancellationTokenSource _stopping = new();
-        private Task _mining = Task.CompletedTask;
-
         public ChainParameters Parameters { get; } = ChainParameters.Sealed(
             new NetworkDefinition("attacked", GenesisTime: 1_735_689_600, BlockTime, [.. Keys.Select(key => key.Address)], Changes: [], Seeds: []));
 
         internal List<GatewayCluster> Nodes { get; } = [];
+
+        /// <summary>The clock of all nodes. The miners make no block while it stands still.</summary>
+        internal StoppedClock Time { get; } = new();
 
         public static PrivateKey Own => Keys[3];
 
@@ -220,19 +218,16 @@ public sealed class SealedNetworkTests(SealedNetworkTests.ThreeNodes network) : 
             {
                 var options = new GatewayOptions { Trusted = "", Listen = "127.0.0.1:0", MaxPeers = 0, Connect = [.. Nodes.Select(node => node.EndPoint.ToString())] };
                 var mining = new MinerSettings(key, KuramotoProfile.Standard, RoundsPerSecond: 100, TimeSpan.FromSeconds(1));
-                Nodes.Add(await GatewayCluster.Start(Parameters, options, new GossipOptions { Interval = TimeSpan.FromSeconds(1) }, mining));
+                var gossip = new GossipOptions { Interval = TimeSpan.FromSeconds(1) };
+                Nodes.Add(await GatewayCluster.Start(Parameters, options, gossip, mining, time: Time));
             }
 
-            _mining = KeepMining();
-            await AwaitHeight(3);
+            await Miners.Reach(Nodes, height: 3);
         }
 
         public async ValueTask DisposeAsync()
         {
-            await _stopping.CancelAsync();
-            await _mining;
             foreach (var node in Nodes) await node.DisposeAsync();
-            _stopping.Dispose();
         }
 
         /// <summary>Returns the end of the first node's chain.</summary>
@@ -245,19 +240,20 @@ public sealed class SealedNetworkTests(SealedNetworkTests.ThreeNodes network) : 
         public async Task<Block> SealOwn(int ahead = 0, bool back = false)
         {
             ChainEnd end = null!;
-            await GatewayCluster.Until(
-                async () => new SealerHistory((end = await Nodes[0].Chain.GetEnd()).Sealers).BlocksSince(Own.Address) >= SealedRules.OthersBetween(Keys.Length),
-                "it did not become the test's turn", seconds: 60);
+            await Miners.RunUntil(Nodes, "it is the test's turn", async () =>
+                new SealerHistory((end = await Nodes[0].Chain.GetEnd()).Sealers).BlocksSince(Own.Address)
+                    >= SealedRules.OthersBetween(Keys.Length));
+            var now = Time.GetUtcNow().ToUnixTimeSeconds();
             var parent = new SealedBlocks.ChainEnd(end.Tip.Hash, end.Tip.Height, end.Timestamp, end.Difficulty);
-            return SealedBlocks.Next(Parameters, parent, Own, back ? end.Timestamp + 1 : Math.Max(end.Timestamp + 1, Now) + ahead);
+            return SealedBlocks.Next(Parameters, parent, Own, back ? end.Timestamp + 1 : Math.Max(end.Timestamp + 1, now) + ahead);
         }
 
         /// <summary>Runs an attack, and checks that the nodes agree afterwards, on a chain that only sealers have extended at its usual pace.</summary>
         public async Task Withstands(Func<Task> attack)
         {
             var before = await Nodes[0].Chain.GetTip();
-            await using (await HonestWitness.Connect(Nodes[0].EndPoint.Port, from: NextStranger().ToString())) await attack();
-            await AwaitHeight((await Nodes[0].Chain.GetTip()).Height + 4);
+            await using (await Nodes[0].Witness(NextStranger().ToString())) await attack();
+            await Miners.Reach(Nodes, (await Nodes[0].Chain.GetTip()).Height + 4);
 
             // The last block can still differ between the nodes.
             var chains = await Task.WhenAll(Nodes.Select(async node => await node.Store.ReadOutlines(before.Height, 1000)));
@@ -271,18 +267,5 @@ public sealed class SealedNetworkTests(SealedNetworkTests.ThreeNodes network) : 
         }
 
         private static Hash256 HashOf(BlockOutline block) => BlockHeader.HashOf(block.Header);
-
-        private Task AwaitHeight(int height) => GatewayCluster.Until(
-            async () => (await Task.WhenAll(Nodes.Select(node => node.Chain.GetTip()))).All(tip => tip.Height >= height), $"no block {height} on all nodes", seconds: 120);
-
-        /// <summary>Repeats the orders, as the node's host does. A miner stops 30 s after the last one.</summary>
-        private async Task KeepMining()
-        {
-            while (!_stopping.IsCancellationRequested)
-            {
-                foreach (var node in Nodes) await node.Grains.GetGrain<IMinerGrain>(MinerName.Of(0)).Mine();
-                await Task.Delay(TimeSpan.FromSeconds(5), TimeProvider.System, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
     }
 }

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Tests.Cluster;
+using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Keys;
 using BloomCoin.Phases;
 using BloomCoin.Testing;
@@ -17,6 +18,7 @@ public sealed class TenNodesTests : IAsyncLifetime
 {
     private const int Count = 10;
 
+    private readonly StoppedClock _time = new();
     private readonly List<GatewayCluster> _nodes = [];
 
     public async ValueTask InitializeAsync()
@@ -24,13 +26,14 @@ public sealed class TenNodesTests : IAsyncLifetime
         while (_nodes.Count < Count)
         {
             var options = new GatewayOptions { Listen = "127.0.0.1:0", Connect = [.. _nodes.Take(2).Select(node => node.EndPoint.ToString())] };
-            _nodes.Insert(0, await GatewayCluster.Start(ChainParameters.Devnet, options, new GossipOptions { Interval = TimeSpan.FromMilliseconds(400) }));
+            var gossip = new GossipOptions { Interval = TimeSpan.FromMilliseconds(400) };
+            _nodes.Insert(0, await GatewayCluster.Start(ChainParameters.Devnet, options, gossip, time: _time));
         }
 
         foreach (var (index, node) in _nodes.Index())
         {
             var neighbours = Math.Min(index, 2) + Math.Min(Count - 1 - index, 2);
-            await Eventually.True($"node {index} has {neighbours} connections", () => node.Sessions.AllEstablished.Count() == neighbours);
+            await _time.RunUntil($"node {index} has {neighbours} connections", () => node.Sessions.AllEstablished.Count() == neighbours);
         }
     }
 
@@ -51,7 +54,8 @@ public sealed class TenNodesTests : IAsyncLifetime
         var batch = new BlockBatchBuilder();
         batch.Add(block.Bytes.Span);
         Assert.Null((await _nodes[0].Chain.Append(batch.Build())).Refusal);
-        foreach (var (index, node) in _nodes.Index()) await Eventually.True($"node {index} has the block", () => node.Gateways[0].Tip.Height == 1);
+        foreach (var (index, node) in _nodes.Index())
+            await _time.RunUntil($"node {index} has the block", () => node.Gateways[0].Tip.Height == 1);
 
         await Share(height: 2, spread: 1);   // r = 0.96: they are pushed
     }
@@ -65,7 +69,9 @@ public sealed class TenNodesTests : IAsyncLifetime
         foreach (var (index, node) in _nodes.Index())
         {
             MergedPhases? merged = null;
-            await Eventually.True($"node {index} has the phases", async () => (merged = await node.Grains.GetGrain<IPhaseHeightGrain>(height).GetMerged()) is not null);
+            await _time.RunUntil(
+                $"node {index} has the phases",
+                async () => (merged = await node.Grains.GetGrain<IPhaseHeightGrain>(height).GetMerged()) is not null);
             Assert.Equal(phases, merged!.Quantized.ToArray());
         }
     }

@@ -16,7 +16,11 @@ public sealed class TwoHalvesTests : IAsyncLifetime
     private GatewayCluster _first = null!;
     private GatewayCluster _second = null!;
 
-    public async ValueTask InitializeAsync() => (_first, _second) = (await GatewayCluster.Start(Options, Options), await GatewayCluster.Start(Options, Options));
+    public async ValueTask InitializeAsync()
+    {
+        _first = await GatewayCluster.Start(Options, Options);
+        _second = await GatewayCluster.Start(_first.Time, Options, Options);
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -27,11 +31,11 @@ public sealed class TwoHalvesTests : IAsyncLifetime
     [Theory, InlineData(true), InlineData(false)]   // spec/chain 8: the branch with most work wins
     public async Task After_a_partition_both_halves_agree_on_the_branch_with_most_work(bool isFirstHeavier)
     {
-        await using var here = await HonestWitness.Connect(_first.EndPoint.Port, from: "127.8.0.1");
-        await using var there = await HonestWitness.Connect(_second.EndPoint.Port, from: "127.8.0.2");
+        await using var here = await _first.Witness("127.8.0.1");
+        await using var there = await _second.Witness("127.8.0.2");
         await _first.Append(1, Shared);
         await Join();
-        await GatewayCluster.Until(async () => (await _second.Chain.GetTip()).Height == Shared, "the halves did not reach the same tip before the split");
+        await _first.Time.RunUntil("the halves have the same tip", async () => (await _second.Chain.GetTip()).Height == Shared);
 
         await Part();
         // After the retarget at height 123, fast blocks have more work each, so the longer branch has less work in total.
@@ -43,7 +47,7 @@ public sealed class TwoHalvesTests : IAsyncLifetime
 
         await Join();
         foreach (var half in new[] { _first, _second })
-            await GatewayCluster.Until(async () => (await half.Chain.GetTip()).Hash == heavy.Tip, "the halves do not agree on most work");
+            await _first.Time.RunUntil("the halves agree on most work", async () => (await half.Chain.GetTip()).Hash == heavy.Tip);
         Assert.Equal(await _first.Coins.ReadSupply(), await _second.Coins.ReadSupply());
     }
 
@@ -53,7 +57,7 @@ public sealed class TwoHalvesTests : IAsyncLifetime
     private async Task Part()
     {
         Assert.Equal(1, await Of(_second).Disconnect($"127.0.0.1:{_first.Gateways[1].EndPoint.Port}"));
-        await GatewayCluster.Until(() => Task.FromResult(!_first.Gateways[1].Sessions.AllEstablished.Any()), "the halves are still one");
+        await Eventually.True("the halves are apart", () => !_first.Gateways[1].Sessions.AllEstablished.Any());
     }
 
     private static async Task<ChainTip> Extend(GatewayCluster half, ServedChain branch)

@@ -18,14 +18,10 @@ internal sealed class ScriptedListener : IDisposable
 
     public string EndPoint => _socket.LocalEndPoint!.ToString()!;
 
-    /// <summary>
-    /// Accepts the gateway's next connection. After a loss, the gateway waits at most 1 s before its first new attempt, and at most 2 s before the
-    /// second.
-    /// </summary>
+    /// <summary>Accepts the gateway's next connection. The gateway dials again only when its clock runs.</summary>
     public async Task<ScriptedPeer> Accept()
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        deadline.CancelAfter(TimeSpan.FromSeconds(20));
+        using var deadline = HangLimit.Start();
         return new ScriptedPeer(await _socket.AcceptAsync(deadline.Token));
     }
 

@@ -14,9 +14,6 @@ namespace BloomCoin.Gateway.Tests.Scripted;
 /// <summary>A peer on a real socket. It sends exactly the bytes that the test gives it.</summary>
 internal sealed class ScriptedPeer(Socket socket) : IDisposable
 {
-    /// <summary>The time after which a test stops waiting for a message.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
-
     private static int _strangers;
 
     private readonly Stranger _connection = new(socket);
@@ -59,7 +56,7 @@ internal sealed class ScriptedPeer(Socket socket) : IDisposable
     /// <summary>Returns the first byte that the gateway sends, without consuming it.</summary>
     public async Task<byte> PeekFirstByte()
     {
-        using var deadline = Deadline();
+        using var deadline = HangLimit.Start();
         var first = new byte[1];
         Assert.Equal(1, await socket.ReceiveAsync(first, SocketFlags.Peek, deadline.Token));
         return first[0];
@@ -70,7 +67,7 @@ internal sealed class ScriptedPeer(Socket socket) : IDisposable
 
     public async Task Send(params byte[][] frames)
     {
-        using var deadline = Deadline();
+        using var deadline = HangLimit.Start();
         await _connection.Send(frames.Length == 1 ? frames[0] : frames.SelectMany(frame => frame).ToArray(), deadline.Token);
     }
 
@@ -112,9 +109,9 @@ internal sealed class ScriptedPeer(Socket socket) : IDisposable
         await ExpectPong(nonce);
         var session = Session;
         Assert.NotNull(session);
-        await GatewayCluster.Until(
-            () => Task.FromResult(HasUnread() || !session.Connection.IsOpen || (session.Answers.IsIdle && session.Connection.Unsent == 0)),
-            "the gateway is still preparing an answer");
+        await Eventually.True(
+            "the gateway has sent its answers",
+            () => HasUnread() || !session.Connection.IsOpen || (session.Answers.IsIdle && session.Connection.Unsent == 0));
         if (HasUnread()) Assert.Fail($"the gateway has also sent {(await Next()).Type}");
 
         bool HasUnread() => _connection.HasUnread || socket.Available > 0;
@@ -139,7 +136,7 @@ internal sealed class ScriptedPeer(Socket socket) : IDisposable
     /// <summary>Returns the next message of any type.</summary>
     public async Task<(MessageType Type, byte[] Payload)> Next()
     {
-        using var deadline = Deadline();
+        using var deadline = HangLimit.Start();
         var message = await _connection.Next(deadline.Token);
         Assert.True(message is not null, "the gateway closed the connection");
         return (message.Type, message.Payload);
@@ -148,18 +145,18 @@ internal sealed class ScriptedPeer(Socket socket) : IDisposable
     /// <summary>Reads up to <paramref name="most"/> bytes and discards them.</summary>
     public async Task Read(int most)
     {
-        using var deadline = Deadline();
+        using var deadline = HangLimit.Start();
         await socket.ReceiveAsync(new byte[most], deadline.Token);
     }
 
     /// <summary>Waits until the gateway closes the connection, and skips messages that it sent before.</summary>
     /// <remarks>A reset counts too. It occurs when the gateway closes a socket with unread bytes.</remarks>
-    public Task ExpectClose() => _connection.IsClosedOrderly(Patience);
+    public Task ExpectClose() => _connection.IsClosedOrderly();
 
     /// <summary>Returns true if the gateway sends anything before it closes the connection.</summary>
     public async Task<bool> IsAnswered()
     {
-        using var deadline = Deadline();
+        using var deadline = HangLimit.Start();
         try
         {
             return _connection.HasUnread || await _connection.Receive(deadline.Token);
@@ -181,12 +178,5 @@ internal sealed class ScriptedPeer(Socket socket) : IDisposable
         if (family == AddressFamily.InterNetworkV6) return IPAddress.IPv6Loopback;
         var number = Interlocked.Increment(ref _strangers);
         return new IPAddress([127, (byte)(128 + (number % 64)), (byte)(number / 64), 1]);
-    }
-
-    private static CancellationTokenSource Deadline()
-    {
-        var deadline = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
-        deadline.CancelAfter(Patience);
-        return deadline;
     }
 }

@@ -14,7 +14,6 @@ using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
-using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Gateway.Tests.Scripted;
 
@@ -39,10 +38,11 @@ internal sealed class SessionContext : IDisposable, IAsyncDisposable
     /// <param name="bandwidthLimit">See <see cref="GatewayOptions.BandwidthLimit"/>.</param>
     /// <param name="rateLimits">See <see cref="GatewayOptions.RateLimits"/>. They replace the limits above.</param>
     public SessionContext(
-        ChainParameters? network = null, string strategy = GossipStrategies.Adaptive, int phasesPerMinute = 60, TrustedNetworks? trusted = null, ulong nonce = 1, FakeTimeProvider? time = null, int pongsPerMinute = 100,
+        ChainParameters? network = null, string strategy = GossipStrategies.Adaptive, int phasesPerMinute = 60,
+        TrustedNetworks? trusted = null, ulong nonce = 1, StoppedClock? time = null, int pongsPerMinute = 100,
         int pingsPerMinute = 100, long bandwidthLimit = 0, Dictionary<string, int>? rateLimits = null)
     {
-        Time = time ?? new FakeTimeProvider();
+        Time = time ?? new StoppedClock(new DateTimeOffset(2000, 1, 1, 0, 0, 0, TimeSpan.Zero));
         Phases = new ScriptedPhases(Time);
         var meters = _services.GetRequiredService<IMeterFactory>();
         var gossip = Options.Create(new GossipOptions { Strategy = strategy });
@@ -71,7 +71,7 @@ internal sealed class SessionContext : IDisposable, IAsyncDisposable
         _beat = Time.CreateTimer(_ => Context.Budgets.Beat(), null, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(1));
     }
 
-    public FakeTimeProvider Time { get; }
+    public StoppedClock Time { get; }
 
     public SessionRegistry Sessions { get; } = new();
 

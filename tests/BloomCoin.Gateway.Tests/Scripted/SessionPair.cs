@@ -3,10 +3,8 @@ using System.Net.Sockets;
 using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
-using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Gateway.Tests.Scripted;
 
@@ -16,21 +14,23 @@ internal sealed class SessionPair : IAsyncDisposable
     private readonly TaskCompletionSource _established = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SessionContext _shared;
     private readonly bool _isOwner;
+    private readonly Socket _socket;
     private readonly PeerConnection _connection;
+    private readonly Task<CloseCause> _ended;
 
     private SessionPair(Socket gateway, ScriptedPeer peer, SessionContext? shared, bool outbound)
     {
-        Peer = peer;
+        (Peer, _socket) = (peer, gateway);
         (_shared, _isOwner) = (shared ?? new SessionContext(), shared is null);
         _connection = new PeerConnection(gateway, Time, _shared.Context.Capacity, _shared.Context.Metrics.Traffic);
         Session = new PeerSession(_connection, outbound, _shared.Context, _shared.Messages, _ => _established.TrySetResult());
         _shared.Sessions.Add(Session);
         lock (_shared.Pairs) _shared.Pairs.Add(this);
         peer.Session = Session;
-        Ended = Session.Run();
+        _ended = Session.Run();
     }
 
-    public FakeTimeProvider Time => _shared.Time;
+    public StoppedClock Time => _shared.Time;
 
     public ScriptedPeer Peer { get; }
 
@@ -42,7 +42,7 @@ internal sealed class SessionPair : IAsyncDisposable
     public PeerBlocks Blocks => _shared.Blocks.Peers[Session];
 
     /// <summary>Completes when the connection has ended.</summary>
-    public Task<CloseCause> Ended { get; }
+    public Task<CloseCause> Ended => _ended.WithinLimit();
 
     /// <param name="shared">The gateway, if several sessions share one; null for a new gateway.</param>
     /// <param name="receiveBuffer">See <see cref="ScriptedPeer.Connect"/>.</param>
@@ -65,7 +65,7 @@ internal sealed class SessionPair : IAsyncDisposable
         await pair.Peer.Send(Wire.Version(nonce: nonce, services: services, startHeight: startHeight, time: time), Wire.Verack());
         await pair.Peer.Expect(MessageType.Version);
         await pair.Peer.Expect(MessageType.Verack);
-        await pair._established.Task.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await pair._established.Task.WithinLimit();
         return pair;
     }
 
@@ -77,11 +77,15 @@ internal sealed class SessionPair : IAsyncDisposable
     {
         var pair = await Establish(shared);
         var nonce = 0UL;
-        return new HonestWitness(() => pair.Peer.ExpectAnswerAmongOthers(++nonce), pair);
+        return new HonestWitness(() => pair.Peer.ExpectAnswerAmongOthers(++nonce), pair, shared.Time);
     }
 
     /// <summary>Waits until the gateway has sent all queued frames.</summary>
-    public Task Settled() => GatewayCluster.Until(() => Task.FromResult(!Connection.IsOpen || Connection.Unsent == 0), "the peer does not read");
+    public Task Settled() => Eventually.True("the peer has read everything", () => !Connection.IsOpen || Connection.Unsent == 0);
+
+    /// <summary>Waits until the gateway can send nothing more before the peer reads. The peer needs a small receive buffer.</summary>
+    public Task Blocked() =>
+        Eventually.True("the send queue is blocked", () => !_socket.Poll(0, SelectMode.SelectWrite) && Connection.SendAge is not null);
 
     /// <summary>Advances the clock and checks the session's deadlines once, as the gateway's timer does.</summary>
     public void Pass(double seconds)

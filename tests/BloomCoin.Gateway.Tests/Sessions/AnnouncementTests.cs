@@ -45,7 +45,7 @@ public sealed class AnnouncementTests
         await peer.Send(Wire.Headers(asked.StartHeight, ReferenceChain.Headers((int)asked.StartHeight, 13 - (int)asked.StartHeight)));
         Assert.Equal(Wire.GetBlocks(ReferenceChain.Hashes(11, 12))[FrameHeader.Size..], await peer.Expect(MessageType.GetBlocks));
         await peer.Send(Wire.Block(ReferenceChain.Block(11)), Wire.Block(ReferenceChain.Block(12)));
-        await GatewayCluster.Until(async () => (await gateway.Chain.GetTip()).Height == 12, "the announced blocks were not added");
+        await Eventually.True("the announced blocks are added", async () => (await gateway.Chain.GetTip()).Height == 12);
     }
 
     [Fact]   // a block at or below our height can still end a chain with more work

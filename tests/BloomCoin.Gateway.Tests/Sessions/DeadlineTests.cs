@@ -1,6 +1,5 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Sessions;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
@@ -72,6 +71,7 @@ public sealed class DeadlineTests
             pair.Pass(29);
             await pair.Peer.Send(ping[20..]);
             await pair.Peer.Expect(MessageType.Pong);
+            await Eventually.True("the message has ended", () => pair.Connection.FrameAge is null);
             pair.Pass(29);
         }
 
@@ -183,17 +183,17 @@ public sealed class DeadlineTests
         pair.Time.Advance(TimeSpan.FromSeconds(3));
         await pair.Peer.Expect(MessageType.GetBlocks);
         for (var count = 0; count < 21; count++) await pair.Peer.Send(Wire.Block(ReferenceChain.Block(1)));
-        await Task.WhenAll(asked).WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await Task.WhenAll(asked).WithinLimit();
     }
 
     private static Task UntilArriving(SessionPair pair) =>
-        GatewayCluster.Until(() => Task.FromResult(pair.Connection.FrameAge is not null), "no message has begun to arrive");
+        Eventually.True("a message has begun to arrive", () => pair.Connection.FrameAge is not null);
 
     private static async Task Drip(SessionPair pair)
     {
         var received = pair.Connection.BytesReceived;
         await pair.Peer.Send([0]);
-        await GatewayCluster.Until(() => Task.FromResult(pair.Connection.BytesReceived == received + 1), "a byte did not arrive");
+        await Eventually.True("the byte has arrived", () => pair.Connection.BytesReceived == received + 1);
     }
 
     private static async Task ExpectEnd(SessionPair pair, DisconnectReason reason)

@@ -1,5 +1,4 @@
 using BloomCoin.Gateway.Connections;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
@@ -95,13 +94,13 @@ public sealed class HonestPeerTests : IAsyncLifetime
     {
         await using var hostile = await SessionPair.Establish(_gateway);
         await hostile.Peer.Send(Wire.Header(type, length));
-        await GatewayCluster.Until(() => Task.FromResult(hostile.Connection.FrameAge is not null), "the header did not arrive");
+        await Eventually.True("the header has arrived", () => hostile.Connection.FrameAge is not null);
         for (var second = 0; second < 30; second++)
         {
             Assert.True(hostile.Connection.IsOpen);
             var received = hostile.Connection.BytesReceived;
             await hostile.Peer.Send([0]);
-            await GatewayCluster.Until(() => Task.FromResult(hostile.Connection.BytesReceived > received), "a byte did not arrive");
+            await Eventually.True("the byte has arrived", () => hostile.Connection.BytesReceived > received);
             await _honest.ExpectAnswer();
             hostile.Pass(1);
         }

@@ -48,9 +48,9 @@ public sealed class InboundHandshakeTests(ReferenceGateway gateway) : BesideAWit
         using var peer = await ScriptedPeer.Establish(Gateway.EndPoint);
         var grain = await Gateway.GrainOf(peer);
         await grain.Note(PeerEvent.SlowResponse, 1);
-        await GatewayCluster.Until(async () => (await grain.GetState()).CountOf(PeerEvent.SlowResponse) == 1, "the event is not counted");
+        await Eventually.True("the event is counted", async () => (await grain.GetState()).CountOf(PeerEvent.SlowResponse) == 1);
         await grain.AsReference<IGrainManagementExtension>().DeactivateOnIdle();
-        await GatewayCluster.Until(async () => (await grain.GetState()).CountOf(PeerEvent.SlowResponse) == 0, "the grain is not lost");
+        await Eventually.True("the grain is lost", async () => (await grain.GetState()).CountOf(PeerEvent.SlowResponse) == 0);
         Assert.NotNull((await grain.GetState()).Connection);
     }
 

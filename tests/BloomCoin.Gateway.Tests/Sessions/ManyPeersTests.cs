@@ -96,7 +96,7 @@ public sealed class ManyPeersTests : IAsyncLifetime
         SessionPair[] best = [await Connect(height: 5), await Connect(height: 9), await Connect(from: Trusted)];
         using var stopping = new CancellationTokenSource();
         var running = _gateway.Blocks.Run(stopping.Token);
-        var told = await _gateway.Chain.FirstPeers.Task.WaitAsync(TestContext.Current.CancellationToken);
+        var told = await _gateway.Chain.FirstPeers.Task.WithinLimit();
         await stopping.CancelAsync();
         await running;
         Assert.Equal(

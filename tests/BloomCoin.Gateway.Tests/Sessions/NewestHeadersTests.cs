@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Sessions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Gateway.Tests.Sessions;
 
@@ -10,7 +11,7 @@ public sealed class NewestHeadersTests
     private readonly TipView _tip = new();
     private readonly NewestHeaders _newest;
 
-    public NewestHeadersTests() => _newest = new NewestHeaders(_tip, TimeProvider.System);
+    public NewestHeadersTests() => _newest = new NewestHeaders(_tip, new FakeTimeProvider());
 
     [Fact]
     public void Pushes_add_up_to_the_limit()

@@ -16,7 +16,7 @@ public sealed class OutboundHandshakeTests
         await using var gateway = await GatewayCluster.Start(connect: [listener.EndPoint]);
 
         using (var first = await listener.Accept()) await Establish(first, Wire.Version(), Wire.Verack());
-        using (var second = await listener.Accept()) await second.Expect(MessageType.Version);
+        using (var second = await gateway.Time.RunUntil(listener.Accept())) await second.Expect(MessageType.Version);
     }
 
     [Fact]   // spec/wire-protocol 3.1: VERSION and VERACK are accepted in either order

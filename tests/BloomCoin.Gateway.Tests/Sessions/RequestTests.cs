@@ -88,7 +88,7 @@ public sealed class RequestTests(ReferenceGateway gateway)
             await peer.Expect(MessageType.GetHeaders);
             await peer.Send(Wire.Headers(5, ReferenceChain.Headers(5, 2)));
             await peer.ExpectAnswerToPing();
-            Assert.Equal(2, (await asked.WaitAsync(TimeSpan.FromSeconds(5), TestContext.Current.CancellationToken)).Count);
+            Assert.Equal(2, (await asked.WithinLimit()).Count);
         }
     }
 
@@ -169,7 +169,7 @@ public sealed class RequestTests(ReferenceGateway gateway)
         await Assert.ThrowsAsync<PeerUnavailableException>(() => blocks);
         await Assert.ThrowsAsync<PeerUnavailableException>(() => headers);
 
-        await GatewayCluster.Until(async () => (await grain.GetState()).Connection is null, "the loss is not reported");
+        await Eventually.True("the loss is reported", async () => (await grain.GetState()).Connection is null);
         await Assert.ThrowsAsync<PeerUnavailableException>(() => grain.RequestHeaders(1, 1));
     }
 

@@ -1,6 +1,5 @@
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 
@@ -47,8 +46,8 @@ public sealed class SharedBlocksTests : IDisposable
         Assert.False(waiting.IsCompleted || behind.IsCompleted);
 
         first.Return();
-        await waiting.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
-        await behind.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await waiting.WithinLimit();
+        await behind.WithinLimit();
         Assert.False(Copies.AreAwaited);
         second.Return();
     }
@@ -64,7 +63,7 @@ public sealed class SharedBlocksTests : IDisposable
         var waiting = WaitForRoom();
         silent.Pass(1);
         Assert.Equal(DisconnectReason.SlowReader, (await silent.Ended).Reason);
-        await waiting.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await waiting.WithinLimit();
     }
 
     [Fact]
@@ -74,7 +73,7 @@ public sealed class SharedBlocksTests : IDisposable
         var (stranger, member, sealer) = (WaitForRoom(), WaitForRoom(PeerRank.Member), WaitForRoom(PeerRank.Sealer));
         Assert.False(sealer.IsCompleted);
         held[0].Return();
-        await sealer.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await sealer.WithinLimit();
         Assert.False(stranger.IsCompleted || member.IsCompleted);
     }
 
@@ -90,12 +89,12 @@ public sealed class SharedBlocksTests : IDisposable
             Assert.True(dripping.Connection.IsOpen);
             var sent = dripping.Connection.BytesSent;
             while (dripping.Connection.BytesSent == sent) await dripping.Peer.Read(16 * 1024);
-            await GatewayCluster.Until(() => Task.FromResult(dripping.Connection.SendAge is not null), "no frame is waiting for the slow peer");
+            await dripping.Blocked();
         }
 
         dripping.Pass(9);
         Assert.Equal(DisconnectReason.SlowReader, (await dripping.Ended).Reason);
-        await waiting.WaitAsync(TimeSpan.FromSeconds(20), TestContext.Current.CancellationToken);
+        await waiting.WithinLimit();
     }
 
     /// <summary>Connects a peer that is being sent a long block and does not read it.</summary>
@@ -103,7 +102,7 @@ public sealed class SharedBlocksTests : IDisposable
     {
         var pair = await SessionPair.Establish(_gateway, receiveBuffer: 4096);
         pair.Connection.Send(Copies.Borrow(Hash(number), Block)!);
-        await GatewayCluster.Until(() => Task.FromResult(pair.Connection.SendAge is not null), "the send queue did not block");
+        await pair.Blocked();
         return pair;
     }
 

@@ -1,6 +1,5 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Sessions;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
@@ -21,7 +20,7 @@ public sealed class SlowPeerTests
 
         var frame = Wire.Block(block);
         await pair.Peer.Send(frame[..1000]);
-        await GatewayCluster.Until(() => Task.FromResult(pair.Connection.FrameAge is not null), "no part of the block has arrived");
+        await Eventually.True("a part of the block has arrived", () => pair.Connection.FrameAge is not null);
         pair.Pass(80);
         Assert.True(pair.Connection.IsOpen);
         await pair.Peer.Send(frame[1000..]);
@@ -50,21 +49,14 @@ public sealed class SlowPeerTests
     [Fact]   // docs/scenarios 11
     public async Task A_peer_that_does_not_read_for_90_s_is_disconnected()
     {
-        await using var pair = await SessionPair.Establish();
+        await using var pair = await SessionPair.Establish(receiveBuffer: 4096);
         var headers = new byte[HeadersMessage.MaxCount * HeaderLayout.Size];
-        await GatewayCluster.Until(() => Task.FromResult(IsStuck(pair, headers)), "the send queue did not block");
+        while (pair.Connection.Unsent < 2 << 20) pair.Session.Send(new HeadersMessage(0, new HeaderList(headers)));
+        await pair.Blocked();
 
         pair.Pass(89);
         Assert.True(pair.Connection.IsOpen);
         pair.Pass(Bounds.StallTimeout.TotalSeconds - 89);
         Assert.Equal(DisconnectReason.SlowReader, (await pair.Ended).Reason);
-    }
-
-    /// <summary>Sends until the buffers of the operating system are full and 2 MiB are queued.</summary>
-    private static bool IsStuck(SessionPair pair, byte[] headers)
-    {
-        if (pair.Connection.Unsent >= 2 << 20) return pair.Connection.SendAge is not null;
-        pair.Session.Send(new HeadersMessage(0, new HeaderList(headers)));
-        return false;
     }
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Tests.Cluster;
+using BloomCoin.Gateway.Tests.Connections;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
@@ -9,6 +10,7 @@ using BloomCoin.Testing.Peers;
 namespace BloomCoin.Gateway.Tests.Traces;
 
 /// <summary>One trace follows a block from the socket through the grains to the store and to the other peers.</summary>
+[Collection(nameof(Alone))]   // the spans are those of the whole process, and other tests send the same blocks
 public sealed class BlockTraceTests
 {
     [Fact]
@@ -41,7 +43,8 @@ public sealed class BlockTraceTests
         using var spans = new SpanLog();
         await using var gateway = await GatewayCluster.Start(height: 0);
         await using var peer = await ChainPeer.Connect(new PeerScript(IPAddress.Parse("127.7.0.1"), ReferenceChain.ServedTo(60)), gateway.EndPoint.Port);
-        await GatewayCluster.Until(async () => (await gateway.Chain.GetTip()).Hash == new Hash256(ReferenceChain.Hash(60)), "the chain was not synced");
+        await gateway.Time.RunUntil(
+            "the chain is synced", async () => (await gateway.Chain.GetTip()).Hash == new Hash256(ReferenceChain.Hash(60)));
 
         var request = await spans.Find(
             span => span.OperationName == "bloom.block.requested" && (string?)span.GetTagItem("network.peer.address") == "127.7.0.1", "the request at the gateway");

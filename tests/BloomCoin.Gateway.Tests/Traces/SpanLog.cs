@@ -1,12 +1,11 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Peering;
 
 namespace BloomCoin.Gateway.Tests.Traces;
 
 /// <summary>
-/// Records all finished spans of the process. Other tests run at the same time, so a test must select its own spans by trace or tag.
+/// Records all finished spans of the process. Other nodes run at the same time, so a test must select its own spans by trace or tag.
 /// </summary>
 internal sealed class SpanLog : IDisposable
 {
@@ -30,7 +29,7 @@ internal sealed class SpanLog : IDisposable
     public async Task<Activity> Find(Func<Activity, bool> wanted, string what)
     {
         Activity? found = null;
-        await GatewayCluster.Until(() => Task.FromResult((found = _ended.FirstOrDefault(wanted)) is not null), $"no span: {what}");
+        await Eventually.True($"there is a span of {what}", () => (found = _ended.FirstOrDefault(wanted)) is not null);
         return found!;
     }
 

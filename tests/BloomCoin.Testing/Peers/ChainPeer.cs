@@ -9,9 +9,6 @@ namespace BloomCoin.Testing.Peers;
 /// <summary>A peer that connects to a node over TCP from its own address and serves a chain according to its script.</summary>
 public sealed class ChainPeer : IAsyncDisposable
 {
-    /// <summary>The time limit for an answer. It is long enough for a machine that is busy with other tests.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
-
     private readonly Stranger _node;
     private readonly ConcurrentDictionary<TaskCompletionSource, Predicate<NodeMessage>> _expected = new();
     private readonly ConcurrentDictionary<MessageType, int> _counts = new();
@@ -70,7 +67,7 @@ public sealed class ChainPeer : IAsyncDisposable
     {
         var arrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         _expected[arrived] = isWanted;
-        await Task.WhenAny(arrived.Task, _receiving).WaitAsync(Patience, TimeProvider.System);
+        await Task.WhenAny(arrived.Task, _receiving).WaitAsync(Eventually.Limit, TimeProvider.System);
         if (!arrived.Task.IsCompleted) throw new SocketException((int)SocketError.ConnectionReset);
     }
 

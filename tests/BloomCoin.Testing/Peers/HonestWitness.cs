@@ -20,13 +20,15 @@ public sealed class HonestWitness : IAsyncDisposable
     private readonly IAsyncDisposable? _owned;
     private readonly CancellationTokenSource _over = new();
     private readonly SemaphoreSlim _turn = new(1);
+    private readonly TimeProvider _time;
     private readonly Task _asking;
 
     /// <param name="ping">Sends a PING and completes when the answer arrives.</param>
     /// <param name="owned">An object to dispose together with the witness.</param>
-    public HonestWitness(Func<Task> ping, IAsyncDisposable? owned = null)
+    /// <param name="time">The node's clock, if it is fake. The later PINGs follow it, because the budget for them refills by it.</param>
+    public HonestWitness(Func<Task> ping, IAsyncDisposable? owned = null, TimeProvider? time = null)
     {
-        (_ping, _owned) = (ping, owned);
+        (_ping, _owned, _time) = (ping, owned, time ?? TimeProvider.System);
         _asking = Ask();
     }
 
@@ -39,11 +41,12 @@ public sealed class HonestWitness : IAsyncDisposable
     /// <summary>Connects a new peer to a node on this machine.</summary>
     /// <param name="port">The node's port for peers.</param>
     /// <param name="from">The address of the witness, for scenarios that depend on addresses.</param>
-    public static async Task<HonestWitness> Connect(int port, string from = "127.0.0.1")
+    /// <param name="time">The node's clock, if it is fake.</param>
+    public static async Task<HonestWitness> Connect(int port, string from = "127.0.0.1", TimeProvider? time = null)
     {
         var script = new PeerScript(IPAddress.Parse(from), new ServedChain()) { Services = default, Claims = 0 };
         var peer = await ChainPeer.Connect(script, port);
-        return new HonestWitness(peer.Ping, peer);
+        return new HonestWitness(peer.Ping, peer, time);
     }
 
     /// <summary>Sends an additional PING and waits for the answer.</summary>
@@ -85,7 +88,8 @@ public sealed class HonestWitness : IAsyncDisposable
         while (!_over.IsCancellationRequested)
         {
             await ExpectAnswer();
-            await Task.Delay(Answers < SavedUp ? AtFirst : Later, TimeProvider.System, _over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var (pause, time) = Answers < SavedUp ? (AtFirst, TimeProvider.System) : (Later, _time);
+            await Task.Delay(pause, time, _over.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

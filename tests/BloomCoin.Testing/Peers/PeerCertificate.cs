@@ -38,10 +38,12 @@ public sealed class PeerCertificate
     /// <summary>The hash by which a credential names this certificate.</summary>
     public Hash256 Hash { get; }
 
-    /// <summary>Returns a credential for this certificate, as VERSION carries it. By default it ends in a day.</summary>
-    public byte[] Certify(PrivateKey key, Hash256 genesisHash, TimeSpan? left = null) =>
-        key.Certify(Hash, (ulong)(TimeProvider.System.GetUtcNow() + (left ?? TimeSpan.FromDays(1))).ToUnixTimeSeconds(), genesisHash)
-            .ToArray();
+    /// <summary>Returns a credential for this certificate, as VERSION carries it. By default it ends in a day of real time.</summary>
+    public byte[] Certify(PrivateKey key, Hash256 genesisHash, TimeSpan? left = null, TimeProvider? time = null)
+    {
+        var end = (time ?? TimeProvider.System).GetUtcNow() + (left ?? TimeSpan.FromDays(1));
+        return key.Certify(Hash, (ulong)end.ToUnixTimeSeconds(), genesisHash).ToArray();
+    }
 
     /// <summary>Runs the handshake, and accepts any certificate of the other side.</summary>
     public async Task<SslStream> Open(Socket socket, bool isClient, SslProtocols protocol = SslProtocols.Tls13, bool isShown = true)
@@ -52,7 +54,7 @@ public sealed class PeerCertificate
             RevocationMode = X509RevocationMode.NoCheck,
             TrustMode = X509ChainTrustMode.CustomRootTrust,
         };
-        using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        using var deadline = new CancellationTokenSource(Eventually.Limit);
         var stream = new SslStream(new NetworkStream(socket, ownsSocket: true), false, (_, shown, _, _) => shown is not null);
         var asClient = new SslClientAuthenticationOptions
         {
