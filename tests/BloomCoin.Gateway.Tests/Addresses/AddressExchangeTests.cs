@@ -16,6 +16,7 @@ public sealed class AddressExchangeTests
     private static DateTimeOffset Now => TimeProvider.System.GetUtcNow();
 
     [Fact]   // docs/scenarios 22: the honest second peer gets an answer to each PING throughout
+    [Trait("Needs", "Time")]
     public async Task An_ADDR_flood_at_two_gateways_adds_one_address_per_gateway_and_both_still_answer()
     {
         await using var cluster = await GatewayCluster.Start(Options, Options);
@@ -52,6 +53,7 @@ public sealed class AddressExchangeTests
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task An_outbound_peer_gets_one_GET_ADDR_and_only_this_nodes_own_address()
     {
         using var listener = new ScriptedListener();
@@ -78,6 +80,7 @@ public sealed class AddressExchangeTests
     }
 
     [Fact]   // docs/scenarios 6: the address book marks the address as the node's own
+    [Trait("Needs", "Time")]
     public async Task A_node_ignores_its_own_address_in_an_ADDR()
     {
         await using var gateway = await Start(Options);

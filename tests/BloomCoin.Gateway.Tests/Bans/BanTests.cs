@@ -61,6 +61,7 @@ public sealed class BanTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_violation_before_the_handshake_counts_for_the_address()
     {
         using var peer = await ScriptedPeer.Connect(At("127.4.0.1"), from: "127.4.0.1");
@@ -70,6 +71,7 @@ public sealed class BanTests : IAsyncLifetime
     }
 
     [Fact]   // the gateway requests headers on every new connection, so an unanswered request alone must not count
+    [Trait("Needs", "Time")]
     public async Task A_hundred_short_connections_do_not_lower_the_score()
     {
         for (var visit = 0; visit < 100; visit++)
@@ -95,6 +97,7 @@ public sealed class BanTests : IAsyncLifetime
     }
 
     [Fact]   // spec/wire-protocol 7, disconnect: blocks are requested only from a peer that announced their headers
+    [Trait("Needs", "Time")]
     public async Task A_peer_that_repeatedly_disconnects_on_block_requests_is_banned()
     {
         for (var visit = 0; visit < 10; visit++)
@@ -114,6 +117,7 @@ public sealed class BanTests : IAsyncLifetime
     }
 
     [Fact]   // docs/scenarios 25: bans survive a restart
+    [Trait("Needs", "Time")]
     public async Task A_ban_survives_a_kill()
     {
         await Of("127.5.0.1").Ban(TimeSpan.FromHours(1), "too loud");

@@ -26,7 +26,7 @@ internal sealed class ClusterGateway(IServiceProvider services, SiloAddress silo
 
     public PhaseGossip Phases => services.GetRequiredService<PhaseGossip>();
 
-    public SessionRegistry Sessions => services.GetRequiredService<SessionRegistry>();
+    public SessionRegistry Sessions { get; } = services.GetRequiredService<SessionRegistry>();
 
     public Admission Admission => services.GetRequiredService<Admission>();
 

@@ -6,6 +6,7 @@ using BloomCoin.Testing.Peers;
 namespace BloomCoin.Gateway.Tests.Cluster;
 
 /// <summary>Stops one of two gateways, as a rolling upgrade does silo by silo.</summary>
+[Trait("Needs", "Time")]
 public sealed class DrainTests
 {
     /// <summary>At this bandwidth, 500 blocks (170 KB) take more than a second.</summary>

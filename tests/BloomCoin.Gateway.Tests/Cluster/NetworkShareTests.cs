@@ -7,6 +7,7 @@ namespace BloomCoin.Gateway.Tests.Cluster;
 /// <summary>
 /// spec/wire-protocol 6.5: one network has at most a quarter of the connections of the whole cluster. The networks are subnets of 127.0.0.0/8.
 /// </summary>
+[Trait("Needs", "Time")]
 public sealed class NetworkShareTests : IAsyncLifetime
 {
     private readonly List<ScriptedPeer> _peers = [];

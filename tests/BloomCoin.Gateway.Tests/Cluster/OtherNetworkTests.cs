@@ -7,6 +7,7 @@ using BloomCoin.Peering.Protocol;
 namespace BloomCoin.Gateway.Tests.Cluster;
 
 /// <summary>spec/networks 1.3: VERSION carries the genesis hash, which tells networks apart.</summary>
+[Trait("Needs", "Time")]
 public sealed class OtherNetworkTests
 {
     private static readonly ChainParameters Other = ChainParameters.Sealed(NetworkDefinition.Devnet with { Name = "other", BlockTime = 60 });

@@ -8,6 +8,7 @@ using BloomCoin.Testing.Peers;
 namespace BloomCoin.Gateway.Tests.Cluster;
 
 /// <summary>spec/networks 1.5, with two nodes, of which only one has the new definition.</summary>
+[Trait("Needs", "Time")]
 public sealed class OutdatedDefinitionTests
 {
     private readonly StoppedClock _time = new();

@@ -6,6 +6,7 @@ using BloomCoin.Testing.Processes;
 namespace BloomCoin.Gateway.Tests.Cluster;
 
 /// <summary>spec/wire-protocol 3.6: several connections to one trusted node count once.</summary>
+[Trait("Needs", "Time")]
 public sealed class SameNodeTests
 {
     private readonly StoppedClock _time = new();

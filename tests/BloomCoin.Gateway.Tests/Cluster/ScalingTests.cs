@@ -6,6 +6,7 @@ using BloomCoin.Peering.Protocol;
 namespace BloomCoin.Gateway.Tests.Cluster;
 
 /// <summary>What lets a node grow by gateways: peers cost the compute silos few calls, and a new gateway gets its share of them.</summary>
+[Trait("Needs", "Time")]
 public sealed class ScalingTests : IDisposable
 {
     private readonly List<ScriptedPeer> _peers = [];

@@ -4,6 +4,7 @@ using BloomCoin.Peering;
 namespace BloomCoin.Gateway.Tests.Cluster;
 
 /// <summary>spec/wire-protocol 3.7, with three nodes that trust each other.</summary>
+[Trait("Needs", "Time")]
 public sealed class WrongClockTests
 {
     [Fact]

@@ -3,6 +3,7 @@ using BloomCoin.Gateway.Tests.Scripted;
 namespace BloomCoin.Gateway.Tests.Connections;
 
 [Collection(nameof(Alone))]
+[Trait("Needs", "Time")]
 public sealed class AllocationTests
 {
     /// <summary>The bytes that a frame may allocate.</summary>

@@ -48,6 +48,7 @@ public sealed class CapacityTests(ReferenceGateway gateway)
     }
 
     [Fact]   // spec/wire-protocol 6.4: a slow reader is disconnected
+    [Trait("Needs", "Time")]
     public async Task A_peer_that_never_reads_its_PONGs_is_disconnected_at_4_MiB()
     {
         await using var unlimited = await GatewayCluster.StartUnlimited();

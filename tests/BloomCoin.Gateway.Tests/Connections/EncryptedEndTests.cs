@@ -30,6 +30,7 @@ public sealed class EncryptedEndTests
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_peer_that_goes_while_the_connection_reads_writes_or_finishes_is_no_internal_error()
     {
         var random = new Random(54);

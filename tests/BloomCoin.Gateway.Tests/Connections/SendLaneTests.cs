@@ -82,6 +82,7 @@ public sealed class SendLaneTests
     }
 
     [Fact]   // frames stay whole and in order within their lane, however many bytes the socket accepts at a time
+    [Trait("Needs", "Time")]
     public void Each_lane_arrives_whole_and_in_order_whatever_the_socket_accepts() =>
         Gen.Select(Gen.Select(Gen.Int[0, 2], Gen.Int[1, 40_000]).Array[1, 60], Gen.Int[1, 70_000].Array[1, 40]).Sample((adds, takes) =>
         {

@@ -91,6 +91,7 @@ public sealed class SendQueueTests
     }, iter: 100);
 
     [Fact]
+    [Trait("Needs", "Time")]
     public void The_limit_holds_for_any_sequence_of_frames() => Gen.Int[1, 6 * Mebibyte].Array[1, 30].Sample(steps =>
     {
         var queue = new SendQueue(new FakeTimeProvider());

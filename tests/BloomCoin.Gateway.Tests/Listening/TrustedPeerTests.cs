@@ -6,6 +6,7 @@ using BloomCoin.Peering.Admission;
 namespace BloomCoin.Gateway.Tests.Listening;
 
 /// <summary>spec/networks 4, with the default of Bloom:Gateway:Trusted, which is loopback. All other tests turn this trust off.</summary>
+[Trait("Needs", "Time")]
 public sealed class TrustedPeerTests
 {
     private const string Trusted = "127.0.0.1";

@@ -15,6 +15,7 @@ using static BloomCoin.Gateway.Tests.Members.KeyedNetwork;
 namespace BloomCoin.Gateway.Tests.Members;
 
 /// <summary>How a gateway gets its credential, and who gets none (spec/members 1).</summary>
+[Trait("Needs", "Time")]
 public sealed class CredentialTests
 {
     [Fact]

@@ -51,6 +51,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_credential_for_another_certificate_or_network_is_a_violation_and_one_out_of_date_proves_nothing()
     {
         var node = await _network.Start(Open, Sealers[0]);
@@ -98,6 +99,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
     }
 
     [Fact]   // a released node, and also a relay that clears the bit: only a private network prevents that
+    [Trait("Needs", "Time")]
     public async Task A_peer_without_the_bit_is_never_sent_TLS_and_is_not_trusted()
     {
         using var old = new ScriptedListener();
@@ -110,6 +112,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task No_URL_in_a_certificate_is_fetched_by_the_side_that_accepts_or_dials()
     {
         using var server = new TcpListener(IPAddress.Loopback, 0);
@@ -126,6 +129,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task Older_TLS_no_certificate_a_long_certificate_and_random_bytes_end_in_a_refusal()
     {
         var node = await _network.Start(Open, Sealers[0]);
@@ -160,6 +164,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task Long_frames_cross_TLS_also_when_their_receive_is_interrupted_and_an_idle_connection_holds_no_buffer()
     {
         var node = await _network.Start(Open, Sealers[0]);

@@ -61,6 +61,7 @@ public sealed class PrivateNetworkTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_stranger_at_a_dialled_address_gets_only_TLS_and_in_it_only_the_VERSION()
     {
         using var listener = new ScriptedListener();
@@ -89,6 +90,7 @@ public sealed class PrivateNetworkTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_relay_in_the_middle_that_ends_TLS_cannot_pass_a_credential_on()
     {
         using var relay = new TcpListener(IPAddress.Loopback, 0);
@@ -110,6 +112,7 @@ public sealed class PrivateNetworkTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task Connections_end_when_the_network_becomes_private_a_member_leaves_and_a_sealer_has_handed_over()
     {
         var node = await _network.Start(Open, Sealers[0]);
@@ -132,6 +135,7 @@ public sealed class PrivateNetworkTests : IAsyncLifetime
     }
 
     [Fact]   // the handover needs the votes of the old sealers
+    [Trait("Needs", "Time")]
     public async Task With_votes_a_sealer_stays_until_a_block_of_its_successors_is_final()
     {
         var definition = Private with { Quorum = 2, Changes = [new(2, [Sealers[1].Address]) { Quorum = 1 }] };
@@ -150,6 +154,7 @@ public sealed class PrivateNetworkTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_node_that_is_not_admitted_names_the_key_that_the_others_must_add()
     {
         var sealer = await _network.Start(Private, Sealers[0]);

@@ -43,6 +43,7 @@ public sealed class TlsPaceTests
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_gateway_paces_the_handshakes_of_strangers_and_admits_a_sealer_meanwhile()
     {
         await using var network = new KeyedNetwork();

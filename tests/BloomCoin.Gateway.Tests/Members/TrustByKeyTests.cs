@@ -26,6 +26,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _network.DisposeAsync();
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task The_phases_of_a_sealer_are_merged_without_any_setting_and_those_of_a_member_are_not()
     {
         var node = await _network.Start(Private, Sealers[0]);
@@ -47,6 +48,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     }
 
     [Fact]   // spec/networks 5
+    [Trait("Needs", "Time")]
     public async Task Two_sealers_relay_transactions_at_the_fast_rate_in_both_directions()
     {
         var network = Open with { Quorum = 2 };
@@ -60,6 +62,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task An_automatic_ban_keeps_out_everybody_of_an_address_but_a_sealer_and_a_manual_one_everybody()
     {
         var node = await _network.Start(Open, Sealers[0]);
@@ -86,6 +89,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_full_gateway_admits_a_sealer_and_no_stranger()
     {
         var node = await _network.Start(Open, Sealers[0], maxConnections: 2);
@@ -98,6 +102,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task Any_number_of_one_network_may_connect_with_keys_but_only_32_with_one_key()
     {
         var node = await _network.Start(Open, Sealers[0]);
@@ -112,6 +117,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     }
 
     [Theory, InlineData(false), InlineData(true)]
+    [Trait("Needs", "Time")]
     public async Task Two_thousand_half_sent_handshakes_stay_bounded_and_keep_no_sealer_out(bool isPrivate)
     {
         const int Places = 20;
@@ -142,6 +148,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task One_network_has_8_pending_TLS_handshakes_at_most()
     {
         var node = await _network.Start(Private, Sealers[0]);
@@ -152,6 +159,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_sealers_key_with_two_nonces_is_reported_only_while_both_answer()
     {
         var node = await _network.Start(Open, Sealers[0]);

@@ -45,6 +45,7 @@ public sealed class DiscoveryTests
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_sync_that_its_peer_limits_gets_its_blocks_over_another_connection_and_closes_it()
     {
         using var seed = new ScriptedListener();
@@ -69,6 +70,7 @@ public sealed class DiscoveryTests
     }
 
     [Fact]   // spec/networks 1.1
+    [Trait("Needs", "Time")]
     public async Task A_node_dials_the_seeds_in_the_definition_of_its_network()
     {
         using var seed = new ScriptedListener();
@@ -78,6 +80,7 @@ public sealed class DiscoveryTests
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_node_that_announces_its_address_is_found_through_the_seed()
     {
         await using var seed = await Start(Options([]));
@@ -93,6 +96,7 @@ public sealed class DiscoveryTests
     }
 
     [Fact]   // spec/wire-protocol 8.3: one outbound peer per network
+    [Trait("Needs", "Time")]
     public async Task A_node_chooses_its_outbound_peers_from_different_networks()
     {
         using var seed = new ScriptedListener("127.1.0.1");
@@ -109,6 +113,7 @@ public sealed class DiscoveryTests
     }
 
     [Fact]   // docs/scenarios 25: after a restart, a node first dials the outbound peers that it had before
+    [Trait("Needs", "Time")]
     public async Task After_a_kill_a_node_first_dials_its_last_good_peer()
     {
         using var good = new ScriptedListener();
@@ -131,6 +136,7 @@ public sealed class DiscoveryTests
     }
 
     [Fact]   // delays of 1 s, 2 s and 4 s, each reduced at random by up to half
+    [Trait("Needs", "Time")]
     public async Task The_delay_between_dials_grows_while_no_node_answers()
     {
         using var dead = new ScriptedListener();
@@ -147,6 +153,7 @@ public sealed class DiscoveryTests
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_feeler_marks_an_address_as_tried_and_disconnects()
     {
         using var kept = new ScriptedListener();
@@ -165,6 +172,7 @@ public sealed class DiscoveryTests
     }
 
     [Fact]   // like Bitcoin Core's addr-fetch connections: a peer that cannot be kept may still know others
+    [Trait("Needs", "Time")]
     public async Task A_second_node_of_one_network_is_only_asked_for_addresses()
     {
         using var seed = new ScriptedListener("127.1.0.1");
@@ -184,6 +192,7 @@ public sealed class DiscoveryTests
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_node_with_MaxPeers_0_dials_nobody()
     {
         using var seed = new ScriptedListener();

@@ -7,6 +7,7 @@ namespace BloomCoin.Gateway.Tests.Phases;
 /// <summary>
 /// spec/wire-protocol 4.5, in a whole node: a gossip round starts at once when the merged coherence of the working height first exceeds 0.8 or z_c.
 /// </summary>
+[Trait("Needs", "Time")]
 public sealed class CrossingTests
 {
     [Fact]

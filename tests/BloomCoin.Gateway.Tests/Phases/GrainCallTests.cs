@@ -9,6 +9,7 @@ namespace BloomCoin.Gateway.Tests.Phases;
 /// Counts grain calls instead of measuring time, so that a regression is detected reliably. A change that needs more calls must
 /// raise the count here and give the reason.
 /// </summary>
+[Trait("Needs", "Time")]
 public sealed class GrainCallTests
 {
     private const int Working = 11, Frames = 1000;

@@ -6,6 +6,7 @@ using BloomCoin.Peering.Protocol;
 namespace BloomCoin.Gateway.Tests.Phases;
 
 [Collection(nameof(Alone))]
+[Trait("Needs", "Time")]
 public sealed class PhaseAllocationTests
 {
     [Theory]

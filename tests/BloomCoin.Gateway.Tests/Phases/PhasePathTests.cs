@@ -33,6 +33,7 @@ public sealed class PhasePathTests
     }
 
     [Fact]   // docs/scenarios 16
+    [Trait("Needs", "Time")]
     public async Task A_false_coherence_is_neither_acknowledged_nor_relayed()
     {
         await using var gateway = await Start();

@@ -47,6 +47,7 @@ public sealed class TwoGatewaysTests : IAsyncLifetime
     }
 
     [Theory, InlineData("eager"), InlineData("lazy"), InlineData("adaptive")]
+    [Trait("Needs", "Time")]
     public async Task Two_mining_gateways_exchange_a_limited_number_of_frames_per_round_and_agree(string strategy)
     {
         await Connect(strategy);
@@ -68,6 +69,7 @@ public sealed class TwoGatewaysTests : IAsyncLifetime
     }
 
     [Fact]   // without changes, only the periodic refreshes are sent
+    [Trait("Needs", "Time")]
     public async Task Unchanged_phases_are_exchanged_twice_a_minute()
     {
         await Connect("lazy");

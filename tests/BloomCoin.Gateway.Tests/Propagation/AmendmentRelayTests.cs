@@ -172,6 +172,7 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_node_that_joins_follows_hundreds_of_amendments_within_the_limits_of_its_peers()
     {
         var (serving, other) = (await Connect(), await Connect());

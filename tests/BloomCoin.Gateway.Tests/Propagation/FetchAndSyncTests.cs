@@ -6,6 +6,7 @@ using BloomCoin.Testing.Peers;
 namespace BloomCoin.Gateway.Tests.Propagation;
 
 /// <summary>spec/wire-protocol 5.4: requests for announced blocks beside the real sync, which downloads the same blocks if nobody delivers them.</summary>
+[Trait("Needs", "Time")]
 public sealed class FetchAndSyncTests : IAsyncLifetime
 {
     private const int Held = 10;

@@ -11,6 +11,7 @@ namespace BloomCoin.Gateway.Tests.Propagation;
 public sealed class PropagationTests
 {
     [Theory, InlineData(1), InlineData(3), InlineData(6)]   // Bloom:Gossip:Fanout
+    [Trait("Needs", "Time")]
     public async Task A_new_block_is_sent_whole_to_fanout_peers_and_as_a_header_to_the_others(int fanout)
     {
         await using var gateway = await GatewayCluster.Start(height: 10, fanout: fanout);
@@ -34,6 +35,7 @@ public sealed class PropagationTests
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_block_is_not_announced_to_a_peer_that_announced_it()
     {
         await using var gateway = await GatewayCluster.Start(height: 10);
@@ -47,6 +49,7 @@ public sealed class PropagationTests
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task Blocks_appended_in_a_batch_are_announced_by_their_last_eight_headers()
     {
         await using var gateway = await GatewayCluster.Start(height: 10);
@@ -57,6 +60,7 @@ public sealed class PropagationTests
     }
 
     [Fact]   // spec/wire-protocol 6.3: a peer drops unsolicited blocks over 10 a minute without reading them
+    [Trait("Needs", "Time")]
     public async Task Blocks_over_a_peers_limit_are_announced_by_their_headers()
     {
         var pushed = MessageRates.Mainnet.PerMinute(MessageType.Block) - 1;
@@ -71,6 +75,7 @@ public sealed class PropagationTests
     }
 
     [Theory, InlineData(92), InlineData(100_000)]   // rule 1
+    [Trait("Needs", "Time")]
     public async Task An_invalid_unsolicited_block_ends_the_connection(int length)
     {
         await using var gateway = await GatewayCluster.Start(height: 10);
@@ -106,6 +111,7 @@ public sealed class PropagationTests
     }
 
     [Fact]   // spec/wire-protocol 6.3: 10 unsolicited blocks a minute per peer
+    [Trait("Needs", "Time")]
     public async Task Unsolicited_blocks_over_the_limit_are_skipped_without_validation()
     {
         await using var gateway = await GatewayCluster.Start(height: 10);

@@ -103,6 +103,7 @@ public sealed class ServingTests : IAsyncLifetime
     }
 
     [Fact]   // 1000 transactions of nearly 100 000 bytes are 100 MB: they are read in pieces, as fast as the peer reads
+    [Trait("Needs", "Time")]
     public async Task A_long_answer_is_never_held_in_memory_as_a_whole()
     {
         var held = Enumerable.Range(0, 1000).Select(number => TestTransactions.Make(number % 20, outputs: 2400)).ToList();

@@ -39,6 +39,7 @@ public sealed class TransactionPathTests
     }
 
     [Fact]   // spec/wire-protocol 6 and docs/scenarios 23: an honest peer gets its answers during the flood
+    [Trait("Needs", "Time")]
     public async Task A_flood_of_invalid_transactions_delays_no_other_peer()
     {
         await using var gateway = await GatewayCluster.Start(Height);

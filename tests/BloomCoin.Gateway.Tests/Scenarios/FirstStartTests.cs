@@ -10,6 +10,7 @@ using BloomCoin.Testing.Processes;
 namespace BloomCoin.Gateway.Tests.Scenarios;
 
 /// <summary>The first start of a sealed network: three sealers begin at the same time, each on an empty chain (spec/networks 2.6).</summary>
+[Trait("Needs", "Time")]
 public sealed class FirstStartTests
 {
     private const int Starts = 10;

@@ -38,6 +38,7 @@ public sealed class HeaderTests : IAsyncLifetime
     }
 
     [Theory, MemberData(nameof(Faults))]   // 13; 15; 16; 26: invalid_header, and no block is requested
+    [Trait("Needs", "Time")]
     public async Task An_invalid_header_ends_the_connection_and_the_chain_is_synced_from_another_peer(string fault)
     {
         var shown = ReferenceChain.ServedTo(Held + 20);
@@ -63,6 +64,7 @@ public sealed class HeaderTests : IAsyncLifetime
     }
 
     [Fact]   // 14: no penalty either when the headers connect nowhere near the tip
+    [Trait("Needs", "Time")]
     public async Task An_announcement_that_does_not_connect_causes_one_request_and_no_penalty()
     {
         var theirs = ReferenceChain.ServedTo(10).Extend(1_000, nonce: 1, withBlocks: false);
@@ -79,6 +81,7 @@ public sealed class HeaderTests : IAsyncLifetime
     }
 
     [Fact]   // 15: rejected without a penalty and retried later. The test controls the clock of the whole node
+    [Trait("Needs", "Time")]
     public async Task A_header_from_the_future_has_no_penalty_and_is_accepted_when_its_time_has_come()
     {
         var theirs = ReferenceChain.ServedTo(Held);

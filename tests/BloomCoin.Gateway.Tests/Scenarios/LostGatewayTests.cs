@@ -6,6 +6,7 @@ using BloomCoin.Testing.Peers;
 namespace BloomCoin.Gateway.Tests.Scenarios;
 
 /// <summary>docs/scenarios 25: a gateway is killed in the middle of a sync. The node has two gateways with one peer each.</summary>
+[Trait("Needs", "Time")]
 public sealed class LostGatewayTests(ReferenceGateway reference)
 {
     private static readonly GatewayOptions Options = new() { Trusted = "", Listen = "127.0.0.1:0", BandwidthLimit = 0 };

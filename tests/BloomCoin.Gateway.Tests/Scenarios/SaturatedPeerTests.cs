@@ -6,6 +6,7 @@ using BloomCoin.Testing.Peers;
 namespace BloomCoin.Gateway.Tests.Scenarios;
 
 /// <summary>spec/networks 2.8: a saturated gateway shows headers and refuses their blocks. Its full nodes must not ban it.</summary>
+[Trait("Needs", "Time")]
 public sealed class SaturatedPeerTests
 {
     [Fact]

@@ -21,6 +21,7 @@ namespace BloomCoin.Gateway.Tests.Scenarios;
 /// docs/scenarios 29: attacks over real TCP on a sealed network of three mining nodes that trust nobody (spec/networks 2). After each attack the nodes must agree on a chain of
 /// true blocks that has gone on at its usual pace.
 /// </summary>
+[Trait("Needs", "Time")]
 public sealed class SealedNetworkTests(SealedNetworkTests.ThreeNodes network) : IClassFixture<SealedNetworkTests.ThreeNodes>
 {
     private static int _strangers;

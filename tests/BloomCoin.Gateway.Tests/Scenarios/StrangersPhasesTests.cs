@@ -13,6 +13,7 @@ namespace BloomCoin.Gateway.Tests.Scenarios;
 /// docs/scenarios 27: a stranger sends 63 equal phases with coherence 1, which would make every miner that adopts them bloom. Two nodes trust each
 /// other, but not the stranger.
 /// </summary>
+[Trait("Needs", "Time")]
 public sealed class StrangersPhasesTests : IAsyncLifetime
 {
     private const uint Working = 1;

@@ -9,6 +9,7 @@ namespace BloomCoin.Gateway.Tests.Sessions;
 public sealed class AnnouncementTests
 {
     [Fact]   // spec/wire-protocol 5.4: unsolicited HEADERS announce new blocks
+    [Trait("Needs", "Time")]
     public async Task A_new_tip_is_announced_to_every_established_peer_and_stated_in_the_next_VERSION()
     {
         await using var gateway = await GatewayCluster.Start(height: 10);
@@ -49,6 +50,7 @@ public sealed class AnnouncementTests
     }
 
     [Fact]   // a block at or below our height can still end a chain with more work
+    [Trait("Needs", "Time")]
     public async Task The_last_announced_block_is_recorded_whatever_its_height()
     {
         await using var gateway = await GatewayCluster.Start(height: 10);

@@ -35,6 +35,7 @@ public sealed class OperatorTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task Disconnect_ends_one_connection_by_port_or_all_connections_of_an_address()
     {
         using var one = await _gateway.Gateways[0].Establish("127.1.0.1");
@@ -58,6 +59,7 @@ public sealed class OperatorTests : IAsyncLifetime
     }
 
     [Fact]   // JSON has no NaN, so one such value would make the list of all peers fail
+    [Trait("Needs", "Time")]
     public async Task A_coherence_that_is_out_of_range_is_not_listed()
     {
         using var peer = await _gateway.Gateways[0].Establish("127.1.0.1");
@@ -72,6 +74,7 @@ public sealed class OperatorTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task Connect_completes_after_the_handshake()
     {
         using var listener = new ScriptedListener();
@@ -85,6 +88,7 @@ public sealed class OperatorTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task Connect_reports_an_address_that_does_not_answer()
     {
         var dead = IPEndPoint.Parse(ReservedPorts.TakeEndPoint());
@@ -93,6 +97,7 @@ public sealed class OperatorTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task Connect_reports_a_failed_handshake()
     {
         using var listener = new ScriptedListener();

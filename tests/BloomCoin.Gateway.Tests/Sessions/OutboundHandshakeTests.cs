@@ -20,6 +20,7 @@ public sealed class OutboundHandshakeTests
     }
 
     [Fact]   // spec/wire-protocol 3.1: VERSION and VERACK are accepted in either order
+    [Trait("Needs", "Time")]
     public async Task The_accepting_side_may_send_VERACK_before_its_VERSION()
     {
         using var listener = new ScriptedListener();
@@ -29,6 +30,7 @@ public sealed class OutboundHandshakeTests
     }
 
     [Fact]   // spec/wire-protocol 3.4: a self-connection
+    [Trait("Needs", "Time")]
     public async Task A_gateway_that_dials_itself_disconnects()
     {
         var own = ReservedPorts.TakeEndPoint();

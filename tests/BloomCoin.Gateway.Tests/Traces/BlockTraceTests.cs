@@ -11,6 +11,7 @@ namespace BloomCoin.Gateway.Tests.Traces;
 
 /// <summary>One trace follows a block from the socket through the grains to the store and to the other peers.</summary>
 [Collection(nameof(Alone))]   // the spans are those of the whole process, and other tests send the same blocks
+[Trait("Needs", "Time")]
 public sealed class BlockTraceTests
 {
     [Fact]
