@@ -25,7 +25,7 @@ public sealed class CostlyInputTests(CostlyInputTests.Node node) : IClassFixture
     private readonly GatewayCluster _cluster = node.Cluster;
     private HonestWitness _honest = null!;
 
-    public async ValueTask InitializeAsync() => _honest = await _cluster.Witness("127.1.0.1");
+    public async ValueTask InitializeAsync() => _honest = await _cluster.Witness(ScriptedPeer.NewAddress().ToString());
 
     public ValueTask DisposeAsync() => _honest.DisposeAsync();
 
@@ -137,7 +137,7 @@ public sealed class CostlyInputTests(CostlyInputTests.Node node) : IClassFixture
 
         public async ValueTask InitializeAsync()
         {
-            var options = new GatewayOptions { Listen = "0.0.0.0:0", Trusted = "" };
+            var options = new GatewayOptions { Listen = "0.0.0.0:0", Trusted = "", BandwidthLimit = 0 };
             Cluster = await GatewayCluster.Start(ChainParameters.Mainnet, options, new GossipOptions());
             await Cluster.Append(1, Height);
         }
