@@ -51,6 +51,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_credential_for_another_certificate_or_network_is_a_violation_and_one_out_of_date_proves_nothing()
     {
         var node = await _network.Start(Open, Sealers[0]);
@@ -70,7 +71,8 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
 
         foreach (var left in (TimeSpan[])[TimeSpan.FromSeconds(-1), TimeSpan.FromDays(8.1)])
         {
-            var peer = await Complete(await _network.Greet(node, Version(TestCertificate.Certify(Sealers[1], GenesisHash, left))));
+            var credential = TestCertificate.Certify(Sealers[1], GenesisHash, left, node.Time);
+            var peer = await Complete(await _network.Greet(node, Version(credential)));
             Assert.True(node.Gateways[0].SessionOf(peer) is { Rank: PeerRank.Stranger, Trust.Key: null });
         }
 
@@ -97,6 +99,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
     }
 
     [Fact]   // a released node, and also a relay that clears the bit: only a private network prevents that
+    [Trait("Needs", "Time")]
     public async Task A_peer_without_the_bit_is_never_sent_TLS_and_is_not_trusted()
     {
         using var old = new ScriptedListener();
@@ -109,6 +112,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task No_URL_in_a_certificate_is_fetched_by_the_side_that_accepts_or_dials()
     {
         using var server = new TcpListener(IPAddress.Loopback, 0);
@@ -125,6 +129,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task Older_TLS_no_certificate_a_long_certificate_and_random_bytes_end_in_a_refusal()
     {
         var node = await _network.Start(Open, Sealers[0]);
@@ -150,6 +155,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
 
         async Task Refused(Func<ScriptedPeer, Task> act)
         {
+            _network.AllowHandshake();
             var peer = await _network.Connect(node);
             var key = peer.Key;
             await Record.ExceptionAsync(() => act(peer));   // a client of TLS 1.3 may not notice the refusal before it reads
@@ -158,6 +164,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task Long_frames_cross_TLS_also_when_their_receive_is_interrupted_and_an_idle_connection_holds_no_buffer()
     {
         var node = await _network.Start(Open, Sealers[0]);
@@ -169,7 +176,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
         {
             var expected = connection.BytesReceived + piece.Length;
             await peer.Send(piece);
-            await Cluster.GatewayCluster.Until(() => Task.FromResult(connection.BytesReceived == expected), "the piece does not arrive");
+            await Eventually.True("the piece has arrived", () => connection.BytesReceived == expected);
             connection.AskAgain();
         }
 

@@ -1,7 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Listening;
-using BloomCoin.Gateway.Tests.Cluster;
 using BloomCoin.Gateway.Tests.Phases;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Gateway.Transactions;
@@ -27,6 +26,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _network.DisposeAsync();
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task The_phases_of_a_sealer_are_merged_without_any_setting_and_those_of_a_member_are_not()
     {
         var node = await _network.Start(Private, Sealers[0]);
@@ -34,11 +34,11 @@ public sealed class TrustByKeyTests : IAsyncLifetime
         var (own, other) = (TestPhases.Make(1), TestPhases.Make(2));
         await member.Send(Wire.Phase(1, other.Coherence, other.Phases));
         var height = node.Grains.GetGrain<IPhaseHeightGrain>(1);
-        await Eventually.True("the member's phases are shown", async () => (await height.Describe())?.Contributors.Length == 1);
+        await node.Time.RunUntil("the member's phases are shown", async () => (await height.Describe())?.Contributors.Length == 1);
 
         var sealer = await _network.Start(Private, Sealers[1], [$"{node.EndPoint}"]);
         await AwaitPeer(node, Sealers[1]);
-        await Eventually.True("only the sealer is merged", async () =>
+        await node.Time.RunUntil("only the sealer is merged", async () =>
         {
             // A miner repeats its phases too: the push to its gateway may be lost.
             await sealer.Grains.GetGrain<IPhaseHeightGrain>(1).ContributeOwn(MinerName.Of(0), own.Coherence, own.Phases);
@@ -48,6 +48,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     }
 
     [Fact]   // spec/networks 5
+    [Trait("Needs", "Time")]
     public async Task Two_sealers_relay_transactions_at_the_fast_rate_in_both_directions()
     {
         var network = Open with { Quorum = 2 };
@@ -61,6 +62,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task An_automatic_ban_keeps_out_everybody_of_an_address_but_a_sealer_and_a_manual_one_everybody()
     {
         var node = await _network.Start(Open, Sealers[0]);
@@ -87,6 +89,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_full_gateway_admits_a_sealer_and_no_stranger()
     {
         var node = await _network.Start(Open, Sealers[0], maxConnections: 2);
@@ -99,6 +102,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task Any_number_of_one_network_may_connect_with_keys_but_only_32_with_one_key()
     {
         var node = await _network.Start(Open, Sealers[0]);
@@ -113,6 +117,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     }
 
     [Theory, InlineData(false), InlineData(true)]
+    [Trait("Needs", "Time")]
     public async Task Two_thousand_half_sent_handshakes_stay_bounded_and_keep_no_sealer_out(bool isPrivate)
     {
         const int Places = 20;
@@ -128,18 +133,22 @@ public sealed class TrustByKeyTests : IAsyncLifetime
             var late = await _network.Connect(node);
             for (var more = 0; more < 2 * Places; more++) await (await _network.Connect(node, $"127.{200 + more}.0.1"))
                 .SendInVain(HalfHello);
-            await late.Encrypt(TestCertificate);
+            await _network.AllowHandshakesUntil(late.Encrypt(TestCertificate));
             await late.Send(Version(TestCertificate.Certify(Sealers[2], GenesisHash), nonce: 2));
             await Complete(late);
             await honest.ExpectAnswerAmongOthers();
         }
 
-        node.Time.Advance(Handshake.Timeout);
-        await Eventually.True("the handshakes have timed out", () => admission.Handshakes == 0);
-        Assert.Contains(node.Events.Ends, end => end.Reason == DisconnectReason.HandshakeTimeout);
+        await Eventually.Passes(() =>
+        {
+            node.Time.Advance(Handshake.Timeout);
+            Assert.Equal(0, admission.Handshakes);
+            Assert.Contains(node.Events.Ends, end => end.Reason == DisconnectReason.HandshakeTimeout);
+        });
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task One_network_has_8_pending_TLS_handshakes_at_most()
     {
         var node = await _network.Start(Private, Sealers[0]);
@@ -150,6 +159,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_sealers_key_with_two_nonces_is_reported_only_while_both_answer()
     {
         var node = await _network.Start(Open, Sealers[0]);
@@ -157,7 +167,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
 
         // After a restart, the connection from before is silent.
         node.Time.Advance(DuplicateKey.Overlap);
-        await AnswerPing(after);
+        await node.Time.RunUntil(AnswerPing(after));
         node.Time.Advance(TimeSpan.FromSeconds(6));
         await AnswerPing(after);
         Assert.Null(ConditionOf(node, ConditionKind.SealerKeyTwice));
@@ -165,15 +175,23 @@ public sealed class TrustByKeyTests : IAsyncLifetime
         await AnswerPing(before);
         Assert.Equal(
             $"Two nodes are connected with the key of the sealer {Sealers[1].Address}. Ask its owner to stop one of them",
-            await AwaitCondition(node, ConditionKind.SealerKeyTwice));
+            await AwaitDuplicate());
         before.Dispose();
-        await Eventually.True("the condition ends", () => ConditionOf(node, ConditionKind.SealerKeyTwice) is null);
+        await node.Time.RunUntil("the condition ends", () => ConditionOf(node, ConditionKind.SealerKeyTwice) is null);
 
         var twin = await _network.Establish(node, Sealers[0]);
         node.Time.Advance(DuplicateKey.Overlap);
         await AnswerPing(twin);
-        Assert.StartsWith("Another node is connected with this node's key", await AwaitCondition(node, ConditionKind.SealerKeyTwice),
+        Assert.StartsWith("Another node is connected with this node's key", await AwaitDuplicate(),
             StringComparison.Ordinal);
+
+        // One beat, and no more: a peer that is silent for long does not count.
+        async Task<string> AwaitDuplicate()
+        {
+            node.Time.Advance(TimeSpan.FromSeconds(1));
+            await Eventually.Passes(() => Assert.NotNull(ConditionOf(node, ConditionKind.SealerKeyTwice)));
+            return ConditionOf(node, ConditionKind.SealerKeyTwice)!;
+        }
     }
 
     [Fact]
@@ -182,7 +200,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
         var node = await _network.Start(Open, Sealers[0]);
         var peer = await _network.Establish(node, Outsider);
         node.Network.Redefine(Open with { Changes = [new(1000, [Outsider.Address])] });
-        Assert.Equal(DisconnectReason.Reconnecting, await node.Events.EndOf(peer.Key));
+        Assert.Equal(DisconnectReason.Reconnecting, await node.Time.RunUntil(node.Events.EndOf(peer.Key)));
         Assert.True(node.Gateways[0].SessionOf(await _network.Establish(node, Outsider))!.Rank.MergesPhases());
     }
 

@@ -172,6 +172,7 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
     }
 
     [Fact]
+    [Trait("Needs", "Time")]
     public async Task A_node_that_joins_follows_hundreds_of_amendments_within_the_limits_of_its_peers()
     {
         var (serving, other) = (await Connect(), await Connect());
@@ -264,6 +265,7 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
             return;
         }
 
+        await Eventually.True("the gateway waits for a proof", () => _gateway.Time.HasDelay(OtherDefinition.ProofTimeout));
         _gateway.Time.Advance(OtherDefinition.ProofTimeout);
         Assert.Equal(DisconnectReason.InvalidBlock, (await peer.Ended).Reason);
     }

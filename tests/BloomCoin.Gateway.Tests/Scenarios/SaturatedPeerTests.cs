@@ -6,6 +6,7 @@ using BloomCoin.Testing.Peers;
 namespace BloomCoin.Gateway.Tests.Scenarios;
 
 /// <summary>spec/networks 2.8: a saturated gateway shows headers and refuses their blocks. Its full nodes must not ban it.</summary>
+[Trait("Needs", "Time")]
 public sealed class SaturatedPeerTests
 {
     [Fact]
@@ -19,7 +20,10 @@ public sealed class SaturatedPeerTests
 
         await using var peer = await ChainPeer.Connect(script, node.EndPoint.Port);
 
-        await Eventually.True("the node has decided", () => peer.HeadersAsked.Count(height => height == 1) > 1 || peer.Ended.IsCompleted);
+        await node.Time.RunUntil(
+            "the node has decided",
+            () => peer.HeadersAsked.Count(height => height == 1) > 1 || peer.Ended.IsCompleted,
+            step: TimeSpan.FromMilliseconds(500));
         Assert.False(peer.Ended.IsCompleted);
     }
 }

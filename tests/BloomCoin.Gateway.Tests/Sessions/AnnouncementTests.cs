@@ -9,6 +9,7 @@ namespace BloomCoin.Gateway.Tests.Sessions;
 public sealed class AnnouncementTests
 {
     [Fact]   // spec/wire-protocol 5.4: unsolicited HEADERS announce new blocks
+    [Trait("Needs", "Time")]
     public async Task A_new_tip_is_announced_to_every_established_peer_and_stated_in_the_next_VERSION()
     {
         await using var gateway = await GatewayCluster.Start(height: 10);
@@ -45,10 +46,11 @@ public sealed class AnnouncementTests
         await peer.Send(Wire.Headers(asked.StartHeight, ReferenceChain.Headers((int)asked.StartHeight, 13 - (int)asked.StartHeight)));
         Assert.Equal(Wire.GetBlocks(ReferenceChain.Hashes(11, 12))[FrameHeader.Size..], await peer.Expect(MessageType.GetBlocks));
         await peer.Send(Wire.Block(ReferenceChain.Block(11)), Wire.Block(ReferenceChain.Block(12)));
-        await GatewayCluster.Until(async () => (await gateway.Chain.GetTip()).Height == 12, "the announced blocks were not added");
+        await Eventually.True("the announced blocks are added", async () => (await gateway.Chain.GetTip()).Height == 12);
     }
 
     [Fact]   // a block at or below our height can still end a chain with more work
+    [Trait("Needs", "Time")]
     public async Task The_last_announced_block_is_recorded_whatever_its_height()
     {
         await using var gateway = await GatewayCluster.Start(height: 10);

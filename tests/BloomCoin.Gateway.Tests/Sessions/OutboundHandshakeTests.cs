@@ -16,10 +16,11 @@ public sealed class OutboundHandshakeTests
         await using var gateway = await GatewayCluster.Start(connect: [listener.EndPoint]);
 
         using (var first = await listener.Accept()) await Establish(first, Wire.Version(), Wire.Verack());
-        using (var second = await listener.Accept()) await second.Expect(MessageType.Version);
+        using (var second = await gateway.Time.RunUntil(listener.Accept())) await second.Expect(MessageType.Version);
     }
 
     [Fact]   // spec/wire-protocol 3.1: VERSION and VERACK are accepted in either order
+    [Trait("Needs", "Time")]
     public async Task The_accepting_side_may_send_VERACK_before_its_VERSION()
     {
         using var listener = new ScriptedListener();
@@ -29,6 +30,7 @@ public sealed class OutboundHandshakeTests
     }
 
     [Fact]   // spec/wire-protocol 3.4: a self-connection
+    [Trait("Needs", "Time")]
     public async Task A_gateway_that_dials_itself_disconnects()
     {
         var own = ReservedPorts.TakeEndPoint();
