@@ -18,10 +18,11 @@ internal sealed class Latencies(int capacity)
         if (index < capacity) _ticks[index] = to - from;
     }
 
-    /// <summary>Returns a quantile in milliseconds, such as the median for 0.5.</summary>
+    /// <summary>Returns a quantile in milliseconds, such as the median for 0.5; NaN if the list is empty.</summary>
     public double Quantile(double part)
     {
         var sorted = _ticks.AsSpan(0, Count).ToArray();
+        if (sorted.Length == 0) return double.NaN;
         Array.Sort(sorted);
         return Stopwatch.GetElapsedTime(0, sorted[Math.Min(sorted.Length - 1, (int)(sorted.Length * part))]).TotalMilliseconds;
     }

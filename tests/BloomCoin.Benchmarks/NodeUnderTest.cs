@@ -17,6 +17,9 @@ internal sealed class NodeUnderTest : IDisposable
     private static readonly string[] Program =
         Environment.GetEnvironmentVariable("BLOOM_BENCH_NODE") is { Length: > 0 } other ? [other] : ["dotnet", Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.dll")];
 
+    /// <summary>The variables that make the runtime compile each method once and optimised. A smoke run is too short for that.</summary>
+    private static readonly string[] Optimised = Sizes.IsSmoke ? [] : ["DOTNET_TieredCompilation=0", "DOTNET_ReadyToRun=0"];
+
     private readonly NodePorts _ports = NodePorts.Free();
     private readonly ChildProcess _process;
     private IHost? _app;
@@ -30,7 +33,7 @@ internal sealed class NodeUnderTest : IDisposable
     /// </summary>
     public static string[] AsNode =>
     [
-        "env", "DOTNET_TieredCompilation=0", "DOTNET_ReadyToRun=0", "dotnet", "exec",
+        "env", .. Optimised, "dotnet", "exec",
         "--runtimeconfig", Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.runtimeconfig.json"), Environment.GetCommandLineArgs()[0],
     ];
 
@@ -63,8 +66,16 @@ internal sealed class NodeUnderTest : IDisposable
 
     private static async Task<NodeUnderTest> WhenReady(NodeUnderTest node)
     {
-        await node._process.ReadLine("is ready on");
-        return node;
+        try
+        {
+            await node._process.ReadLine("is ready on");
+            return node;
+        }
+        catch
+        {
+            node.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Returns the arguments of a node that connects to others.</summary>

@@ -8,9 +8,9 @@ namespace BloomCoin.Benchmarks;
 /// <summary>A thousand owners who pay each other. Each payment has one input, a payee and change.</summary>
 internal sealed class Payers : IDisposable
 {
-    private const int Count = 1000;
-
     private const ulong Fee = 400;
+
+    private static readonly int Count = Sizes.Peers(1000);
 
     private readonly PrivateKey[] _keys = [.. Enumerable.Range(0, Count).Select(_ => PrivateKey.Generate())];
 
@@ -45,7 +45,7 @@ internal sealed class Payers : IDisposable
     /// <summary>Returns the transactions that divide the coins of the start into at least this many outputs, up to 100 000. Call it once, first.</summary>
     public Transaction[] Divide(int outputs) => [.. Enumerable.Range(0, (outputs + Count - 1) / Count).Select(index =>
     {
-        var amount = (Network.GenesisTransaction!.Outputs[index].Amount / Count) - Fee;
+        var amount = (Network.GenesisTransaction!.Outputs[index].Amount / (ulong)Count) - Fee;
         var divided = _keys[0].Sign(Transaction.Create([new(new(Network.GenesisTransaction.Id, (uint)index), default)], [.. _keys.Select(key => new TransactionOutput(amount, key.Address))]));
         for (var owner = 0; owner < Count; owner++) _coins.Enqueue((new(divided.Id, (uint)owner), amount, owner));
         return divided;

@@ -1,8 +1,4 @@
-using BenchmarkDotNet.Columns;
-using BenchmarkDotNet.Configs;
-using BenchmarkDotNet.Jobs;
-using BenchmarkDotNet.Running;
-using BenchmarkDotNet.Toolchains.InProcess.Emit;
+using BloomCoin.Benchmarks;
 using BloomCoin.Benchmarks.Busy;
 using BloomCoin.Benchmarks.Cluster;
 using BloomCoin.Benchmarks.Payments;
@@ -14,9 +10,8 @@ using BloomCoin.Benchmarks.Serving;
 using BloomCoin.Benchmarks.Sockets;
 using BloomCoin.Benchmarks.Startup;
 using BloomCoin.Benchmarks.Sync;
-using Perfolizer.Horology;
 
-const string Quick = "--quick";
+const string Quick = "--quick", List = "--list";
 
 if (args is [PeerProcess.Verb, .. var peers])
 {
@@ -44,68 +39,69 @@ if (args is [BareGateway.Verb])
 
 // Each benchmark also measures a baseline and prints the ratio: the speed of a machine varies, the ratio hardly does.
 var isQuick = args.Contains(Quick);
-var kernels = ManualConfig.CreateMinimumViable().AddJob(Job.Default.WithToolchain(InProcessEmitToolchain.Instance)
-    .WithWarmupCount(isQuick ? 1 : 3).WithIterationCount(isQuick ? 3 : 8).WithIterationTime(TimeInterval.FromMilliseconds(isQuick ? 100 : 500)));
-
-// Many iterations of 2 ms: the fastest ones had their core to themselves, even on a busy machine. The warm-up takes a second because library code
-// is precompiled for older processors and compiled again in the background.
-var nanoseconds = ManualConfig.CreateMinimumViable()
-    .AddColumn(StatisticColumn.Min, StatisticColumn.Median)
-    .AddJob(Job.Default.WithToolchain(InProcessEmitToolchain.Instance).WithWarmupCount(500).WithIterationCount(isQuick ? 50 : 200)
-        .WithIterationTime(TimeInterval.FromMilliseconds(2)));
-var benchmarks = new Dictionary<string, Func<Task>>(StringComparer.Ordinal)
-{
-    ["headers"] = () => Task.Run(() => BenchmarkRunner.Run<HeaderBenchmark>(kernels)),
-    ["blocks"] = () => Task.Run(() => BenchmarkRunner.Run<BlockBenchmark>(kernels)),
-    ["phases"] = () => Task.Run(() =>
+var kernels = new Kernels(isQuick);
+Benchmark[] benchmarks =
+[
+    new("headers", kernels.MeasureLong<HeaderBenchmark>, Smoke.Alone),
+    new("blocks", kernels.MeasureLong<BlockBenchmark>, Smoke.Alone),
+    new("phases", async () =>
     {
-        BenchmarkRunner.Run<MergeBenchmark>(nanoseconds);
-        BenchmarkRunner.Run<ClaimBenchmark>(nanoseconds);
-        BenchmarkRunner.Run<KuramotoBenchmark>(nanoseconds);
-    }),
-    ["costly-blocks"] = CostlyBlockBenchmark.Run,
-    ["phase-path"] = async () =>
+        await kernels.MeasureShort<MergeBenchmark>();
+        await kernels.MeasureShort<ClaimBenchmark>();
+        await kernels.MeasureShort<KuramotoBenchmark>();
+    }, Smoke.Alone),
+    new("costly-blocks", CostlyBlockBenchmark.Run),
+    new("phase-path", async () =>
     {
-        await Task.Run(() => BenchmarkRunner.Run<HeightBenchmark>(nanoseconds));
+        await kernels.MeasureShort<HeightBenchmark>();
         await PhasePathBenchmark.Run();
-    },
-    ["acknowledgement"] = AcknowledgementBenchmark.Run,
-    ["sync"] = SyncBenchmark.Run,
-    ["long-sync"] = LongSyncBenchmark.Run,
-    ["history"] = HistoryBenchmark.Run,
-    ["disk"] = DiskBenchmark.Run,
-    ["aged"] = AgedBenchmark.Run,
-    ["questions"] = QuestionsBenchmark.Run,
-    ["startup"] = StartupBenchmark.Run,
-    ["bloom"] = BloomBenchmark.Run,
-    ["tip"] = TipBenchmark.Run,
-    ["serving"] = ServingBenchmark.Run,
-    ["cold-serving"] = ColdServingBenchmark.Run,
-    ["receive"] = () => ReceiveBenchmark.Run(isQuick),
-    ["idle"] = IdleBenchmark.Run,
-    ["accept"] = AcceptBenchmark.Run,
-    ["cluster"] = ClusterBenchmark.Run,
-    ["scale"] = ScaleBenchmark.Run,
-    ["balance"] = BalanceBenchmark.Run,
-    ["relay"] = RelayBenchmark.Run,
-    ["finality"] = FinalityBenchmark.Run,
-    ["latency"] = LatencyBenchmark.Run,
-    ["burst"] = () => ThroughputBenchmark.RunBurst(Environment.GetEnvironmentVariable("BLOOM_BENCH_SEALERS")),
-    ["lasting"] = () => ThroughputBenchmark.RunLasting(Environment.GetEnvironmentVariable("BLOOM_BENCH_SEALERS")),
-    ["busy"] = BusyBenchmark.Run,
-    ["payments"] = () => ThroughputBenchmark.RunStores(Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE")),
-    ["join"] = JoinBenchmark.Run,
-    ["wallet"] = WalletBenchmark.Run,
-};
+    }, Smoke.WithPostgreSql),
+    new("acknowledgement", AcknowledgementBenchmark.Run),
+    new("sync", SyncBenchmark.Run, Smoke.WithPostgreSql),
+    new("long-sync", LongSyncBenchmark.Run),
+    new("history", HistoryBenchmark.Run),
+    new("disk", DiskBenchmark.Run),
+    new("aged", AgedBenchmark.Run),
+    new("questions", QuestionsBenchmark.Run),
+    new("startup", StartupBenchmark.Run),
+    new("bloom", BloomBenchmark.Run),
+    new("tip", TipBenchmark.Run),
+    new("serving", ServingBenchmark.Run),
+    new("cold-serving", ColdServingBenchmark.Run),
+    new("receive", () => ReceiveBenchmark.Run(isQuick)),
+    new("idle", IdleBenchmark.Run),
+    new("accept", AcceptBenchmark.Run),
+    new("cluster", ClusterBenchmark.Run),
+    new("scale", ScaleBenchmark.Run, Smoke.WithPostgreSql),
+    new("balance", BalanceBenchmark.Run),
+    new("relay", RelayBenchmark.Run),
+    new("latency", LatencyBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["finality", "lasting"] },
+    new("burst", () => ThroughputBenchmark.RunBurst(Environment.GetEnvironmentVariable("BLOOM_BENCH_SEALERS")), Smoke.Alone),
+    new("busy", BusyBenchmark.Run),
+    new("payments", () => ThroughputBenchmark.RunStores(Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE")), Smoke.WithPostgreSql),
+    new("join", JoinBenchmark.Run),
+    new("wallet", WalletBenchmark.Run),
+];
+
+var offered = Array.FindAll(benchmarks, benchmark => !Sizes.IsSmoke || benchmark.Smoke != Smoke.None);
+string[] names = [.. args.Where(name => name is not (Quick or List or Sizes.SmokeOption))];
 
 // --quick runs only the benchmarks that take seconds, with fewer repetitions. Do not use its figures in docs/performance.md.
-string[] named = [.. args.Where(name => name != Quick)];
-string[] chosen = named.Length > 0 ? named : isQuick ? ["phases", "headers", "blocks", "receive", "accept"] : [.. benchmarks.Keys];
-if (chosen.FirstOrDefault(name => !benchmarks.ContainsKey(name)) is { } unknown)
+if (names is [] && isQuick) names = ["phases", "headers", "blocks", "receive", "accept"];
+if (Array.Find(names, name => !offered.Any(benchmark => benchmark.HasName(name))) is { } unknown)
 {
-    await Console.Error.WriteLineAsync($"bench: {unknown} is not one of: {string.Join(", ", benchmarks.Keys)}");
+    await Console.Error.WriteLineAsync($"bench: {unknown} is not one of: {string.Join(", ", offered.Select(benchmark => benchmark.Name))}");
     return 2;
 }
 
-foreach (var name in chosen) await benchmarks[name]();
+Benchmark[] chosen = names is [] ? offered : [.. names.Select(name => offered.First(benchmark => benchmark.HasName(name))).Distinct()];
+if (args.Contains(List))
+{
+    foreach (var benchmark in chosen)
+        Console.WriteLine(Sizes.IsSmoke && benchmark.Smoke == Smoke.WithPostgreSql ? $"{benchmark.Name} PostgreSQL" : benchmark.Name);
+    return 0;
+}
+
+if (Sizes.IsSmoke) Console.WriteLine("This is a smoke run: loads and networks are smaller than the tables say, and no figure is valid.");
+foreach (var benchmark in chosen) await benchmark.Run();
 return 0;

@@ -14,7 +14,9 @@ namespace BloomCoin.Benchmarks.Busy;
 /// <summary>The peers and payment streams of one node. Their delays count from the node's own event of a block.</summary>
 internal sealed class Audience : IAsyncDisposable
 {
-    public const int Peers = 3000, FullNodes = 20;
+    public const int FullNodes = 20;
+
+    public static readonly int Peers = Sizes.Peers(3000);
 
     private readonly CancellationTokenSource _end = new();
     private readonly List<ListeningPeer> _peers = [];
@@ -60,7 +62,7 @@ internal sealed class Audience : IAsyncDisposable
     /// </summary>
     public async Task<string> TakeReport(int payments)
     {
-        await Eventually.True("the streams have all payments", () => _streamed.Count >= payments, TimeSpan.FromSeconds(30))
+        await Eventually.True("the streams have all payments", () => _streamed.Count >= payments || _running.Exists(one => one.IsCompleted))
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_running.Find(task => task.IsCompleted) is { } ended) await ended;
         if (_streamed.Count != payments)

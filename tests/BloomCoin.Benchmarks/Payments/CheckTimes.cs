@@ -20,10 +20,12 @@ internal sealed class CheckTimes : IDisposable
     }, null, TimeSpan.Zero, TimeSpan.FromMilliseconds(50));
 
     /// <summary>Returns the mean without the slowest tenth, which includes those that had to wait for the processor.</summary>
+    /// <remarks>The result is zero if the load has ended before the first check.</remarks>
     public TimeSpan Stop()
     {
         Dispose();
-        return TimeSpan.FromMicroseconds(_times.Order().Take(_times.Count * 9 / 10).Average(time => time.TotalMicroseconds));
+        var undisturbed = _times.Order().SkipLast(_times.Count / 10).DefaultIfEmpty();
+        return TimeSpan.FromMicroseconds(undisturbed.Average(time => time.TotalMicroseconds));
     }
 
     public void Dispose() => _timer.Dispose();

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Net.Http.Json;
 using BloomCoin.Api;
 using BloomCoin.Chain;
@@ -17,8 +18,11 @@ internal sealed class Deployment : IAsyncDisposable
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-bench-");
     private readonly PrivateKey[] _keys;
-    private readonly List<(string Name, NodeUnderTest Process)> _processes = [];
     private readonly List<Link> _links = [];
+
+    /// <summary>Immutable, because a node may join while a load reads the processor times.</summary>
+    private ImmutableList<(string Name, NodeUnderTest Process)> _processes = [];
+
     private PostgreSqlServer? _database;
 
     private Deployment(NetworkPlan plan)
@@ -36,7 +40,8 @@ internal sealed class Deployment : IAsyncDisposable
     /// <summary>The links between distant sealers.</summary>
     public IReadOnlyList<Link> Links => _links;
 
-    public HttpClient Http { get; } = new() { DefaultRequestHeaders = { { "Authorization", $"Bearer {Token}" } } };
+    public HttpClient Http { get; } =
+        new() { Timeout = Eventually.Limit, DefaultRequestHeaders = { { "Authorization", $"Bearer {Token}" } } };
 
     /// <summary>The processes that take requests.</summary>
     public IReadOnlyList<NodeUnderTest> Entries { get; set; } = [];
@@ -48,9 +53,8 @@ internal sealed class Deployment : IAsyncDisposable
     public IReadOnlyList<NodeUnderTest> Nodes { get; private set; } = [];
 
     /// <summary>Starts sealers that are one process on SQLite each, and waits until their connections are encrypted.</summary>
-    public static async Task<Deployment> OnSqlite(NetworkPlan plan, params string[] settings)
+    public static Task<Deployment> OnSqlite(NetworkPlan plan, params string[] settings) => Start(plan, async all =>
     {
-        var all = new Deployment(plan);
         all.Nodes = all.Entries = await all.AddSealers(all._keys, plan.Delay, settings);
         all.FirstNode = [all.Nodes[0]];
         foreach (var node in all.Nodes)
@@ -59,33 +63,45 @@ internal sealed class Deployment : IAsyncDisposable
                 (await all.Http.GetFromJsonAsync(node.Api("peers"), ApiJson.Default.PeersFacts))!.Peers
                     .Where(peer => peer.Encrypted).Select(peer => peer.Key).OfType<string>().Distinct().Count() == plan.Sealers - 1);
         }
-
-        return all;
-    }
+    });
 
     /// <summary>Starts a sealer that is a compute silo and two gateways on PostgreSQL, and the other sealers on SQLite.</summary>
-    public static async Task<Deployment> OnPostgreSql(NetworkPlan plan, params string[] settings)
+    public static Task<Deployment> OnPostgreSql(NetworkPlan plan, params string[] settings) => Start(plan, async all =>
     {
-        var all = new Deployment(plan) { _database = PostgreSqlServer.Durable() };
+        all._database = PostgreSqlServer.Durable();
         var others = await all.AddSealers(all._keys[1..], delay: null, settings);
         var database = await all._database.CreateDatabase();
         string[] shared = [.. settings, "--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={database}"];
         var compute = await all.Add("compute silo", [.. shared, "--Bloom:Roles=Compute"], all._keys[0]);
         string[] gateway = [.. shared, "--Bloom:Roles=Gateway", .. NodeUnderTest.ConnectTo(others)];
-        all.Entries = [await all.Add("gateway", gateway), await all.Add("gateway", gateway)];
+        while (all.Entries.Count < Sizes.Nodes(2)) all.Entries = [.. all.Entries, await all.Add("gateway", gateway)];
         (all.Nodes, all.FirstNode) = ([all.Entries[0], .. others], [compute, .. all.Entries]);
-        return all;
-    }
+    });
 
-    /// <summary>Starts a node without a key that dials the sealers.</summary>
+    /// <summary>Starts a node without a key that dials the sealers, and waits until it has the final blocks.</summary>
     public async Task<NodeUnderTest> AddReader()
     {
-        Nodes = [.. Nodes, await Add("reader", [Untrusting, .. NodeUnderTest.ConnectTo(Nodes)])];
-        return Nodes[^1];
+        var reader = await Add("reader", [Untrusting, .. NodeUnderTest.ConnectTo(Nodes)]);
+        var height = await ReadFinalHeight(Entries[0]);
+        await Eventually.True($"block {height} is final on the reader", async () => await ReadFinalHeight(reader) >= height);
+        Nodes = [.. Nodes, reader];
+        return reader;
+    }
+
+    /// <summary>Returns the block at a height, or the tip if that is lower.</summary>
+    public Task<BlockSummaryFacts> ReadBlock(NodeUnderTest node, int height) => Transient.Read($"block {height}", async () =>
+        (await Http.GetFromJsonAsync(node.Api($"blocks?limit=1&before={height + 1}"), ApiJson.Default.BlockPage))!.Blocks[0]);
+
+    /// <summary>Returns the height of the last final block of a node.</summary>
+    public async Task<int> ReadFinalHeight(NodeUnderTest node)
+    {
+        var block = await ReadBlock(node, int.MaxValue - 1);
+        while (block.Height > 0 && block.Confirmations?.Final != true) block = await ReadBlock(node, block.Height - 1);
+        return block.Height;
     }
 
     /// <inheritdoc cref="Payers.Divide"/>
-    public Task DivideCoins(int outputs) => new PaymentLoad(this, Payers.Divide(outputs), together: 1).Run(connections: 1);
+    public Task DivideCoins(int outputs) => new PaymentLoad(this, Payers.Divide(Sizes.Coins(outputs)), together: 1).Run(connections: 1);
 
     /// <summary>Returns the sum of a metric over all processes.</summary>
     public async Task<double> Sum(string metric) =>
@@ -95,15 +111,15 @@ internal sealed class Deployment : IAsyncDisposable
     public void KillSealer()
     {
         _processes[^1].Process.Dispose();
-        _processes.RemoveAt(_processes.Count - 1);
+        _processes = _processes.RemoveAt(_processes.Count - 1);
         Nodes = Entries = [.. Nodes.SkipLast(1)];
     }
 
     /// <summary>Returns the processor time that each process has used so far, the database included.</summary>
     public async Task<(string Name, TimeSpan Cpu)[]> ReadCpu()
     {
-        var times = _processes.ConvertAll(one => (one.Name, one.Process.Cpu));
-        if (_database is not null) times.Add(("PostgreSQL", await _database.GetProcessorTime()));
+        var times = _processes.Select(one => (one.Name, one.Process.Cpu)).ToList();
+        if (_database is not null) times.Add(("PostgreSQL", await Transient.ReadCpu(_database)));
         return [.. times];
     }
 
@@ -114,6 +130,22 @@ internal sealed class Deployment : IAsyncDisposable
         foreach (var link in _links) await link.DisposeAsync();
         if (_database is not null) await _database.DisposeAsync();
         _folder.Delete(recursive: true);
+    }
+
+    /// <summary>Ends the processes if their start fails, because they would outlive this program.</summary>
+    private static async Task<Deployment> Start(NetworkPlan plan, Func<Deployment, Task> addProcesses)
+    {
+        var all = new Deployment(plan);
+        try
+        {
+            await addProcesses(all);
+            return all;
+        }
+        catch
+        {
+            await all.DisposeAsync();
+            throw;
+        }
     }
 
     /// <summary>Starts sealers that each dial all before them; with a delay, only through links.</summary>
@@ -139,7 +171,7 @@ internal sealed class Deployment : IAsyncDisposable
         string[] mining = key is null ? [] : ["--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={data}.key"];
         var node = await NodeUnderTest.Ready(
             [$"--Bloom:Network={NetworkFile}", $"--Bloom:Http:Token={Token}", $"--Bloom:DataDirectory={data}", .. mining, .. settings]);
-        _processes.Add((name, node));
+        _processes = _processes.Add((name, node));
         return node;
     }
 }

@@ -11,13 +11,21 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
 {
     private const int MinBlockTimeMs = 200, Connections = 64;
 
-    private static readonly NetworkPlan Fast = new(Sealers: 4, MinBlockTimeMs);
+    /// <summary>The seconds between two single payments. The chain pauses meanwhile, and all sealers bloom.</summary>
+    private const double Pause = 7;
+
+    private static readonly NetworkPlan Fast = new(Sizes.Nodes(4), MinBlockTimeMs);
+
+    /// <summary>A network that continues without one of its sealers.</summary>
+    private static readonly NetworkPlan Tolerant = Fast with { Sealers = Sizes.Nodes(4, needed: 3) };
+
     private static readonly int Seconds = PaymentLoad.SecondsOr(300);
 
     private static readonly Load Light = new("100 a second, one in a request", 100 * Seconds, Together: 1, PerSecond: 100);
     private static readonly Load Steady = new("500 a second", 500 * Seconds, Together: 10, PerSecond: 500);
     private static readonly Load Full = new("full", 500 * Seconds, Together: 100, PerSecond: null);
     private static readonly Load WarmUp = Steady with { Title = "warm-up", Count = 500 * Math.Min(Seconds, 30) };
+    private static readonly Load Sparse = new("one after a pause", Sizes.Runs(7), Together: 1, PerSecond: 1 / Pause);
 
     public static async Task Run()
     {
@@ -27,13 +35,13 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         Environment.SetEnvironmentVariable(BusyBenchmark.HeapLimit, BusyBenchmark.ContainerHeap);
         await Measure("baseline", Fast with { MinBlockTimeMs = null }, run => run.MeasureLoads(Light, Full));
         await Measure("fast", Fast, run => run.MeasureLoads(Light, Steady, Full));
-        await Measure("dead", Fast, run => run.MeasureDead());
+        await Measure("dead", Tolerant, run => run.MeasureDead());
         await Measure("keyless", Fast, run => run.MeasureKeyless());
         await Measure("cluster", Fast, run => run.MeasureRows(WarmUp, Steady), Deployment.OnPostgreSql);
         await Measure("distant", Fast with { Delay = TimeSpan.FromMilliseconds(40) }, run => run.MeasureRows(WarmUp, Steady));
-        await Measure("busy", Fast with { Sealers = 3 }, run => run.MeasureBusy());
+        await Measure("busy", Fast with { Sealers = Sizes.Nodes(3) }, run => run.MeasureBusy());
         await Measure("alone", Fast with { Sealers = 1 }, run => run.MeasureRows(Light with { Count = Light.Count / 5 }));
-        await Measure("faults", Fast with { Delay = TimeSpan.Zero }, run => run.MeasureFaults());
+        await Measure("faults", Tolerant with { Delay = TimeSpan.Zero }, run => run.MeasureFaults());
         Environment.SetEnvironmentVariable(BusyBenchmark.HeapLimit, null);
     }
 
@@ -50,12 +58,13 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     private async Task MeasureLoads(params Load[] loads)
     {
         await MeasureRows([WarmUp, .. loads]);
-        var pause = TimeSpan.FromSeconds(Seconds / 10.0);
+        var pause = Sizes.Seconds(Seconds / 10.0);
         await Task.Delay(pause, TimeProvider.System);
         var before = await network.ReadCpu();
         await Task.Delay(pause, TimeProvider.System);
         var cores = (await network.ReadCpu()).Zip(before, (end, start) => (end.Cpu - start.Cpu) / pause).Sum();
         Console.WriteLine($"| {name} | idle | | | | | | | | | | {cores:0.000} | | |");
+        await MeasureRow(Sparse);
     }
 
     private async Task MeasureDead()
@@ -76,18 +85,17 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     private async Task MeasureFaults()
     {
         await MeasureRows(WarmUp);
-        await During("a sealer is paused for a minute", seconds: 90, network.Nodes[^1].Pause(TimeSpan.FromMinutes(1)));
-        await During("a link is cut every 3 s", seconds: 40, CutLinks());
-        await During("a new node joins", seconds: 60, network.AddReader());
+        await During("a sealer is paused for a minute", seconds: 90, () => network.Nodes[^1].Pause(Sizes.Seconds(60)));
+        await During("a link is cut every 3 s", seconds: 40, CutLinks);
+        await During("a new node joins", seconds: 60, network.AddReader);
         await new PaymentLoad(network, [.. network.Payers.Pay(100)], together: 1).Run(connections: 1);
 
-        Task During(string title, int seconds, Task fault) =>
-            Task.WhenAll(fault, MeasureRow(Steady with { Title = title, Count = 500 * seconds }));
+        Task During(string title, int seconds, Func<Task> fault) => MeasureRow(Steady with { Title = title, Count = 500 * seconds }, fault);
 
         async Task CutLinks()
         {
-            foreach (var link in new Random(1).GetItems(network.Links.SkipLast(1).ToArray(), 10))
-                await Task.WhenAll(link.Reset(), Task.Delay(TimeSpan.FromSeconds(3), TimeProvider.System));
+            foreach (var link in new Random(1).GetItems(network.Links.SkipLast(1).ToArray(), Sizes.Runs(10)))
+                await Task.WhenAll(link.Reset(), Task.Delay(Sizes.Seconds(3), TimeProvider.System));
         }
     }
 
@@ -101,7 +109,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         {
             audience.ForgetHeaders();
             await MeasureRow(load);
-            Console.WriteLine($"| | lost peers, fetches, last header, streams' p99 | {await audience.TakeReport(load.Count)} |");
+            Console.WriteLine($"| | lost peers, fetches, last header, streams' p99 | {await audience.TakeReport(load.Payments)} |");
         }
     }
 
@@ -110,11 +118,11 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         foreach (var load in loads) await MeasureRow(load);
     }
 
-    private async Task MeasureRow(Load row)
+    private async Task MeasureRow(Load row, Func<Task>? fault = null)
     {
-        var payments = network.Payers.Pay(row.Count).ToArray();
+        var payments = network.Payers.Pay(row.Payments).ToArray();
         var load = new PaymentLoad(network, payments, row.Together) { Client = await network.Entries[0].Client() };
-        var (running, memory) = (load.Measure(row.PerSecond is null ? 8 : Connections, row.PerSecond), 0L);
+        var (running, memory) = (load.Measure(row.PerSecond is null ? 8 : Connections, row.PerSecond, fault), 0L);
         do memory = Math.Max(memory, network.FirstNode.Max(silo => silo.Memory));
         while (await Task.WhenAny(running, Task.Delay(TimeSpan.FromSeconds(3), TimeProvider.System)) != running);
 
@@ -130,5 +138,8 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
             + $"| {network.Nodes.Union(network.FirstNode).Max(node => node.LogLines)} | {check.TotalMicroseconds:0} |");
     }
 
-    private sealed record Load(string Title, int Count, int Together, double? PerSecond);
+    private sealed record Load(string Title, int Count, int Together, double? PerSecond)
+    {
+        public int Payments => Sizes.Payments(Count);
+    }
 }

@@ -1,12 +1,12 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Http.Json;
 using System.Text.Json;
 using BloomCoin.Abstractions;
 using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Client.Facts;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Benchmarks.Payments;
 
@@ -16,7 +16,7 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
     /// <summary>The most payments that are sent and not final, without a fixed rate. They fill about three blocks.</summary>
     private const int MaxBacklog = 30_000;
 
-    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100), Timeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan LookEvery = TimeSpan.FromMilliseconds(100), Timeout = Eventually.Limit;
 
     /// <summary>The bodies of the requests. They are made before the clock runs, because the sender shares the nodes' cores.</summary>
     private readonly byte[][] _bodies = [.. payments.Chunk(together).Select(BodyOf)];
@@ -48,7 +48,9 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
     public async Task Run(int connections, double? perSecond = null)
     {
         EventPosition? position = Client is null ? null : await Client.Events.GetPosition();
-        var (height, start) = ((await ReadBlock(network.Nodes[0], int.MaxValue - 1)).Height, Stopwatch.GetTimestamp());
+
+        // A tip that is not final could be replaced by a block with the first payments, which would then not be counted.
+        var (height, start) = (await network.ReadFinalHeight(network.Entries[0]), Stopwatch.GetTimestamp());
         _steps.Add(new FinalStep(start, height, 0, await network.ReadCpu()));
         using var room = new SemaphoreSlim(perSecond is null ? MaxBacklog / together : _bodies.Length);
         using var failed = new CancellationTokenSource();
@@ -64,7 +66,9 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
         });
         try
         {
-            await (Client is null ? Watch(room, sending) : Listen(Client, position!.Value, room));
+            var following = Client is null ? Watch(room, failed.Token) : Listen(Client, position!.Value, room, failed.Token);
+            await await Task.WhenAny(sending, following);   // the failure of one would leave the other waiting
+            await following;
             await sending;
         }
         finally
@@ -74,12 +78,14 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
     }
 
     /// <summary>Runs the load, and returns its figures.</summary>
-    /// <inheritdoc cref="Run"/>
-    public async Task<LoadFigures> Measure(int connections, double? perSecond)
+    /// <param name="connections">The most requests at a time.</param>
+    /// <param name="perSecond">The payments a second; null for as many as <see cref="MaxBacklog"/> allows.</param>
+    /// <param name="fault">Runs beside the load. The metrics are read before and after it, because a paused node does not answer.</param>
+    public async Task<LoadFigures> Measure(int connections, double? perSecond, Func<Task>? fault = null)
     {
         var sealedBefore = await network.Sum("bloom_miner_blocks");
         using var checks = new CheckTimes(payments);
-        await Run(connections, perSecond);
+        await Task.WhenAll(Run(connections, perSecond), fault?.Invoke() ?? Task.CompletedTask);
         var (check, first, last) = (checks.Stop(), _steps[0], _steps[^1]);
         var (took, blocks) = (Stopwatch.GetElapsedTime(first.Time, last.Time), last.Height - first.Height);
         var orphaned = await network.Sum("bloom_miner_blocks") - sealedBefore - blocks;
@@ -94,7 +100,8 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
         var times = new Latencies(payments.Length);
         for (var height = _steps[0].Height + 1; height <= _steps[^1].Height; height++)
         {
-            var bytes = await network.Http.GetByteArrayAsync(network.Entries[0].Api($"blocks/{height}/raw"));
+            var route = network.Entries[0].Api($"blocks/{height}/raw");
+            var bytes = await Transient.Read($"block {height}", () => network.Http.GetByteArrayAsync(route));
             if (!Block.TryParse(bytes, out var block, out var violation)) throw new InvalidDataException(violation.Detail);
             var final = _steps.First(step => step.Height >= height).Time;
             Rounds.Add(block.Certificate.BloomEnd);
@@ -130,10 +137,10 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
     }
 
     /// <summary>Follows the final blocks until they have all payments, and makes room for as many new ones.</summary>
-    private async Task Watch(SemaphoreSlim room, Task sending)
+    private async Task Watch(SemaphoreSlim room, CancellationToken cancellation)
     {
         using var timer = new PeriodicTimer(LookEvery);
-        while (_steps[^1] is var last && last.Final < payments.Length && !sending.IsFaulted && await timer.WaitForNextTickAsync())
+        while (_steps[^1] is var last && last.Final < payments.Length && await timer.WaitForNextTickAsync(cancellation))
         {
             if (Stopwatch.GetElapsedTime(last.Time) > Timeout) throw new TimeoutException($"only {last.Final} payments are final");
             if (await FindFinal(last.Height + 1) is { } block) await AddStep(block.Transactions - 1, room);
@@ -141,9 +148,10 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
     }
 
     /// <summary>The same by the events of a node.</summary>
-    private async Task Listen(IBloomClient client, EventPosition position, SemaphoreSlim room)
+    private async Task Listen(IBloomClient client, EventPosition position, SemaphoreSlim room, CancellationToken cancellation)
     {
-        using var limit = new CancellationTokenSource(Timeout, TimeProvider.System);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(Timeout);
         await foreach (var moved in client.Events.Read(position, limit.Token).OfType<TipMoved>())
         {
             while (_steps[^1].Height < moved.FinalHeight)
@@ -168,16 +176,12 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
         BlockSummaryFacts? block = null;
         foreach (var node in network.Nodes)
         {
-            block = await ReadBlock(node, height);
+            block = await network.ReadBlock(node, height);
             if (block.Height != height || block.Confirmations?.Final != true) return null;
         }
 
         return block;
     }
-
-    /// <summary>Returns the block at a height, or the tip if that is lower.</summary>
-    private async Task<BlockSummaryFacts> ReadBlock(NodeUnderTest node, int height) =>
-        (await network.Http.GetFromJsonAsync(node.Api($"blocks?limit=1&before={height + 1}"), ApiJson.Default.BlockPage))!.Blocks[0];
 }
 
 /// <summary>The moment at which a block was final on all nodes.</summary>

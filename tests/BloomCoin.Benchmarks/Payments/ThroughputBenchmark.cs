@@ -7,34 +7,28 @@ namespace BloomCoin.Benchmarks.Payments;
 internal sealed class ThroughputBenchmark(string name, Deployment network)
 {
     private const int Coins = 100_000, Batch = 100;
+    private const string Slow = "slow";
 
     /// <summary>Measures a burst that enters at all sealers in their first minute, half of that rate, and a sealer's death.</summary>
     /// <param name="only">Selects one network: 4, 7, or "slow" for four of which one gets less of the processor.</param>
     public static async Task RunBurst(string? only)
     {
         PrintHeading();
-        if (only is null or "4") await Measure("4", OnSqlite(4), run => run.MeasureBurst());
-        if (only is null or "slow") await Measure("4, one slowed down", OnSqlite(4), run => run.MeasureBurst(slowsOne: true));
-        if (only is null or "7") await Measure("7", OnSqlite(7), run => run.MeasureBurst());
+        foreach (var (name, sealers) in Sizes.Cases(("4", 4), ("7", 7), (Slow, 4)))
+        {
+            if (only is not null && only != name) continue;
+            var title = name == Slow ? $"{sealers}, one slowed down" : name;
+            await Measure(title, OnSqlite(Sizes.Nodes(sealers, needed: 3)), run => run.MeasureBurst(slowsOne: name == Slow));
+        }
     }
 
-    /// <summary>Measures loads that last for five minutes.</summary>
-    /// <param name="only">Selects one network: 4, 1, or "reader".</param>
-    public static async Task RunLasting(string? only)
-    {
-        PrintHeading();
-        if (only is null or "4") await Measure("4", OnSqlite(4), run => run.MeasureLasting());
-        if (only is null or "1") await Measure("1", OnSqlite(1), run => run.MeasureLasting(perSecond: 500));
-        if (only is null or "reader") await Measure("1, through a reader", OnSqlite(1), run => run.MeasureLasting(hasReader: true));
-    }
-
-    /// <summary>Measures a burst, and then both stores with one payment and with many in a request.</summary>
+    /// <summary>Measures both stores with one payment and with many in a request.</summary>
     /// <param name="only">Selects SQLite or PostgreSQL.</param>
     public static async Task RunStores(string? only)
     {
-        await RunBurst("4");
-        if (only is null or "SQLite") await Measure("3 on SQLite", OnSqlite(3), run => run.MeasureRequests());
-        if (only is null or "SQLite") await Measure("1 on SQLite", OnSqlite(1), run => run.MeasureRequests());
+        PrintHeading();
+        foreach (var sealers in only is null or "SQLite" ? Sizes.Cases(3, 1) : [])
+            await Measure($"{sealers} on SQLite", OnSqlite(sealers), run => run.MeasureRequests());
         if (only is null or "PostgreSQL") await Measure("1 on PostgreSQL", Deployment.OnPostgreSql(new(1)), run => run.MeasureRequests());
     }
 
@@ -53,7 +47,7 @@ internal sealed class ThroughputBenchmark(string name, Deployment network)
         await rows(new ThroughputBenchmark(name, network));
     }
 
-    private async Task MeasureBurst(bool slowsOne = false)
+    private async Task MeasureBurst(bool slowsOne)
     {
         const int Warmup = 10_000, Burst = 20_000, PacedSeconds = 45;
         const int RateAfterDeath = 400;   // fixed, to compare builds
@@ -64,14 +58,6 @@ internal sealed class ThroughputBenchmark(string name, Deployment network)
         await Row("half of that", Math.Min(Warmup + Burst, (int)(PacedSeconds * half)), half);
         network.KillSealer();
         await Row("one is killed", 30 * RateAfterDeath, RateAfterDeath);
-    }
-
-    private async Task MeasureLasting(double? perSecond = null, bool hasReader = false)
-    {
-        if (hasReader) network.Entries = [await network.AddReader()];
-        await network.DivideCoins(Coins);
-        var rate = perSecond ?? await Row("warm-up", 40_000);
-        await Row("lasting", (int)(rate * PaymentLoad.SecondsOr(300)), perSecond);
     }
 
     private async Task MeasureRequests()
@@ -87,7 +73,8 @@ internal sealed class ThroughputBenchmark(string name, Deployment network)
     /// <summary>Returns the payments a second, including the wait for the last block.</summary>
     private async Task<double> Row(string title, int count, double? perSecond = null, int together = Batch)
     {
-        var load = new PaymentLoad(network, [.. network.Payers.Pay(count / together * together)], together);
+        var requests = Math.Max(1, Sizes.Payments(count) / together);
+        var load = new PaymentLoad(network, [.. network.Payers.Pay(requests * together)], together);
         var connections = (perSecond is null && together > 1 ? 2 : 16) * Math.Max(network.Nodes.Count, network.Entries.Count);
         var figures = await load.Measure(connections, perSecond);
         var (rate, check, memory) = (figures.Rate, figures.Check.TotalMicroseconds, network.Nodes.Max(node => node.Memory) / 1e6);

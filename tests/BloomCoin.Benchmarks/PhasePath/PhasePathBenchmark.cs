@@ -4,6 +4,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Phases;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Orleans.Runtime.Placement;
 
 namespace BloomCoin.Benchmarks.PhasePath;
 
@@ -13,7 +14,10 @@ namespace BloomCoin.Benchmarks.PhasePath;
 /// </summary>
 internal static class PhasePathBenchmark
 {
-    private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(2), Measured = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Warmup = Sizes.Seconds(2), Measured = Sizes.Seconds(5);
+
+    /// <summary>The last height that was used.</summary>
+    private static int _height = 1_000_000;
 
     public static async Task Run()
     {
@@ -25,7 +29,7 @@ internal static class PhasePathBenchmark
         string[] arguments = [$"--Bloom:DataDirectory={folder.FullName}", "--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={database}"];
         using (var first = await NodeUnderTest.Ready(arguments))
         {
-            foreach (var peers in new[] { 100, 1000, 4000 })
+            foreach (var peers in Sizes.Cases(100, 1000, 4000))
             {
                 var batches = Batches(peers);
                 var baseline = Arithmetic(batches);
@@ -33,6 +37,7 @@ internal static class PhasePathBenchmark
                 Print(peers, "one node", await Drive(first, batches, isRemote: false), baseline);
                 using var second = await NodeUnderTest.Ready(arguments);
                 Print(peers, "the height in a second process", await Drive(first, batches, isRemote: true), baseline);
+                await second.Stop();   // a killed silo stays a member until it is declared dead, and calls to it would time out
             }
         }
 
@@ -92,7 +97,7 @@ internal static class PhasePathBenchmark
     {
         var app = await node.App();
         var grains = app.GetRequiredService<IGrainFactory>();
-        var height = await HeightThatLives(grains, isRemote);
+        var height = await PlaceHeight(grains, isRemote);
         var worker = grains.GetGrain<IPhaseMergeGrain>(0);
         long done = 0;
         var stop = false;
@@ -115,19 +120,23 @@ internal static class PhasePathBenchmark
         return rate;
     }
 
-    /// <summary>Returns a height whose grain runs in the silo that the client connects to, or in the other one.</summary>
-    private static async Task<int> HeightThatLives(IGrainFactory grains, bool isRemote)
+    /// <summary>Returns a new height whose grain runs in the silo that the client connects to, or in the other one.</summary>
+    private static async Task<int> PlaceHeight(IGrainFactory grains, bool isRemote)
     {
         var management = grains.GetGrain<IManagementGrain>(0);
-        var silos = await management.GetHosts(onlyActive: true);
-        for (var height = 1_000_000; ; height++)
+        await Eventually.True("the height's grain runs in the wanted silo", async () =>
         {
-            var grain = grains.GetGrain<IPhaseHeightGrain>(height);
+            // The client connects to the node that started first.
+            var silos = (await management.GetHosts(onlyActive: true)).Keys.OrderBy(silo => silo.Generation).ToList();
+            if (silos.Count != (isRemote ? 2 : 1)) return false;
+
+            // Without a hint, Orleans chooses by the load of the silos, and may choose the same one every time.
+            RequestContext.Set(IPlacementDirector.PlacementHintKey, silos[^1]);
+            var grain = grains.GetGrain<IPhaseHeightGrain>(++_height);
             await grain.ContributeOwn("miner:0", 1, new byte[PhaseContribution.PhasesLength]);
-            if (silos.Count == 1) return height;
-            var oldest = silos.Keys.MinBy(silo => silo.Generation)!;   // the client connects to the node that started first
-            var isAway = !oldest.Equals(await management.GetActivationAddress(grain));
-            if (isAway == isRemote) return height;
-        }
+            RequestContext.Clear();
+            return silos[^1].Equals(await management.GetActivationAddress(grain));
+        });
+        return _height;
     }
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.ServerSentEvents;
 using BloomCoin.Keys;
+using BloomCoin.Testing;
 using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Benchmarks.Scale;
@@ -12,17 +13,17 @@ namespace BloomCoin.Benchmarks.Scale;
 /// </summary>
 internal static class ScaleBenchmark
 {
-    private const int Wallets = 2000, Gateways = 3;
+    private static readonly int Wallets = Sizes.Peers(2000), Gateways = Sizes.Nodes(3, needed: 2);
 
     /// <summary>The number of peers. Half of them must fit into the limit of a process for open files.</summary>
     private static readonly int Peers =
-        int.Parse(Environment.GetEnvironmentVariable("BLOOM_BENCH_PEERS") ?? "21000", CultureInfo.InvariantCulture);
+        Sizes.Peers(int.Parse(Environment.GetEnvironmentVariable("BLOOM_BENCH_PEERS") ?? "21000", CultureInfo.InvariantCulture));
 
     /// <summary>Budgets are renewed once a minute, so peers arrive evenly over that time, and are measured for as long.</summary>
-    private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Minute = Sizes.Seconds(60);
 
     /// <summary>The time after a change until the silos are in their steady state.</summary>
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Settling = Sizes.Seconds(15);
 
     public static async Task Run()
     {
@@ -111,17 +112,20 @@ internal static class ScaleBenchmark
     private static async Task Settle(ScaledCluster cluster, CrowdProcesses crowd, TimeSpan arrival)
     {
         await Task.Delay(arrival + Settling, TimeProvider.System);
+        await Eventually.True("the peers are connected", async () => (await crowd.TakeReport()).Connected >= 0.99 * Peers);
         await cluster.BetweenBlocks();
         await crowd.TakeReport();
     }
 
-    private static CrowdReport Checked(CrowdReport report) => report.Connected >= 0.99 * Peers && report.Lost.Count == 0
+    /// <summary>Rejects figures for which peers were missing. A smoke run has no valid figures, and may run on a busy machine.</summary>
+    private static CrowdReport Checked(CrowdReport report) => Sizes.IsSmoke || (report.Connected >= 0.99 * Peers && report.Lost.Count == 0)
         ? report
         : throw new InvalidOperationException($"{report.Connected} of {Peers} peers are connected, and {report.Lost.Count} were cut off");
 
     private static async Task<Usage> MeasureWallets(ScaledCluster cluster)
     {
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{cluster.Gateways[^1].HttpPort}/") };
+        http.Timeout = Eventually.Limit;
         using var end = new CancellationTokenSource();
         var open = new List<Task>();
         while (open.Count < Wallets)
@@ -168,9 +172,14 @@ internal static class ScaleBenchmark
     {
         public override string ToString()
         {
-            double[] blocks =
-                [.. report.LastHeard.Select(last => Stopwatch.GetElapsedTime(cluster.SealedAt(last.Key), last.Value).TotalSeconds).Order()];
-            return $"{blocks[blocks.Length / 2]:0.00}, {blocks[^1]:0.00} ({blocks.Length} blocks) | {report.SlowestAnswer.TotalSeconds:0.00}";
+            var blocks = new Latencies(report.LastHeard.Count);
+            foreach (var (height, heard) in report.LastHeard)
+            {
+                if (cluster.SealedAt(height) is { } time) blocks.Add(time, heard);
+            }
+
+            return $"{blocks.Quantile(0.5) / 1000:0.00}, {blocks.Quantile(1) / 1000:0.00} ({report.LastHeard.Count} blocks) "
+                + $"| {report.SlowestAnswer.TotalSeconds:0.00}";
         }
     }
 }

@@ -16,24 +16,23 @@ namespace BloomCoin.Benchmarks.Scale;
 /// </summary>
 internal sealed class ScaledCluster : IAsyncDisposable
 {
-    public const int PaymentsPerSecond = 500;
-
-    private const uint BlockTime = 5;
+    public static readonly int PaymentsPerSecond = Sizes.Rate(500);
 
     private const string Headers = "headers";
 
+    private static readonly uint BlockTime = Sizes.BlockTime(5);
+
     private readonly PostgreSqlServer _server = PostgreSqlServer.CountingStatements();
-    private readonly HttpClient _http = new();
+    private readonly HttpClient _http = new() { Timeout = Eventually.Limit };
     private readonly CancellationTokenSource _end = new();
     private readonly ConcurrentDictionary<uint, long> _sealedAt = [];
     private readonly Deployment _network;
     private NodeUnderTest? _compute;
-    private NpgsqlDataSource _database = null!;
+    private NpgsqlDataSource? _database;
     private Task _paying = Task.CompletedTask;
     private string[] _settings = [];
 
-    private ScaledCluster(Deployment network, IBloomClient sealer) =>
-        (_network, Sealer, Chain) = (network, sealer, new SealedHeaders(network.Payers.Network.GenesisHash));
+    private ScaledCluster(Deployment network) => (_network, Chain) = (network, new SealedHeaders(network.Payers.Network.GenesisHash));
 
     /// <summary>Raised when <see cref="Chain"/> has a new block.</summary>
     public event EventHandler? Sealed;
@@ -45,15 +44,23 @@ internal sealed class ScaledCluster : IAsyncDisposable
     /// <summary>The resident memory of all gateways together and of the compute silo, in bytes.</summary>
     public (long Gateways, long Compute) Memory => (Gateways.Sum(gateway => gateway.Memory), _compute!.Memory);
 
-    private IBloomClient Sealer { get; }
+    private IBloomClient Sealer { get; set; } = null!;
 
     /// <summary>Starts the cluster with one gateway. Each gateway has a place for all <paramref name="peers"/>, and is far from full.</summary>
     public static async Task<ScaledCluster> Start(int peers)
     {
         var network = await Deployment.OnSqlite(new(Sealers: 1) { BlockTime = BlockTime, HasVotes = false }, "--Bloom:Gateway:MaxPeers=0");
-        var cluster = new ScaledCluster(network, await network.Nodes[0].Client());
-        await cluster.StartSilos(Math.Min(2 * peers, 100_000));
-        return cluster;
+        var cluster = new ScaledCluster(network);
+        try
+        {
+            await cluster.StartSilos(Math.Min(2 * peers, 100_000));
+            return cluster;
+        }
+        catch
+        {
+            await cluster.DisposeAsync();   // its processes would outlive this program
+            throw;
+        }
     }
 
     /// <summary>Starts this program with a hidden verb. The child reads commands, among them the headers after each block.</summary>
@@ -107,15 +114,16 @@ internal sealed class ScaledCluster : IAsyncDisposable
     /// <inheritdoc cref="NodeUnderTest.DescribeClosed"/>
     public Task<string> DescribeClosed() => NodeUnderTest.DescribeClosed(Gateways, _http);
 
-    /// <summary>Returns the timestamp at which the sealer reported the block of a height.</summary>
-    public long SealedAt(uint height) => _sealedAt[height];
+    /// <summary>Returns the timestamp at which the sealer reported the block of a height; null if it has not reported it.</summary>
+    public long? SealedAt(uint height) => _sealedAt.TryGetValue(height, out var time) ? time : null;
 
     /// <summary>Waits until shortly before the next block. A measurement that begins and ends then has all the work for its blocks.</summary>
     public async Task BetweenBlocks()
     {
         var height = Chain.Height;
-        await Eventually.True("there is a new block", () => Chain.Height > height);
-        await Task.Delay(TimeSpan.FromSeconds(BlockTime - 1), TimeProvider.System);
+        await Eventually.True("there is a new block", () => Chain.Height > height || _paying.IsCompleted);
+        if (_paying.IsCompleted) await _paying;
+        await Task.Delay(Sizes.Seconds(BlockTime - 1), TimeProvider.System);
     }
 
     /// <summary>Returns what the cluster uses each second, over some time.</summary>
@@ -123,7 +131,7 @@ internal sealed class ScaledCluster : IAsyncDisposable
     {
         var (before, start) = (await ReadUsage(), Stopwatch.GetTimestamp());
         var connections = 0L;
-        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(5));
+        using var timer = new PeriodicTimer(Sizes.Seconds(5));
         while (Stopwatch.GetElapsedTime(start) < duration && await timer.WaitForNextTickAsync())
             connections = Math.Max(connections, await Query("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'bloomcoin'"));
         if (_paying.IsCompleted) await _paying;
@@ -135,14 +143,15 @@ internal sealed class ScaledCluster : IAsyncDisposable
         await _end.CancelAsync();
         await _paying.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         KillSilos();
-        IDisposable[] owned = [_database, _http, _end];
-        foreach (var one in owned) one.Dispose();
+        IDisposable?[] owned = [_database, _http, _end];
+        foreach (var one in owned) one?.Dispose();
         await _server.DisposeAsync();
         await _network.DisposeAsync();
     }
 
     private async Task StartSilos(int places)
     {
+        Sealer = await _network.Nodes[0].Client();
         _paying = Pay();
         var database = await _server.CreateDatabase();
         _database = NpgsqlDataSource.Create(database);
@@ -167,7 +176,7 @@ internal sealed class ScaledCluster : IAsyncDisposable
         for (var paid = 0; !following.IsCompleted && await timer.WaitForNextTickAsync(_end.Token);)
         {
             var due = Math.Min(1000, (int)(Stopwatch.GetElapsedTime(start).TotalSeconds * PaymentsPerSecond) - paid);
-            await Submit(_network.Payers.Pay(due));
+            if (due > 0) await Submit(_network.Payers.Pay(due));
             paid += due;
         }
 
@@ -196,12 +205,12 @@ internal sealed class ScaledCluster : IAsyncDisposable
         await Query("SELECT sum(calls)::bigint FROM pg_stat_statements"),
         Gateways.Sum(gateway => gateway.Cpu.TotalMicroseconds),
         _compute.Cpu.TotalMicroseconds,
-        (await _server.GetProcessorTime()).TotalMicroseconds);
+        (await Transient.ReadCpu(_server)).TotalMicroseconds);
 
     private async Task<long> Query(string sql)
     {
 #pragma warning disable CA2100 // The texts are constants of this file.
-        await using var command = _database.CreateCommand(sql);
+        await using var command = _database!.CreateCommand(sql);
 #pragma warning restore CA2100
         return (long)(await command.ExecuteScalarAsync())!;
     }

@@ -20,13 +20,13 @@ internal static class SyncBenchmark
     /// <summary>The target for the processor time of a block, relative to that of its signatures and its store.</summary>
     private const double CostMark = 1.25;
 
-    private const int Runs = 3;
-
     /// <summary>
     /// The blocks of a generated chain for each of its peers. A node may send one peer 20 GET_BLOCKS at once (spec/wire-protocol 5.3), and the first is small.
     /// A longer chain would measure that limit.
     /// </summary>
     private const int FromEachPeer = 9_000;
+
+    private static readonly int Runs = Sizes.Runs(3), MostPeers = Sizes.Nodes(4);
 
     public static async Task Run()
     {
@@ -34,17 +34,17 @@ internal static class SyncBenchmark
         Console.WriteLine($"| chain | store | source | blocks/s, median of {Runs} | range | us of a core per block "
             + $"| relative to the baseline | target {Mark} | cost relative to signatures and store, target {CostMark} |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|");
-        await OnBothStores(BenchChain.Reference(), [1, 3]);
-        await OnBothStores(BenchChain.Generate(FromEachPeer), [1]);
-        var longest = BenchChain.Generate(4 * FromEachPeer);   // takes some seconds, so that compiling the node's code matters less
-        await OnBothStores(longest, [4]);
-        await CompareTls(longest, peers: 4);
-
-        async Task OnBothStores(BenchChain chain, int[] peers)
+        var longest = Generate(MostPeers);   // its sync takes some seconds, so that compiling the node's code matters less
+        (BenchChain Chain, int[] Peers)[] cases = [(BenchChain.Reference(), [1, 3]), (Generate(1), [1]), (longest, [MostPeers])];
+        foreach (var (chain, peers) in Sizes.Cases(cases))
         {
             await Run(chain, peers, "SQLite", () => Task.FromResult<string?>(null));
             await Run(chain, peers, "PostgreSQL", async () => await server.CreateDatabase());
         }
+
+        await CompareTls(longest, MostPeers);
+
+        static BenchChain Generate(int peers) => BenchChain.Generate(Sizes.Blocks(peers * FromEachPeer));
     }
 
     private static async Task Run(BenchChain chain, int[] sources, string name, Func<Task<string?>> database)

@@ -1,0 +1,88 @@
+using System.Text.RegularExpressions;
+using BloomCoin.Testing;
+using BloomCoin.Testing.Processes;
+
+namespace BloomCoin.Benchmarks.Tests;
+
+/// <summary>Starts the program of <c>./dev bench</c>. The tests are in one class, so that only one benchmark runs at a time.</summary>
+[Trait("Needs", "Processes")]
+public sealed partial class BenchmarkTests
+{
+    private const string Smoke = "--smoke", List = "--list";
+
+    /// <summary>The output folder of this build below a project, such as bin/Release/net10.0.</summary>
+    private static readonly string Output =
+        Path.GetRelativePath(RepositoryFile.Path("tests", "BloomCoin.Benchmarks.Tests"), AppContext.BaseDirectory);
+
+    private static readonly string Program = RepositoryFile.Path("tests", "BloomCoin.Benchmarks", Output, "BloomCoin.Benchmarks.dll");
+
+    /// <summary>The benchmarks that have a smoke run, each as its name and what it needs.</summary>
+    private static readonly Lazy<Task<string[]>> SmokeRuns = new(() => Run(List, Smoke));
+
+    public static async Task<TheoryData<string>> Names(bool needsPostgreSql) =>
+    [
+        .. from line in await SmokeRuns.Value
+           let words = line.Split(' ')
+           where words.Contains("PostgreSQL") == needsPostgreSql
+           select words[0],
+    ];
+
+    [Theory, MemberData(nameof(Names), false), Trait("Needs", "Time"), NeedsLinux("the signals and /proc, which benchmarks use")]
+    public Task A_benchmark_prints_its_table(string name) => AssertPrintsTable(name);
+
+    [Theory, MemberData(nameof(Names), true), Trait("Needs", "Time"), Trait("Needs", "PostgreSQL"), NeedsLinux("its PostgreSQL server")]
+    public Task A_benchmark_with_PostgreSQL_prints_its_table(string name) => AssertPrintsTable(name);
+
+    [Fact]
+    public async Task An_alias_selects_its_benchmark_once() =>
+        Assert.Equal(["latency", "burst"], await Run(List, "finality", "burst", "lasting", "latency"));
+
+    [Fact]
+    public async Task A_run_without_names_has_no_alias()
+    {
+        var names = await Run(List);
+        Assert.Single(names, "latency");
+        Assert.Empty(names.Intersect(["finality", "lasting"]));
+    }
+
+    [Theory]
+    [InlineData("no-such-benchmark")]
+    [InlineData("join", Smoke)]   // its full size takes hours
+    public async Task A_name_that_cannot_run_is_rejected(params string[] arguments)
+    {
+        await using var bench = ChildProcess.StartCommand("bench", ["dotnet", Program, List, .. arguments]);
+        var (code, lines) = await bench.ExitAndLines();
+        Assert.Equal(2, code);
+        Assert.StartsWith($"bench: {arguments[0]} is not one of: headers, ", lines, StringComparison.Ordinal);
+    }
+
+    private static async Task AssertPrintsTable(string name) => Assert.Matches(TableWithRow(), string.Join('\n', await Run(Smoke, name)));
+
+    /// <summary>Runs the program, asserts that it succeeds, and returns its output.</summary>
+    private static async Task<string[]> Run(params string[] arguments)
+    {
+        var folder = Directory.CreateTempSubdirectory("bloom-bench-test-");   // BenchmarkDotNet writes into the working directory
+        try
+        {
+            await using var bench = ChildProcess.StartCommand("bench", ["dotnet", Program, .. arguments], folder.FullName);
+
+            // A benchmark starts many nodes in turn, so the limit for a hang applies to each line.
+            while (!bench.HasExited)
+            {
+                var printed = bench.Output.Count;
+                await Eventually.True("the benchmark prints a line or ends", () => bench.HasExited || bench.Output.Count > printed);
+            }
+
+            Assert.True(await bench.Exit() == 0, bench.Everything);
+            return [.. bench.Output];
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    /// <summary>Matches the line under the heading of a table, and a row with a digit.</summary>
+    [GeneratedRegex(@"^\|---.*\n\|.*\d", RegexOptions.Multiline, Timeout.Infinite)]
+    private static partial Regex TableWithRow();
+}

@@ -1,0 +1,21 @@
+namespace BloomCoin.Benchmarks;
+
+/// <summary>A benchmark that the command line can name.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Run">Measures, and prints the tables.</param>
+/// <param name="Smoke">Whether it has a smoke run, and what that needs.</param>
+internal sealed record Benchmark(string Name, Func<Task> Run, Smoke Smoke = Smoke.None)
+{
+    /// <summary>Other names that select it.</summary>
+    public IReadOnlyList<string> Aliases { get; init; } = [];
+
+    public bool HasName(string name) => name == Name || Aliases.Contains(name);
+}
+
+/// <summary>The kinds of smoke runs. A benchmark has one if all of its sizes pass through <see cref="Sizes"/>.</summary>
+internal enum Smoke
+{
+    None,
+    Alone,
+    WithPostgreSql,
+}
