@@ -69,8 +69,8 @@ public sealed partial class BenchmarkTests
             // A benchmark starts many nodes in turn, so the limit for a hang applies to each line.
             while (!bench.HasExited)
             {
-                var printed = bench.Output.Count;
-                await Eventually.True("the benchmark prints a line or ends", () => bench.HasExited || bench.Output.Count > printed);
+                var printed = CountLines(bench);
+                await Eventually.True("the benchmark prints a line or ends", () => bench.HasExited || CountLines(bench) > printed);
             }
 
             Assert.True(await bench.Exit() == 0, bench.Everything);
@@ -81,6 +81,8 @@ public sealed partial class BenchmarkTests
             folder.Delete(recursive: true);
         }
     }
+
+    private static int CountLines(ChildProcess process) => process.Output.Count + process.Errors.Count;
 
     /// <summary>Matches the line under the heading of a table, and a row with a digit.</summary>
     [GeneratedRegex(@"^\|---.*\n\|.*\d", RegexOptions.Multiline, Timeout.Infinite)]

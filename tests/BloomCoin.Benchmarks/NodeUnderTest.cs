@@ -69,6 +69,9 @@ internal sealed class NodeUnderTest : IDisposable
         try
         {
             await node._process.ReadLine("is ready on");
+
+            // Several nodes start before a row is printed. Without this line, a test could take slow starts for a hang.
+            if (Sizes.IsSmoke) await Console.Error.WriteLineAsync("a node is ready");
             return node;
         }
         catch
