@@ -87,7 +87,9 @@ internal sealed class NodeUnderTest : IDisposable
     /// <summary>Returns the address of a route of the API.</summary>
     public Uri Api(string route) => new($"http://127.0.0.1:{HttpPort}/api/v1/{route}");
 
-    public async Task<Samples> ReadMetrics(HttpClient http) => new(await http.GetStringAsync(new Uri($"http://127.0.0.1:{HttpPort}/metrics")));
+    /// <summary>Returns the metrics. A starved node answers 408 at first.</summary>
+    public async Task<Samples> ReadMetrics(HttpClient http) =>
+        new(await Transient.Read("/metrics", () => http.GetStringAsync(new Uri($"http://127.0.0.1:{HttpPort}/metrics"))));
 
     /// <summary>Returns why some gateways have closed connections since their start, as in "3 HandshakeTimeout".</summary>
     public static async Task<string> DescribeClosed(IEnumerable<NodeUnderTest> gateways, HttpClient http)
