@@ -17,6 +17,9 @@ internal sealed class NodeUnderTest : IDisposable
     private static readonly string[] Program =
         Environment.GetEnvironmentVariable("BLOOM_BENCH_NODE") is { Length: > 0 } other ? [other] : ["dotnet", Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.dll")];
 
+    /// <summary>The variables that make the runtime compile each method once and optimised. A smoke run is too short for that.</summary>
+    private static readonly string[] Optimised = Sizes.IsSmoke ? [] : ["DOTNET_TieredCompilation=0", "DOTNET_ReadyToRun=0"];
+
     private readonly NodePorts _ports = NodePorts.Free();
     private readonly ChildProcess _process;
     private IHost? _app;
@@ -30,7 +33,7 @@ internal sealed class NodeUnderTest : IDisposable
     /// </summary>
     public static string[] AsNode =>
     [
-        "env", "DOTNET_TieredCompilation=0", "DOTNET_ReadyToRun=0", "dotnet", "exec",
+        "env", .. Optimised, "dotnet", "exec",
         "--runtimeconfig", Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.runtimeconfig.json"), Environment.GetCommandLineArgs()[0],
     ];
 
@@ -63,8 +66,19 @@ internal sealed class NodeUnderTest : IDisposable
 
     private static async Task<NodeUnderTest> WhenReady(NodeUnderTest node)
     {
-        await node._process.ReadLine("is ready on");
-        return node;
+        try
+        {
+            await node._process.ReadLine("is ready on");
+
+            // Several nodes start before a row is printed. Without this line, a test could take slow starts for a hang.
+            if (Sizes.IsSmoke) await Console.Error.WriteLineAsync("a node is ready");
+            return node;
+        }
+        catch
+        {
+            node.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Returns the arguments of a node that connects to others.</summary>
@@ -73,7 +87,9 @@ internal sealed class NodeUnderTest : IDisposable
     /// <summary>Returns the address of a route of the API.</summary>
     public Uri Api(string route) => new($"http://127.0.0.1:{HttpPort}/api/v1/{route}");
 
-    public async Task<Samples> ReadMetrics(HttpClient http) => new(await http.GetStringAsync(new Uri($"http://127.0.0.1:{HttpPort}/metrics")));
+    /// <summary>Returns the metrics. A starved node answers 408 at first.</summary>
+    public async Task<Samples> ReadMetrics(HttpClient http) =>
+        new(await Transient.Read("/metrics", () => http.GetStringAsync(new Uri($"http://127.0.0.1:{HttpPort}/metrics"))));
 
     /// <summary>Returns why some gateways have closed connections since their start, as in "3 HandshakeTimeout".</summary>
     public static async Task<string> DescribeClosed(IEnumerable<NodeUnderTest> gateways, HttpClient http)
