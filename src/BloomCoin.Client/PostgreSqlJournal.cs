@@ -6,29 +6,29 @@ namespace BloomCoin.Client;
 
 /// <summary>A journal that all replicas of a service share: the table <c>payment_journal</c> of a PostgreSQL database.</summary>
 /// <remarks>
-/// The first call creates the table if the search path has none. Each entry is committed durably by itself, also inside a
-/// <see cref="TransactionScope"/>, because no rollback takes a payment back. Failures are Npgsql's exceptions; repeat the id after one.
+/// The first call finds the table on the search path, and all later calls use that one. It creates the table only if the database has
+/// none, and throws <see cref="InvalidOperationException"/> if only a schema outside the search path has one.
+/// Each entry is committed durably by itself, also inside a <see cref="TransactionScope"/>, because no rollback takes a payment back.
+/// Other failures are Npgsql's exceptions; repeat the id after one.
 /// </remarks>
 /// <param name="database">The application's database. The journal does not dispose it.</param>
 public sealed class PostgreSqlJournal(NpgsqlDataSource database) : IPaymentJournal
 {
-    /// <summary>Needs the lock, because IF NOT EXISTS does not see the table that another replica is creating.</summary>
-    private const string CreateTable = """
-        DO $$ BEGIN
-            PERFORM pg_advisory_xact_lock(hashtext('payment_journal'));
-            CREATE TABLE IF NOT EXISTS payment_journal (id text, number integer, entry text NOT NULL, PRIMARY KEY (id, number));
-        END $$
+    private const string CreateTable =
+        "CREATE TABLE payment_journal (id text, number integer, entry text NOT NULL, PRIMARY KEY (id, number))";
+
+    /// <summary>The schemas that have a journal, and their places on the search path. The catalog also lists forbidden schemas.</summary>
+    private const string SelectSchemas = """
+        SELECT quote_ident(nspname), array_position(current_schemas(false), nspname)
+        FROM pg_catalog.pg_class c JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
+        WHERE relname = 'payment_journal' AND relkind IN ('r', 'p', 'v', 'f') AND relpersistence <> 't' ORDER BY 2 NULLS LAST, 1
         """;
 
     private const string CommitDurably =
         "SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') IN ('off', 'local')";
 
-    private const string Insert = """
-        INSERT INTO payment_journal (id, number, entry)
-        SELECT $1, $2, $3 WHERE $2 = (SELECT count(*) FROM payment_journal WHERE id = $1) ON CONFLICT DO NOTHING
-        """;
-
-    private volatile bool _hasTable;
+    /// <summary>The name of the table with its schema, because a pooler can give each call a session with another search path.</summary>
+    private string? _table;
 
     /// <summary>Whether the table was missing at the first call.</summary>
     public bool IsNew { get; private set; }
@@ -36,8 +36,8 @@ public sealed class PostgreSqlJournal(NpgsqlDataSource database) : IPaymentJourn
     public async Task<IReadOnlyList<string>> Read(string id, CancellationToken cancellation)
     {
         using var alone = OutsideTransactions();
-        await EnsureTable(cancellation);
-        await using var select = database.CreateCommand("SELECT number, entry FROM payment_journal WHERE id = $1 ORDER BY number");
+        var table = await GetTable(cancellation);
+        await using var select = database.CreateCommand($"SELECT number, entry FROM {table} WHERE id = $1 ORDER BY number");
         select.Parameters.AddWithValue(id);
         await using var rows = await select.ExecuteReaderAsync(cancellation);
         var entries = new List<string>();
@@ -53,8 +53,11 @@ public sealed class PostgreSqlJournal(NpgsqlDataSource database) : IPaymentJourn
     public async Task<bool> TryAppend(string id, int number, string entry, CancellationToken cancellation)
     {
         using var alone = OutsideTransactions();
-        await EnsureTable(cancellation);
-        var insert = new NpgsqlBatchCommand(Insert);
+        var table = await GetTable(cancellation);
+        var insert = new NpgsqlBatchCommand($"""
+            INSERT INTO {table} (id, number, entry)
+            SELECT $1, $2, $3 WHERE $2 = (SELECT count(*) FROM {table} WHERE id = $1) ON CONFLICT DO NOTHING
+            """);
         foreach (var value in (object[])[id, number, entry]) insert.Parameters.AddWithValue(value);
         await using var transaction = database.CreateBatch();
         transaction.BatchCommands.Add(new NpgsqlBatchCommand(CommitDurably));
@@ -66,17 +69,43 @@ public sealed class PostgreSqlJournal(NpgsqlDataSource database) : IPaymentJourn
 
     private static TransactionScope OutsideTransactions() => new(TransactionScopeOption.Suppress, TransactionScopeAsyncFlowOption.Enabled);
 
-    private async Task EnsureTable(CancellationToken cancellation)
+    /// <summary>Returns the schema of the first journal on the search path; null if the database has no journal.</summary>
+    private static async Task<string?> FindSchema(NpgsqlConnection session, CancellationToken cancellation)
     {
-        if (_hasTable) return;
-        await using var isMissing = database.CreateCommand("SELECT to_regclass('payment_journal') IS NULL");
-        if (await isMissing.ExecuteScalarAsync(cancellation) is true)
+        await using var select = new NpgsqlCommand(SelectSchemas, session);
+        await using var rows = await select.ExecuteReaderAsync(cancellation);
+        var hidden = new List<string>();
+        while (await rows.ReadAsync(cancellation))
         {
-            await using var create = database.CreateCommand(CreateTable);
-            await create.ExecuteNonQueryAsync(cancellation);
-            IsNew = true;
+            if (!await rows.IsDBNullAsync(1, cancellation)) return rows.GetString(0);
+            hidden.Add(rows.GetString(0));
         }
 
-        _hasTable = true;
+        return hidden.Count == 0 ? null : throw new InvalidOperationException(
+            $"the database has a payment journal in the schema {string.Join(" and in ", hidden)}, which this session does not see, and a "
+            + "new journal would pay its orders again: add the schema to Search Path in the connection string or to the login's "
+            + "search_path, and grant the login its use. For a separate journal, create the table payment_journal yourself");
+    }
+
+    private async Task<string> GetTable(CancellationToken cancellation)
+    {
+        if (_table is { } known) return known;
+        await using var session = await database.OpenConnectionAsync(cancellation);
+
+        // First uses take turns. At a higher isolation level, the query would miss a table that was created during the wait.
+        await using var transaction = await session.BeginTransactionAsync(System.Data.IsolationLevel.ReadCommitted, cancellation);
+        await using var wait = new NpgsqlCommand("SELECT pg_advisory_xact_lock(hashtext('payment_journal'))", session);
+        await wait.ExecuteNonQueryAsync(cancellation);
+        var schema = await FindSchema(session, cancellation);
+        if (schema is null)
+        {
+            await using var create = new NpgsqlCommand(CreateTable, session);
+            await create.ExecuteNonQueryAsync(cancellation);
+            (schema, IsNew) = (await FindSchema(session, cancellation), true);
+        }
+
+        await transaction.CommitAsync(cancellation);
+        Interlocked.CompareExchange(ref _table, $"{schema}.payment_journal", null);
+        return _table;
     }
 }
