@@ -17,7 +17,20 @@ public sealed record PaymentRequestFacts(
 
 /// <summary>A table of payees to read, such as copied cells of a spreadsheet.</summary>
 /// <param name="Table">The rows, with the columns address, amount and reference. A row names them, or they have this order.</param>
-public sealed record PayeeTable([property: JsonPropertyName("table")] string? Table) : ApiRecord;
+public sealed record PayeeTable([property: JsonPropertyName("table")] string? Table) : ApiRecord
+{
+    /// <summary>The name of the column with the addresses to pay, or its number from 1; null to find it by its name.</summary>
+    [JsonPropertyName("address_column")]
+    public string? AddressColumn { get; init; }
+
+    /// <summary>The name or number of the column with the amounts to pay; null to find it by its name.</summary>
+    [JsonPropertyName("amount_column")]
+    public string? AmountColumn { get; init; }
+
+    /// <summary>The names or numbers of the columns that do not count, even if they mark rows as paid or name a currency.</summary>
+    [JsonPropertyName("ignored_columns")]
+    public IReadOnlyList<string>? IgnoredColumns { get; init; }
+}
 
 /// <summary>What a table of payees says. Amounts are in units.</summary>
 /// <param name="Count">The number of payees.</param>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 
 namespace BloomCoin.Keys;
@@ -6,7 +7,7 @@ namespace BloomCoin.Keys;
 /// <param name="Names">The row with the names of the columns; null if the table has none.</param>
 internal sealed partial record PayeeColumns(TableRow? Names, int Address, int Amount, int Reference, int Currency)
 {
-    /// <summary>What other wallets call the column of addresses. The first of these names that a table has counts.</summary>
+    /// <summary>What other wallets call the column of addresses. The first of these names that a table has is read.</summary>
     private static readonly string[] AddressNames =
     [
         "address", "recipient address", "receiver address", "payee address", "wallet address", "to address", "wallet",
@@ -15,23 +16,42 @@ internal sealed partial record PayeeColumns(TableRow? Names, int Address, int Am
 
     private static readonly string[] CurrencyNames = ["currency", "ccy", "coin", "symbol", "asset", "token"];
 
-    /// <summary>The columns of a table without a row of names.</summary>
-    public static PayeeColumns Unnamed { get; } = new(null, Address: 0, Amount: 1, Reference: 2, Currency: -1);
-
     /// <summary>The number of columns.</summary>
     public int Count => Names?.Cells.Count ?? 3;
 
-    /// <summary>Returns whether a row names the columns of addresses and of amounts.</summary>
-    public static bool AreNamedBy(TableRow row) =>
-        row.Cells.Any(cell => AddressNames.Contains(NameOf(cell))) && row.Cells.Any(cell => AmountName().IsMatch(NameOf(cell)));
+    /// <summary>The columns that the payer has chosen, to be read or ignored. They need no second look.</summary>
+    public IReadOnlySet<int> Chosen { get; private init; } = new HashSet<int>();
 
-    /// <summary>Reads a row for which <see cref="AreNamedBy"/> is true.</summary>
-    /// <returns>The columns, or what is wrong, as the end of a sentence that begins with the line.</returns>
-    public static (PayeeColumns? Columns, string? Fault) Read(TableRow row, string symbol)
+    /// <summary>Returns whether a row names the columns of addresses and of amounts.</summary>
+    public static bool AreNamedBy(TableRow row, ColumnChoice choice)
     {
-        var names = row.Cells.Select(NameOf).ToList();
-        var addresses = FindAll(name => name == Array.Find(AddressNames, names.Contains));
-        var amounts = FindAll(name => UnitOf(name) is { } unit && (unit == "" || unit.Equals(symbol, StringComparison.OrdinalIgnoreCase)));
+        var names = row.Cells.Select(cell => NameOf(cell.Text)).ToList();
+        return (names.Exists(AddressNames.Contains) || Has(choice.Address)) && (names.Exists(AmountName().IsMatch) || Has(choice.Amount));
+
+        bool Has(string? chosen) => NameOf(chosen ?? "") is var name && name.Any(char.IsLetter) && names.Contains(name);
+    }
+
+    /// <summary>Finds the columns.</summary>
+    /// <param name="row">A row for which <see cref="AreNamedBy"/> is true; null if the table has none.</param>
+    /// <param name="symbol">The symbol of the network's coins.</param>
+    /// <param name="choice">The columns that the payer has chosen.</param>
+    /// <returns>The columns, or what is wrong, as the end of a sentence that begins with the line.</returns>
+    public static (PayeeColumns? Columns, string? Fault) Read(TableRow? row, string symbol, ColumnChoice choice)
+    {
+        List<string> cells = row is null ? ["address", "amount", "reference"] : [.. row.Cells.Select(cell => cell.Text)];
+        var (chosen, byName) = (new HashSet<int>(), Enumerable.Range(0, cells.Count).ToLookup(column => NameOf(cells[column])));
+        foreach (var name in choice.Ignored.Append(choice.Address).Append(choice.Amount).OfType<string>().DistinctBy(NameOf))
+        {
+            var found = FindChosen(name);
+            if (found.Count == 0) return (null, $"has no column \"{TableRow.Excerpt(name)}\"");
+            chosen.UnionWith(found);
+        }
+
+        var names = cells.Select((cell, column) => chosen.Contains(column) ? "" : NameOf(cell)).ToList();
+        var best = Array.Find(AddressNames, names.Contains);
+        var addresses = choice.Address is null ? FindAll(name => name == best) : FindChosen(choice.Address);
+        var amounts = choice.Amount is null ? FindAll(name => UnitOf(name) is { } unit && (unit == "" || IsSymbol(unit)))
+            : FindChosen(choice.Amount);
         var references = FindAll(name => name == "reference");
         var currencies = FindAll(CurrencyNames.Contains);
 
@@ -39,11 +59,23 @@ internal sealed partial record PayeeColumns(TableRow? Names, int Address, int Am
         var twice = addresses.Count > 1 ? "address" : amounts.Count > 1 ? "amount" : references.Count > 1 ? "reference"
             : currencies.Count > 1 ? "currency" : null;
         if (twice is not null) return (null, $"names the column {twice} twice");
-        if (amounts.Count == 0)
-            return (null, $"has the column {TableRow.Excerpt(row[names.FindIndex(AmountName().IsMatch)])}, but the coins are {symbol}");
-        return (new PayeeColumns(row, addresses[0], amounts[0], references.FirstOrDefault(-1), currencies.FirstOrDefault(-1)), null);
+        var foreign = amounts is [var only]
+            ? (ColumnAmbiguity.WordsOf(cells[only]).Any(word => !IsSymbol(word) && Currencies.Contains(word)) ? only : -1)
+            : names.FindIndex(AmountName().IsMatch);
+        if (foreign >= 0) return (null, $"has the column {TableRow.Excerpt(cells[foreign])}, but the coins are {symbol}");
+        if (addresses.Count == 0 || amounts.Count == 0) return (null, "has no column left for the addresses or the amounts");
+        return (new(row, addresses[0], amounts[0], references.FirstOrDefault(-1), currencies.FirstOrDefault(-1)) { Chosen = chosen }, null);
+
+        bool IsSymbol(string text) => text.Equals(symbol, StringComparison.OrdinalIgnoreCase);
 
         List<int> FindAll(Func<string, bool> matches) => [.. Enumerable.Range(0, names.Count).Where(column => matches(names[column]))];
+
+        List<int> FindChosen(string name)
+        {
+            List<int> named = NameOf(name) is { Length: > 0 } plain ? [.. byName[plain]] : [];
+            var isNumber = int.TryParse(name, CultureInfo.InvariantCulture, out var number) && number >= 1 && number <= cells.Count;
+            return named.Count == 0 && isNumber ? [number - 1] : named;
+        }
     }
 
     /// <summary>Returns whether the cells of a column count.</summary>
@@ -54,7 +86,7 @@ internal sealed partial record PayeeColumns(TableRow? Names, int Address, int Am
         ? $"the column \"{TableRow.Excerpt(name)}\""
         : $"column {column + 1}";
 
-    private static string NameOf(TableCell cell) => cell.Text.Length > 40 ? "" : Blanks().Replace(cell.Text, " ").Trim().ToLowerInvariant();
+    private static string NameOf(string cell) => cell.Length > 40 ? "" : Blanks().Replace(cell, " ").Trim().ToLowerInvariant();
 
     /// <summary>Returns the currency in the name of a column of amounts, which is empty for "amount"; null for another column.</summary>
     private static string? UnitOf(string name) => AmountName().Match(name) is { Success: true } match ? match.Groups["unit"].Value : null;

@@ -25,20 +25,32 @@ public sealed record PayeeFile(IReadOnlyList<Payee> Payees, IReadOnlyList<string
     /// <summary>What the table has beside the payees: each further column, and each line of a title.</summary>
     public IReadOnlyList<string> Ignored { get; init; } = [];
 
+    /// <summary>
+    /// Those of the <see cref="Faults"/> that a <see cref="ColumnChoice"/> settles, such as two columns of addresses. Beside them,
+    /// <see cref="Payees"/> is only one of the possible readings.
+    /// </summary>
+    public IReadOnlyList<string> Ambiguities { get; init; } = [];
+
     /// <summary>Reads a file for a network whose coins are called BLOOM.</summary>
     public static PayeeFile Read(ReadOnlySpan<byte> content) => Read(content, NetworkDefinition.DefaultSymbol);
 
     /// <summary>Reads a file.</summary>
     /// <param name="content">The bytes of the file.</param>
     /// <param name="symbol">The symbol of the network's coins. Amounts in another currency are refused.</param>
-    public static PayeeFile Read(ReadOnlySpan<byte> content, string symbol)
+    public static PayeeFile Read(ReadOnlySpan<byte> content, string symbol) => Read(content, symbol, new ColumnChoice());
+
+    /// <summary>Reads a file with the columns that the payer has chosen.</summary>
+    /// <param name="content">The bytes of the file.</param>
+    /// <param name="symbol">The symbol of the network's coins. Amounts in another currency are refused.</param>
+    /// <param name="choice">The columns to pay from, and those to ignore.</param>
+    public static PayeeFile Read(ReadOnlySpan<byte> content, string symbol, ColumnChoice choice)
     {
         if (content.Length > MaxLength) return Unusable($"it has more than {MaxLength} bytes");
         if (content is [(byte)'P', (byte)'K', 3, 4, ..] or [0xd0, 0xcf, 0x11, 0xe0, ..])   // .xlsx and .ods; .xls
             return Unusable("it is a workbook: save the table as CSV");
         try
         {
-            return PayeeTableReader.Read(Decode(content), symbol);
+            return PayeeTableReader.Read(Decode(content), symbol, choice);
         }
         catch (DecoderFallbackException)
         {
@@ -47,6 +59,8 @@ public sealed record PayeeFile(IReadOnlyList<Payee> Payees, IReadOnlyList<string
     }
 
     internal static PayeeFile Unusable(string fault) => new([], [fault], []);
+
+    internal static PayeeFile Ambiguous(string fault) => Unusable(fault) with { Ambiguities = [fault] };
 
     private static string Decode(ReadOnlySpan<byte> content)
     {

@@ -23,28 +23,29 @@ internal sealed partial class PayeeTableReader
     private PayeeTableReader(PayeeColumns columns, List<TableRow> rows, char separator, string symbol) =>
         (_columns, _amounts, _separator, _symbol) = (columns, new(rows.Select(row => row[columns.Amount]), symbol), separator, symbol);
 
-    public static PayeeFile Read(string text, string symbol)
+    public static PayeeFile Read(string text, string symbol, ColumnChoice choice)
     {
         foreach (var separator in Separators)
         {
-            if (Rows(separator).FirstOrDefault(PayeeColumns.AreNamedBy) is not { } names) continue;
-            var (columns, fault) = PayeeColumns.Read(names, symbol);
-            return columns is null ? PayeeFile.Unusable($"line {names.Line} {fault}") : Read(columns, separator);
+            if (Rows(separator).FirstOrDefault(row => PayeeColumns.AreNamedBy(row, choice)) is { } names)
+                return Read(names, names.Line, separator);
         }
 
         // Without names, the table begins with an address or a link. Anything above it could be names that mean something else.
         foreach (var separator in Separators)
         {
             if (Rows(separator).FirstOrDefault() is { } first && OnlyPayee().IsMatch(first[0]))
-                return Read(PayeeColumns.Unnamed, separator);
+                return Read(names: null, first.Line, separator);
         }
 
         return PayeeFile.Unusable("no row names the columns address and amount");
 
         IEnumerable<TableRow> Rows(char separator) => TableRow.Split(text, separator).Take(MaxRows + 1);
 
-        PayeeFile Read(PayeeColumns columns, char separator)
+        PayeeFile Read(TableRow? names, int line, char separator)
         {
+            var (columns, fault) = PayeeColumns.Read(names, symbol, choice);
+            if (columns is null) return PayeeFile.Ambiguous($"line {line} {fault}");
             var rows = Rows(separator).ToList();
             if (rows.Count > MaxRows) return PayeeFile.Unusable($"it has more than {MaxRows} rows");
             rows.RemoveAll(row => row.Line == columns.Names?.Line && row.Fault is null && !HasAddress(row));
@@ -57,7 +58,7 @@ internal sealed partial class PayeeTableReader
         var titles = rows.TakeWhile(IsTitle).ToList();
         rows.RemoveRange(0, titles.Count);
         var (payees, faults, repeated) = (new List<Payee>(), new List<string>(), new List<string>());
-        var lines = new Dictionary<Payee, int>();
+        var (lines, read) = (new Dictionary<Payee, int>(), new List<TableRow>());
         foreach (var row in rows)
         {
             if (faults.Count == MaxFaults)
@@ -74,6 +75,7 @@ internal sealed partial class PayeeTableReader
             }
 
             payees.Add(payee!);
+            read.Add(row);
             if (!lines.TryAdd(payee!, row.Line)) repeated.Add($"line {row.Line} repeats line {lines[payee!]}");
         }
 
@@ -82,10 +84,17 @@ internal sealed partial class PayeeTableReader
             .Take(MaxIgnored + 1).ToList();
         if (ignored.Count > MaxIgnored) faults.Add($"it has more than {MaxIgnored} columns and lines that would be ignored: delete them");
         if (payees.Count + faults.Count == 0) faults.Add("it names nobody to pay");
+        var ambiguity = new ColumnAmbiguity(_columns, _amounts, read, _symbol);
+        List<string> ambiguities = ignored.Count > MaxIgnored ? [] : [.. filled.Order().Select(ambiguity.Find).OfType<string>()];
         var columns = $"addresses from {_columns.Describe(_columns.Address)}"
             + $", amounts in {_symbol} from {_columns.Describe(_columns.Amount)}"
             + (filled.Contains(_columns.Reference) ? $", references from {_columns.Describe(_columns.Reference)}" : "");
-        return new PayeeFile(payees, faults, repeated) { Columns = columns, Ignored = ignored };
+        return new PayeeFile(payees, [.. faults, .. ambiguities], repeated)
+        {
+            Columns = columns,
+            Ignored = ignored,
+            Ambiguities = ambiguities,
+        };
     }
 
     /// <summary>Returns whether a row stands above the names and pays nobody. Sorting moves payees there too.</summary>

@@ -72,6 +72,25 @@ public sealed class PayeeRoutesTests
     }
 
     [Fact]
+    public async Task An_ambiguous_table_has_no_outputs_until_its_columns_are_named()
+    {
+        using var web = await WebServer.Start();
+        var table = $"wallet\tto\tamount\tnet\tpaid\n{Payee}\t{new string('a', 64)}\t3\t2\tyes";
+        var read = await Post(web, table);
+        Assert.Equal((3, 0), (read["faults"]!.AsArray().Count, read["outputs"]!.AsArray().Count));
+
+        var request = new JsonObject
+        {
+            ["table"] = table,
+            ["address_column"] = "wallet",
+            ["amount_column"] = "net",
+            ["ignored_columns"] = new JsonArray("paid"),
+        };
+        read = await Json(await web.Post("/api/v1/payees", "application/json", request.ToJsonString()));
+        Assert.Equal(200_000_000ul, Assert.Single(read["outputs"]!.AsArray())!["amount"]!.GetValue<ulong>());
+    }
+
+    [Fact]
     public async Task The_code_of_a_link_is_an_image_and_nothing_else_is_drawn()
     {
         using var web = await WebServer.Start();

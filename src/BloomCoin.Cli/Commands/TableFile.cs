@@ -6,27 +6,28 @@ namespace BloomCoin.Cli.Commands;
 /// <summary>Reads a table of payees from a file, and says how it was understood.</summary>
 internal static class TableFile
 {
-    /// <summary>
-    /// Reads a table. Returns null after it has printed every line with a fault, because nobody is paid while there is one.
-    /// </summary>
+    /// <summary>Reads a table, which may have faults. Returns null after it has printed why the file cannot be read.</summary>
     /// <param name="symbol">The symbol of the network's coins.</param>
-    public static PayeeFile? Read(CommandContext context, string path, string symbol)
+    public static PayeeFile? Read(CommandContext context, string path, string symbol, ColumnChoice choice)
     {
-        PayeeFile table;
         try
         {
             using var file = File.OpenRead(path);
             var content = new byte[PayeeFile.MaxLength + 1];
-            table = PayeeFile.Read(content.AsSpan(0, file.ReadAtLeast(content, content.Length, throwOnEndOfStream: false)), symbol);
+            return PayeeFile.Read(content.AsSpan(0, file.ReadAtLeast(content, content.Length, throwOnEndOfStream: false)), symbol, choice);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
             context.End(ExitCode.Unusable, BlockFile.Describe("read", path, e));
             return null;
         }
+    }
 
+    /// <summary>Prints every fault, because nobody is paid while there is one, and returns the exit code.</summary>
+    public static int Refuse(this PayeeFile table, CommandContext context, string path)
+    {
         foreach (var fault in table.Faults) context.End(ExitCode.Unusable, $"{path}: {fault}");
-        return table.Faults.Count == 0 ? table : null;
+        return table.Ambiguities.Count > 0 ? context.End(ExitCode.Unusable, ColumnOptions.Advice) : ExitCode.Unusable;
     }
 
     /// <summary>Returns the sum of all amounts, in units.</summary>

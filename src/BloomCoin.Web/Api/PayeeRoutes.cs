@@ -74,11 +74,17 @@ internal static class PayeeRoutes
     private static async Task<Results<Ok<PayeesFacts>, ProblemHttpResult>> ReadPayees([FromServices] ChainParameters network, PayeeTable payees, CancellationToken cancellation)
     {
         if (payees.Table is null) return Problem.Malformed("table is missing");
-        if (payees.Table.Length <= MaxShortTable) return TypedResults.Ok(Read(payees.Table, network));
+        var choice = new ColumnChoice
+        {
+            Address = payees.AddressColumn,
+            Amount = payees.AmountColumn,
+            Ignored = payees.IgnoredColumns ?? [],
+        };
+        if (payees.Table.Length <= MaxShortTable) return TypedResults.Ok(Read(payees.Table, choice, network));
         await Turn.WaitAsync(cancellation);
         try
         {
-            return TypedResults.Ok(Read(payees.Table, network));
+            return TypedResults.Ok(Read(payees.Table, choice, network));
         }
         finally
         {
@@ -86,9 +92,9 @@ internal static class PayeeRoutes
         }
     }
 
-    private static PayeesFacts Read(string table, ChainParameters network)
+    private static PayeesFacts Read(string table, ColumnChoice choice, ChainParameters network)
     {
-        var file = PayeeFile.Read(Encoding.UTF8.GetBytes(table), network.Symbol);
+        var file = PayeeFile.Read(Encoding.UTF8.GetBytes(table), network.Symbol, choice);
         var stranger = Payee.RefuseNetwork(file.Payees, network.Name, network.GenesisHash.ToString());
         string[] faults = [.. file.Faults, .. stranger is null ? Array.Empty<string>() : [stranger]];
         var outputs = faults.Length > 0 ? [] : Convert(file.Payees.SelectMany(payee => payee.ToOutputs()));

@@ -51,9 +51,20 @@ export function paying(checkOut) {
 
 function payingMany(checkOut) {
   const table = make("textarea", { id: "payees", rows: 5, required: true, spellcheck: false, placeholder: "address\tamount\treference" });
+  const fields = ["address-column", "amount-column", "ignored-columns"].map(id => make("input", { id, autocomplete: "off" }));
+  const choice = make("div", { id: "columns", className: "beside", hidden: true },
+    ["Column of addresses", "Column of amounts", "Columns to ignore"].map((name, i) => make("label", null, name, fields[i])));
+  const request = () => {
+    const [address, amount, ignored] = fields.map(field => field.value.trim() || undefined);
+    return { table: table.value, address_column: address, amount_column: amount, ignored_columns: ignored?.split(/\s*,\s*/) };
+  };
+
+  // A choice of columns holds only for the table for which it was made.
+  table.oninput = () => fields.forEach(field => field.value = "");
   const result = make("div", { className: "result" }), check = async () => {
-    const text = table.value, { payees, outputs, faults, repeated, columns, ignored = [] } = await post("payees", { table: text });
-    if (text !== table.value) return;
+    const sent = request(), { payees, outputs, faults, repeated, columns, ignored = [] } = await post("payees", sent);
+    if (JSON.stringify(sent) !== JSON.stringify(request())) return;
+    if (faults.length > 0) choice.hidden = false;
     if (faults.length > 0) return replace(result, faults.map(fault));
     await checkOut({ payees, outputs }, make("ul", { className: "plain notes" },
       columns && make("li", null, `Read: ${columns}`),
@@ -63,7 +74,7 @@ function payingMany(checkOut) {
   return make("details", null, make("summary", null, "Pay several at once"),
     make("form", { id: "pay-many", onsubmit: submitting(result, check) },
       make("label", null, "Copy the cells of a spreadsheet, with the columns address, amount and reference", table),
-      make("button", null, "Check")),
+      choice, make("button", null, "Check")),
     result);
 }
 

@@ -84,6 +84,16 @@ public sealed class NetworkCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_table_of_allocations_with_two_amounts_needs_the_name_of_one()
+    {
+        var table = _app.PathOf("owners.csv");
+        await File.WriteAllTextAsync(table, $"address;amount;net\n{TestBlocks.Bob};3;2");
+        Assert.Equal(2, await _app.Run("network", "new", Folder, "--sealers", "1", "--allocate", table));
+        Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "1", "--allocate", table, "--amount-column", "net"));
+        Assert.Equal($"{table}: 1 rows with 2.00000000 BLOOM", _app.Fact("table"));
+    }
+
+    [Fact]
     public async Task Without_coins_the_definition_says_nothing_about_them()
     {
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "1"));

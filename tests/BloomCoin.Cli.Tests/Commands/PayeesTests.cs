@@ -197,6 +197,32 @@ public sealed class PayeesTests : IDisposable
         Assert.Equal($"0 2 {Convert.ToHexStringLower(Assert.Single(_node.Submitted).Bytes.Span)}", lines[3]);
     }
 
+    [Fact]
+    public async Task A_table_with_two_columns_of_addresses_is_paid_only_from_the_named_one_and_once()
+    {
+        _node.Own(_key.Address, 50 * Bloom);
+        await File.WriteAllTextAsync(Table, $"wallet,recipient,amount\n{TestBlocks.Alice},{TestBlocks.Bob},2\n");
+        Assert.Equal((2, 0, false), (await Pay("--yes"), Payments, File.Exists(Journal)));
+        Assert.Matches("(?s)\"wallet\".*\"recipient\".*--address-column", _app.Error);
+
+        Assert.Equal(0, await Pay("--yes", "--address-column", "recipient"));
+        Assert.Equal($"{TestBlocks.Bob}", $"{Assert.Single(_node.Waiting).Outputs[0].Address}");
+        Assert.Equal((2, 1), (await Pay("--yes"), Payments));
+        Assert.Contains("the same columns as before", _app.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]   // earlier versions began such tables
+    public async Task An_ambiguous_table_whose_journal_has_the_same_payees_is_continued()
+    {
+        _node.Own(_key.Address, 50 * Bloom);
+        Save(("2.5", "eur"));
+        Assert.Equal(0, await Pay("--yes"));
+        await File.WriteAllTextAsync(Table, $"{TestBlocks.Bob},2.5,eur\n");
+        Assert.Equal((0, 1), (await Pay("--yes"), Payments));
+        File.Delete(Journal);
+        Assert.Equal((2, 1), (await Pay("--yes"), Payments));
+    }
+
     private void Save(params (string Amount, string Reference)[] payees) => File.WriteAllText(
         Table, "address,amount,reference\n" + string.Concat(payees.Select(payee => $"{TestBlocks.Bob},{payee.Amount},{payee.Reference}\n")));
 

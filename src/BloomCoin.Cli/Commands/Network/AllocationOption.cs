@@ -18,6 +18,8 @@ internal sealed class AllocationOption : Option<string[]>
         HelpName = "ADDRESS=AMOUNT|FILE";
     }
 
+    public ColumnOptions Columns { get; } = new();
+
     /// <summary>
     /// Reads the values, and prints how each table was understood. Returns null after it has printed what is wrong with one.
     /// </summary>
@@ -29,7 +31,7 @@ internal sealed class AllocationOption : Option<string[]>
         {
             var read = value.Split('=') is [var owner, var amount] && !File.Exists(value)
                 ? ReadPair(context, owner, amount)
-                : ReadTable(context, value, symbol);
+                : ReadTable(context, value, symbol, Columns.Read(parsed));
             if (read is null) return null;
             allocations.AddRange(read.Select(payee => new TransactionOutput(payee.Amount, payee.Address)));
         }
@@ -46,9 +48,15 @@ internal sealed class AllocationOption : Option<string[]>
         return null;
     }
 
-    private static IReadOnlyList<Payee>? ReadTable(CommandContext context, string path, string symbol)
+    private static IReadOnlyList<Payee>? ReadTable(CommandContext context, string path, string symbol, ColumnChoice columns)
     {
-        if (TableFile.Read(context, path, symbol) is not { } table) return null;
+        if (TableFile.Read(context, path, symbol, columns) is not { } table) return null;
+        if (table.Faults.Count > 0)
+        {
+            table.Refuse(context, path);
+            return null;
+        }
+
         context.Report(null, sheet =>
         {
             sheet.Add("table", $"{path}: {table.Payees.Count} rows with {Amount.Format(table.Sum())} {symbol}");

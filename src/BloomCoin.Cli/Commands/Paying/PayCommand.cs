@@ -22,8 +22,8 @@ public sealed class PayCommand
         code is 4 while the payment is sent but not final. If its fee has become too low, it is replaced with the same coins.
 
         With --file, the command pays everybody in a table with the columns address, amount and reference, saved as CSV. It says what it
-        has read, and asks. Nobody is paid while a line has a fault. If the command is interrupted, repeat it: a file beside the table
-        remembers who was paid.
+        has read, and asks. Nobody is paid while a line has a fault, or while the table can be read in two ways. If the command is
+        interrupted, repeat it: a file beside the table remembers who was paid.
         """;
 
     private const string Example = "bloom pay my.key 5914d7dd76d26e99bc263bc9fa339db314efd7b21db8913d218bbe78e393f4b4 1.5 --id refund-42";
@@ -68,6 +68,7 @@ public sealed class PayCommand
 
     private readonly ReferenceOption _reference = new();
     private readonly Option<string?> _table = new("--file") { Description = "Pay everybody in this table.", HelpName = "PAYEES" };
+    private readonly ColumnOptions _columns = new();
     private readonly Option<bool> _yes = new("--yes") { Description = "Do not ask before paying a table, or an absurd fee." };
     private readonly Option<ulong?> _fee = FeeOption("--fee", "UNITS", "The total fee in units.");
     private readonly Option<ulong?> _rate = FeeOption(
@@ -89,8 +90,8 @@ public sealed class PayCommand
         var pay = new PayCommand();
         var command = new Verb("pay", Description, Example)
         {
-            pay._keyFile, pay._address, pay._amount, pay._reference, pay._id, pay._journal, pay._table, pay._yes, pay._fee, pay._rate,
-            pay._dryRun, pay._wait, pay._json,
+            pay._keyFile, pay._address, pay._amount, pay._reference, pay._id, pay._journal, pay._table, pay._columns.Address,
+            pay._columns.Amount, pay._columns.Ignored, pay._yes, pay._fee, pay._rate, pay._dryRun, pay._wait, pay._json,
         };
         command.Validators.Add(result =>
         {
@@ -134,6 +135,7 @@ public sealed class PayCommand
             : result.GetResult(_id)?.Tokens is [{ Value: var id }] && id.Trim().Trim('\ufeff').Length is 0 or > BloomWallet.MaxIdLength
                 ? $"--id needs 1 to {BloomWallet.MaxIdLength} characters"
             : !Has(_table) && !hasAddress ? "name an address and an amount, a payment link, or a table of payees with --file"
+            : !Has(_table) && (Has(_columns.Address) || Has(_columns.Amount) || Has(_columns.Ignored)) ? "a column needs --file"
             : Has(_table) && (hasAddress || Has(_reference) || Has(_fee) || Has(_id))
                 ? "--file cannot be combined with an address, --reference, --fee or --id"
             : null;
@@ -161,7 +163,7 @@ public sealed class PayCommand
             {
                 var session = new PaySession(context, api, key, options);
                 return table is not null
-                    ? new TablePayment(session, table).Run(cancellation)
+                    ? new TablePayment(session, table, _columns.Read(parsed)).Run(cancellation)
                     : new SinglePayment(session, order!, parsed.GetValue(_id), journal).Run(cancellation);
             }, cancellation);
         }

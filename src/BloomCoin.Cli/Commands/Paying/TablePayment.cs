@@ -8,7 +8,7 @@ using BloomCoin.Keys;
 namespace BloomCoin.Cli.Commands.Paying;
 
 /// <summary>bloom pay KEY --file PAYEES: says what a table pays, asks, and prints what the wallet makes of it.</summary>
-internal sealed class TablePayment(PaySession session, string path)
+internal sealed class TablePayment(PaySession session, string path, ColumnChoice columns)
 {
     /// <summary>The number of payees that the summary lists.</summary>
     private const int ListedPayees = 20;
@@ -24,12 +24,22 @@ internal sealed class TablePayment(PaySession session, string path)
     public async Task<int> Run(CancellationToken cancellation)
     {
         var network = await session.GetNetwork(cancellation);
-        if (TableFile.Read(_context, path, network.Symbol) is not { } table) return ExitCode.Unusable;
+        if (TableFile.Read(_context, path, network.Symbol, columns) is not { } table) return ExitCode.Unusable;
+        var isAmbiguous = table.Ambiguities.Count > 0;
+        if (table.Faults.Count > table.Ambiguities.Count || table.Payees.Count == 0) return table.Refuse(_context, path);
         try
         {
             using var journal = new TableJournal(path);
             using var wallet = session.OpenWallet(journal);
+
+            // A payment that has begun settles the reading: the wallet continues it only with the same payees.
+            if (isAmbiguous && (await wallet.ListTransactions(Id, cancellation)).Count == 0) return table.Refuse(_context, path);
             return await Pay(wallet, table, network, cancellation);
+        }
+        catch (PaymentException failure) when (isAmbiguous && failure.Failure == PaymentFailure.OtherOrder)
+        {
+            table.Refuse(_context, path);
+            return _context.End(ExitCode.Unusable, $"{Journal} has a payment of this table: name the same columns as before");
         }
         catch (PaymentException failure)
         {
@@ -64,6 +74,8 @@ internal sealed class TablePayment(PaySession session, string path)
         var estimate = await wallet.Estimate(Id, order, cancellation);
         if (estimate.Payees.Count > 0)
         {
+            foreach (var ambiguity in table.Ambiguities) session.Note($"{path} is continued as it was begun, despite {ambiguity}");
+
             // With --json, the output has only the document.
             if (_options.AsJson) Summarise(new FactSheet(_context.Error) { Symbol = _context.Symbol }, table, estimate);
             else _context.Report(null, sheet => Summarise(sheet, table, estimate));

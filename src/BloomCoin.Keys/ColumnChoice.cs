@@ -1,0 +1,14 @@
+namespace BloomCoin.Keys;
+
+/// <summary>The payer's answer to <see cref="PayeeFile.Ambiguities"/>. A column is given by its name, or by its number from 1.</summary>
+public sealed class ColumnChoice
+{
+    /// <summary>The column with the addresses to pay; null to find it by its name.</summary>
+    public string? Address { get; init; }
+
+    /// <summary>The column with the amounts to pay; null to find it by its name.</summary>
+    public string? Amount { get; init; }
+
+    /// <summary>The columns that say nothing about the payments, whatever they contain.</summary>
+    public IReadOnlyList<string> Ignored { get; init; } = [];
+}

@@ -1,0 +1,26 @@
+using System.Runtime.Versioning;
+using BloomCoin.Keys;
+
+namespace BloomCoin.Node.Tests.Web;
+
+[UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
+[Collection<ShopNode>]
+[Trait("Needs", "Browser")]
+public sealed class AmbiguousTableTests(ShopNode shop)
+{
+    [Fact]
+    public async Task The_wallet_page_refuses_two_columns_of_amounts_until_one_is_named()
+    {
+        using PrivateKey guest = PrivateKey.Generate(), owner = PrivateKey.Generate();
+        await shop.Pay(new Payee(guest.Address, ShopNode.Coin, null));
+        await using var phone = await shop.OpenPhone(guest, "/wallet");
+        await phone.Page.GetByText("Pay several at once").ClickAsync();
+        await phone.Page.Locator("#payees").FillAsync($"address\tamount\tnet\n{owner.Address}\t0.3\t0.2");
+        await phone.Page.Locator("#pay-many button").ClickAsync();
+        await phone.Shows("#pay-many + .result .fault", "both have amounts");
+
+        await phone.Page.Locator("#amount-column").FillAsync("net");
+        await phone.Page.Locator("#pay-many button").ClickAsync();
+        await phone.Shows("#confirm", "Pay 0.20 SHOP");
+    }
+}
