@@ -167,24 +167,28 @@ public sealed class ChainStorage : IAsyncDisposable
         return storage;
     }
 
-    /// <summary>Returns the hash of the genesis block in a data folder, also while a node uses the folder; null if there is none.</summary>
+    /// <summary>Returns the header of the genesis block in a data folder, also while a node uses it; null if there is none.</summary>
     /// <exception cref="StorageException">The folder has a file that is no database.</exception>
-    public static async Task<Hash256?> ReadGenesis(string dataDirectory, CancellationToken cancellation = default)
+    public static async Task<BlockHeader?> ReadGenesis(string dataDirectory, CancellationToken cancellation = default)
     {
-        var file = Path.Combine(dataDirectory, ChainFile);
-        if (!File.Exists(file)) return null;
-        Hash256? found = null;
+        if (!HasChainFile(dataDirectory)) return null;
         try
         {
-            await using var chain = SqliteDataSource.ForChain(file);
-            await Check(chain, SqlDialect.Sqlite, hash => found = hash, cancellation);
-            return found;
+            await using var chain = SqliteDataSource.ForChain(Path.Combine(dataDirectory, ChainFile));
+            await using var hasChain = chain.CreateCommand(SqlDialect.Sqlite.HasChain);
+            if (await hasChain.ExecuteScalarAsync(cancellation) is null) return null;
+            await using var genesis = chain.CreateCommand(
+                "SELECT h.bytes FROM best_chain c JOIN header h ON h.id = c.header_id WHERE c.height = 0");
+            return await genesis.ExecuteScalarAsync(cancellation) is byte[] bytes ? BlockHeader.Read(bytes) : null;
         }
         catch (SqliteException e)
         {
             throw new StorageException($"the data folder {Path.GetFullPath(dataDirectory)} cannot be used: {e.Message}", e);
         }
     }
+
+    /// <summary>Returns whether a folder has the database of a chain, without opening it.</summary>
+    public static bool HasChainFile(string dataDirectory) => File.Exists(Path.Combine(dataDirectory, ChainFile));
 
     /// <summary>Declares that a promoted standby has every commit, so that a sealer need not wait on it (spec/finality 4).</summary>
     public void DeclareSynchronousFailover() => (_store as PostgreSqlChainStore)?.HasSynchronousFailover = true;

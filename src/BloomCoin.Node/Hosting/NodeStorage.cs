@@ -27,12 +27,14 @@ internal static class NodeStorage
                 : await ChainStorage.OpenPostgreSql(options.ConnectionString!, Check, Console.Error.WriteLine, compaction, cancellation);
             if (options.SynchronousFailover) storage.DeclareSynchronousFailover();
             await GenesisBlock.Plant(storage.Chain, parameters, cancellation);
+            if (storage.DataDirectory is { } folder && HasDefaultFolder(node)) DefaultFolder.RecordName(folder, parameters);
             parameters.Adopt(await storage.Votes.ReadAmendments(cancellation));
             if (options.Provider == StorageProvider.Sqlite)
                 await LocalMembership.Clear(storage.Orleans, configuration.Bind<ClusterOptions>(ClusterOptions.Section).Id, cancellation);
             return storage;
         }
-        catch (Exception exception) when (exception is StorageException or DbException or IOException or FormatException)
+        catch (Exception exception)
+            when (exception is StorageException or DbException or IOException or FormatException or UnauthorizedAccessException)
         {
             if (storage is not null) await storage.DisposeAsync();
             var reason = exception is StorageException ? exception.Message : $"the store cannot be used: {exception.Message}";
@@ -98,17 +100,15 @@ internal static class NodeStorage
                 + "have later final blocks. bloom status names them. If one is gone for good, bloom resume ends the wait"
             : "";
 
-    private static async Task<string> FolderOf(ChainParameters network, NodeOptions node, CancellationToken cancellation) =>
-        node.DataDirectory == new NodeOptions().DataDirectory ? await FolderOf(network, node.DataDirectory, cancellation) : node.DataDirectory;
+    private static bool HasDefaultFolder(NodeOptions node) => node.DataDirectory == new NodeOptions().DataDirectory;
 
-    /// <summary>
-    /// Returns the folder of a network while none is configured. The default folder belongs to the first network that used it. Each other one has a folder of its
-    /// own in there, so that you can try several networks without settings.
-    /// </summary>
-    internal static async Task<string> FolderOf(ChainParameters network, string common, CancellationToken cancellation) =>
-        await ChainStorage.ReadGenesis(common, cancellation) is { } stored && stored != network.GenesisHash
-            ? Path.Combine(common, $"{network.Name}-{network.GenesisHash.ToString()[..8]}")
-            : common;
+    private static async Task<string> FolderOf(ChainParameters network, NodeOptions node, CancellationToken cancellation) =>
+        HasDefaultFolder(node) ? await FolderOf(network, node.DataDirectory, cancellation) : node.DataDirectory;
+
+    /// <summary>Returns the folder of a network while none is configured.</summary>
+    /// <exception cref="StorageException">The default folder has another network of the same name.</exception>
+    internal static Task<string> FolderOf(ChainParameters network, string common, CancellationToken cancellation) =>
+        new DefaultFolder(common).Find(network, cancellation);
 }
 
 /// <summary>Orleans' membership table of a node that is its own cluster.</summary>
