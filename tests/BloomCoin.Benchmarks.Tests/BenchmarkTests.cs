@@ -5,7 +5,6 @@ using BloomCoin.Testing.Processes;
 namespace BloomCoin.Benchmarks.Tests;
 
 /// <summary>Starts the program of <c>./dev bench</c>. The tests are in one class, so that only one benchmark runs at a time.</summary>
-[Trait("Needs", "Processes")]
 public sealed partial class BenchmarkTests
 {
     private const string Smoke = "--smoke", List = "--list";
