@@ -4,9 +4,11 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Outbound;
+using BloomCoin.Gateway.Tests.Members;
 using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Outbound;
+using BloomCoin.Testing;
 using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway.Tests.Outbound;
@@ -14,7 +16,7 @@ namespace BloomCoin.Gateway.Tests.Outbound;
 /// <summary>One pass of the search for peers, without a silo and with a scripted address book.</summary>
 public sealed class OutboundPeersTests : IDisposable
 {
-    private readonly SessionContext _gateway = new(trusted: TrustedNetworks.Loopback);
+    private readonly SessionContext _gateway = new(ChainParameters.Sealed(KeyedNetwork.Open), trusted: TrustedNetworks.Loopback);
 
     public void Dispose() => _gateway.Dispose();
 
@@ -69,6 +71,38 @@ public sealed class OutboundPeersTests : IDisposable
         var running = Make($"{seed.LocalEndPoint}").Run(stopping.Token);
         using (var dialled = await seed.AcceptAsync(TestContext.Current.CancellationToken).AsTask().WithinLimit())
             Assert.True(dialled.Connected);
+        await stopping.CancelAsync();
+        await running;
+    }
+
+    [Fact]
+    public async Task A_seed_is_dialled_as_often_as_a_configured_peer_however_long_it_has_failed()
+    {
+        const int Refusals = 10;   // after eight, another address would wait for at least a minute
+        using var seed = new ClosedPort();
+        var (failures, searches) = (0, 0);
+        _gateway.Book.Known = 24;
+        _gateway.Book.OnFailed = _ => Interlocked.Increment(ref failures);
+        _gateway.Book.Choose = _ =>
+        {
+            Interlocked.Increment(ref searches);
+            return [];
+        };
+
+        using var stopping = new CancellationTokenSource();
+        var running = Make($"{seed}").Run(stopping.Token);
+        await Eventually.True("the first dial fails", () => Volatile.Read(ref failures) > 0);
+        while (Volatile.Read(ref failures) is < Refusals and var failed)
+        {
+            // The wait begins with the first search that starts after the failure.
+            var searched = Volatile.Read(ref searches);
+            await _gateway.Time.RunUntil("the wait has begun", () => Volatile.Read(ref searches) > searched + 1 || IsDialledAgain());
+            _gateway.Time.Advance(ReconnectBackoff.LongestForConfigured);
+            await Eventually.True($"dial {failed} is followed by another", IsDialledAgain);
+
+            bool IsDialledAgain() => Volatile.Read(ref failures) > failed;
+        }
+
         await stopping.CancelAsync();
         await running;
     }

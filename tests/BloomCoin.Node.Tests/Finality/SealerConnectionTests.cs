@@ -4,7 +4,7 @@ using BloomCoin.Node.Tests.Processes;
 namespace BloomCoin.Node.Tests.Finality;
 
 /// <summary>Sealers find each other again, and notice another node with their key (spec/finality 3 and 4).</summary>
-/// <remarks>DeadlineTests and OutboundPeersTests of the gateway check how soon, on a fake clock.</remarks>
+/// <remarks>SealerLinkTests and OutboundPeersTests of the gateway check how soon, on a fake clock.</remarks>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
 public sealed class SealerConnectionTests
