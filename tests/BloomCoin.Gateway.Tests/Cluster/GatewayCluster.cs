@@ -17,6 +17,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
+using Orleans.Runtime.MembershipService.SiloMetadata;
 using Orleans.TestingHost;
 
 namespace BloomCoin.Gateway.Tests.Cluster;
@@ -182,9 +183,11 @@ internal sealed class GatewayCluster : IAsyncDisposable
             silo.AddBloomCoinGateway();
             UseClock(silo, time);
         });
+        await Eventually.True("the silos know each other", () => silos.Silos.All(silo => KnowsAll(silo.ServiceProvider, silos)));
         var started = silos.Silos.Select(silo => new ClusterGateway(silo.ServiceProvider, silo.SiloAddress)).ToList();
         Running[silos] = [.. started.Select(gateway => gateway.Sessions)];
         if (time is StoppedClock clock) await Task.WhenAll(started.Select(gateway => Open(gateway, clock)));
+        else await Eventually.True("the gateways are open", () => started.TrueForAll(gateway => gateway.IsReady));
         return new GatewayCluster(
             folder, silos, storage, events, calls, time, [.. started.OrderBy(gateway => Array.IndexOf(gateways, gateway.Options))])
         {
@@ -214,6 +217,11 @@ internal sealed class GatewayCluster : IAsyncDisposable
         var stopping = silos.DisposeAsync().AsTask();
         return time is StoppedClock clock ? clock.StepWhile(() => true, TimeSpan.FromSeconds(1), until: stopping) : stopping;
     }
+
+    /// <summary>Returns whether a silo has the roles of all silos. Until then, its grains push nothing to their gateways.</summary>
+    private static bool KnowsAll(IServiceProvider services, InProcessTestCluster silos) => silos.Silos.All(other =>
+        services.GetRequiredService<ISiloStatusOracle>().GetApproximateSiloStatus(other.SiloAddress) == SiloStatus.Active
+        && services.GetRequiredService<ISiloMetadataCache>().GetSiloMetadata(other.SiloAddress).Metadata.Count > 0);
 
     private static async Task Open(ClusterGateway gateway, StoppedClock clock)
     {

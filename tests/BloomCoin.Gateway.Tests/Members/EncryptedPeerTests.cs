@@ -187,7 +187,7 @@ public sealed class EncryptedPeerTests : IAsyncLifetime
         byte[] payload = [.. Enumerable.Range(0, 3 << 20).Select(index => (byte)(index % 251))];
         sender.Send(new BlockMessage(payload));
         (MessageType Type, byte[] Payload) next;
-        do next = await reader.Next();
+        do next = await node.Time.RunUntil(reader.Next());   // the bandwidth limit needs time
         while (next.Type != MessageType.Block);
         Assert.True(payload.AsSpan().SequenceEqual(next.Payload));
         await Eventually.True("the buffer is returned", () => sender.Connection.BufferedCapacity == 0);
