@@ -24,7 +24,41 @@ public interface IVitalsGrain : IGrainWithIntegerKey
 [GenerateSerializer, Immutable, Alias("vitals.view.v1")]
 public sealed record Vitals(
     [property: Id(0)] TimeSpan? TimeUntilFinal, [property: Id(1)] SealerVitals[] Sealers,
-    [property: Id(2)] long? StoreSize, [property: Id(3)] long? StoreFree, [property: Id(4)] long? StoreGrowth);
+    [property: Id(2)] long? StoreSize, [property: Id(3)] long? StoreFree, [property: Id(4)] long? StoreGrowth)
+{
+    /// <summary>The last 20 to 25 s, or the time since the Chain grain has started. Null from a silo before version 0.7.0.</summary>
+    [Id(5)]
+    public FlowPeriod? Recent { get; init; }
+
+    /// <summary>
+    /// The complete periods of 5 s in the last two minutes, oldest first. If none has a timed payment, the last earlier one with such a
+    /// payment precedes them. Null from a silo before version 0.7.0.
+    /// </summary>
+    [Id(6)]
+    public FlowPeriod[]? Periods { get; init; }
+}
+
+/// <summary>What a node's chain has done in a period.</summary>
+/// <param name="Start">When the period began.</param>
+/// <param name="Length">How long it has lasted.</param>
+/// <param name="Blocks">The number of new blocks.</param>
+/// <param name="Payments">The number of transactions that have become final, without rewards.</param>
+[GenerateSerializer, Immutable, Alias("vitals.period.v1")]
+public sealed record FlowPeriod(
+    [property: Id(0)] DateTimeOffset Start, [property: Id(1)] TimeSpan Length,
+    [property: Id(2)] int Blocks, [property: Id(3)] int Payments)
+{
+    /// <summary>
+    /// The median time from the node's acceptance of a payment until it was final, to two digits. A payment that the node first saw in a
+    /// block is not timed. Null if none was timed.
+    /// </summary>
+    [Id(4)]
+    public TimeSpan? Median { get; init; }
+
+    /// <summary>The longest of these times.</summary>
+    [Id(5)]
+    public TimeSpan? Slowest { get; init; }
+}
 
 /// <summary>What a node has lately seen of a sealer. What it has not seen is null.</summary>
 /// <param name="Key">The sealer's key.</param>

@@ -44,6 +44,7 @@ internal sealed class ChainGrain
     private readonly TimeProvider _time;
     private readonly ILogger _log;
     private readonly SealerActivity _activity;
+    private readonly PaymentFlow _flow;
     private readonly ReplicaHost _host;
     private readonly ChainReplica _replica;
     private IDisposable?[] _shown = [];
@@ -53,7 +54,8 @@ internal sealed class ChainGrain
     {
         (_coins, _parameters, _incidents, _time, _log) = (setup.Coins, setup.Parameters, incidents, setup.Time, log);
         _activity = new SealerActivity(_parameters, _time);
-        _host = ActivatorUtilities.CreateInstance<ReplicaHost>(services, this, () => Voting!.Scope, incidents, _activity);
+        _flow = new PaymentFlow(_parameters, _time);
+        _host = ActivatorUtilities.CreateInstance<ReplicaHost>(services, this, () => Voting!.Scope, incidents, _activity, _flow);
         _replica = new ChainReplica(setup, _host, log);
     }
 
@@ -146,8 +148,11 @@ internal sealed class ChainGrain
     public Task<Vitals> GetVitals()
     {
         var store = ServiceProvider.GetService<StoreSpace>();
-        return Task.FromResult(
-            new Vitals(_activity.TimeUntilFinal, _activity.ListSealers(), store?.Size, store?.Free, store?.GrowthPerDay));
+        return Task.FromResult(new Vitals(_activity.TimeUntilFinal, _activity.ListSealers(), store?.Size, store?.Free, store?.GrowthPerDay)
+        {
+            Recent = _flow.DescribeRecent(),
+            Periods = _flow.ListPeriods(),
+        });
     }
 
     async Task<ChainSummary> IChainView.GetState() => ChainSummary.Of(_parameters.Name, await GetEnd(), Writer.Orphans);
@@ -167,6 +172,7 @@ internal sealed class ChainGrain
             Voting is null ? null : ServiceProvider.GetRequiredService<FinalityMetrics>().Show(Voting),
             ServiceProvider.GetRequiredService<FinalityMetrics>().Show(_activity),
             ServiceProvider.GetRequiredService<LocalChain>().Writer.Show(() => Writer),
+            ServiceProvider.GetRequiredService<LocalChain>().Flow.Show(() => _flow),
         ];
     }
 

@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Ledger;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Pool;
+using BloomCoin.Ledger.Replica;
 
 namespace BloomCoin.Grains.Chain;
 
@@ -20,4 +21,6 @@ public sealed class LocalChain
     internal HeldHere<ChainWriter> Writer { get; } = new();
 
     internal HeldHere<Mempool> Mempool { get; } = new();
+
+    internal HeldHere<PaymentFlow> Flow { get; } = new();
 }

@@ -51,7 +51,10 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
     {
         (_fence, _local, _gateways, _events, _conditions, _time) = (fence, local, gateways, events, conditions, time);
         (_upkeep, _blockTime, _stopping) = (limits.Upkeep, network.BlockTime, silo.ApplicationStopping);
-        _mempool = new Mempool(this, store, fence, coins, chain, signatures, verified, network, limits, metrics, time, random, log);
+        _mempool = new Mempool(this, store, fence, coins, chain, signatures, verified, network, limits, metrics, time, random, log)
+        {
+            OnConfirmed = (block, accepted) => local.Flow.Value?.NoteAccepted(block, accepted),
+        };
         _finalTraces = new FinalTraces(_mempool.Traces, GrainFactory, log);
     }
 

@@ -19,7 +19,7 @@ namespace BloomCoin.Grains.Chain;
 internal sealed class ReplicaHost(
     IGrainBase grain, Func<VoteScope> scope, IncidentWatch incidents, IGrainFactory grains, ChainNews tips, GatewayClient gateways,
     EventPublisher events, LocalChain local, FinalityMetrics metrics, IHostApplicationLifetime silo, TimeProvider time,
-    SealerActivity activity, ILogger<ChainGrain> log) : IReplicaHost
+    SealerActivity activity, PaymentFlow flow, ILogger<ChainGrain> log) : IReplicaHost
 {
     private ISyncFeed Sync => field ??= grains.GetGrain<ISyncFeed>(0);
 
@@ -28,7 +28,12 @@ internal sealed class ReplicaHost(
     public Task PublishTip(TipChange change)
     {
         incidents.Take(change);
-        foreach (var one in change.Blocks) activity.NoteBlock(one.Height, one.Hash, one.Block.Sealer, one.Block.Header.Timestamp);
+        foreach (var (block, height, _) in change.Blocks)
+        {
+            activity.NoteBlock(height, block.Hash, block.Sealer, block.Header.Timestamp);
+            if (!change.IsRepeated) flow.NoteBlock(height, block.Hash, block.Sealer, block.Header.Timestamp, block.Transactions.Count - 1);
+        }
+
         return tips.Publish(change);
     }
 
@@ -38,6 +43,7 @@ internal sealed class ReplicaHost(
         var (final, tip) = (change.After.Final, change.Tip);
         if (change.ConcernsMiners) Mempool.OnTip().Ignore();
         if (final == change.Before.Final) return;
+        flow.NoteFinal(final.Height);
         events.Publish(new TipMoved(tip.Height, tip.Hash, Added: 0, Undone: 0, change.TipTransactions) { FinalHeight = final.Height });
         if (final.Hash == tip.Hash) metrics.RecordDelay(time.GetElapsedTime(change.TipSince));
     }

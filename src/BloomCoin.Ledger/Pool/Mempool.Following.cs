@@ -31,6 +31,9 @@ internal sealed partial class Mempool
 
     public PaymentTraces Traces => _traces;
 
+    /// <summary>Receives the hash of a new block, and when the pool had accepted those of its transactions that it held.</summary>
+    public Action<Hash256, DateTimeOffset[]>? OnConfirmed { get; init; }
+
     /// <summary>
     /// Receives a change of the tip with its blocks from the chain's writer, on any thread. <see cref="FollowTip"/> applies it.
     /// </summary>
@@ -169,12 +172,15 @@ internal sealed partial class Mempool
     {
         if (_pool.Count == 0) return;
         var isDeleting = _decided.Count > 0;
+        var accepted = new List<DateTimeOffset>();
         foreach (var transaction in block.Transactions.Where(one => !one.IsCoinbase))
         {
+            if (_pool.Find(transaction.Id) is { } held) accepted.Add(held.Received);
             Confirm(transaction);
             _traces.Confirmed(transaction.Id, block.Hash);
         }
 
+        if (accepted.Count > 0) OnConfirmed?.Invoke(block.Hash, [.. accepted]);
         if (!isDeleting && _decided.Count > 0) _ = InBackground(DeleteDecided);
     }
 
