@@ -8,6 +8,7 @@ using Microsoft.AspNetCore.Http.Timeouts;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace BloomCoin.Web;
 
@@ -34,7 +35,11 @@ public static class WebExtensions
         services.AddSingleton(new OpenStreams(settings.MaxStreams, settings.MaxStreamsPerAddress));
         services.AddSingleton<AddressFeed>();
         services.AddHealthChecks();
-        services.AddSingleton<LiveFeed>();
+        services.AddSingleton<HealthPoll>();
+        services.AddSingleton<IHealthCheckPublisher>(provider => provider.GetRequiredService<HealthPoll>());
+        services.AddTransient<LiveReader>();
+        services.AddSingleton(provider =>
+            new LiveFeed(provider.GetRequiredService<LiveReader>, provider.GetRequiredService<TimeProvider>()));
         services.AddHostedService(provider => provider.GetRequiredService<LiveFeed>());
         services.AddRequestTimeouts(timeouts => timeouts.DefaultPolicy = new RequestTimeoutPolicy
         {

@@ -22,8 +22,10 @@ public sealed class LiveFeedTests : IAsyncDisposable
     {
         _mempool = new PendingTransactions(_node.Client, _time);
         _feed = new LiveFeed(
-            _node.Client, ChainParameters.Devnet, _mempool, new LatestPayments(_node.Client, _mempool),
-            new CoherenceHistory(_node.Client, _time), _health, _time, Options.Create(new JsonOptions()));
+            () => new LiveReader(
+                _node.Client, ChainParameters.Devnet, _mempool, new LatestPayments(_node.Client, _mempool),
+                new CoherenceHistory(_node.Client, _time), new HealthPoll(_health, _time), _time, Options.Create(new JsonOptions())),
+            _time);
     }
 
     private static CancellationToken Cancellation => TestContext.Current.CancellationToken;

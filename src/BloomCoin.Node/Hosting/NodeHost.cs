@@ -159,8 +159,10 @@ internal sealed class NodeHost : IAsyncDisposable
         });
 
         // What calls grains is registered after the silo, so that it starts later and stops earlier.
-        builder.Services.AddHealthChecks().AddCheck<ReadyCheck>("ready", timeout: ReadyCheck.Timeout).AddCheck<ConditionsCheck>("conditions");
-        builder.Services.AddSingleton<SyncLag>().AddHealthChecks().AddCheck<SyncLag>("sync").AddCheck<LiveCheck>(LiveCheck.Name);
+        builder.Services.AddSingleton<SyncLag>().AddHealthChecks()
+            .AddCheck<ReadyCheck>("ready", tags: [NodeHealth.Transient], timeout: ReadyCheck.Timeout)
+            .AddCheck<ConditionsCheck>("conditions")
+            .AddCheck<SyncLag>("sync", tags: [NodeHealth.Transient]).AddCheck<LiveCheck>(LiveCheck.Name);
         builder.Services.AddBloomCoinSiloClient();
         builder.Services.AddSingleton(storage.State).AddSingleton(configuration.Bind<StorageOptions>(StorageOptions.Section))
             .AddHostedService<DatabaseWatch>();

@@ -9,22 +9,26 @@ public static class NodeHealth
     /// <summary>The key under which a check has the reasons for operators, if they contain more than everybody may see. One reason per line, as in the description.</summary>
     public const string ForOperators = "operators";
 
+    /// <summary>The tag of a check whose faults usually end without an operator.</summary>
+    public const string Transient = "transient";
+
     /// <summary>What others than operators read in place of a message of the database.</summary>
     internal const string StoreFails = "the node cannot use its database";
 
     /// <summary>Returns why a silo is not healthy, with the details if the caller is an operator.</summary>
     public static IReadOnlyList<string> ReasonsFor(HttpContext caller, HealthReport report) =>
-        report.Status == HealthStatus.Healthy ? [] : Reasons(report, caller.Has(Right.Operate));
+        report.Status == HealthStatus.Healthy ? [] : Reasons(report.Entries.Values, caller.Has(Right.Operate));
 
     internal static async Task<HealthFacts> Read(this HealthCheckService checks, CancellationToken cancellation, bool isOperator = false)
     {
         var report = await checks.CheckHealthAsync(cancellation);
-        return new HealthFacts(report.Status.ToString(), Reasons(report, isOperator));
+        return new HealthFacts(report.Status.ToString(), Reasons(report.Entries.Values, isOperator));
     }
 
-    private static string[] Reasons(HealthReport report, bool isOperator) =>
+    /// <summary>Returns one sentence for each fault that the checks have found.</summary>
+    internal static string[] Reasons(IEnumerable<HealthReportEntry> checks, bool isOperator) =>
     [
-        .. report.Entries.Values.Where(entry => entry.Status != HealthStatus.Healthy)
+        .. checks.Where(entry => entry.Status != HealthStatus.Healthy)
             .SelectMany(entry => Describe(entry, isOperator).Split('\n')).Distinct(StringComparer.Ordinal),
     ];
 

@@ -108,6 +108,9 @@ internal sealed class LatestPayments(IBloomClient node, PendingTransactions memp
 
     private const int Blocks = 1000, PerBlock = 10;
 
+    /// <summary>The number of blocks that are searched first. On a busy network they have enough payments.</summary>
+    private const int NewestBlocks = 100;
+
     private Found? _latest;
 
     /// <summary>Returns the payments, newest first: pending ones, then those on the best chain.</summary>
@@ -123,7 +126,8 @@ internal sealed class LatestPayments(IBloomClient node, PendingTransactions memp
     {
         var tip = await node.Chain.GetTip(cancellation);
         if (_latest is { } known && known.Tip == tip.Hash) return known.Payments;
-        var payments = (await node.Ledger.ListPayments(Math.Max(0, tip.Height - Blocks + 1), Blocks, PerBlock, cancellation)).Take(Limit).ToArray();
+        var payments = await List(NewestBlocks);
+        if (payments.Length < Limit && tip.Height >= NewestBlocks) payments = await List(Blocks);
         var outputs = await PaidOutputs.Read(node, [.. payments.Select(payment => payment.Txid).Distinct()], SpentOutputs.MaxInAll, cancellation);
         PaymentFacts[] facts =
         [
@@ -132,6 +136,9 @@ internal sealed class LatestPayments(IBloomClient node, PendingTransactions memp
         ];
         _latest = new Found(tip.Hash, facts);
         return facts;
+
+        async Task<BlockPayment[]> List(int blocks) =>
+            [.. (await node.Ledger.ListPayments(Math.Max(0, tip.Height - blocks + 1), blocks, PerBlock, cancellation)).Take(Limit)];
     }
 
     private sealed record Found(Hash256 Tip, IReadOnlyList<PaymentFacts> Payments);

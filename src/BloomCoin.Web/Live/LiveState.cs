@@ -115,7 +115,7 @@ internal sealed record LivePeers(int Total, int SilentGateways, IReadOnlyList<Li
 /// <param name="Blocks">The newest blocks as JSON.</param>
 /// <param name="Payments">A <see cref="LivePayments"/> as JSON.</param>
 /// <param name="Peers">A <see cref="LivePeers"/> as JSON.</param>
-/// <param name="Health">The <see cref="HealthFacts"/> of this silo as JSON; null before the first checks have ended.</param>
+/// <param name="Health">The <see cref="LiveHealth"/> of this silo as JSON; null before the first checks have ended.</param>
 /// <param name="Cluster">A <see cref="LiveCluster"/> as JSON; null before the first answer.</param>
 /// <param name="Lost">The reason why the node does not answer, as JSON; null while it answers.</param>
 internal sealed record LiveFrame(

@@ -7,13 +7,31 @@ internal sealed record LiveVitals(double? UntilFinal, IReadOnlyList<LiveVitals.S
 {
     public static LiveVitals Unknown { get; } = new(null, [], null, null, null);
 
+    /// <inheritdoc cref="Vitals.Recent"/>
+    public Period? Recent { get; init; }
+
+    /// <inheritdoc cref="Vitals.Periods"/>
+    public IReadOnlyList<Period>? Periods { get; init; }
+
     public static LiveVitals Of(Vitals vitals) => new(
         vitals.TimeUntilFinal?.TotalSeconds,
         [.. vitals.Sealers.Select(one => new Sealer($"{one.Key}", one.LastHeight, one.LastTime, one.VoteDelay?.TotalSeconds, one.Missed))],
-        vitals.StoreSize, vitals.StoreFree, vitals.StoreGrowth);
+        vitals.StoreSize, vitals.StoreFree, vitals.StoreGrowth)
+    {
+        Recent = vitals.Recent is { } recent ? Period.Of(recent) : null,
+        Periods = vitals.Periods?.Select(Period.Of).ToList(),
+    };
 
     /// <inheritdoc cref="SealerVitals" path="/summary"/>
     internal sealed record Sealer(string Key, int? Height, DateTimeOffset? Time, double? Delay, double? Missed);
+
+    /// <inheritdoc cref="FlowPeriod" path="/summary"/>
+    internal sealed record Period(DateTimeOffset Start, double Length, int Blocks, int Payments, double? Median, double? Slowest)
+    {
+        public static Period Of(FlowPeriod one) => new(
+            one.Start, Math.Round(one.Length.TotalSeconds, 3), one.Blocks, one.Payments,
+            one.Median?.TotalSeconds, one.Slowest?.TotalSeconds);
+    }
 }
 
 /// <summary>Reads the vitals for the live view. Not thread-safe.</summary>
