@@ -2,6 +2,7 @@
 import { element, make, replace, text } from "./dom.js";
 import { connect } from "./live.js";
 import { network } from "./values.js";
+import { watchHealth } from "./verdict.js";
 
 const pages = {
   "": () => import("./home.js"),
@@ -22,7 +23,10 @@ text("network", network);
 const { show } = await pages[name]();
 element(name ? "page" : "home").hidden = false;
 const showing = show(decodeURIComponent(id ?? ""));
-if (!isForGuests && name !== "address") connect();   // the others follow only their address
+if (!isForGuests && name !== "address") {   // the others follow only their address
+  watchHealth();
+  connect();
+}
 try {
   await showing;
 } catch (failure) {

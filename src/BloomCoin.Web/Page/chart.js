@@ -1,7 +1,8 @@
-// Draws the coherence of the last two minutes and the times of new blocks.
+// Draws the coherence of up to two minutes, and the times of new blocks if they are far enough apart. The node samples the coherence only
+// while a page is open, so the axis begins with the first sample.
 import { Surface } from "./surface.js";
 
-const Span = 120_000, Gap = 3_000, Left = 34, Bottom = 18, Top = 6;
+const Span = 120_000, ShortestSpan = 5_000, Gap = 3_000, Left = 34, Bottom = 18, Top = 6;
 
 export class Chart {
   #samples = [];   // with the time in milliseconds, the coherence, and the height of the block that was being mined
@@ -16,10 +17,18 @@ export class Chart {
     return this.#samples.some(sample => sample.r !== undefined);
   }
 
-  // Replaces everything with the samples of GET /api/v1/coherence.
+  // Whether new blocks have lines. With a block in less than two seconds they would hide the curve.
+  get hasBlockLines() {
+    const first = this.#samples[0], last = this.#samples.at(-1);
+    return !first || last.height - first.height <= Math.max(ShortestSpan, last.at - first.at) / 2000;
+  }
+
+  // Replaces everything with the samples of GET /api/v1/coherence that have no gap after them.
   start(critical, samples) {
     this.#critical = critical;
-    this.#samples = samples.map(sample => ({ at: Date.now() - 1000 * sample.age, r: sample.coherence, height: sample.height }));
+    const first = samples.findLastIndex((sample, i) => i === 0 || 1000 * (samples[i - 1].age - sample.age) > Gap);
+    this.#samples = samples.slice(first)
+      .map(sample => ({ at: Date.now() - 1000 * sample.age, r: sample.coherence, height: sample.height }));
     this.#draw();
   }
 
@@ -33,7 +42,8 @@ export class Chart {
     const { context, width, height, colours } = this.#surface ?? {};
     if (!context) return;
     const now = this.#samples.at(-1)?.at ?? Date.now();
-    const x = at => width - (now - at) / Span * (width - Left), y = r => Top + (1 - r) * (height - Bottom - Top);
+    const span = Math.max(ShortestSpan, now - (this.#samples[0]?.at ?? now));
+    const x = at => width - (now - at) / span * (width - Left), y = r => Top + (1 - r) * (height - Bottom - Top);
     context.clearRect(0, 0, width, height);
     context.font = "11px system-ui, sans-serif";
     context.lineWidth = 1;
@@ -44,9 +54,10 @@ export class Chart {
       context.fillText(r.toFixed(2), 2, y(r) + 4);
     }
 
-    for (const seconds of [-90, -60, -30]) context.fillText(`${seconds} s`, x(now + seconds * 1000) - 12, height - 4);
+    context.fillText(`${Math.round(span / 1000)} s ago`, Left, height - 4);
+    context.fillText("now", width - context.measureText("now").width, height - 4);
     context.strokeStyle = colours.block;
-    this.#samples.forEach((sample, i) => {
+    if (this.hasBlockLines) this.#samples.forEach((sample, i) => {
       if (i > 0 && sample.height > this.#samples[i - 1].height) this.#line([[x(sample.at), y(1)], [x(sample.at), y(0)]]);
     });
     context.lineWidth = 2;

@@ -40,9 +40,7 @@ export function showSilos({ silos }) {
   if (!silos) return;
   const now = Date.now(), isFirst = known.size === 0;
   for (const [name, entry] of known) {
-    if (silos.some(silo => silo.name === name)) continue;
-    entry.goneAt ??= now;
-    if (now - entry.goneAt > GoneShown) known.delete(name);
+    if (!silos.some(silo => silo.name === name)) entry.goneAt ??= now;
   }
 
   for (const silo of silos) {
@@ -63,6 +61,7 @@ export function showMerge(next) {
 
 function draw() {
   if (section.hidden) return;
+  forgetGone();
   const names = [...known.keys()].sort((one, other) => one.localeCompare(other, "en", { numeric: true }));
   const silos = names.flatMap(name => known.get(name)?.silo ?? []), gateways = silos.filter(silo => silo.is_gateway);
   const peers = gateways.reduce((sum, silo) => sum + (isGone(silo) ? 0 : silo.peers ?? 0), 0);
@@ -94,13 +93,31 @@ function isGone(silo) {
   return known.get(silo.name)?.goneAt !== undefined;
 }
 
+/** @param {Silo} silo */
+function stateOf(silo) {
+  return isGone(silo) ? "gone" : silo.grains ? "up" : "silent";
+}
+
+/**
+ * Returns the names of the silos that have lately left the cluster, or that do not answer.
+ * @param {"gone" | "silent"} state
+ */
+export function namesOf(state) {
+  forgetGone();
+  return [...known.values()].filter(({ silo }) => stateOf(silo) === state).map(({ silo }) => silo.name);
+}
+
+function forgetGone() {
+  for (const [name, { goneAt }] of known) if (goneAt !== undefined && Date.now() - goneAt > GoneShown) known.delete(name);
+}
+
 /**
  * @param {Silo} silo
  * @param {number} peers The connections of all gateways.
  * @returns {HTMLElement}
  */
 function siloCard(silo, peers) {
-  const state = isGone(silo) ? "gone" : silo.grains ? "up" : "silent", isUp = state === "up";
+  const state = stateOf(silo), isUp = state === "up";
   return make("li", { className: "box silo", "data-silo": silo.name, "data-state": state },
     make("b", null, silo.name),
     !isUp && make("span", { className: "note" }, state === "gone" ? "has left the cluster" : "does not answer"),

@@ -1,19 +1,26 @@
-// The page / : the node's oscillators, its latest payments and its blocks, live.
+// The page / : the node's payments, its oscillators, its cluster and its blocks, live.
 import { get } from "./api.js";
-import { showBlocks } from "./blocks.js";
+import { showBlockRate, showBlocks } from "./blocks.js";
 import { bloomOf } from "./certificate.js";
 import { Chart } from "./chart.js";
 import { Circle, orderOf } from "./circle.js";
 import { showMerge, showSilos } from "./cluster.js";
 import { element, make, replace, text } from "./dom.js";
-import { pendingBadge } from "./facts.js";
+import { rates, showFlow } from "./flow.js";
+import { showPayments } from "./latest.js";
 import { on } from "./live.js";
-import { addressLink, ago, duration, number, paymentLink, percent, references, secondsSince } from "./values.js";
+import { duration, number, percent, secondsSince } from "./values.js";
 import { showVitals } from "./vitals.js";
 
 const Merge = "merge", Settling = 3000, BloomShown = 1200, MaxNetworks = 5, MaxContributions = 6;
 
-let circle, chart, state, chosen, thresholds, merge = { contributors: 0, contributions: [] }, newBlockAt = 0, newest, bloomUntil = 0;
+// In milliseconds: the least time between two states while blocks are fast, and between two blooms that the page asks the node for.
+const FastPause = 900, BloomPause = 2000;
+
+let circle, chart, state, chosen, thresholds, merge = { contributors: 0, contributions: [] }, newest, hasMerge = false;
+let shownAt = 0, mergeAt = 0, bloomAt = 0, bloomUntil = 0;
+
+const isWithin = (time, milliseconds) => Math.abs(Date.now() - time) < milliseconds;   // also after the clock was set back
 
 export function show() {
   circle = new Circle(element("circle"));
@@ -21,34 +28,40 @@ export function show() {
   on("hello", greeting => {
     thresholds = greeting;
     text("critical", greeting.critical_coherence.toFixed(3));
-    showCoherence();
+    return showCoherence();
   });
   on("state", showState);
   on("blocks", showBlocks);
-  on("blocks", showInterval);
   on("blocks", showBloom);
   on("payments", showPayments);
   on("peers", showNetworks);
   on("cluster", showPeers);
   on("cluster", showSilos);
+  on("vitals", showFlow);
   on("vitals", showVitals);
-  setInterval(() => { if (state) text("age", duration(secondsSince(state.tip_time))); }, 1000);
+  setInterval(() => { if (state) showAge(); }, 1000);
 }
 
-// Fills the chart with the two minutes that the node remembers.
+// Fills the chart with what the node remembers.
 async function showCoherence() {
   const { critical, samples } = await get("coherence");
   chart.start(critical, samples);
   showWhetherMining();
 }
 
+function showAge() {
+  const age = secondsSince(state.tip_time);
+  text("age", age < 2 ? "just now" : `${duration(age)} ago`);   // timestamps have whole seconds
+  showBlockRate();
+}
+
 function showState(next) {
-  if (state && next.hash !== state.hash) newBlockAt = Date.now();
-  state = next;
+  if (rates.blocks > 1 && isWithin(shownAt, FastPause)) return;
+  [state, shownAt] = [next, Date.now()];
   text("height", number(state.height));
-  text("age", duration(secondsSince(state.tip_time)));
-  text("pace", state.pace?.state === "idle" ? "ago; the next comes with a payment" : "ago");
+  showAge();
   chart.add(state.coherence ?? state.miners[0]?.facts.coherence, state.working_height);
+  element("block-lines").hidden = !chart.hasBlockLines;
   showOscillators();
   showWhetherMining();
   showContributions();
@@ -57,14 +70,15 @@ function showState(next) {
 
 // Without oscillators, as on a node that only follows the main network, their sections give way to the sync and the blocks.
 function showWhetherMining() {
-  element("home").dataset.mining = state?.phases.length > 0 || chart.hasSamples;
+  if (state) element("home").dataset.mining = state.phases.length > 0 || chart.hasSamples;
 }
 
 // Shows the bloom that has sealed a new block. It lasts less than a tenth of a second, and the updates of the miner would seldom contain it.
 async function showBloom([block]) {
   const isNew = newest !== undefined && newest !== block.hash;
   newest = block.hash;
-  if (!isNew || element("home").dataset.mining !== "true") return;
+  if (!isNew || element("home").dataset.mining !== "true" || rates.blocks > 1 || isWithin(bloomAt, BloomPause)) return;
+  bloomAt = Date.now();
   const phases = await bloomOf(block.hash, block.bytes);
   if (phases.length === 0) return;
   bloomUntil = Date.now() + BloomShown;
@@ -82,11 +96,12 @@ function showCircle(phases, words) {
 
 function showOscillators() {
   const all = state.miners.map(miner => ({ name: miner.facts.name, phases: miner.phases, miner: miner.facts }));
-  if (state.coherence !== undefined) all.push({ name: Merge, phases: state.phases });
+  hasMerge ||= state.coherence !== undefined;   // its button stays while a new block has no merge yet
+  if (hasMerge) all.push({ name: Merge, phases: state.coherence === undefined ? [] : state.phases });
   const shown = all.find(source => source.name === chosen) ?? all[0];
   showSources(all.map(source => source.name), shown?.name);
   if (Date.now() < bloomUntil) return;
-  showCircle(shown?.phases ?? [], !shown ? "No phases for the next block yet." : shown.miner
+  showCircle(shown?.phases ?? [], !shown?.phases.length ? "No phases for the next block yet." : shown.miner
     ? `${shown.name} works on block ${number(shown.miner.height)} and has added ${number(shown.miner.blocks)}.`
     : `The merge of ${state.contributors} contributors for block ${number(state.working_height)}.`);
 }
@@ -103,12 +118,13 @@ function showSources(names, shown) {
 // Each block starts with an empty merge, to which the miners contribute within a second. Until then, the contributors of the block before it are shown
 // and, when the page has just been opened, the node's own miners.
 function showContributions() {
-  if (state.contributors >= merge.contributors || Date.now() - newBlockAt > Settling) merge = state;
+  if (state.contributors >= merge.contributors || !isWithin(mergeAt, Settling)) [merge, mergeAt] = [state, Date.now()];
   const own = state.miners.map(miner => ({ origin: miner.facts.name, coherence: miner.facts.coherence }));
-  const all = merge.contributions.length > 0 ? merge.contributions : own;
+  const all = merge.contributions.length > 0 ? merge.contributions : own, nameOf = one => one.name ?? one.origin;
+  const rows = all.slice(0, MaxContributions).sort((one, other) => nameOf(one).localeCompare(nameOf(other)));
   text("contributors", number(Math.max(merge.contributors, own.length)));
-  replace(element("contributions"), all.slice(0, MaxContributions).map(one => make("tr", null,
-    make("td", null, one.name ?? one.origin), make("td", null, one.coherence.toFixed(2)),
+  replace(element("contributions"), rows.map(one => make("tr", null,
+    make("td", null, nameOf(one)), make("td", null, one.coherence.toFixed(2)),
     make("td", null, one.share ? percent(one.share) : "–"))));
   showMerge(merge);
 }
@@ -120,22 +136,6 @@ function showSync(sync) {
   text("progress-text", sync.store_fault ?? (isBehind
     ? `${number(sync.height)} of ${number(known)} blocks`
     : sync.peers > 0 ? "Has all blocks of its peers." : "Waits for peers that have blocks."));
-}
-
-function showInterval(blocks) {
-  const intervals = blocks.filter(block => block.height > 1).map(block => block.interval);   // the first block may come long after the genesis block
-  const mean = intervals.reduce((sum, interval) => sum + interval, 0) / intervals.length;
-  text("interval", intervals.length === 0 ? "–" : mean < 1 ? `${mean.toFixed(1)} s` : duration(mean));
-}
-
-function showPayments({ pending, payments }) {
-  text("pending", number(pending));
-  element("no-payments").hidden = payments.length > 0;
-  replace(element("payments"), payments.map(payment => make("li", null,
-    paymentLink(payment.txid, payment.amount),
-    make("span", null, "to ", addressLink(payment.to)),
-    payment.height === undefined ? pendingBadge(payment.contested) : ago(payment.time),
-    references(payment.references))));
 }
 
 function showPeers({ silos }) {

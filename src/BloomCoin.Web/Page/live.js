@@ -2,9 +2,13 @@
 import { element, make, replace } from "./dom.js";
 import { setClock } from "./values.js";
 
-const RetryAfter = 2000, SilentAfter = 5000;
+// In milliseconds. The node sends several events a second, so a connection that is silent for long has died.
+const RetryAfter = 2000, DeadAfter = 20_000;
 
-const handlers = { hello: [], state: [], blocks: [], payments: [], peers: [], health: [], cluster: [], proposals: [], vitals: [], lost: [] };
+const Kinds = ["hello", "state", "blocks", "payments", "peers", "health", "cluster", "proposals", "vitals", "lost"];
+
+// Beside the node's events there are "disconnected", and "resumed" when the page is visible again.
+const handlers = Object.fromEntries([...Kinds, "disconnected", "resumed"].map(kind => [kind, []]));
 const latest = new Map();   // the data of the newest event of each kind
 let events = null, lastEvent = 0;
 
@@ -17,54 +21,52 @@ export function on(kind, handle) {
   if (latest.has(kind)) deliver(latest.get(kind), handle);
 }
 
-on("state", state => {
-  setClock(state.time);
-  showStatus("live", "live");
-});
-on("health", ({ reasons }) => {
-  element("attention").hidden = reasons.length === 0;
-  replace(element("reasons"), reasons.map(reason => make("li", null, reason)));
-});
+function publish(kind, data) {
+  latest.set(kind, data);
+  for (const handle of handlers[kind]) deliver(data, handle);
+}
+
+on("state", state => setClock(state.time));
 on("proposals", ids => {
   element("proposals").hidden = ids.length === 0;
   replace(element("proposal-ids"), ids.map(id => make("li", null, id)));
 });
-on("lost", why => showStatus("lost", `the node does not answer: ${why.reason}`));
 
 // Connects while the page is visible. A browser keeps at most six connections to a host, and pages in other tabs need them too.
 export function connect() {
-  document.addEventListener("visibilitychange", () => document.hidden ? close() : open());
+  document.addEventListener("visibilitychange", () => {
+    if (document.hidden) return close();
+    publish("resumed");
+    open();
+  });
   if (!document.hidden) open();
-  setInterval(() => {
-    if (events && lastEvent && Date.now() - lastEvent > SilentAfter) showStatus("lost", "no updates for a while");
-  }, 1000);
+  setInterval(() => { if (events && Date.now() - lastEvent > DeadAfter) reconnect(); }, 1000);
 }
 
 function open() {
   if (events) return;
   const source = events = new EventSource("live");
-  for (const kind of Object.keys(handlers)) {
+  lastEvent = Date.now();
+  for (const kind of Kinds) {
     source.addEventListener(kind, event => {
       lastEvent = Date.now();
-      const data = JSON.parse(event.data);
-      latest.set(kind, data);
-      for (const handle of handlers[kind]) deliver(data, handle);
+      publish(kind, JSON.parse(event.data));
     });
   }
 
   // The browser reconnects after a lost connection, but not after a rejected one.
-  source.onerror = () => {
-    showStatus("lost", "connection lost, trying again");
-    if (source.readyState !== EventSource.CLOSED) return;
-    close();
-    setTimeout(() => { if (!document.hidden) open(); }, RetryAfter);
-  };
+  source.onerror = () => source.readyState === EventSource.CLOSED ? reconnect() : publish("disconnected");
+}
+
+function reconnect() {
+  close();
+  publish("disconnected");
+  setTimeout(() => { if (!document.hidden) open(); }, RetryAfter);
 }
 
 function close() {
   events?.close();
   events = null;
-  lastEvent = 0;
 }
 
 export function showStatus(kind, words) {

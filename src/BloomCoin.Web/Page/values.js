@@ -43,6 +43,12 @@ export function duration(seconds) {
   return `${Math.floor(seconds / size)} ${unit}`;
 }
 
+// Writes a measured time, in seconds, as exactly as it matters: 43 ms, 1.2 s, 3 min. An unknown one is a dash.
+export function delayText(seconds) {
+  if (seconds === undefined) return "–";
+  return seconds < 1 ? `${Math.round(1000 * seconds)} ms` : seconds < 60 ? `${Number(seconds.toFixed(1))} s` : duration(seconds);
+}
+
 export const short = hash => `${hash.slice(0, Start)}…${hash.slice(-End)}`;
 
 export const blockLink = (height, words = number(height)) => make("a", { href: `block/${height}` }, words);
@@ -55,6 +61,9 @@ export function addressLink(address) {
   const text = format(address);
   return make("a", { href: `address/${address}`, className: "hash", title: text }, short(text));
 }
+
+// A sealer in the live view has the digits by which the node names its phases, as in "sealer 1a2b3c4d".
+export const sealerLink = key => make("a", { href: `address/${key}`, className: "hash", title: format(key) }, key.slice(0, Start));
 
 // What payments are for. Strangers write these texts: <bdi> keeps letters that are written from right to left from reordering the amount beside them.
 export const references = texts => texts && make("span", { className: "references" }, texts.map(text => make("bdi", null, text)));

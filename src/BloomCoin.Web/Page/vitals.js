@@ -1,6 +1,8 @@
 // The figures by which an operator sees trouble coming: the time until final, each sealer's part in it, and the database's growth.
 import { element, make, replace, text } from "./dom.js";
-import { addressLink, ago, blockLink, duration, percent } from "./values.js";
+import { rates } from "./flow.js";
+import { StillList } from "./stillList.js";
+import { ago, blockLink, delayText, duration, percent, sealerLink } from "./values.js";
 
 /**
  * Durations are in seconds, sizes in bytes, and the growth in bytes a day. What the node does not know is missing.
@@ -16,12 +18,15 @@ const WarningDays = 7, HorizonDays = 3650;
 /** A sealer stands out if it misses more than this share of the blocks. */
 const ManyMissed = 0.5;
 
+const list = new StillList(/** @type {Element} */ (element("sealers")), rowOf, () => rates.blocks > 1);
+
 /** @param {Vitals} vitals */
 export function showVitals(vitals) {
   text("until-final", delayText(vitals.until_final));
   showStore(vitals);
-  /** @type {HTMLElement} */ (element("voters")).hidden = vitals.sealers.length === 0;
-  replace(element("sealers"), vitals.sealers.map(rowOf));
+  if (vitals.sealers.length === 0) return;   // also while the chain does not answer, when the last rows stay
+  /** @type {HTMLElement} */ (element("voters")).hidden = false;
+  list.offer(vitals.sealers);
 }
 
 /** @param {Vitals} vitals */
@@ -38,16 +43,10 @@ function showStore({ size, free, growth }) {
 /** @param {Sealer} sealer */
 function rowOf({ key, height, time, delay, missed }) {
   return make("tr", null,
-    make("th", { scope: "row" }, addressLink(key)),
-    make("td", null, height === undefined ? "none lately" : [blockLink(height), " · ", ago(time)]),
+    make("th", { scope: "row" }, sealerLink(key)),
+    make("td", null, height === undefined ? "none lately" : [blockLink(height), make("span", null, " · ", ago(time))]),
     make("td", null, delayText(delay)),
     make("td", { className: missed && missed > ManyMissed ? "warning" : undefined }, missed === undefined ? Unknown : percent(missed)));
-}
-
-/** @param {number | undefined} seconds */
-function delayText(seconds) {
-  if (seconds === undefined) return Unknown;
-  return seconds < 1 ? `${Math.round(1000 * seconds)} ms` : seconds < 60 ? `${seconds.toFixed(1)} s` : duration(seconds);
 }
 
 /** @param {number} bytes */

@@ -109,22 +109,22 @@ public sealed class ExplorerTests(ExplorerNode explorer)
     }
 
     [Fact]
-    public async Task Without_a_miner_the_page_shows_the_sync_and_loads_older_blocks_by_scrolling()
+    public async Task Without_a_miner_the_page_shows_the_sync_and_turns_to_older_blocks()
     {
         await using var browser = await Open("/");
         var (page, rows) = (browser.Page, browser.Page.Locator("#blocks tr"));
         await Assertions.Expect(page.Locator("#sync")).ToBeVisibleAsync();
         await Assertions.Expect(page.Locator("#oscillators")).ToBeHiddenAsync();
         await Assertions.Expect(page.Locator("#payments li")).Not.ToHaveCountAsync(0);
-        await Eventually.True("200 blocks are shown", async () =>
-        {
-            await page.Mouse.WheelAsync(0, 3000);
-            return await rows.CountAsync() >= 200;
-        });
-        var heights = await rows.Locator("th").AllTextContentsAsync();
-        Assert.Equal(Enumerable.Range(0, heights.Count).Select(i => $"{ReferenceChain.TipHeight - i:N0}"), heights);
-        Assert.NotEmpty(await rows.Locator(".payment").AllAsync());
+        await ListsFrom(ReferenceChain.TipHeight);
+        await page.Locator("#older").ClickAsync();
+        await ListsFrom(ReferenceChain.TipHeight - 12);
+        await page.Locator("#newest").ClickAsync();
+        await ListsFrom(ReferenceChain.TipHeight);
         IsQuietAndLocal(browser);
+
+        Task ListsFrom(int height) =>
+            Assertions.Expect(rows.Locator("th")).ToHaveTextAsync(Enumerable.Range(0, 12).Select(i => $"{height - i:N0}"));
     }
 
     [Fact]

@@ -21,9 +21,6 @@ public sealed class LiveViewTests
     /// <summary>The colour of the chart's line in the dark scheme.</summary>
     private const int Line = 0xa294ff;
 
-    /// <summary>The time that the chart shows, in seconds.</summary>
-    private const double Remembered = 120;
-
     [Fact]
     public async Task The_page_shows_moving_oscillators_and_new_blocks_without_requests_to_other_sites()
     {
@@ -63,15 +60,9 @@ public sealed class LiveViewTests
         int reached;
         await using (node)
         {
-            using var client = new ApiClient(Browser.At(node));
-            await Eventually.True("the node remembers 10 s", async () => (await client.Get("coherence", ApiJson.Default.CoherenceFacts)).Samples.Count(sample => sample.Coherence > 0) >= 20);
             await Watch(browser, node);
             await Assertions.Expect(browser.Page.Locator("#contributors")).ToHaveTextAsync("1");
-            await Eventually.True("the chart shows what happened before the page was opened", async () =>
-            {
-                var opened = await browser.Page.EvaluateAsync<double>("performance.now() / 1000");
-                return await browser.Paints("chart", Line, 1 - ((opened + 6) / Remembered), 1 - ((opened + 2) / Remembered));
-            });
+            await Eventually.True("the chart's line begins at its left edge", () => browser.Paints("chart", Line, 0, 0.2));
             Assert.Equal(390, await browser.Page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
             await browser.SaveWhen("live-view-phone", async () => await HeightOf(browser) >= FullList, isWhole: false);
             Assert.Empty(browser.Complaints);
@@ -121,7 +112,7 @@ public sealed class LiveViewTests
             await Assertions.Expect(browser.Page.Locator("#payments li").First).ToContainTextAsync($"{amount} BLOOM");
         }
 
-        await Assertions.Expect(browser.Page.Locator("#blocks .payment")).Not.ToHaveCountAsync(0);
+        await Assertions.Expect(browser.Page.Locator("#median")).ToContainTextAsync("s");
     }
 
     private static async Task ShowsTheBlockThatIsClicked(Browser browser)

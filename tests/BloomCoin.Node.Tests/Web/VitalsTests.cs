@@ -20,6 +20,7 @@ public sealed class VitalsTests
         await page.GotoAsync($"{Browser.At(network[0])}");
 
         await Expect(page.Locator("#until-final")).ToContainTextAsync("s");
+        await Expect(page.Locator("#median")).ToContainTextAsync("s");   // of payments from before the page was opened
         await Expect(page.Locator("#store")).ToContainTextAsync("B");
         await Expect(page.Locator($"{RowOf(2)} td")).ToHaveTextAsync(["none lately", "–", "100 %"]);
         await Expect(page.Locator($"{RowOf(1)} td").Last).ToHaveTextAsync("0 %");

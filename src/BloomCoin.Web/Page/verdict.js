@@ -1,0 +1,106 @@
+// Says whether the node is healthy, or else loading, slow, recovering by itself, or in need of an operator. Only the last one alarms.
+import { namesOf } from "./cluster.js";
+import { element, make, replace, text } from "./dom.js";
+import { on, showStatus } from "./live.js";
+import { duration } from "./values.js";
+
+/**
+ * @typedef {{ reasons: string[], recovering?: string[], needs_operator?: string[] }} Health A silo before 0.7.0 sends only reasons.
+ * @typedef {{ state: "loading" | "healthy" | "slow" | "recovering" | "operator", title: string, detail: string }} Verdict
+ */
+
+/** The seconds without a state after which the node counts as slow: once it has answered, and at first. */
+const SlowAfter = 4, LoadingFor = 10;
+
+/** The seconds without a state after which somebody has to look. The node allows itself the same time. */
+const LongestRecovery = 90;
+
+/** @type {{ state?: { pace?: { state: string } }, health?: Health, lost?: { reason: string, slow?: boolean }, isCutOff?: boolean }} */
+let known = {};
+
+/** @type {{ blocks: number, payments: number } | undefined} */
+let recent;
+
+/** The seconds since the last state. They are counted, so that a computer that wakes from sleep raises no alarm. */
+let silence = 0;
+
+export function watchHealth() {
+  /** @type {Record<string, (data: any) => unknown>} */
+  const handlers = {
+    resumed: () => [known, silence] = [{}, 0],
+    disconnected: () => known = { state: known.state, isCutOff: true },
+    hello: () => known.isCutOff = false,
+    state: state => [known.state, known.lost, silence] = [state, undefined, 0],
+    lost: lost => known.lost = lost,
+    health: health => known.health = health,
+    vitals: vitals => recent = vitals.recent,
+  };
+  for (const [kind, handle] of Object.entries(handlers)) {
+    on(kind, (/** @type {unknown} */ data) => {
+      handle(data);
+      show();
+    });
+  }
+
+  setInterval(() => {
+    if (!document.hidden) silence++;
+    show();
+  }, 1000);
+}
+
+function show() {
+  const faults = listFaults(), isStale = known.isCutOff || known.lost !== undefined || silence >= SlowAfter;
+  const { state, title, detail } = judge(faults.length > 0, isStale);
+  text("verdict-title", title);
+  text("verdict-detail", detail);
+  Object.assign(/** @type {HTMLElement} */ (element("home")).dataset, { state, stale: isStale && state !== "loading" });
+  if (known.isCutOff) showStatus("lost", "reconnecting");
+  else if (state === "loading") showStatus("connecting", "loading");
+  else showStatus(isStale ? "slow" : "live", isStale ? "waiting for the node" : "live");
+
+  const reasons = /** @type {HTMLElement} */ (element("reasons"));
+  /** @type {HTMLElement} */ (element("attention")).hidden = faults.length === 0;
+  if (reasons.textContent !== faults.join("")) replace(reasons, faults.map(fault => make("li", null, fault)));
+}
+
+/** Returns what an operator has to repair. */
+function listFaults() {
+  const faults = known.health?.needs_operator ?? known.health?.reasons ?? [];
+  return faults.length > 0 || silence < LongestRecovery ? faults
+    : [`the node has not answered for more than ${LongestRecovery} s: check that it runs, and that this browser can reach it`];
+}
+
+/**
+ * @param {boolean} needsOperator
+ * @param {boolean} isStale Whether the page lacks the node's present state.
+ * @returns {Verdict}
+ */
+function judge(needsOperator, isStale) {
+  const { state, health, lost, isCutOff } = known, [gone] = namesOf("gone"), [silent] = namesOf("silent");
+  const age = state ? `The figures are ${duration(silence)} old.` : "No figures have arrived yet.";
+  if (needsOperator) return { state: "operator", title: "Needs an operator", detail: isStale ? age : describeWork() };
+  if (isCutOff) return { state: "recovering", title: "Reconnecting", detail: `The connection is lost, and this page keeps trying. ${age}` };
+
+  const isLate = isStale || Boolean(health?.reasons.length);
+  const fault = gone && isLate ? `${gone} has left the cluster, and its work waits for another silo`
+    : health?.recovering?.[0] ?? (lost?.slow === false ? "the node cannot read its state" : undefined);
+  if (fault) return { state: "recovering", title: "Recovering", detail: `${fault.replace(/^the/, "The")}. This usually ends by itself.` };
+  if (state ? !health && !isStale : silence < LoadingFor)
+    return { state: "loading", title: "Loading", detail: "Asking the node for its state." };
+
+  const delay = isStale ? `The node takes long to answer. ${age}`
+    : isLate ? "The node takes long to answer."
+    : silent ? `${silent} takes long to answer.`
+    : state?.pace?.state === "stalled" ? describeWork() : undefined;
+  if (delay) return { state: "slow", title: "Slow", detail: delay };
+  return { state: "healthy", title: "Healthy", detail: gone ? `${gone} has left the cluster. The other silos carry on.` : describeWork() };
+}
+
+function describeWork() {
+  const pace = known.state?.pace?.state;
+  return pace === "stalled" ? "The next block is overdue."
+    : pace === "idle" ? "Nothing waits. The next block comes with a payment."
+    : recent?.payments ? "Payments are becoming final."
+    : recent?.blocks ? "Blocks are coming. No payment has become final lately."
+    : "Waiting for the next block.";
+}
