@@ -36,7 +36,11 @@ internal sealed class NetworkRun(CommandContext context, string folder, string[]
         var count = _numbers.Length;
         if (count == 0) return Fail($"there is no {NewNetwork.KeyPath(folder, 1)}");
         if (NodeProgram.Find(context.Variable) is not { } program)
-            return Fail($"bloomcoin is not installed: put it on the PATH, or name it in {NodeProgram.Variable}");
+        {
+            return Fail("bloomcoin is not installed: run ./dev install --node in a clone, or install a package (docs/install.md). "
+                + $"If you have it, put its folder on the PATH, or name it in {NodeProgram.Variable}");
+        }
+
         if (ChoosePorts(count) is not { } first) return ExitCode.Refused;
         WarnOfMissingKeys();
 

@@ -19,7 +19,7 @@ public sealed class RunNetworkTests : IDisposable
     {
         await Fails($"there is no {Path.Combine(Folder, "network.json")}: bloom network new {Folder} ");
         Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", "1"));
-        await Fails("bloomcoin is not installed");
+        await Fails("bloomcoin is not installed: run ./dev install --node");
         _app.Variables["BLOOM_PROGRAM"] = _app.PathOf("missing");
         await Fails("cannot start node-1: ");
         _app.Variables["BLOOM_NETWORK_OFFSET"] = "60000";
