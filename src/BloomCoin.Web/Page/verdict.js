@@ -15,6 +15,9 @@ const SlowAfter = 4, LoadingFor = 10;
 /** The seconds without a state after which somebody has to look. The node allows itself the same time. */
 const LongestRecovery = 90;
 
+/** The seconds without a fault after which a recovery has ended. */
+const Probation = 5;
+
 /** @type {{ state?: { pace?: { state: string } }, health?: Health, lost?: { reason: string, slow?: boolean }, isCutOff?: boolean }} */
 let known = {};
 
@@ -23,6 +26,9 @@ let recent;
 
 /** The seconds since the last state. They are counted, so that a computer that wakes from sleep raises no alarm. */
 let silence = 0;
+
+/** The seconds for which a recovery still lasts without a fault. A node that has failed over falls behind a few more times. */
+let probation = 0;
 
 export function watchHealth() {
   /** @type {Record<string, (data: any) => unknown>} */
@@ -44,6 +50,7 @@ export function watchHealth() {
 
   setInterval(() => {
     if (!document.hidden) silence++;
+    probation = Math.max(0, probation - 1);
     show();
   }, 1000);
 }
@@ -82,9 +89,15 @@ function judge(needsOperator, isStale) {
   if (isCutOff) return { state: "recovering", title: "Reconnecting", detail: `The connection is lost, and this page keeps trying. ${age}` };
 
   const isLate = isStale || Boolean(health?.reasons.length);
-  const fault = gone && isLate ? `${gone} has left the cluster, and its work waits for another silo`
+  const fault = gone && isStale ? `${gone} has left the cluster, and its work waits for another silo`
     : health?.recovering?.[0] ?? (lost?.slow === false ? "the node cannot read its state" : undefined);
-  if (fault) return { state: "recovering", title: "Recovering", detail: `${fault.replace(/^the/, "The")}. This usually ends by itself.` };
+  if (fault) probation = Probation;
+  if (probation > 0) {
+    const detail = fault ? `${fault.replace(/^the /, "The ")}. This usually ends by itself.`
+      : isLate ? "The node still takes long to answer." : "The node has just begun to work again.";
+    return { state: "recovering", title: "Recovering", detail };
+  }
+
   if (state ? !health && !isStale : silence < LoadingFor)
     return { state: "loading", title: "Loading", detail: "Asking the node for its state." };
 

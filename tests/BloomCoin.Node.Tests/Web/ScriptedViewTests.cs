@@ -25,7 +25,8 @@ public sealed class ScriptedViewTests
         await Shows("slow", 6, "Slow", "The figures are");
         await Shows("failover", 2, "Recovering", "compute-1 has left the cluster");
         Assert.Equal(place, await Read(page, "document.getElementById('flow').offsetTop"));
-        await Shows("healed", 2, "Healthy", "The other silos carry on");
+        await Shows("healed", 2, "Recovering", "just begun to work again");
+        await Shows("healed", 6, "Healthy", "The other silos carry on");
         await Shows("stalled", 2, "Needs an operator", "The next block is overdue");
         await Expect(page.Locator("#attention")).ToContainTextAsync("start one of e6babfe1");
         await Shows("unreachable", 2, "Reconnecting", "this page keeps trying");
@@ -168,7 +169,7 @@ public sealed class ScriptedViewTests
         await page.Clock.RunForAsync(1000L * seconds);
     }
 
-    /// <summary>Sends all events of some seconds at once. Each timer of the page runs only once.</summary>
+    /// <summary>Sends the states, blocks and payments of some seconds at once. Each timer of the page runs only once.</summary>
     private static Task Skip(IPage page, int seconds) => page.Clock.FastForwardAsync(1000L * seconds);
 
     private static Task<string> Read(IPage page, string expression) => page.EvaluateAsync<string>($"JSON.stringify({expression})");

@@ -64,12 +64,16 @@
   }
 
   function sendLists() {
-    const top = Math.floor(height), start = second - second % 5;
+    const top = Math.floor(height);
     send("blocks", list(12, below => ({
       height: top - below, hash: hashOf(top - below), time: timeOf(second - Math.floor(below / feed.blocksPerSecond)), bytes: 2000,
       sealer: Sealers[(top - below) % 3], confirmations: { final: below > 0 }, payments: list(below % 4, i => payment(top + i)),
     })).map(block => block.payments.length > 0 ? block : { ...block, payments: undefined }));
     send("payments", { pending: 2, payments: list(6, i => ({ ...payment(7 * top + i), height: i < 2 ? undefined : top })) });
+  }
+
+  function sendSummaries() {
+    const top = Math.floor(height), start = second - second % 5;
     send("peers", { total: 304, counted: 304, silent_gateways: 0, networks: list(3, i => ({ prefix: `127.${i}.0.0/16`, peers: 101 })) });
     send("vitals", {
       until_final: 0.043, size: 74.9e6, free: 52e9, growth: 1.2e9,
@@ -89,7 +93,8 @@
     send("cluster", { silos: [...gateways, ...compute.slice(scene === "failover" || scene === "healed" ? 1 : 0)] });
   }
 
-  function playSecond() {
+  /** @param {boolean} isPast Whether the clock has jumped over this second. Its summaries are then left out, as for a slow viewer. */
+  function playSecond(isPast) {
     if (!source) return;
     if (feed.scene === "unreachable") {
       source.readyState = 0;
@@ -98,7 +103,7 @@
 
     if (source.readyState === 0) send("hello", { critical_coherence: 0.866, eager_coherence: 0.8 });
     source.readyState = 1;
-    if (feed.scene !== "starting") sendHealth();
+    if (feed.scene !== "starting" && !isPast) sendHealth();
     if (["starting", "slow", "failover"].includes(feed.scene)) return send("lost", { reason: "no answer", slow: true });
     for (let frame = 0; frame < 4; frame++) {
       if (feed.scene !== "stalled") height += feed.blocksPerSecond / 4;
@@ -106,13 +111,11 @@
     }
 
     sendLists();
+    if (!isPast) sendSummaries();
   }
 
   setInterval(() => {
-    while (second < Math.floor(Date.now() / 1000)) {
-      second++;
-      playSecond();
-    }
+    for (const now = Math.floor(Date.now() / 1000); second < now;) playSecond(++second < now);
   }, 1000);
   Object.assign(window, { EventSource: Source, feed });
 }
