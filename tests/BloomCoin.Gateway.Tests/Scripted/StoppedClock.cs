@@ -70,7 +70,7 @@ internal sealed class StoppedClock(DateTimeOffset start) : FakeTimeProvider(star
         return await task;
     }
 
-    /// <summary>Advances the clock by <paramref name="step"/> only while <paramref name="needsTime"/> holds, until a task has ended.</summary>
+    /// <summary>Advances the clock step by step, only while <paramref name="needsTime"/> holds, until a task has ended.</summary>
     public async Task StepWhile(Func<bool> needsTime, TimeSpan step, Task until)
     {
         await Eventually.True("the task has ended", () =>
