@@ -9,7 +9,7 @@ export const { network, symbol } = document.documentElement.dataset;
 
 const Start = 8, End = 6;   // the digits of a hash that are shown in lists
 
-export const number = value => value.toLocaleString("en");
+export const number = new Intl.NumberFormat("en").format;
 
 export const percent = part => `${(100 * part).toFixed(0)} %`;
 

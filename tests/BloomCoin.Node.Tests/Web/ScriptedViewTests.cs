@@ -133,7 +133,7 @@ public sealed class ScriptedViewTests
 
         async Task<(int Elements, int Nodes, double Bytes)> After(int minutes)
         {
-            for (var step = 0; step < 4 * minutes; step++) await Skip(page, 15);
+            for (var step = 0; step < minutes; step++) await Skip(page, 60);
             var elements = await page.EvaluateAsync<int>("document.body.offsetHeight && document.querySelectorAll('*').length");
             await chromium.SendAsync("HeapProfiler.collectGarbage");
             return (
