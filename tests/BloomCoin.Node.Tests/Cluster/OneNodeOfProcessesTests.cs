@@ -90,7 +90,7 @@ public sealed class OneNodeOfProcessesTests(PostgreSqlServer server)
 
     private static async Task<ClusterSilo> HolderOfTheChain(SiloCluster cluster)
     {
-        await using var client = await MempoolClient.Connect(cluster["gateway-2"].Node);
+        await using var client = await GrainClient.Connect(cluster["gateway-2"].Node);
         var address = await client.Find(client.Grains.GetGrain<IChainGrain>(0));
         return cluster.Silos.Single(silo => silo.Node.Ports.Silo == address.Endpoint.Port);
     }

@@ -56,7 +56,7 @@ public sealed class TwoMempoolsTests : IAsyncDisposable
             var holder = await Holder(cluster);
             var others = hosts.Where(host => host.Key != holder.Name).Select(host => host.Value).ToList();
             var (isPaused, before) = (round % 2 == 1, _acknowledged.Count);
-            await using (var old = await MempoolClient.Connect(holder.Node))
+            await using (var old = await GrainClient.Connect(holder.Node))
             {
                 using var gone = new CancellationTokenSource();
                 var paying = PayTwice(old, connection.Node, gone.Token);
@@ -90,7 +90,7 @@ public sealed class TwoMempoolsTests : IAsyncDisposable
 
     private static async Task<ClusterSilo> Holder(SiloCluster cluster)
     {
-        await using var client = await MempoolClient.Connect(cluster["gateway-1"].Node);
+        await using var client = await GrainClient.Connect(cluster["gateway-1"].Node);
         await client.Mempool.List(1);
         var address = (await client.Find(client.Mempool)).Endpoint.Address;
         return cluster.Silos.Single(silo => IPAddress.Parse(silo.Node.Ports.Address).Equals(address));
@@ -105,7 +105,7 @@ public sealed class TwoMempoolsTests : IAsyncDisposable
     }
 
     /// <summary>Spends each output twice at the same time: through the silo that hosts the mempool and through another one.</summary>
-    private async Task PayTwice(MempoolClient old, IBloomClient other, CancellationToken gone)
+    private async Task PayTwice(GrainClient old, IBloomClient other, CancellationToken gone)
     {
         List<Task> payments = [], unanswered = [];
         using var pace = new PeriodicTimer(PayEvery);
@@ -141,7 +141,7 @@ public sealed class TwoMempoolsTests : IAsyncDisposable
     private async Task AllIsHeldOnce(ClusterSilo gateway)
     {
         const int Most = 5000;
-        await using var client = await MempoolClient.Connect(gateway.Node);
+        await using var client = await GrainClient.Connect(gateway.Node);
         var held = (await client.Mempool.GetInventory(Most)).Chunk(Hash256.Length).Select(id => new Hash256(id)).ToHashSet();
         var lost = _acknowledged.Where(payment => !held.Contains(payment.Txid)).ToList();
         var twice = _acknowledged.Distinct().GroupBy(payment => payment.Coin).Count(coin => coin.Count() > 1);

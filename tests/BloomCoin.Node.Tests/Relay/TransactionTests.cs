@@ -20,8 +20,8 @@ public sealed class TransactionTests
         var parent = ReferenceOwners.Pay(0);
         var child = ReferenceOwners.Pay(parent);
         var foreign = ReferenceOwners.Pay(1);
-        await using (var atFirst = await MempoolClient.Connect(first))
-        await using (var atSecond = await MempoolClient.Connect(second))
+        await using (var atFirst = await GrainClient.Connect(first))
+        await using (var atSecond = await GrainClient.Connect(second))
         {
             var sent = TimeProvider.System.GetTimestamp();
             Assert.Equal([SubmitOutcome.Accepted, SubmitOutcome.Accepted], await atFirst.Submit(parent, child));
@@ -34,7 +34,7 @@ public sealed class TransactionTests
             Assert.Equal([SubmitOutcome.Accepted], await atFirst.Submit(last));
             await first.Kill();
             await using var again = await HostedNode.Start(new NodeSettings(firstStore), first.Ports);
-            await using var client = await MempoolClient.Connect(again);
+            await using var client = await GrainClient.Connect(again);
             await client.Hold(parent, child, foreign, last);
 
             // The second node reconnects and gets the missed transactions.

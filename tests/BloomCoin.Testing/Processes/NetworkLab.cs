@@ -158,7 +158,8 @@ public sealed class NetworkLab : IDisposable
 
     private static bool MayUnshare()
     {
-        using var unshare = Process.Start(new ProcessStartInfo("unshare", ["--mount", "--net", "true"]) { RedirectStandardError = true })!;
+        using var unshare = Process.Start(
+            new ProcessStartInfo("unshare", ["--mount", "--net", "true"]) { RedirectStandardError = true, UseShellExecute = false })!;
         unshare.WaitForExit();
         return unshare.ExitCode == 0;
     }

@@ -9,24 +9,24 @@ using Microsoft.Extensions.Hosting;
 namespace BloomCoin.Node.Tests.Relay;
 
 /// <summary>A client that calls the grains of a node, above all its mempool.</summary>
-internal sealed class MempoolClient : IAsyncDisposable
+internal sealed class GrainClient : IAsyncDisposable
 {
     private readonly IHost _host;
 
-    private MempoolClient(IHost host) => _host = host;
+    private GrainClient(IHost host) => _host = host;
 
     public IGrainFactory Grains => _host.Services.GetRequiredService<IGrainFactory>();
 
     public IMempoolGrain Mempool => Grains.GetGrain<IMempoolGrain>(0);
 
-    public static async Task<MempoolClient> Connect(TestNode node)
+    public static async Task<GrainClient> Connect(TestNode node)
     {
         var builder = Host.CreateEmptyApplicationBuilder(new HostApplicationBuilderSettings { DisableDefaults = true });
         builder.Services.AddBloomCoinClient(new ConfigurationBuilder()
             .AddInMemoryCollection([new("Bloom:Client:Gateways:0", node.Ports.ClientAddress)]).Build());
         var host = builder.Build();
         await host.StartAsync();
-        return new MempoolClient(host);
+        return new GrainClient(host);
     }
 
     /// <summary>Returns the silo that hosts a grain.</summary>
