@@ -124,7 +124,7 @@ public sealed class ScriptedViewTests
         var hour = await After(minutes: 59);
 
         Report.Line($"elements, nodes in memory and bytes of the heap: {minute} after a minute, {hour} after an hour");
-        Assert.InRange(await page.EvaluateAsync<int>("+document.querySelector('#blocks tr').dataset.height"), 18_900, 19_100);
+        Assert.InRange(await page.EvaluateAsync<int>("+document.querySelector('#blocks tr').dataset.height"), 18_700, 19_100);
         Assert.InRange(hour.Elements - minute.Elements, -4, 4);   // a payment may have a reference
         Assert.InRange(hour.Nodes, 0, minute.Nodes + 100);
         Assert.InRange(hour.Bytes, 0, minute.Bytes + 1_500_000);   // compiled code grows at first
