@@ -52,6 +52,7 @@ public sealed class BanTests : IAsyncLifetime
             await peer.Send([[1, 2, 3, 4]]);   // no magic
             await peer.ExpectClose();
             Assert.Equal(DisconnectReason.ProtocolViolation, await _gateway.Events.EndOf(peer.Key));
+            await Eventually.True("its network has room again", () => _gateway.Gateways[0].Admission.Connections == 1);
         }
 
         await Eventually.True("the banned address is refused", async () => !await IsServed("127.3.0.1"));
