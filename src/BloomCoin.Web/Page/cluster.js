@@ -155,7 +155,7 @@ function senderCard({ name, coherence }) {
 function mergeCard() {
   if (merge.coherence === undefined) return make("li", { className: "box note" }, "No phases for the next block yet.");
   return make("li", { className: "box result" },
-    make("b", null, `for block ${number(merge.working_height)}`),
+    make("b", null, `for block ${number(merge.working_height ?? 0)}`),
     make("span", { className: "count" }, merge.coherence.toFixed(2)),
     bar(merge.coherence),
     make("span", { className: "note" }, `coherence of ${counted(merge.contributors, "contributor")}`));
