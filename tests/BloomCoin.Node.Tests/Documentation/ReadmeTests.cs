@@ -26,7 +26,7 @@ public sealed class ReadmeTests
         await browser.Page.GotoAsync(url);
         await ShowsGossip(browser.Page);
         await ScalesGateways(cluster, browser.Page);
-        await browser.Save("cluster", isWhole: false);
+        await browser.Save("cluster", isForDocs: false, isWhole: false);
         await FitsAPhone(url);
         await MovesGrains(cluster, browser.Page);
         await Pays(cluster);
