@@ -41,6 +41,7 @@ public sealed class DependencyTests
     }
 
     [Theory, MemberData(nameof(GatewayLayers))]
+    [Trait("Needs", "Time")]
     public void A_folder_of_the_gateway_uses_only_the_layers_below_it(string folder, string[] below)
     {
         var uses = UsesOf.GetOrAdd("BloomCoin.Gateway", ReadUses).Where(file => FolderOf(file.Key) == folder).ToList();

@@ -75,7 +75,7 @@ public sealed class PropertyTests
         }
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public void Every_mutation_of_a_single_byte_breaks_a_named_rule_or_none()
     {
         var bytes = Mutation.Original.Bytes.ToArray();

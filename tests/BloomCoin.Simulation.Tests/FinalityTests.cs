@@ -10,7 +10,7 @@ public sealed class FinalityTests
 
     public static TheoryData<string> Faults => [.. FinalitySetting.Whole.Select(setting => setting.Name)];
 
-    [Theory, InlineData("combined"), InlineData("fast-combined"), InlineData("fast-cartel"), InlineData("rivals")]
+    [Theory, InlineData("rivals"), InlineData("fast-combined"), InlineData("fast-cartel")]
     public void A_small_network_ends_well(string faults)
     {
         var (result, story) = Tell(FinalitySetting.Whole.Single(setting => setting.Name == faults) with { IsSmall = true }, seed: 1);

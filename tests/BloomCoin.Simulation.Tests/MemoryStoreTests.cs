@@ -8,6 +8,7 @@ using BloomCoin.Simulation.Finality.Stores;
 namespace BloomCoin.Simulation.Tests;
 
 /// <summary>The store of the simulation gets the same random calls as SQLite, and must give the same answers.</summary>
+[Trait("Needs", "Time")]
 public sealed class MemoryStoreTests
 {
     [Theory, InlineData(1), InlineData(2), InlineData(3)]

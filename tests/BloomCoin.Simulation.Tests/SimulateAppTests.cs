@@ -20,7 +20,7 @@ public sealed class SimulateAppTests : IDisposable
         Assert.Equal("", _output.ToString());
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task One_schedule_is_told_by_its_name()
     {
         Assert.Equal(2, await Run("finality", "--schedule", "clocks:soon"));

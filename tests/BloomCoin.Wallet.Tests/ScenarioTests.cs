@@ -28,6 +28,7 @@ public sealed class ScenarioTests : IDisposable
     }
 
     [Theory, MemberData(nameof(Names))]
+    [Trait("Needs", "Time")]
     public async Task An_order_is_paid_at_most_once_when_the_program_is_killed_at_any_request(string name)
     {
         foreach (var (request, arrives) in Enumerable.Range(2, 2 * MostRequests).Select(step => (step / 2, step % 2 == 1)))

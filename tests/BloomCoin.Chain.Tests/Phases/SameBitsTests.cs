@@ -29,7 +29,7 @@ public sealed class SameBitsTests
     }
 
     // The C library and .NET use other code on such a processor. With Math.SinCos the results had other bits there.
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task A_processor_without_wide_vectors_and_fused_multiply_add_gives_the_same_bits()
     {
         var program = Path.Combine(AppContext.BaseDirectory, typeof(SameBitsTests).Assembly.GetName().Name + (OperatingSystem.IsWindows() ? ".exe" : ""));

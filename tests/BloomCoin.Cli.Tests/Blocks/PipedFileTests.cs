@@ -6,6 +6,7 @@ namespace BloomCoin.Cli.Tests.Blocks;
 
 /// <summary>- stands for standard input and output, and a file may be a pipe or compressed.</summary>
 [NeedsLinux("the pipes and devices of its shell")]
+[Trait("Needs", "Time")]
 public sealed class PipedFileTests : IDisposable
 {
     private static readonly byte[][] Chain = LinkedBlocks.Build(300);

@@ -265,7 +265,7 @@ public sealed class PayCommandTests : IDisposable
         Assert.Equal(mature, Assert.Single(Assert.Single(_node.Waiting).Inputs).Spends);
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public async Task Ten_payments_can_be_made_from_one_coin_at_the_same_time()
     {
         _node.Own(_key.Address, 25 * Bloom);

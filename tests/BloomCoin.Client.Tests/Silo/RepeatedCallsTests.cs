@@ -8,6 +8,7 @@ namespace BloomCoin.Client.Tests.Silo;
 
 /// <summary>Which calls are retried when they are lost with a silo, against a real silo.</summary>
 [Collection(TestSilo.Alone)]
+[Trait("Needs", "Time")]
 public sealed class RepeatedCallsTests
 {
     private readonly FakeNode _node = new(LinkedBlocks.Build(1));

@@ -13,6 +13,7 @@ using BloomCoin.Wallet;
 namespace BloomCoin.Client.Tests.Values;
 
 /// <summary>Sends a value of every type that a query returns, or an order contains, through JSON. No member has its default.</summary>
+[Trait("Needs", "Time")]
 public sealed class RecordJsonTests
 {
     private const BindingFlags Fields = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;

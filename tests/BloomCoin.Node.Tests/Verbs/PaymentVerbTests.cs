@@ -3,6 +3,7 @@ using BloomCoin.Node.Tests.Processes;
 namespace BloomCoin.Node.Tests.Verbs;
 
 /// <summary>Pays from a key file with <c>bloom</c>.</summary>
+[Trait("Needs", "Time")]
 public sealed class PaymentVerbTests
 {
     [Fact]

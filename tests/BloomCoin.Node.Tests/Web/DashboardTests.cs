@@ -9,6 +9,7 @@ namespace BloomCoin.Node.Tests.Web;
 
 /// <summary>Access to the Orleans dashboard.</summary>
 [Collection<ApiNode>]
+[Trait("Needs", "Time")]
 public sealed class DashboardTests(ApiNode api, PostgreSqlServer server)
 {
     private static readonly HttpClient Http = new();

@@ -45,7 +45,7 @@ public sealed class PhaseHistoryTests
         Assert.Equal(Enumerable.Range(2, 100).Select(height => (uint)height), history.All().Select(merge => merge.Height));
     }
 
-    [Fact]
+    [Fact, Trait("Needs", "Time")]
     public void The_history_always_has_the_newest_merges_of_the_highest_heights() =>
         Gen.Select(Gen.UInt[1, 150], Gen.Byte, Gen.Double[0, 3]).Array[1, 400].Sample(steps =>
         {
