@@ -199,15 +199,7 @@ internal sealed class GatewayCluster : IAsyncDisposable
     public static void UseClock(ISiloBuilder silo, TimeProvider time)
     {
         silo.Services.AddSingleton(time).UseTimeProviderForBackgroundAreas(TimeProvider.System);
-        silo.Configure<SiloMessagingOptions>(options =>
-        {
-            options.ResponseTimeout = Eventually.Limit;
-
-            // Orleans times the placement of grains by this clock too.
-            // A delayed retry would never come, and a jump of the clock would end the placement.
-            options.PlacementRetryBaseDelay = TimeSpan.Zero;
-            options.PlacementTimeout = TimeSpan.FromDays(1);
-        });
+        silo.Configure<SiloMessagingOptions>(TestSilos.MakePatient);
         silo.Configure<HostOptions>(options => options.ShutdownTimeout = Eventually.Limit);
     }
 

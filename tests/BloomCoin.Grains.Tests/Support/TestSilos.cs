@@ -43,16 +43,22 @@ internal static class TestSilos
     }
 
     /// <summary>Lets a call time out only when it hangs, and not after Orleans' 30 s.</summary>
-    /// <remarks>Orleans times its placements with the clock of the grains. If that stands still, a delayed retry never happens.</remarks>
     public static InProcessTestClusterBuilder WithPatientCalls(this InProcessTestClusterBuilder builder) => builder.ConfigureHost(
         host => host.Services
-            .Configure<SiloMessagingOptions>(options =>
-            {
-                options.ResponseTimeout = Eventually.Limit;
-                options.PlacementRetryBaseDelay = TimeSpan.Zero;
-                options.PlacementTimeout = TimeSpan.FromDays(1);   // the most that Orleans accepts
-            })
+            .Configure<SiloMessagingOptions>(MakePatient)
             .Configure<ClientMessagingOptions>(options => options.ResponseTimeout = Eventually.Limit));
+
+    /// <summary>Lets a silo's calls time out only when they hang.</summary>
+    /// <remarks>
+    /// Orleans times its placements with the clock of the grains. On a fake clock, a delayed retry would never come, and a jump would end
+    /// the placement.
+    /// </remarks>
+    public static void MakePatient(SiloMessagingOptions options)
+    {
+        options.ResponseTimeout = Eventually.Limit;
+        options.PlacementRetryBaseDelay = TimeSpan.Zero;
+        options.PlacementTimeout = TimeSpan.FromDays(1);   // the most that Orleans accepts
+    }
 
     public static async Task<InProcessTestCluster> Start(this InProcessTestClusterBuilder builder)
     {
