@@ -102,7 +102,7 @@ internal sealed class ReputationGrain(
     private async Task BanIfDue()
     {
         var score = _score.ValueAt(time.GetUtcNow());
-        if (score >= ReputationScore.BanBelow || LiveBan is not null) return;
+        if (!ReputationScore.IsTooLow(score) || LiveBan is not null) return;
         _repeatBan ??= this.RegisterGrainTimer(RepeatBan, new GrainTimerCreationOptions(RepeatBanEvery, RepeatBanEvery));
         if (await GrainFactory.GetGrain<IGatewayDirectoryGrain>(IGatewayDirectoryGrain.Key).Trusts(_address))
             SetScore(_score with { Value = ReputationScore.BanBelow });

@@ -22,6 +22,9 @@ public readonly record struct ReputationScore(double Value, DateTimeOffset At)
     /// <summary>The length of a ban that follows from a low score.</summary>
     public static readonly TimeSpan BanLength = TimeSpan.FromHours(24);
 
+    /// <summary>Returns whether a score is below <see cref="BanBelow"/>. Allows for rounding, by which 1 - 3 * 0.3 is below 0.1.</summary>
+    public static bool IsTooLow(double score) => score < BanBelow - 1e-9;
+
     /// <summary>Creates the score of an unknown address.</summary>
     public static ReputationScore New(DateTimeOffset now) => new(Neutral, now);
 

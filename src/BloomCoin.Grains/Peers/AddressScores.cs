@@ -26,6 +26,6 @@ internal sealed class AddressScores(TimeProvider time)
     {
         if (!_scores.TryGetValue(PeerAddress.AccountOf(address), out var score)) return ReputationScore.Neutral;
         var value = score.ValueAt(time.GetUtcNow());
-        return value < ReputationScore.BanBelow ? 0 : value;
+        return ReputationScore.IsTooLow(value) ? 0 : value;
     }
 }

@@ -278,6 +278,6 @@ internal sealed class NodeReputation(TimeProvider time)
         var now = time.GetUtcNow();
         var score = _scores.GetValueOrDefault(address, ReputationScore.New(now)).After(ScoreChanges.Of(what), now);
         _scores[address] = score;
-        return score.Value < ReputationScore.BanBelow && _banned.Add(address);
+        return ReputationScore.IsTooLow(score.Value) && _banned.Add(address);
     }
 }

@@ -52,11 +52,9 @@ public sealed class BanTests : IAsyncLifetime
             await peer.Send([[1, 2, 3, 4]]);   // no magic
             await peer.ExpectClose();
             Assert.Equal(DisconnectReason.ProtocolViolation, await _gateway.Events.EndOf(peer.Key));
-            if (violation > 0) continue;
-
-            // The score recovers a little. Without that, rounding would put it just below 0.1 after the third violation.
-            await Eventually.True("the first violation counts", async () => (await Of("127.3.0.1").GetReputation()).Score < 1);
-            _gateway.Time.Advance(TimeSpan.FromSeconds(1));
+            if (violation != 2) continue;
+            await Eventually.True("three violations count", async () => (await Of("127.3.0.1").GetReputation()).Score < 0.2);
+            Assert.Null((await Of("127.3.0.1").GetReputation()).Ban);
         }
 
         await Eventually.True("the banned address is refused", async () => !await IsServed("127.3.0.1"));
