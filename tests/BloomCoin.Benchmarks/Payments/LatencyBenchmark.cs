@@ -19,6 +19,10 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     /// <summary>A network that continues without one of its sealers.</summary>
     private static readonly NetworkPlan Tolerant = Fast with { Sealers = Sizes.Nodes(4, needed: 3) };
 
+    /// <summary>The names of the networks to measure; null for all. Starting all of them would take a smoke run minutes.</summary>
+    private static readonly string? Networks =
+        Environment.GetEnvironmentVariable("BLOOM_BENCH_NETWORKS") ?? (Sizes.IsSmoke ? "fast" : null);
+
     private static readonly int Seconds = PaymentLoad.SecondsOr(300);
 
     private static readonly Load Light = new("100 a second, one in a request", 100 * Seconds, Together: 1, PerSecond: 100);
@@ -48,7 +52,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     private static async Task Measure(
         string name, NetworkPlan plan, Func<LatencyBenchmark, Task> rows, Func<NetworkPlan, string[], Task<Deployment>>? start = null)
     {
-        if (Environment.GetEnvironmentVariable("BLOOM_BENCH_NETWORKS")?.Contains(name, StringComparison.Ordinal) == false) return;
+        if (Networks?.Contains(name, StringComparison.Ordinal) == false) return;
         await using var network = await (start ?? Deployment.OnSqlite)(plan, BusyBenchmark.Settings);
         network.Entries = [network.Entries[0]];
         await network.DivideCoins(50_000);
