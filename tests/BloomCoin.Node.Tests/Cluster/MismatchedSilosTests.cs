@@ -69,23 +69,4 @@ public sealed class MismatchedSilosTests(PostgreSqlServer server)
         await using var command = database.CreateCommand(sql);
         await command.ExecuteNonQueryAsync();
     }
-
-    /// <summary>A clock on which a pause ends as soon as something else has happened.</summary>
-    private sealed class SkippedPauses(DateTimeOffset now, Func<Task> meanwhile) : TimeProvider
-    {
-        private DateTimeOffset _now = now;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override DateTimeOffset GetUtcNow() => _now;
-
-        public override long GetTimestamp() => _now.UtcTicks;
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            _now += dueTime;
-            _ = meanwhile().ContinueWith(_ => callback(state), TaskScheduler.Default);
-            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
-        }
-    }
 }

@@ -3,7 +3,6 @@ using BloomCoin.Node.Configuration;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Finality;
 using BloomCoin.Node.Tests.Processes;
-using Microsoft.Extensions.Time.Testing;
 using Npgsql;
 
 namespace BloomCoin.Node.Tests.Cluster;
@@ -79,9 +78,9 @@ public sealed class WrongServerTests
 
         async Task Start()
         {
-            var time = new FakeTimeProvider(TimeProvider.System.GetUtcNow());
+            var time = new SkippedPauses(TimeProvider.System.GetUtcNow(), () => Task.CompletedTask);
             await using var database = NpgsqlDataSource.Create(copy);
-            await RunningSilos.RequireSameDatabase(database, new ClusterOptions(), _ => time.Advance(TimeSpan.FromMinutes(1)), time);
+            await RunningSilos.RequireSameDatabase(database, new ClusterOptions(), Report.Line, time);
         }
     }
 
