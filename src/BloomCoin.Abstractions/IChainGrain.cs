@@ -103,6 +103,18 @@ public sealed record ChainEnd(
     /// <summary>The height on which the sealers vote after a split vote (spec/finality 2.4); otherwise null.</summary>
     [Id(12)]
     public int? Round { get; init; }
+
+    /// <summary>Why <see cref="IsSealingHeld"/> is true; null from a silo before version 0.7.0.</summary>
+    [Id(13)]
+    internal SealWait? Hold { get; init; }
+
+    /// <summary>The number of the round, if it has a leader and a quorum votes (spec/finality 2.4); otherwise null.</summary>
+    [Id(14)]
+    internal int? RoundNumber { get; init; }
+
+    /// <summary>The sealers whose nodes are connected to this sealer's node; null if that is not known.</summary>
+    [Id(15)]
+    internal Hash256[]? Connected { get; init; }
 }
 
 /// <summary>Whether a sealed chain goes on as it should.</summary>

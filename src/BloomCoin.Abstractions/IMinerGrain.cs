@@ -66,6 +66,10 @@ public sealed record MinerState(
     [Id(9)]
     public int? Miners { get; init; }
 
+    /// <summary>What its block waits for; null while it seals the block or does not mine, and from a silo before version 0.7.0.</summary>
+    [Id(10), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SealWait? WaitsFor { get; init; }
+
     /// <summary>The phases as numbers.</summary>
     [JsonIgnore]   // JSON cannot have a span, and the dashboard shows this record as JSON
     public ReadOnlySpan<ushort> Quantized => MemoryMarshal.Cast<byte, ushort>(Phases);

@@ -76,4 +76,9 @@ public sealed record MinerFacts(
     [property: JsonPropertyName("coherence")] double Coherence,
     [property: JsonPropertyName("mean_phase")] double MeanPhase,
     [property: JsonPropertyName("blocks")] long Blocks,
-    [property: JsonPropertyName("merges")] long Merges) : ApiRecord;
+    [property: JsonPropertyName("merges")] long Merges) : ApiRecord
+{
+    /// <summary>What its block waits for, in words; null while it seals the block.</summary>
+    [JsonPropertyName("waits_for")]
+    public string? WaitsFor { get; init; }
+}

@@ -17,6 +17,6 @@ internal static class DueBlocks
     /// Returns how long the tip must have been the tip before a sealer seals on it: a second for each block that is not final. A sealer
     /// commits only while it has prepared no higher block, so votes that are always a block late would otherwise never make one final.
     /// </summary>
-    public static TimeSpan GetPause(NetworkDefinition network, int finalHeight, int tipHeight) =>
-        TimeSpan.FromSeconds(Math.Min(MaxPause, CountOpen(network, finalHeight, tipHeight)));
+    /// <param name="open">The number of these blocks, or the <see cref="Round.Number"/> if that is less.</param>
+    public static TimeSpan GetPause(int open) => TimeSpan.FromSeconds(Math.Min(MaxPause, open));
 }

@@ -14,6 +14,12 @@ internal sealed record Round(int Height, TimeSpan Began)
     /// <summary>The sealer whose prepare the others follow; null in the first rounds.</summary>
     public Hash256? Leader { get; private init; }
 
+    /// <summary>
+    /// One more than the rounds that have failed although the present voters took part; null in the first rounds, and without a quorum.
+    /// </summary>
+    /// <remarks>Only such rounds show that the links need longer times. The blocks of an outage do not.</remarks>
+    public int? Number { get; private init; }
+
     /// <summary>The time for a vote and a block to reach everybody: a quarter of the miners' pause, so that it grows with that.</summary>
     public TimeSpan Step { get; private init; }
 
@@ -49,10 +55,12 @@ internal sealed record Round(int Height, TimeSpan Began)
         if (height <= lastFree) return new Round(height, now);
 
         var round = last?.Height == height ? last : new Round(height, now);
-        var step = DueBlocks.GetPause(network, scope.FinalHeight, height) / 4;
+        var number = CountFailed(list, votes, scope.FinalHeight, height) + 1;
+        var step = DueBlocks.GetPause(number ?? WithoutLeader + 1) / 4;
         return round with
         {
             Leader = list.Sealers[height % list.Sealers.Count],
+            Number = number,
             Step = step,
             BlockSince = tip < height ? null : round.BlockSince ?? now,
             Opens = round.Opens ?? (tip < height ? null : now > round.Began + step ? now : round.Began + step),
@@ -71,6 +79,20 @@ internal sealed record Round(int Height, TimeSpan Began)
 
     /// <summary>Returns the next time at which the sealer may act without any news; null if there is none.</summary>
     public TimeSpan? FindNextTime(TimeSpan now) => Array.Find([Opens, LeaderPrepares, TimesOut], time => time > now);
+
+    /// <summary>
+    /// Returns at how many heights below a round all its voters have prepared, and at least <see cref="WithoutLeader"/>; null if they are
+    /// no quorum. Its voters have a prepare in this round or the last. A liar can keep the result low only by rarely voting.
+    /// </summary>
+    private static int? CountFailed(SealerList list, Dictionary<Ballot, Vote[]> votes, int finalHeight, int height)
+    {
+        var voters = FindPrepares(list, votes).Where(one => one.Key.Height > finalHeight && one.Key.Height <= height)
+            .SelectMany(one => one.Value.Select(vote => (vote.Key, one.Key.Height))).Distinct()
+            .GroupBy(vote => vote.Key, vote => vote.Height).Where(heights => heights.Max() >= height - 1).ToList();
+        return list.IsQuorum(voters.Select(heights => heights.Key))
+            ? Math.Max(WithoutLeader, voters.Min(heights => heights.Count(prepared => prepared < height)))
+            : null;
+    }
 
     /// <summary>Returns the greatest height at or above which a quorum has prepared blocks, equal or not; 0 if there is none.</summary>
     private static int FindReached(SealerList list, Dictionary<Ballot, Vote[]> votes)

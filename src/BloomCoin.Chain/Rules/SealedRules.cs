@@ -14,6 +14,9 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     /// <summary>The longest time that a miner leaves to each sealer whose turn it is rather.</summary>
     private static readonly TimeSpan LongestCourtesy = TimeSpan.FromSeconds(1);
 
+    /// <summary>The rounds of turns within which a connected sealer that has lost its turn is offered one.</summary>
+    private const int RoundsPerOffer = 4;
+
     private volatile NetworkDefinition _network = network;
 
     /// <summary>The current definition of the network.</summary>
@@ -94,15 +97,28 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
     /// <param name="height">The height of the next block.</param>
     /// <param name="before">The sealers of the blocks before it.</param>
     /// <returns>The time; null if the key may not seal this block.</returns>
-    public TimeSpan? WaitAfterBloom(Hash256 sealer, int height, SealerHistory before)
+    public TimeSpan? WaitAfterBloom(Hash256 sealer, int height, SealerHistory before) => WaitAfterBloom(sealer, height, before, []);
+
+    /// <summary>Returns how long a miner leaves to each sealer whose turn comes first.</summary>
+    internal static TimeSpan GetCourtesy(NetworkDefinition network) =>
+        TimeSpan.FromSeconds(network.MinBlockTimeMs is null ? network.BlockTime : NetworkDefinition.MinBlockTime) / 5 is var courtesy
+            && courtesy < LongestCourtesy ? courtesy : LongestCourtesy;
+
+    /// <summary>Returns the wait of a miner that knows which sealers are connected to its node.</summary>
+    /// <remarks>
+    /// A distant sealer wins no race, so it would never get a lost turn back. Each key therefore has one height in 4n at which the others
+    /// wait for it, if it is connected. A sealer that is down costs nothing, and one that does not seal costs one wait in 4n blocks.
+    /// </remarks>
+    internal TimeSpan? WaitAfterBloom(Hash256 sealer, int height, SealerHistory before, Hash256[] connected)
     {
         var sealers = Network.SealersAt(height);
         if (!sealers.Contains(sealer) || before.BlocksSince(sealer) < OthersBetween(sealers.Count)) return null;
-        var courtesy = TimeSpan.FromSeconds(Network.MinBlockTimeMs is null ? Network.BlockTime : NetworkDefinition.MinBlockTime) / 5;
         var own = AgeOf(sealer);
-        var older = sealers.Count(
-            other => AgeOf(other) is var age && (age > own || (age == own && other < sealer)) && age < 2 * sealers.Count);
-        return older * (courtesy < LongestCourtesy ? courtesy : LongestCourtesy);
+        return GetCourtesy(Network) * sealers.Count(other => other != sealer && ComesFirst(other, AgeOf(other)));
+
+        bool ComesFirst(Hash256 other, long age) => age < 2 * sealers.Count
+            ? age > own || (age == own && other < sealer)
+            : connected.Contains(other) && height % (RoundsPerOffer * sealers.Count) == RoundsPerOffer * sealers.Count(key => key < other);
 
         long AgeOf(Hash256 key) => before.BlocksSince(key) is var since && since < height - JoinedAt(key)
             ? since

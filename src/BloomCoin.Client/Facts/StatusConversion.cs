@@ -59,7 +59,25 @@ public static class StatusConversion
             Math.Round(state.Coherence, 6),
             Math.Round(state.MeanPhase, 6),
             state.Blocks,
-            state.Merges);
+            state.Merges)
+        {
+            WaitsFor = state.WaitsFor switch
+            {
+                SealWait.Payments => "a payment",
+                SealWait.Turn => "the block of another sealer",
+                SealWait.Votes => "the votes on the last block",
+                SealWait.Spacing => "the time between two blocks",
+                SealWait.Bloom => "a bloom",
+                SealWait.OlderSealer => "a sealer whose turn comes first",
+                SealWait.ParentDate => "the date of the last block",
+                SealWait.Store => "the database",
+                SealWait.Sync => "the blocks of other nodes",
+                SealWait.Clock => "a correct clock",
+                SealWait.Amendment => "the votes on an amendment",
+                SealWait.Recovery => "the end of the sealer's pause",
+                _ => null,
+            },
+        };
     }
 
     private static StatusFacts Convert(NodeSnapshot node, int waiting, IReadOnlyList<GatewayLoad> gateways, IReadOnlyList<SiloView> silos) => new(

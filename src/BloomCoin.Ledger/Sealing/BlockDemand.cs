@@ -41,18 +41,9 @@ internal static class BlockDemand
     public static bool IsFast(NetworkDefinition network, ChainEnd end, bool hasPayments) =>
         network.MinBlockTimeMs is not null && (hasPayments || IsChangeNear(network, end));
 
-    /// <summary>
-    /// Returns the least time from storing the tip until the next block (spec/fast-blocks 2). On other networks, the blooms set the pace.
-    /// </summary>
-    /// <remarks>The tip's age counts for at most half of the time, so that an overloaded node still gets to its payments.</remarks>
-    public static TimeSpan GetSpacing(NetworkDefinition network, ChainEnd end, bool hasPayments, TimeSpan tipAge) =>
-        network.MinBlockTimeMs is null ? TimeSpan.Zero
-        : IsFast(network, end, hasPayments) ? network.BusyBlockTime * Math.Max(0.5, 1 - (tipAge / network.BusyBlockTime))
-        : TimeSpan.FromSeconds(network.BlockTime);
-
     /// <summary>Returns how long the tip must have been the tip before a sealer seals on it, whatever makes a block due.</summary>
     public static TimeSpan GetPause(NetworkDefinition network, ChainEnd end) =>
-        DueBlocks.GetPause(network, end.FinalHeight ?? 0, end.Tip.Height);
+        DueBlocks.GetPause(Math.Min(DueBlocks.CountOpen(network, end.FinalHeight ?? 0, end.Tip.Height), end.RoundNumber ?? int.MaxValue));
 
     /// <summary>Returns whether blocks must not pause, because a change is planned. Without a quorum, they must still slow down.</summary>
     private static bool IsChangeNear(NetworkDefinition network, ChainEnd end) =>

@@ -25,21 +25,6 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// <summary>The bytes for each second of the block time: about 5 000 payments, which two cores can verify and store in that time.</summary>
     private const int BytesPerSecond = 1 << 20;
 
-    /// <summary>The bytes for which a sealer waits once more, about 500 payments, and the most waits (spec/networks 2.9).</summary>
-    private const int BytesPerWait = 100_000, MaxWaits = 16;
-
-    /// <summary>The same for the milliseconds that the mempool takes to answer, by which a sealer knows that it is overloaded.</summary>
-    private const int DelayPerWait = 50;
-
-    /// <summary>
-    /// The block times after which a bloom is late. All must be above 1, or blocks would come too early on average, and the difficulty
-    /// would rise without end.
-    /// </summary>
-    private const double LateWithoutHope = 1.25, LateWithPayments = 2, LateWithoutPayments = 3;
-
-    /// <summary>The difficulty at which the coupling is too weak for any synchronisation. Only false phases raise it so far.</summary>
-    private const double HopelessDifficulty = 12;
-
     private const uint Version = 1;
 
     /// <summary>The definition of the network, which names the sealers.</summary>
@@ -50,35 +35,14 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// <summary>The bytes of transactions that fit. The other sealers must have taken the block before their next one is due.</summary>
     public int Capacity => CapacityOf(_network);
 
-    /// <summary>How long to wait with a short block after the bloom, or after it has become due; null if it is others' turn to seal.</summary>
-    public TimeSpan? Wait { get; } = Rules.WaitAfterBloom(Key.Address, Parent.Tip.Height + 1, new SealerHistory(Parent.Sealers));
-
-    /// <summary>
-    /// Returns the wait for a block with this many bytes of transactions. An older sealer has about the same block, and a long one takes it longer to store and
-    /// send. Sealing meanwhile would make a fork, which costs each node a second block when it is busiest.
-    /// </summary>
-    /// <param name="bytes">The size of the transactions.</param>
-    /// <param name="delay">How long it took to select them. The older sealer has the same load.</param>
-    public TimeSpan? WaitFor(int bytes, TimeSpan delay) =>
-        Wait * Math.Min((bytes / BytesPerWait) + Math.Max(1, delay.TotalMilliseconds / DelayPerWait), MaxWaits);
+    /// <summary>How long the sealer leaves to those whose turn comes first; null if it may not seal this block.</summary>
+    public TimeSpan? Wait { get; } =
+        Rules.WaitAfterBloom(Key.Address, Parent.Tip.Height + 1, new SealerHistory(Parent.Sealers), Parent.Connected ?? []);
 
     public bool HasFastBlocks => _network.MinBlockTimeMs is not null;
 
-    /// <summary>Whether the oscillators go on from the phases of the parent (spec/fast-blocks 2).</summary>
-    public bool KeepsPhases => HasFastBlocks && Parent.BlocksSincePayment == 0;
-
-    /// <summary>Whether it is one of the first two blocks of the sealers that an amendment has put in charge.</summary>
-    public bool FollowsAmendment => _network.Amendments is [.., var last] && Parent.Tip.Height <= last.Commits.Ballot.Height + 1;
-
-    /// <summary>Returns the time at this height after which a due block no longer waits for a paced bloom; null on the devnet.</summary>
-    /// <remarks>A lone sealer has no phases to adopt, so many of its blooms are long.</remarks>
-    public TimeSpan? LateAfter(bool hasPayments) => TimeSpan.FromSeconds(_network.BlockTime) * _network.SealersAt(Height) switch
-    {
-        [var only] when NetworkKeys.IsPublic(only) => (double?)null,
-        [_] when hasPayments => LateWithoutHope,
-        _ when CompactTarget.DifficultyOf(Parent.Difficulty) > HopelessDifficulty => LateWithoutHope,
-        _ => hasPayments ? LateWithPayments : LateWithoutPayments,
-    };
+    /// <inheritdoc cref="SealSchedule.KeepsPhases"/>
+    public bool KeepsPhases => SealSchedule.KeepsPhases(_network, Parent);
 
     /// <inheritdoc cref="Capacity"/>
     public static int CapacityOf(NetworkDefinition network) => (int)Math.Min(MaxTransactionBytes, (long)network.BlockTime * BytesPerSecond);
@@ -86,35 +50,8 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// <summary>Whether this is still the next block: the chain has the same tip, and the same keys may seal.</summary>
     public bool IsNext(ChainTip tip) => tip.Hash == Parent.Tip.Hash && ReferenceEquals(Rules.Network, _network);
 
-    /// <summary>Returns whether the block is due.</summary>
-    /// <param name="hasPayments">Whether a payment waits that it could take.</param>
-    /// <param name="now">The current time.</param>
-    public bool IsDue(bool hasPayments, DateTimeOffset now) => UntilDue(Parent, hasPayments, now) == TimeSpan.Zero;
-
-    /// <summary>Returns the time until the block is due; zero if it is.</summary>
-    /// <param name="end">The newest state of <see cref="Parent"/>.</param>
-    /// <param name="hasPayments">Whether a payment waits that it could take.</param>
-    /// <param name="now">The current time.</param>
-    public TimeSpan UntilDue(ChainEnd end, bool hasPayments, DateTimeOffset now) => BlockDemand.UntilNext(_network, end, hasPayments, now);
-
-    /// <inheritdoc cref="BlockDemand.GetPause"/>
-    public TimeSpan GetPause(ChainEnd end) => BlockDemand.GetPause(_network, end);
-
-    /// <inheritdoc cref="BlockDemand.GetSpacing"/>
-    public TimeSpan GetSpacing(ChainEnd end, bool hasPayments, TimeSpan tipAge) =>
-        BlockDemand.GetSpacing(_network, end, hasPayments, tipAge);
-
-    /// <inheritdoc cref="BlockDemand.IsFast"/>
-    public bool IsFast(ChainEnd end, bool hasPayments) => BlockDemand.IsFast(_network, end, hasPayments);
-
     /// <summary>Returns the difficulty of a block that is sealed now, in compact form. It falls with every second.</summary>
     public uint DifficultyAt(DateTimeOffset now) => Rules.NextDifficulty(Parent.Difficulty, (long)TimestampAt(now) - Parent.Timestamp);
-
-    /// <summary>
-    /// Returns whether a block that is sealed now is not dated too far ahead. Its timestamp must be later than its parent's, which can be ahead of the
-    /// clock itself.
-    /// </summary>
-    public bool MayBeSealedAt(DateTimeOffset now) => TimestampAt(now) - now.ToUnixTimeSeconds() <= Rules.MaxSecondsAhead;
 
     /// <summary>Creates the oscillators of one attempt. They depend only on the template, the nonce and the difficulty, so an attempt can be reproduced.</summary>
     /// <param name="nonce">The nonce of the attempt.</param>

@@ -8,6 +8,7 @@ namespace BloomCoin.Ledger.Sealing;
 /// <summary>The counters of one miner since the start of its silo. Written by the miner, read by the metrics on any thread.</summary>
 internal sealed class MinerFigures
 {
+    private readonly long[] _waitTicks = new long[Enum.GetValues<SealWait>().Length];
     private long _rounds, _blooms, _blocks, _merges;
     private double _coherence = double.NaN;
 
@@ -21,6 +22,11 @@ internal sealed class MinerFigures
 
     /// <summary>The coherence r of its oscillators; null while it does not mine on this silo.</summary>
     public double? Coherence => Volatile.Read(ref _coherence) is var coherence && double.IsNaN(coherence) ? null : coherence;
+
+    /// <summary>Returns the ticks for which its blocks have waited for one reason.</summary>
+    public long TicksOf(SealWait reason) => Interlocked.Read(ref _waitTicks[(int)reason]);
+
+    public void Waited(SealWait reason, TimeSpan time) => Interlocked.Add(ref _waitTicks[(int)reason], time.Ticks);
 
     public void Ran(int rounds, double coherence)
     {
@@ -52,6 +58,7 @@ internal sealed class MinerMetrics
         meter.CreateObservableCounter("bloom.miner.blooms", () => Sum(miner => miner.Blooms), "{bloom}", "Attempts that bloomed, of all miners on this silo.");
         meter.CreateObservableCounter("bloom.miner.blocks", () => Sum(miner => miner.Blocks), "{block}", "Mined blocks that became the tip, of all miners on this silo.");
         meter.CreateObservableCounter("bloom.miner.merges", () => Sum(miner => miner.Merges), "{merge}", "Merges adopted, of all miners on this silo.");
+        meter.CreateObservableCounter("bloom.miner.wait", Waits, "s", "Time for which the next block has waited, by what it waited for.");
         meter.CreateObservableGauge("bloom.miner.coherence", Coherences, "1", "Coherence r of the oscillators of each miner on this silo, by its number.");
     }
 
@@ -64,6 +71,11 @@ internal sealed class MinerMetrics
     }
 
     private long Sum(Func<MinerFigures, long> of) => _miners.Sum(miner => miner is null ? 0 : of(miner));
+
+    private IEnumerable<Measurement<double>> Waits() =>
+        from reason in Enum.GetValues<SealWait>()
+        let seconds = TimeSpan.FromTicks(Sum(miner => miner.TicksOf(reason))).TotalSeconds
+        select new Measurement<double>(seconds, new KeyValuePair<string, object?>("waits_for", reason.ToString()));
 
     private IEnumerable<Measurement<double>> Coherences() =>
         from number in Enumerable.Range(0, _miners.Length)

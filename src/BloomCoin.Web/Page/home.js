@@ -102,7 +102,8 @@ function showOscillators() {
   showSources(all.map(source => source.name), shown?.name);
   if (Date.now() < bloomUntil) return;
   showCircle(shown?.phases ?? [], !shown?.phases.length ? "No phases for the next block yet." : shown.miner
-    ? `${shown.name} works on block ${number(shown.miner.height)} and has added ${number(shown.miner.blocks)}.`
+    ? `${shown.name} has added ${number(shown.miner.blocks)}. Block ${number(shown.miner.height)} `
+      + (shown.miner.waits_for ? `waits for ${shown.miner.waits_for}.` : "is being sealed.")
     : `The merge of ${state.contributors} contributors for block ${number(state.working_height)}.`);
 }
 

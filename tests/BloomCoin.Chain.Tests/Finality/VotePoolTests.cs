@@ -75,7 +75,7 @@ public sealed class VotePoolTests
     {
         SealerChange[] changes = firstVotes is { } height ? [new(height, Network.Sealers) { Quorum = 3 }] : [];
         var network = Network with { Quorum = null, Changes = changes };
-        Assert.Equal(TimeSpan.FromSeconds(seconds), DueBlocks.GetPause(network, final, tip));
+        Assert.Equal(TimeSpan.FromSeconds(seconds), DueBlocks.GetPause(DueBlocks.CountOpen(network, final, tip)));
     }
 
     private static (VoteVerdict Verdict, VoteSet? Votes) Screen(VoteSet votes) =>

@@ -141,6 +141,20 @@ public sealed partial class MinerLoopTests
         await miner.Chain.AwaitOffered(1);   // the clock stands still
     }
 
+    [Fact]
+    public async Task It_says_what_its_block_waits_for_and_counts_that_time()
+    {
+        await using var miner = new SimulatedMiner(WithOneOlderSealer());
+        miner.Run(TimeSpan.FromSeconds(60));
+        Assert.Equal(SealWait.Payments, miner.State.WaitsFor);
+
+        miner.Chain.Waiting = [miner.Chain.Payment];
+        await Eventually.True("it waits for the other sealer", () => miner.State.WaitsFor == SealWait.OlderSealer);
+        miner.RunUntil(() => miner.Chain.Blocks.Count == 1);
+        Assert.Equal(60, TimeSpan.FromTicks(miner.Figures.TicksOf(SealWait.Payments)).TotalSeconds, tolerance: 0.1);
+        Assert.Equal(1, TimeSpan.FromTicks(miner.Figures.TicksOf(SealWait.OlderSealer)).TotalSeconds, tolerance: 0.1);
+    }
+
     [Theory, InlineData(1, 1), InlineData(500, 1), InlineData(1_500, 3), InlineData(25_000, 16)]   // spec/networks 2.9
     public async Task It_waits_longer_for_an_older_sealer_when_many_payments_wait(int payments, int seconds)
     {
@@ -229,7 +243,7 @@ public sealed partial class MinerLoopTests
             (Time, Chain) = (new FakeTimeProvider(DateTimeOffset.FromUnixTimeSeconds(network.Genesis.Header.Timestamp)), new ScriptedChain(network));
             _loop = new MinerLoop(
                 "miner:0", Settings, Chain, end => new BlockTemplate(end, (SealedRules)network.Rules, Miner.Key),
-                new MinerFigures(), Time, NullLogger.Instance)
+                Figures, Time, NullLogger.Instance)
             {
                 FirstAttempt = 0,
             };
@@ -237,6 +251,8 @@ public sealed partial class MinerLoopTests
         }
 
         public MinerState State => _loop.State();
+
+        public MinerFigures Figures { get; } = new();
 
         public FakeTimeProvider Time { get; }
 

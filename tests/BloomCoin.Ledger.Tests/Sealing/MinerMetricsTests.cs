@@ -21,7 +21,9 @@ public sealed class MinerMetricsTests : IDisposable
         _metrics.Of(MinerName.Of(1)).Bloomed();
         _metrics.Of(MinerName.Of(1)).Sealed();
         _metrics.Of(MinerName.Of(1)).Merged();
+        _metrics.Of(MinerName.Of(1)).Waited(SealWait.Votes, TimeSpan.FromSeconds(1.5));
         var shown = ShownMetrics.Of(_meters);
+        Assert.Equal((1.5, 0), (shown.Find("bloom.miner.wait", "waits_for=Votes"), shown.Find("bloom.miner.wait", "waits_for=Turn")));
         Assert.Equal(123, shown.Find("bloom.miner.rounds"));
         Assert.Equal((1, 1, 1), (shown.Find("bloom.miner.blooms"), shown.Find("bloom.miner.blocks"), shown.Find("bloom.miner.merges")));
         Assert.Equal((0.75, 0.25), (shown.Find("bloom.miner.coherence", "miner=0"), shown.Find("bloom.miner.coherence", "miner=1")));

@@ -35,14 +35,6 @@ public sealed class MiningRunTests
         Assert.Distinct(blocks.Select(block => Convert.ToHexString(block.Certificate.FinalPhases)));
     }
 
-    [Theory]
-    [InlineData(0, 5, 1), InlineData(1_000_000, 5, 11), InlineData(1_000_000, 200, 14), InlineData(8_000_000, 2000, 16)]
-    public void The_second_sealer_waits_longer_for_a_long_block_and_under_overload(int bytes, int selectionMilliseconds, int waits)
-    {
-        var second = new[] { Template(), Template(Other) }.Single(template => template.Wait > TimeSpan.Zero);
-        Assert.Equal(waits * second.Wait, second.WaitFor(bytes, TimeSpan.FromMilliseconds(selectionMilliseconds)));
-    }
-
     [Fact]
     public void Fifty_mined_blocks_satisfy_all_rules()
     {
@@ -102,13 +94,6 @@ public sealed class MiningRunTests
         var early = DateTimeOffset.FromUnixTimeSeconds(1000);
         Assert.Equal(Template().Parent.Timestamp + 1, Mine(Template(), early).Header.Timestamp);
         Assert.Equal(1_800_000_000u, Mine(Template(), Now).Header.Timestamp);
-    }
-
-    [Theory, InlineData(0, true), InlineData(-14, true), InlineData(-15, false)]   // spec/networks 2.5
-    public void A_block_on_a_parent_from_the_future_waits_until_its_own_timestamp_is_valid(int seconds, bool mayBeSealed)
-    {
-        var template = Template();
-        Assert.Equal(mayBeSealed, template.MayBeSealedAt(DateTimeOffset.FromUnixTimeSeconds(template.Parent.Timestamp + seconds)));
     }
 
     [Fact]   // spec/networks 3

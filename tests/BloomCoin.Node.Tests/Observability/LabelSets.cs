@@ -32,6 +32,7 @@ internal static class LabelSets
         ["certificate"] = Of(["silo", "authority"]),
         ["half"] = Of(["New", "Tried"]),
         ["miner"] = Of([.. Enumerable.Range(0, 64).Select(number => $"{number}"), "other"]),
+        ["waits_for"] = Of<SealWait>(),
         ["queue"] = Of([
             "Transactions", "TransactionBytes", "PhaseBatches", "UnaskedBlockBytes", "LentBlockBytes", "Announcements", "UnsentBytes",
             "ReceivedBytes",

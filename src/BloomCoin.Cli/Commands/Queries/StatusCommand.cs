@@ -47,6 +47,7 @@ public static class StatusText
         sheet.Add("coherence", facts.Coherence is { } r ? (FormattableString)$"{r:0.0000} from {facts.Contributors} contributors" : $"-");
         sheet.Add("waiting", $"{facts.Waiting}");
         foreach (var miner in facts.Miners) sheet.Add("miner", $"{miner.Name} round {miner.Round} coherence {miner.Coherence:0.0000}, {miner.Blocks} blocks");
+        if (facts.Miners is [{ WaitsFor: { } awaited } first, ..]) sheet.Add("next_block", $"{first.Height} waits for {awaited}");
         sheet.Add(TableOf(facts.Gateways));
         sheet.Add(TableOf(facts.Silos));
     }
