@@ -99,7 +99,7 @@ public enum ConditionKind
     /// <summary>Blocks come, but none becomes final until more sealers vote.</summary>
     FinalityStalled = 19,
 
-    /// <summary>Blocks become final without the votes of a sealer.</summary>
+    /// <summary>Blocks become final without the votes of a sealer of which there is no sign of life.</summary>
     SealerNotVoting = 20,
 
     /// <summary>This node's sealer may have forgotten what it has signed, and neither seals nor votes.</summary>
@@ -119,6 +119,12 @@ public enum ConditionKind
 
     /// <summary>The chain can reach the greatest height within a year.</summary>
     HeightsRunOut = 26,
+
+    /// <summary>Blocks become final before the votes of a sealer that runs.</summary>
+    SealerLate = 27,
+
+    /// <summary>This node's database stores votes so slowly that its sealer comes late.</summary>
+    DiskSlow = 28,
 
     /// <summary>The network is private, and this node has no key, or one that the others do not admit.</summary>
     NotAdmitted = 30,
@@ -155,6 +161,6 @@ public static class ConditionKinds
     public static bool ConcernsNode(this ConditionKind kind) => kind
         is ConditionKind.TooFewSealers or ConditionKind.BlocksLost or ConditionKind.ConfirmedBlockUndone or ConditionKind.SealerKeyTwice or ConditionKind.NotSealing
         or (>= ConditionKind.DefinitionTooLate and <= ConditionKind.ParentNeeded) or ConditionKind.NotAdmitted
-        or ConditionKind.VotesSplit or ConditionKind.HeightsRunOut
+        or (>= ConditionKind.VotesSplit and <= ConditionKind.DiskSlow)
         or ConditionKind.SiloKeysDiffer or ConditionKind.SiloSettingsDiffer or ConditionKind.NoGateway or ConditionKind.MempoolSaturated;
 }

@@ -73,6 +73,12 @@ internal sealed class VotePool
         return snapshot;
     }
 
+    /// <summary>Returns whether any key but one has voted for a block.</summary>
+    public bool HasVoteFor(BlockId block, Hash256 except)
+    {
+        lock (_lock) return _votes.Any(one => BlockId.Of(one.Key) == block && Array.Exists(one.Value, vote => vote.Key != except));
+    }
+
     /// <summary>Returns the highest prepare and the highest commit of each key above a height, in one set for each ballot.</summary>
     public List<VoteSet> FindNewest(int above)
     {

@@ -105,6 +105,9 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
         return await tree.Descends(parent, _state.Anchor) ? BranchStanding.Competes : BranchStanding.Side;
     }
 
+    /// <summary>Returns whether the votes need a block, or another key than its sealer has voted for it.</summary>
+    public bool Names(BlockId block, Hash256 sealer) => Wanted == block || _pool.HasVoteFor(block, except: sealer);
+
     /// <summary>Returns whether the node may seal the next block, as far as finality decides that.</summary>
     public bool MaySeal(NetworkDefinition network) =>
         _state is var current && (signer is null || (current.Key == signer.Key && current.Wait is null))

@@ -79,7 +79,7 @@ internal sealed class ChainWriter : IDisposable
     public ChainTip Tip => Best.Tip;
 
     /// <summary>The end of the best chain, as miners need it.</summary>
-    public ChainEnd End => _finality.Describe(() => Best.ToEnd());
+    public ChainEnd End => _finality.Gate?.Describe(Stored) ?? Best.ToEnd();
 
     /// <summary>Whether a block was refused on this tip because it is dated too far ahead. This machine's clock may be behind.</summary>
     public bool HasRefusedEarlyBlock => _refusals.RefusedEarlyOn == Best.Hash;
@@ -136,7 +136,7 @@ internal sealed class ChainWriter : IDisposable
     /// <summary>Compares the tip with the store's, and publishes the store's if it differs.</summary>
     public Task CheckTip() => WithLock(async () =>
     {
-        if (!await Stored.IsCurrent() || await _finality.HasMoved()) await CatchUp();
+        if (!await Stored.IsCurrent() || await _finality.Fence.HasMoved()) await CatchUp();
         return Tip;
     });
 
@@ -226,7 +226,7 @@ internal sealed class ChainWriter : IDisposable
     /// Otherwise two miners with the same key could seal two blocks on one parent, by which others recognise a key on two nodes.
     /// </summary>
     private async Task<bool> IsNext(CandidateBlock candidate) =>
-        candidate.Parent == Best.Hash && (candidate.Block is not { } block || _finality.MaySeal(Stored, block))
+        candidate.Parent == Best.Hash && (candidate.Block is not { } block || _finality.Gate?.MaySeal(Stored, block) != false)
         && await Stored.IsCurrent();
 
     private async Task<BranchRun?> JudgeAhead(Branch branch, CandidateBlock[] candidates)
@@ -295,12 +295,12 @@ internal sealed class ChainWriter : IDisposable
         if (!onTip && first.Block is { } block && await _store.FindHeader(block.Hash) is not null) return new(1, false, null);
 
         var branch = onTip ? Best : first.Parent is { } parent ? await _branches.Find(parent) : null;
-        var (count, reason) = await _finality.Screen(Stored, branch, candidates);
+        var (count, reason) = await _finality.Branches.Screen(Stored, branch, candidates, _refusals.Orphans, batch is not null);
         if (reason is not null)
         {
             // A store that has lost blocks makes even the final block look foreign, and the verdict would be remembered.
             if (!await Stored.IsCurrent()) return await StartOver();
-            await _finality.NoteRefused(Stored, branch, candidates);
+            await _finality.Branches.NoteRefused(Stored, branch, candidates);
             return new(0, false, Refusals.NotNews(branch?.Height + 1 ?? -1, first, reason));
         }
 
@@ -356,11 +356,11 @@ internal sealed class ChainWriter : IDisposable
         if (branch == Best)
         {
             _pipeline.WriteBegins(batch, Stored, trial);
-            fork = await _finality.Append(replaced, run.Blocks) ? replaced.Height : null;
+            fork = await _finality.Fence.Append(replaced, run.Blocks) ? replaced.Height : null;
         }
-        else if (_parameters.Rules.IsBetter(trial.Tip, replaced) && await _finality.Competes(Stored, branch))
+        else if (_parameters.Rules.IsBetter(trial.Tip, replaced) && await _finality.Branches.Competes(Stored, branch))
         {
-            fork = await _finality.Reorganise(replaced, run.Blocks);
+            fork = await _finality.Fence.Reorganise(replaced, run.Blocks);
             if (fork is { } common) ReportReorganisation(replaced, trial, common);
         }
         else

@@ -4,7 +4,8 @@ namespace BloomCoin.Ledger.Blocks;
 
 /// <summary>Blocks that arrived before their parents. They wait here in case the parent follows.</summary>
 /// <remarks>
-/// Bounded in number and bytes; the oldest are evicted. The sync downloads missing blocks in order, so an evicted one only costs a second download.
+/// Bounded in number and bytes. The sealer with the largest share loses its oldest orphan, so that one key cannot displace the blocks of
+/// others. The sync downloads missing blocks in order, so an evicted one only costs a second download.
 /// </remarks>
 internal sealed class OrphanBlocks
 {
@@ -21,6 +22,8 @@ internal sealed class OrphanBlocks
 
     public int Count => _orphans.Count;
 
+    public IEnumerable<CandidateBlock> All => _orphans;
+
     /// <summary>Adds a block, unless it is here already or breaks a rule that needs no parent.</summary>
     public void Add(CandidateBlock orphan)
     {
@@ -28,7 +31,12 @@ internal sealed class OrphanBlocks
 
         _orphans.AddLast(orphan.Copy());
         _bytes += orphan.Bytes.Length;
-        while (_orphans.Count > MaxKept || _bytes > MaxBytes) Remove(_orphans.First!);
+        while (_orphans.Count > MaxKept || _bytes > MaxBytes)
+        {
+            var largest = _orphans.GroupBy(one => one.Block!.Sealer)
+                .MaxBy(same => _bytes > MaxBytes ? same.Sum(one => (long)one.Bytes.Length) : same.Count())!;
+            Remove(_orphans.Find(largest.First())!);
+        }
     }
 
     /// <summary>Removes and returns the children of a block, in the order of their arrival.</summary>

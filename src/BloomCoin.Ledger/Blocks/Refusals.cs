@@ -23,6 +23,9 @@ internal sealed class Refusals(ChainParameters parameters, ChainMetrics metrics,
     /// <summary>The definition of the network by which blocks were condemned and orphans checked.</summary>
     private NetworkDefinition? _judgedBy = parameters.Definition;
 
+    /// <summary>The tip when a block was last logged that may be valid.</summary>
+    private Hash256? _notNewsOn;
+
     public OrphanBlocks Orphans { get; } = new();
 
     /// <summary>The tip when a block was last refused because it is dated too far ahead.</summary>
@@ -80,11 +83,14 @@ internal sealed class Refusals(ChainParameters parameters, ChainMetrics metrics,
 
     /// <summary>
     /// Counts a refusal and logs it. Orphans are not logged: every block that a peer announces is one until the sync has caught up with it.
+    /// Of the blocks that may be valid, only the first on each tip is logged, because a sealer can send any number without a penalty.
     /// </summary>
     public void Report(BlockRefusal refusal, Hash256 tip)
     {
         metrics.Refused(refusal.Kind);
         if (refusal.Kind == RefusalKind.TooEarly) RefusedEarlyOn = tip;
+        if (refusal.Kind == RefusalKind.NotNews && _notNewsOn == tip) return;
+        if (refusal.Kind == RefusalKind.NotNews) _notNewsOn = tip;
         if (refusal.Kind == RefusalKind.Unsupported) log.ChainUnsupported(refusal.Height, refusal.Hash, refusal.Reason);
         else if (refusal.Kind != RefusalKind.Orphan) log.BlockRefused(refusal.Name, refusal.Rule, refusal.Reason);
     }

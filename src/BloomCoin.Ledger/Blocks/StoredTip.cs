@@ -54,7 +54,7 @@ internal sealed class StoredTip(
     /// better than the last, so the store never returns to an earlier one. Votes can take it back there, but only those of the writer with
     /// the newest epoch, which is compared too.
     /// </remarks>
-    public Task<bool> IsCurrent() => finality.IsAt(Best.Tip);
+    public Task<bool> IsCurrent() => finality.Fence.IsAt(Best.Tip);
 
     /// <summary>Publishes a branch that the store has made the best chain.</summary>
     public Task Advance(Branch best, TipChange change)
@@ -107,7 +107,7 @@ internal sealed class StoredTip(
         log.StoreWentBack(published.Height, published.Hash, Best.Height);
         keys.ForgetOwnBlocks();
         var (from, lost) = (Math.Min(Best.Height + 1, published.Height), Newest.After(Best.Hash));
-        var isRepaired = lost.Count > 0 && await finality.Append(Best.Tip, lost);
+        var isRepaired = lost.Count > 0 && await finality.Fence.Append(Best.Tip, lost);
         if (isRepaired)
         {
             await Read();

@@ -22,7 +22,7 @@ internal sealed class ChainWatch(
         ConditionKind.TooFewSealers, ConditionKind.NotSealing, ConditionKind.SealerKeyTwice, ConditionKind.ConfirmedBlockUndone,
         ConditionKind.BlocksLost, ConditionKind.FinalityStalled, ConditionKind.SealerNotVoting, ConditionKind.SealerWaits,
         ConditionKind.FinalityContradicted, ConditionKind.ParentNeeded, ConditionKind.ClockDiffers, ConditionKind.VotesSplit,
-        ConditionKind.HeightsRunOut,
+        ConditionKind.HeightsRunOut, ConditionKind.SealerLate, ConditionKind.DiskSlow,
     ];
 
     private readonly PaceWatch _pace = new(time);
@@ -78,16 +78,18 @@ internal sealed class ChainWatch(
 
         var report = new FinalityReport(parameters.Definition!, votes.State, new BlockId(chain.Tip.Height, chain.Tip.Hash), Own)
         {
-            Stop = votes.Stop,
+            Stop = votes.Gate.Stop,
             AwaitsChain = votes.AwaitsChain(chain.Tip.Height),
             Proofs = parameters.Proofs,
             IsRunning = key => votes.IsRunning(key) || HasSealedLately(chain.End, key),
         };
         conditions.Report(ConditionKind.SealerKeyTwice, report.DescribeEvidence(votes.Evidence.Recent) ?? Keys.Describe());
-        var jump = Own is null ? null : votes.FindClockJump(chain.Stored.Best.Timestamp);
+        var jump = Own is null ? null : votes.Gate.FindClockJump(chain.Stored.Best.Timestamp);
         conditions.Report(ConditionKind.ClockDiffers, SealerClock.Describe(jump));
         conditions.Report(ConditionKind.SealerWaits, report.DescribeWait(now));
-        conditions.Report(ConditionKind.SealerNotVoting, report.DescribeSilent(votes.Turnout));
+        conditions.Report(ConditionKind.SealerNotVoting, report.DescribeAbsent(votes.Turnout));
+        conditions.Report(ConditionKind.SealerLate, report.DescribeLate(votes.Turnout));
+        conditions.Report(ConditionKind.DiskSlow, Own is null ? null : votes.Writes.Describe());
         conditions.Report(ConditionKind.FinalityStalled, _pace.LacksVotes ? report.DescribeStall(votes.Turnout) : null);
         conditions.Report(ConditionKind.FinalityContradicted, report.DescribeContradiction(now));
         conditions.Report(ConditionKind.ParentNeeded, report.DescribeParent(votes.Turnout, isStalled: Pace?.State == PaceState.Stalled));

@@ -104,4 +104,7 @@ internal sealed record NextBlock(BlockId? Stop, bool HasRoom, Proposal? Approved
 {
     /// <inheritdoc cref="Abstractions.ChainEnd.Round"/>
     public int? Round { get; init; }
+
+    /// <inheritdoc cref="Abstractions.ChainEnd.RoundNumber"/>
+    public int? RoundNumber { get; init; }
 }

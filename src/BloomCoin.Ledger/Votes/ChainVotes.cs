@@ -7,7 +7,6 @@ using BloomCoin.Keys;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
-using BloomCoin.Peering;
 
 namespace BloomCoin.Ledger.Votes;
 
@@ -15,38 +14,20 @@ namespace BloomCoin.Ledger.Votes;
 /// Finality on a network that can have votes: connects its rules (<see cref="Voter"/>) to the store, behind the fence. The chain's writer
 /// calls it under its lock. Only the members that say so may be used beside that.
 /// </summary>
-/// <param name="chain">The store of the blocks.</param>
-/// <param name="store">The store of the votes, in the same database.</param>
-/// <param name="parameters">The network, whose definition can change.</param>
-/// <param name="key">The sealer's key; null if the node has none.</param>
-/// <param name="time">The clock.</param>
-/// <param name="knowsAmendments">False only where the simulation plays a node of version 0.3.0.</param>
-internal sealed class ChainVotes(
-    IChainStore chain, IVoteStore store, ChainParameters parameters, PrivateKey? key, TimeProvider time, bool knowsAmendments = true)
-    : IFinality
+internal sealed class ChainVotes : IFinality
 {
     /// <summary>By how much a timer can be early. A step that comes so shortly before its time asks for another one.</summary>
     private static readonly TimeSpan TimerError = TimeSpan.FromMilliseconds(20);
 
-    private readonly VoteFence _fence = new(store);
-    private readonly SealerClock _clock = new(time);
-    private readonly DateTimeOffset _started = time.GetUtcNow();
-    private readonly long _created = time.GetTimestamp();
-
-    /// <summary>Blocks that do not descend from the final one. A quorum of commits for one proves that finality is broken.</summary>
-    private readonly RecentSet<Hash256> _ignored = new(Refusals.MaxCondemned);
-
-    /// <summary>The definition under which they were ignored.</summary>
-    private NetworkDefinition? _ignoredUnder;
+    private readonly IVoteStore _store;
+    private readonly ChainParameters _parameters;
+    private readonly TimeProvider _time;
+    private readonly VoteFence _fence;
+    private readonly DateTimeOffset _started;
+    private readonly long _created;
 
     /// <summary>The news of peers for the next step.</summary>
     private PeerNews _reported = PeerNews.None;
-
-    /// <summary>The news of peers in the last step.</summary>
-    private volatile PeerNews _news = PeerNews.None;
-
-    /// <summary>What the last step has decided about the next block.</summary>
-    private volatile NextBlock _next = new(null, HasRoom: true, null);
 
     /// <summary>The uptime for which the host was last asked for a step; null if the round needs none.</summary>
     private TimeSpan? _nextStepAt;
@@ -55,25 +36,48 @@ internal sealed class ChainVotes(
     private bool _isResumed;
 
     /// <summary>The state that the rest of the node knows.</summary>
-    private FinalityState _published = FinalityState.Initial(parameters.GenesisHash);
+    private FinalityState _published;
 
     /// <summary>The definition of the last step; null while the next step must come before anything else.</summary>
     private volatile NetworkDefinition? _settledUnder;
 
-    /// <summary>The rules. Its state and its counting of votes may be used on any thread.</summary>
-    public Voter Voter { get; } = new(
-        FinalityState.Initial(parameters.GenesisHash),
-        key is null ? null : new VoteSigner(key.Address, ballot => key!.Vote(ballot, parameters.GenesisHash)))
+    /// <param name="chain">The store of the blocks.</param>
+    /// <param name="store">The store of the votes, in the same database.</param>
+    /// <param name="parameters">The network, whose definition can change.</param>
+    /// <param name="key">The sealer's key; null if the node has none.</param>
+    /// <param name="time">The clock.</param>
+    /// <param name="knowsAmendments">False only where the simulation plays a node of version 0.3.0.</param>
+    public ChainVotes(
+        IChainStore chain, IVoteStore store, ChainParameters parameters, PrivateKey? key, TimeProvider time, bool knowsAmendments = true)
     {
-        Stops = knowsAmendments ? new StopBlocks(new StoredBodies(chain), parameters.GenesisHash, SignatureCheck.Verifies) : null,
-    };
+        var genesis = parameters.GenesisHash;
+        (_store, _parameters, _time, _started, _created) = (store, parameters, time, time.GetUtcNow(), time.GetTimestamp());
+        (_published, Key) = (FinalityState.Initial(genesis), key?.Address);
+        Voter = new(_published, key is null ? null : new VoteSigner(key.Address, ballot => key.Vote(ballot, genesis)))
+        {
+            Stops = knowsAmendments ? new StopBlocks(new StoredBodies(chain), genesis, SignatureCheck.Verifies) : null,
+        };
+        (Amendments, Evidence) = (new ChainAmendments(store, parameters), new EvidenceBook(store, time));
+        (Turnout, Splits, Writes) = (new(parameters.Heights(seconds: 1)), new(chain, time), new(parameters, time));
+        _fence = new VoteFence(chain, store, Voter);
+        Branches = new BranchJudge(chain, store, parameters, Voter, Amendments, Evidence);
+        Gate = new SealGate(this, Voter, parameters, time);
+    }
 
-    public ChainAmendments Amendments { get; } = new(store, parameters);
+    /// <summary>The rules. Its state and its counting of votes may be used on any thread.</summary>
+    public Voter Voter { get; }
 
-    /// <summary>The stop block in the best chain that is not final; null if there is none. May be read on any thread.</summary>
-    public BlockId? Stop => _next.Stop;
+    public IChainFence Fence => _fence;
 
-    public Hash256? Key => key?.Address;
+    public BranchJudge Branches { get; }
+
+    IBranchJudge IFinality.Branches => Branches;
+
+    public SealGate Gate { get; }
+
+    public ChainAmendments Amendments { get; }
+
+    public Hash256? Key { get; }
 
     /// <summary>The settings of the sealer; null if the node has none.</summary>
     public MinerSettings? Miner { get; init; }
@@ -85,13 +89,16 @@ internal sealed class ChainVotes(
     public Action<NetworkDefinition, FinalityState, FinalityStep>? OnSaving { get; set; }
 
     /// <summary>The keys that are in two places. Thread-safe.</summary>
-    public EvidenceBook Evidence { get; } = new(store, time);
+    public EvidenceBook Evidence { get; }
 
     /// <summary>Which sealers vote. Thread-safe.</summary>
-    public Turnout Turnout { get; } = new(parameters.Heights(seconds: 1));
+    public Turnout Turnout { get; }
 
     /// <summary>Whose blocks split the votes.</summary>
-    public SplitVotes Splits { get; } = new(chain, time);
+    public SplitVotes Splits { get; }
+
+    /// <summary>How long the store takes for a step. Thread-safe.</summary>
+    public WriteTimes Writes { get; }
 
     /// <summary>The stored state. May be read on any thread.</summary>
     public FinalityState State => Voter.State;
@@ -100,38 +107,33 @@ internal sealed class ChainVotes(
 
     public bool IsUnsettled => !ReferenceEquals(_settledUnder, Network);
 
-    private bool IsSealingHeld => IsUnsettled || _news.IsBehind || _news.IsClockAhead || !_next.HasRoom || !Voter.MaySeal(Network);
+    private TimeSpan Uptime => _time.GetElapsedTime(_created);
 
-    private TimeSpan Uptime => time.GetElapsedTime(_created);
-
-    private NetworkDefinition Network => parameters.Definition!;
-
-    /// <summary>Returns how far the clock has jumped ahead, for which the node does not seal; null if it has not. Thread-safe.</summary>
-    public TimeSpan? FindClockJump(uint tipTimestamp) =>
-        _clock.FindJump(DateTimeOffset.FromUnixTimeSeconds(tipTimestamp) + parameters.BlockTime);
+    private NetworkDefinition Network => _parameters.Definition!;
 
     /// <summary>Returns whether a sealer is known to run: it is this node's, or its node is connected. Thread-safe.</summary>
-    public bool IsRunning(Hash256 sealer) => sealer == Key || _news.Examined.Contains(sealer.ToString(), StringComparer.Ordinal);
+    public bool IsRunning(Hash256 sealer) => sealer == Key || Gate.News.IsConnected(sealer);
+
+    /// <summary>Shows new votes to those that only watch them. Thread-safe.</summary>
+    public void Observe(VoteSet votes)
+    {
+        Turnout.Add(votes);
+        Splits.Add(votes.Ballot);
+    }
 
     /// <summary>Gives the next steps the latest news of peers.</summary>
     public void ReportPeers(PeerNews news) => _reported = news;
 
     /// <inheritdoc cref="Circumstances.AwaitsChain"/>
     public bool AwaitsChain(int tipHeight) =>
-        Miner is { GuardsEmptyStore: true } && Miner.MayHaveLostChain(Network, tipHeight, time.GetUtcNow());
+        Miner is { GuardsEmptyStore: true } && Miner.MayHaveLostChain(Network, tipHeight, _time.GetUtcNow());
 
     /// <summary>Lets the next step end the sealer's wait.</summary>
     public void Resume() => _isResumed = true;
 
-    /// <summary>Notes a block whose headers lead back to one that was refused because it does not descend from the final block.</summary>
-    public void Ignore(Hash256 descendant, Hash256 refused)
-    {
-        if (_ignored.Contains(refused)) _ignored.Add(descendant);
-    }
-
     public async Task<bool> Load()
     {
-        Voter.Reset(_published = Parse(await store.ReadState()));
+        Voter.Reset(_published = Parse(await _store.ReadState()));
         await Evidence.Load();
         await Amendments.Load();
         return true;
@@ -155,54 +157,6 @@ internal sealed class ChainVotes(
         Voter.Reset(state);
     }
 
-    public Task<bool> IsAt(ChainTip tip) => _fence.IsAt(tip);
-
-    public Task<bool> HasMoved() => _fence.HasMoved();
-
-    public Task<bool> Append(ChainTip expected, IReadOnlyList<StoredBlock> blocks) => chain.Append(_fence.Epoch, expected, blocks);
-
-    public async Task<int?> Reorganise(ChainTip expected, IReadOnlyList<StoredBlock> blocks)
-    {
-        var fork = await chain.Reorganise(_fence.Epoch, expected, blocks[^1].Hash, blocks);
-        Invariant.Assert(fork is null || fork >= State.Anchor.Height);
-        return fork;
-    }
-
-    public ChainEnd Describe(Func<ChainEnd> readEnd)
-    {
-        var (final, end, next) = (Final, readEnd(), _next);   // in this order, so that the final block is never above the tip
-        return end with
-        {
-            FinalHeight = final?.Height,
-            FinalBlock = final?.Hash,
-            IsSealingHeld = FindClockJump(end.Timestamp) is not null || IsSealingHeld,
-            IsBlockRequested = _news.IsBlockRequested,
-            IsStopped = next.Stop is not null,
-            Approved = next.Approved,
-            Round = next.Round,
-        };
-    }
-
-    /// <remarks>It must not be the twin of a block that its sealer has left because of its date.</remarks>
-    public bool MaySeal(StoredTip tip, Block block) =>
-        FindClockJump(tip.Best.Timestamp) is null && !IsSealingHeld
-        && (Stop is not { } stop || AmendmentRules.IsAttempt(block, tip.Best.Height + 1, stop, Network))
-        && !Voter.Early.Any(early => early.Parent == block.Header.PrevHash && early.Sealer == block.Sealer
-            && BestChain.AreTwins(early.Timestamp, block.Header.Timestamp));
-
-    public async Task<(int Count, string? Refusal)> Screen(StoredTip tip, Branch? parent, ReadOnlyMemory<CandidateBlock> candidates)
-    {
-        var (network, first) = (Network, candidates.Span[0]);
-        if (!network.HasVotes || first.Block is not { } block) return (candidates.Length, null);
-        if (parent != tip.Best && first.Violation is null && await IsOffFinal(tip, parent, block))
-            return (0, $"it does not descend from the final block {State.Final.Height}");
-        return parent is null || Voter.Stops is not { } stops
-            ? (candidates.Length, null)
-            : await Amendments.Screen(stops, network, State.Final, parent.Id, candidates);
-    }
-
-    public async Task<bool> Competes(StoredTip tip, Branch branch) => await Judge(tip, branch) == BranchStanding.Competes;
-
     /// <remarks>Old blocks of the own key that came from elsewhere show that the sealer has forgotten them.</remarks>
     public void NoteStored(IReadOnlyList<StoredBlock> blocks, bool isSealedHere)
     {
@@ -215,16 +169,6 @@ internal sealed class ChainVotes(
         }
     }
 
-    public async Task NoteRefused(StoredTip tip, Branch? parent, ReadOnlyMemory<CandidateBlock> candidates)
-    {
-        if (parent is not null && await Judge(tip, parent) != BranchStanding.Ignored) return;
-        _ignored.Add(candidates.Span[0].Hash!.Value);
-        foreach (var follower in candidates.Span[1..])
-        {
-            if (follower is { Hash: { } hash, Parent: { } before }) Ignore(hash, before);
-        }
-    }
-
     /// <remarks>
     /// The sealer may have sealed some of them. If the anchor is among them, the node goes back to the stored state, but keeps its own
     /// votes.
@@ -232,9 +176,9 @@ internal sealed class ChainVotes(
     public async Task NoteLostBlocks(StoredTip tip)
     {
         _doubt ??= WaitCause.LostWrites;
-        var tree = TreeOf(tip);
+        var tree = Branches.TreeOf(tip);
         if (await tree.Has(State.Anchor)) return;
-        var (known, stored) = (State, Parse(await store.ReadState()));
+        var (known, stored) = (State, Parse(await _store.ReadState()));
         Voter.Reset(stored with { Key = known.Key, OwnPrepare = known.OwnPrepare, OwnCommit = known.OwnCommit });
         _fence.IsUnsaved = true;
         if (known.Commits is { } commits) Voter.Count(Network, tree.Tip, commits);
@@ -242,9 +186,9 @@ internal sealed class ChainVotes(
 
     public async Task<IPendingStep?> Decide(StoredTip tip)
     {
-        var (network, news, now, uptime, tree) = (Network, _reported, time.GetUtcNow(), Uptime, TreeOf(tip));
+        var (network, news, now, uptime, tree) = (Network, _reported, _time.GetUtcNow(), Uptime, Branches.TreeOf(tip));
         news = news.Under(network, State.Wait);
-        if (!ReferenceEquals(Interlocked.Exchange(ref _ignoredUnder, network), network)) _ignored.Clear();
+        Branches.Follow(network);
         await Amendments.LoadApprovals(network);
         var witnesses = State.Wait is null || tree.Tip.Height < Amendments.RefusedHeight ? null : new Witnesses(network, State);
         var hasDialled = witnesses?.HaveDialledAnswered(news) == true;
@@ -252,10 +196,10 @@ internal sealed class ChainVotes(
             : news.Contact == PeerContact.Trying ? PeerContact.Trying : PeerContact.Partial;
 
         // Only the beginning counts, so that the operator can end the wait before the news have followed the other node's stop.
-        var isShared = news.IsKeyShared && !_news.IsKeyShared && network.HasVotes;
+        var isShared = news.IsKeyShared && !Gate.News.IsKeyShared && network.HasVotes;
         var circumstances = new Circumstances(now, contact)
         {
-            Uptime = KnowsRounds && key is not null ? uptime : null,
+            Uptime = KnowsRounds && Key is not null ? uptime : null,
             Doubt = isShared ? WaitCause.SharedKey : _doubt,
             IsResumed = _isResumed,
             AwaitsChain = AwaitsChain(tree.Tip.Height),
@@ -287,31 +231,32 @@ internal sealed class ChainVotes(
         var step = pending.Step;
         OnSaving?.Invoke(pending.Network, State, step);
         var quorums = _fence.IsUnsaved && step.State.Commits is { } commits ? [.. step.Quorums, commits] : step.Quorums;
-        return _fence.Save(pending.Stored.Best.Hash, new(FinalityJson.Write(step.State), step.State.Final.Height, step.Tip.Hash, quorums)
+        var write = new FinalityWrite(FinalityJson.Write(step.State), step.State.Final.Height, step.Tip.Hash, quorums)
         {
             StaysFinal = step.StaysFinal,
             Amendments = pending.Proofs,
             NotesRestore = _doubt == WaitCause.Restored,
-        });
+        };
+        return Writes.Measure(() => _fence.Save(pending.Stored.Best.Hash, write));
     }
 
     private FinalityNews Apply(PendingStep pending)
     {
         var (before, step, tip, network) = (_published, pending.Step, pending.Stored, pending.Network);
-        var (wanted, sealing) = (Voter.Wanted, (IsSealingHeld, _news.IsBlockRequested, _next));
+        var (wanted, sealing) = (Voter.Wanted, Gate.Summary);
         Amendments.NoteStored(pending.Proofs);
         foreach (var proof in Voter.Apply(network, step)) Evidence.Add(proof);
-        (_published, _settledUnder, _doubt, _isResumed, _news, Amendments.Offered) = (step.State, network, null, false, pending.News, null);
-        _next = Amendments.FindNext(network, step, tip.Best.Timestamp, time.GetUtcNow()) with { Round = FindContestedRound(step) };
+        var next = Amendments.FindNext(network, step, tip.Best.Timestamp, _time.GetUtcNow());
+        next = next with { Round = FindContestedRound(step), RoundNumber = step.Round?.Number };
+        Gate.Follow(pending.News, next, network.SealersAt(step.Tip.Height + 1));
+        (_published, _settledUnder, _doubt, _isResumed, Amendments.Offered) = (step.State, network, null, false, null);
         var isNewTime = pending.NextStepAt != _nextStepAt || pending.NextStepAt - Uptime < TimerError;
         _nextStepAt = pending.NextStepAt;
 
         var final = step.State.Final == before.Final ? null : step.State.Commits ?? pending.Adopted?.Commits;
-        foreach (var votes in step.Votes) Turnout.Add(votes);
-        if (final is not null) Turnout.CountFinal(final);
-        foreach (var votes in step.Votes) Splits.Add(votes.Ballot);
-        if (final is not null) Splits.NoteCommitted(final.Ballot.Height);
-        var sealingChanged = (IsSealingHeld, _news.IsBlockRequested, _next) != sealing;
+        foreach (var votes in step.Votes) Observe(votes);
+        if (final is not null) ObserveFinal(final);
+        var sealingChanged = Gate.Summary != sealing;
         var change = new FinalityChange(before, step.State, tip.Best.Tip, step.StaysFinal, sealingChanged)
         {
             Wanted = Voter.Wanted,
@@ -319,16 +264,29 @@ internal sealed class ChainVotes(
             TipSince = tip.Since,
             Adopted = pending.Adopted,
         };
-        var news = new VoteNews(step.State.ScopeAt(step.Tip), [.. step.Votes], final, null);
+        var news = new VoteNews(step.State.ScopeAt(step.Tip), [.. FindJustification(step), .. step.Votes], final, null);
         return new FinalityNews(
             step.Votes.Count > 0 || step.State.Final != before.Final ? news : null,
             !ReferenceEquals(step.State, before) || change.Wanted != wanted || sealingChanged || change.Adopted is not null
                 ? change : null)
         {
-            Recommended = step.Recommended,
+            Recommended = step.Recommended ?? (step.Round?.Leader is null ? null : step.Wanted),
             NextStepIn = isNewTime ? _nextStepAt - Uptime : null,
         };
     }
+
+    private void ObserveFinal(VoteSet commits)
+    {
+        Turnout.CountFinal(commits);
+        Splits.NoteCommitted(commits.Ballot.Height);
+    }
+
+    /// <summary>
+    /// Returns the prepares behind a commit of the step, unless the votes go well. A liar can make the others drop its single prepare, and
+    /// the next leader would not know what binds this sealer. A quorum in one message always counts (spec/finality 2.4).
+    /// </summary>
+    private static IReadOnlyList<VoteSet> FindJustification(FinalityStep step) =>
+        FindContestedRound(step) is not null && step.Votes.Any(vote => vote.Ballot.Kind == VoteKind.Commit) ? step.State.Prepares : [];
 
     /// <summary>Returns the round for the miners. They are not woken for the votes on a single block that go well.</summary>
     private static int? FindContestedRound(FinalityStep step) =>
@@ -343,25 +301,13 @@ internal sealed class ChainVotes(
             && SealerWait.GetGoalAfterRestore(own, state.ScopeAt(tip).InCharge(network, tip.Height + 1)) != WaitGoal.FinalBlock;
         var known = state.Wait is not null ? State.KnownNodes : needsChains ? KnownNode.Update(State.KnownNodes, news.Examined, now) : null;
         var place = _fence.Place ?? State.Place;
-        var members = State.FileMembers ?? DefinitionCheck.NoteMembers(network, parameters.FileDefinition!);
+        var members = State.FileMembers ?? DefinitionCheck.NoteMembers(network, _parameters.FileDefinition!);
         return state.Place == place && ReferenceEquals(state.KnownNodes, known) && state.FileMembers == members
             ? state
             : state with { Place = place, KnownNodes = known, FileMembers = members };
     }
 
-    /// <summary>Returns whether a sealed block does not descend from the final one. Its parent is null if that is not stored.</summary>
-    private async Task<bool> IsOffFinal(StoredTip tip, Branch? parent, Block block)
-    {
-        if (parent is null) return _ignored.Contains(block.Header.PrevHash);
-        await Evidence.FindTwin(chain, block, parent.Height + 1);
-        return await Judge(tip, parent) == BranchStanding.Ignored;
-    }
-
-    private Task<BranchStanding> Judge(StoredTip tip, Branch parent) => Voter.Judge(Network, TreeOf(tip), parent.Id);
-
-    private StoredTree TreeOf(StoredTip tip) => new(tip.Best.Tip, tip.Newest, _ignored, chain, store);
-
-    private FinalityState Parse(StoredFinality stored) => FinalityJson.Read(stored.State, parameters.GenesisHash);
+    private FinalityState Parse(StoredFinality stored) => FinalityJson.Read(stored.State, _parameters.GenesisHash);
 
     /// <summary>A step with the definition and the news by which it was decided. Both may have been replaced since.</summary>
     private sealed record PendingStep(

@@ -41,6 +41,7 @@ internal sealed class EvidenceBook(IVoteStore store, TimeProvider time)
         if (await chain.ReadOutlines(height, 1) is not [var best] || best.Sealer != block.Sealer) return;
         var header = BlockHeader.Read(best.Header);
         if (header.PrevHash != block.Header.PrevHash || !BestChain.AreTwins(header.Timestamp, block.Header.Timestamp)) return;
+        if (Renew(block.Sealer)) return;   // a flood of twins must not cost a read of the stored one each
         var bodies = await chain.ReadBlocks([BlockHeader.HashOf(best.Header)], Constants.MaxBlockLength);
         Add(block.Sealer, null, height, AcceptedBlock.Parse(bodies[0]).Bytes, block.Bytes);
     }
@@ -66,9 +67,17 @@ internal sealed class EvidenceBook(IVoteStore store, TimeProvider time)
     private void Add(Hash256 key, VoteKind? kind, int height, ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other)
     {
         using var locked = _lock.EnterScope();
-        var now = time.GetUtcNow();
-        // Of a later proof only the time is kept.
-        _unsaved.TryAdd(key, _keys.ContainsKey(key) ? default : (one.ToArray(), other.ToArray()));
-        _keys[key] = _keys.TryGetValue(key, out var known) ? known with { Seen = now } : new Evidence(key, kind, height, now);
+        if (Renew(key)) return;
+        (_keys[key], _unsaved[key]) = (new Evidence(key, kind, height, time.GetUtcNow()), (one.ToArray(), other.ToArray()));
+    }
+
+    /// <summary>Notes the time of a further proof against a key, of which nothing else is kept. Returns false if it is the first.</summary>
+    private bool Renew(Hash256 key)
+    {
+        using var locked = _lock.EnterScope();
+        if (!_keys.TryGetValue(key, out var known)) return false;
+        _keys[key] = known with { Seen = time.GetUtcNow() };
+        _unsaved.TryAdd(key, default);
+        return true;
     }
 }

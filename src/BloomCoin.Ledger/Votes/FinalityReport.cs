@@ -18,7 +18,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     private const string WriteParent = "Stop the payments. Compare the final blocks of all nodes (bloom tip), name the highest with "
         + "bloom network change --parent, and give the file to all nodes. This repair undoes final payments in conflicting or later blocks";
 
-    /// <inheritdoc cref="ChainVotes.Stop"/>
+    /// <inheritdoc cref="SealGate.Stop"/>
     public BlockId? Stop { get; init; }
 
     /// <inheritdoc cref="ChainParameters.Proofs"/>
@@ -76,13 +76,11 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
             + "payments that exist only on unreachable nodes";
     }
 
-    /// <summary>Names the sealers without which blocks become final.</summary>
-    public string? DescribeSilent(Turnout turnout)
-    {
-        if (state.FinalList is not { } list || turnout.FindSilent(list) is not { Count: > 0 } silent) return null;
-        return $"Blocks become final without a vote of {Name(silent)}. {list.Quorum} of {list.Sealers.Count} sealers must vote, so "
-            + $"{Math.Max(0, list.MayFail - silent.Count)} more may fail. {Advise(silent)}";
-    }
+    /// <summary>Names the sealers without which blocks become final, and of which there is no sign of life.</summary>
+    public string? DescribeAbsent(Turnout turnout) => DescribeSilent(turnout, areRunning: false, "without a vote of");
+
+    /// <summary>Names the sealers that run, but without which blocks become final.</summary>
+    public string? DescribeLate(Turnout turnout) => DescribeSilent(turnout, areRunning: true, "before the votes of");
 
     /// <summary>Names the sealers whose votes are missing while no block becomes final.</summary>
     public string? DescribeStall(Turnout turnout)
@@ -175,12 +173,20 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         var others = proofs.Where(proof => proof != first).Select(proof => proof.Key).ToList();
         var more = others.Count > 0 ? $" The same holds for {Name(others)}." : "";
         return $"The key {Name([first.Key])} is in two places: it has {what} at height {first.Height}.{more} Stop one of the two nodes, "
-            + "or replace the key if it was stolen. Until then the key counts among the sealers that lie";
+            + "or remove the key if it is misused (bloom network propose --remove). Until then the key counts among the sealers that lie";
     }
 
-    /// <summary>Says what to do about sealers that do not vote.</summary>
+    private string? DescribeSilent(Turnout turnout, bool areRunning, string relation)
+    {
+        if (state.FinalList is not { } list || turnout.FindSilent(list) is not { Count: > 0 } silent) return null;
+        return silent.Where(key => IsRunning(key) == areRunning).ToList() is not { Count: > 0 } named ? null
+            : $"Blocks become final {relation} {Name(named)}. {list.Quorum} of {list.Sealers.Count} sealers must vote, so "
+                + $"{Math.Max(0, list.MayFail - silent.Count)} more may fail. {Advise(named)}";
+    }
+
+    /// <summary>Says what to do about sealers whose votes are missing. Silence is no evidence, so no key is to be removed.</summary>
     private string Advise(IReadOnlyList<Hash256> silent) => string.Join(". ", silent.GroupBy(IsRunning).Select(keys => keys.Key
-        ? $"Running, but not voting: {Name([.. keys])}. Run bloom status there, and remove a key that withholds its votes"
+        ? $"Running, but late: {Name([.. keys])}. Run bloom status there, which names a slow disk, a wrong clock or a pause"
         : $"No sign of life: {Name([.. keys])}. A sealer must run with this definition, and reach the others"));
 
     private string NameKnownNodes() => new Witnesses(network, state).Known is not { Count: > 0 } known ? ""

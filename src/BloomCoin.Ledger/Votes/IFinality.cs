@@ -13,6 +13,13 @@ namespace BloomCoin.Ledger.Votes;
 /// </summary>
 internal interface IFinality
 {
+    IChainFence Fence { get; }
+
+    IBranchJudge Branches { get; }
+
+    /// <summary>Null on a network that can never have votes.</summary>
+    SealGate? Gate { get; }
+
     /// <summary>The block up to which votes have made the chain final; null on a network without votes. Thread-safe.</summary>
     BlockId? Final { get; }
 
@@ -27,41 +34,8 @@ internal interface IFinality
     /// <exception cref="SupersededException">Another writer has taken over.</exception>
     Task CompareWithStore();
 
-    /// <summary>Returns whether the store's tip is the given one, and this writer still the only one.</summary>
-    Task<bool> IsAt(ChainTip tip);
-
-    /// <summary>Returns whether the store is in another place than at the last comparison.</summary>
-    Task<bool> HasMoved();
-
-    /// <summary>Appends blocks behind the fence; false if the store's tip is another one.</summary>
-    Task<bool> Append(ChainTip expected, IReadOnlyList<StoredBlock> blocks);
-
-    /// <summary>
-    /// Makes the branch of some blocks the best chain behind the fence, and returns the fork; null if the store's tip is another.
-    /// </summary>
-    Task<int?> Reorganise(ChainTip expected, IReadOnlyList<StoredBlock> blocks);
-
-    /// <summary>Adds what a miner must know about finality. Thread-safe.</summary>
-    ChainEnd Describe(Func<ChainEnd> readEnd);
-
-    /// <summary>Returns whether a block of this node's miner may follow the tip.</summary>
-    bool MaySeal(StoredTip tip, Block block);
-
-    /// <summary>Decides how many of the candidates may be stored next, if they are valid.</summary>
-    /// <param name="tip">The tip.</param>
-    /// <param name="parent">The branch of the first one's parent; null if that is not stored.</param>
-    /// <param name="candidates">Blocks that are not stored.</param>
-    /// <returns>The number; or why the first one is refused.</returns>
-    Task<(int Count, string? Refusal)> Screen(StoredTip tip, Branch? parent, ReadOnlyMemory<CandidateBlock> candidates);
-
-    /// <summary>Returns whether a branch becomes the best chain if it is better.</summary>
-    Task<bool> Competes(StoredTip tip, Branch branch);
-
     /// <summary>Notes blocks that are stored now.</summary>
     void NoteStored(IReadOnlyList<StoredBlock> blocks, bool isSealedHere);
-
-    /// <summary>Notes candidates that <see cref="Screen"/> has refused while the store had the writer's tip.</summary>
-    Task NoteRefused(StoredTip tip, Branch? parent, ReadOnlyMemory<CandidateBlock> candidates);
 
     /// <summary>Handles blocks that the store has lost for good.</summary>
     Task NoteLostBlocks(StoredTip tip);

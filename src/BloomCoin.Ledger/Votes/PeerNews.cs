@@ -32,6 +32,9 @@ internal sealed record PeerNews
     /// <summary>Whether another sealer asks for a new block, which ends its wait.</summary>
     public bool IsBlockRequested { get; init; }
 
+    /// <summary>Returns whether a node with a key is connected, and this node has its chain.</summary>
+    public bool IsConnected(Hash256 key) => Examined.Contains(key.ToString(), StringComparer.Ordinal);
+
     /// <summary>Returns the news without a contact that is outdated. A new definition may admit more of the peers' blocks.</summary>
     public PeerNews Under(NetworkDefinition network, SealerWait? wait) =>
         Contact == PeerContact.Trying || (ReferenceEquals(AskedUnder.Network, network) && AskedUnder.Wait == wait)

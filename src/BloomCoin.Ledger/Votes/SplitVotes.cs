@@ -6,7 +6,10 @@ using BloomCoin.Ledger.Storage;
 namespace BloomCoin.Ledger.Votes;
 
 /// <summary>Finds the key whose blocks split the votes. Votes may be added on any thread.</summary>
-/// <remarks>Every split has two sides, and one of them can be honest. The faulty key is the one that takes part again and again.</remarks>
+/// <remarks>
+/// Every split has two sides, and one of them can be honest. The key that takes part again and again is named, but
+/// that is no evidence: a distant or overloaded sealer causes splits too.
+/// </remarks>
 internal sealed class SplitVotes(IChainStore chain, TimeProvider time)
 {
     /// <summary>The splits from which on a key is named. Honest sealers cause single ones.</summary>
@@ -49,8 +52,8 @@ internal sealed class SplitVotes(IChainStore chain, TimeProvider time)
         var most = _splits.SelectMany(keys => keys).CountBy(key => key).GroupBy(one => one.Value, one => one.Key).MaxBy(keys => keys.Key);
         return most is not { Key: >= LeastSplits } || !most.All(sealers.Contains) ? null
             : $"Rival blocks have split the votes at {_splits.Count} recent heights, which delays payments. At {most.Key} of them, a rival "
-                + $"was sealed by {string.Join(" and by ", most.Select(Stall.Short))}. Check that sealer's load and connections. If they "
-                + "are sound, the key may be misused: bloom network propose --remove";
+                + $"was sealed by {string.Join(" and by ", most.Select(Stall.Short))}. Run bloom status at that sealer, and check its "
+                + "load and its connections";
     }
 
     private List<List<Hash256>> TakeRivals(int upTo)

@@ -1,10 +1,11 @@
 using BloomCoin.Chain;
+using BloomCoin.Chain.Finality;
 using BloomCoin.Ledger.Storage;
 
 namespace BloomCoin.Ledger.Votes;
 
 /// <summary>One writer's hold on the store of votes: its epoch, the revision that it expects, and where the store lives.</summary>
-internal sealed class VoteFence(IVoteStore store)
+internal sealed class VoteFence(IChainStore chain, IVoteStore store, Voter voter) : IChainFence
 {
     /// <summary>This writer's epoch; null until it has taken over.</summary>
     private long? _epoch;
@@ -12,7 +13,7 @@ internal sealed class VoteFence(IVoteStore store)
     private long _revision;
 
     /// <summary>The epoch that the writes of blocks must carry.</summary>
-    public long Epoch => _epoch ?? throw new InvalidOperationException($"{nameof(Compare)} must be called before the first write");
+    private long Epoch => _epoch ?? throw new InvalidOperationException($"{nameof(Compare)} must be called before the first write");
 
     /// <summary>True while the store lacks the state in memory, because it has lost writes.</summary>
     public bool IsUnsaved { get; set; }
@@ -34,12 +35,19 @@ internal sealed class VoteFence(IVoteStore store)
         return stored;
     }
 
-    /// <inheritdoc cref="IFinality.IsAt"/>
     public async Task<bool> IsAt(ChainTip tip) => await store.ReadFence() == new ChainFence(tip.Hash, Epoch, _revision);
 
-    /// <inheritdoc cref="IFinality.HasMoved"/>
     /// <remarks>A failover that loses nothing shows only in this, and the next writer would wait if it were not recorded.</remarks>
     public async Task<bool> HasMoved() => (await store.ReadState()).Place is { } place && place != Place;
+
+    public Task<bool> Append(ChainTip expected, IReadOnlyList<StoredBlock> blocks) => chain.Append(Epoch, expected, blocks);
+
+    public async Task<int?> Reorganise(ChainTip expected, IReadOnlyList<StoredBlock> blocks)
+    {
+        var fork = await chain.Reorganise(Epoch, expected, blocks[^1].Hash, blocks);
+        Invariant.Assert(fork is null || fork >= voter.State.Anchor.Height);
+        return fork;
+    }
 
     /// <inheritdoc cref="IVoteStore.Save"/>
     public async Task<int?> Save(Hash256 tip, FinalityWrite write)

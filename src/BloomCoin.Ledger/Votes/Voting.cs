@@ -36,8 +36,7 @@ internal sealed class Voting(
     {
         var count = votes.Voter.Count(Network, writer.Stored.Best.Id, received);
         foreach (var proof in count.Proofs) votes.Evidence.Add(proof);
-        foreach (var news in count.Relay) votes.Turnout.Add(news);
-        if (count.Relay.Count > 0) votes.Splits.Add(received.Ballot);
+        foreach (var news in count.Relay) votes.Observe(news);
         if (count.Relay.Count > 0) writer.PublishFinality(new FinalityNews(new VoteNews(Scope, [.. count.Relay], null, source), null));
         if (count.NeedsDecision) await writer.Settle();
         return count.Relay.Count > 0;
@@ -63,7 +62,7 @@ internal sealed class Voting(
             BlockRequest = needsBlock ? SignBlockRequest()
                 : _request is { } other && time.GetElapsedTime(other.At) < BlockRequestRelay.Lifetime ? other.Payload : null,
             KnowsAmendments = true,
-            NeedsProof = votes.Stop is not null,
+            NeedsProof = votes.Gate.Stop is not null,
             ProposalsVersion = votes.Amendments.Pool.Version,
         };
     }
@@ -98,8 +97,8 @@ internal sealed class Voting(
     /// <inheritdoc cref="ChainVotes.ReportPeers"/>
     public Task ReportPeers(PeerNews news) => writer.Settle(() => votes.ReportPeers(news));
 
-    /// <inheritdoc cref="ChainVotes.Ignore"/>
-    public Task Ignore(Hash256 descendant, Hash256 refused) => writer.Settle(() => votes.Ignore(descendant, refused));
+    /// <inheritdoc cref="BranchJudge.Ignore"/>
+    public Task Ignore(Hash256 descendant, Hash256 refused) => writer.Settle(() => votes.Branches.Ignore(descendant, refused));
 
     private byte[] SignBlockRequest()
     {

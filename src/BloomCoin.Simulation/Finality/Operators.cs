@@ -181,7 +181,7 @@ internal sealed class Operators(FinalitySetting setting, World world, SealerFile
         void Attend(Machine node) => world.Time.Schedule(world.Between(1, 12), () =>
         {
             // An old sealer does not help to make a stop block final, so it must be upgraded if others have failed.
-            if (world.Chance(0.15) || (troubles.IsOver && Left.Exists(one => one.Running?.Votes.Stop is not null)))
+            if (world.Chance(0.15) || (troubles.IsOver && Left.Exists(one => one.Running?.Votes.Gate.Stop is not null)))
             {
                 node.IsOld = false;
                 node.Tell("IS UPGRADED");

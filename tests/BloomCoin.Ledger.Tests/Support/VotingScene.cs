@@ -76,7 +76,7 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
 
     /// <summary>The ballots of the own votes that have left the node, in their order.</summary>
     public IEnumerable<(VoteKind Kind, Hash256 Block)> OwnVotes => Sent.Where(news => news.Source is null).SelectMany(news => news.Votes)
-        .Select(votes => (votes.Ballot.Kind, votes.Ballot.Block));
+        .Where(votes => votes.Votes.Count == 1).Select(votes => (votes.Ballot.Kind, votes.Ballot.Block));
 
     /// <summary>Starts a node that has tried its peers, and knows of no others.</summary>
     public static async Task<VotingScene> Start(string sealers = "abc", int? quorum = 2)
@@ -124,6 +124,17 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
         return block;
     }
 
+    /// <summary>Seals different blocks on one parent, the highest hash first, without giving them to the node.</summary>
+    public Block[] MakeTwins(Block parent, char sealer, int count)
+    {
+        var first = MakeBare(parent, sealer);
+        var twins = Enumerable.Range(0, count)
+            .Select(nonce => Block.Create(first.Header with { Nonce = (uint)nonce }, first.Certificate, [.. first.Transactions]))
+            .Select(twin => _keys[sealer - 'a'].Seal(twin, Network.GenesisHash)).OrderByDescending(twin => twin.Hash).ToArray();
+        foreach (var twin in twins) _ends[twin.Hash] = _ends[parent.Hash].After(twin);
+        return twins;
+    }
+
     /// <summary>Returns an amendment that ends in an hour, with approvals.</summary>
     public Proposal Propose(NetworkChange change, string keys)
     {
@@ -140,6 +151,9 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
     }
 
     public Task<AppendReport> Append(params Block[] blocks) => Writer.Append(TestBranch.BatchOf(blocks));
+
+    /// <summary>Gives the node a block that a peer has pushed.</summary>
+    public Task<AppendReport> Offer(Block block) => Writer.Offer(TestBranch.BatchOf([block]), Guid.NewGuid());
 
     /// <summary>Stores a block of the node's own miner.</summary>
     public Task<AppendReport> Seal(Block block) => Writer.Append(TestBranch.BatchOf([block]) with { IsSealedHere = true });
@@ -281,13 +295,19 @@ public class FailingVotes : ReplaceableStore
 
     public bool LosesAnswers { get; set; }
 
+    /// <summary>Runs before each step is saved.</summary>
+    public Action? BeforeSave { get; set; }
+
     /// <summary>The number of the one call that fails, counted from now; 0 or less for none.</summary>
     public int FailingCall { get; set; }
 
-    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
-        --FailingCall == 0 ? throw new ChainStoreException("the database went away", isTransient: true, null)
-        : targetMethod!.Name == nameof(IVoteStore.Save) && (IsBroken || LosesAnswers) ? Fail(targetMethod, args)
-        : base.Invoke(targetMethod, args);
+    protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
+    {
+        if (--FailingCall == 0) throw new ChainStoreException("the database went away", isTransient: true, null);
+        if (targetMethod!.Name != nameof(IVoteStore.Save)) return base.Invoke(targetMethod, args);
+        BeforeSave?.Invoke();
+        return IsBroken || LosesAnswers ? Fail(targetMethod, args) : base.Invoke(targetMethod, args);
+    }
 
     private async Task<int?> Fail(MethodInfo save, object?[]? args)
     {

@@ -1,5 +1,6 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Ledger.Votes;
 using BloomCoin.Peering;
@@ -70,7 +71,7 @@ public sealed class RoundTests : IAsyncLifetime
         await _node.Append(_own[2], fourth);
         await _node.Prepare(_own[2], "b");
         await _node.Prepare(_other[2], "cd");
-        await Pass(1.9);
+        await Pass(1.4);   // it has prepared at one height only, so the step has not grown
         Assert.Equal((Prepare, _own[1].Hash), LastVote);
         await Pass(0.1);
         Assert.Equal((Prepare, fourth.Hash), LastVote);
@@ -91,6 +92,45 @@ public sealed class RoundTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_commit_after_a_split_travels_with_its_prepares_in_one_message()
+    {
+        await _node.Append(_other[2]);
+        await _node.Prepare(_own[1], "d");
+
+        var sent = _node.Sent.Last(news => news.Source is null).Votes;
+        Assert.Equal([(Prepare, 3), (Commit, 1)], sent.Select(one => (one.Ballot.Kind, one.Votes.Count)));
+        Assert.All(sent, one => Assert.Equal(_own[1].Hash, one.Ballot.Block));
+    }
+
+    [Fact]
+    public async Task Such_a_quorum_counts_although_decoys_have_made_the_node_drop_the_single_prepare()
+    {
+        foreach (var decoy in _node.MakeTwins(_own[0], 'd', 2)) await _node.Prepare(decoy, "d");
+        await _node.Prepare(_own[1], "d");
+        Assert.Equal(_node.Genesis.Hash, _node.State.Anchor.Hash);
+
+        await _node.Prepare(_own[1], "abd");
+        Assert.Equal(_own[1].Hash, _node.State.Anchor.Hash);
+    }
+
+    [Theory, InlineData("b", 3), InlineData("bd", 3), InlineData("bcd", 40)]
+    public async Task After_many_open_blocks_a_round_is_long_only_if_all_its_voters_have_seen_them_fail(string voters, int seconds)
+    {
+        await using var node = await VotingScene.Start("abcd", quorum: 3);
+        var chain = node.Make(node.Genesis, string.Concat(Enumerable.Repeat("bcd", 14)));
+        foreach (var height in Enumerable.Range(1, 39))
+        {
+            await node.Append(chain[height - 1]);
+            foreach (var voter in voters + "a")   // each votes for another block
+                await node.Prepare(node.MakeBare(height == 1 ? node.Genesis : chain[height - 2], voter), $"{voter}");
+        }
+
+        await node.Append(chain[39]);
+        await node.Prepare(chain[38], "c");   // c is back, or votes again
+        Assert.Equal(seconds, BlockDemand.GetPause(node.Network.Definition!, node.Writer.End).TotalSeconds);
+    }
+
+    [Fact]
     public async Task Status_names_the_key_whose_blocks_split_the_votes_until_that_ends()
     {
         await using var node = await VotingScene.Start("abcdefg", quorum: 5);
@@ -107,7 +147,7 @@ public sealed class RoundTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Status_tells_a_connected_sealer_that_withholds_its_votes_from_a_missing_one()
+    public async Task Status_tells_a_late_sealer_from_a_missing_one()
     {
         await using var node = await VotingScene.Start("abcd", quorum: 3);
         await node.Meet(PeerContact.Complete, new PeerNews { Examined = [$"{node.Keys("d")[0]}"] });
@@ -117,7 +157,7 @@ public sealed class RoundTests : IAsyncLifetime
 
         Assert.Matches($"run but do not seal.*{node.Name('d')}", await node.Read(ConditionKind.TooFewSealers));
         Assert.Matches(
-            $"No sign of life: {node.Name('c')}\\..*not voting: {node.Name('d')}\\.", await node.Read(ConditionKind.FinalityStalled));
+            $"No sign of life: {node.Name('c')}\\..*late: {node.Name('d')}\\.", await node.Read(ConditionKind.FinalityStalled));
     }
 
     private Task Pass(double seconds)

@@ -1,5 +1,6 @@
 using BloomCoin.Chain.Finality;
 using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Ledger.Votes;
 using BloomCoin.Peering;
 using static BloomCoin.Chain.Finality.VoteKind;
 
@@ -157,7 +158,33 @@ public sealed class VotingTests
         }
 
         Assert.StartsWith($"Blocks become final without a vote of {node.Name('c')}.", await node.Read(ConditionKind.SealerNotVoting));
-        await node.Prepare(node.Make(tip, "c")[0], "c");
+        Assert.Null(await node.Read(ConditionKind.SealerLate));
+
+        await node.Meet(PeerContact.Complete, new PeerNews { Examined = [$"{node.Keys("c")[0]}"] });
         Assert.Null(await node.Read(ConditionKind.SealerNotVoting));
+        Assert.Contains($"Running, but late: {node.Name('c')}.", await node.Read(ConditionKind.SealerLate));
+        Assert.DoesNotContain("remove", await node.Read(ConditionKind.SealerLate));
+        Assert.Equal(node.Keys("c"), node.Writer.End.Connected);
+
+        await node.Prepare(node.Make(tip, "c")[0], "c");
+        Assert.Null(await node.Read(ConditionKind.SealerLate));
+    }
+
+    [Fact]
+    public async Task A_sealer_names_its_disk_after_many_slow_writes_in_a_row_and_until_a_quick_one()
+    {
+        await using var node = await VotingScene.Start();
+        var (tip, writes) = (node.Genesis, 0);
+        node.Faults.BeforeSave = () => node.Time.Advance(TimeSpan.FromMilliseconds(300 + writes++));
+        while (writes < WriteTimes.LeastSlow)
+        {
+            Assert.Null(await node.Read(ConditionKind.DiskSlow));
+            tip = (await node.Add(tip, writes % 2 == 0 ? "b" : "c"))[0];
+        }
+
+        Assert.Contains("at least 300 ms to store a vote, and a sealer needs less than 250 ms", await node.Read(ConditionKind.DiskSlow));
+        node.Faults.BeforeSave = null;
+        await node.Commit(tip, "bc");
+        Assert.Null(await node.Read(ConditionKind.DiskSlow));
     }
 }

@@ -228,7 +228,8 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
 
     void IReplicaHost.SendVotes(VoteNews news)
     {
-        foreach (var own in news.Source is null ? news.Votes : []) Machine.Links.OnVote?.Invoke(this, own);
+        var cast = news.Votes.Where(votes => news.Source is null && votes.Votes.Count == 1);   // the others are quorums behind a commit
+        foreach (var own in cast) Machine.Links.OnVote?.Invoke(this, own);
         Push(gateway => gateway.Relay.Votes.OnNews(news.Scope, news.Votes, news.Final, news.Source));
     }
 

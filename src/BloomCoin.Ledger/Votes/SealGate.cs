@@ -1,0 +1,79 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
+using BloomCoin.Chain.Finality;
+using BloomCoin.Ledger.Blocks;
+using BloomCoin.Ledger.Sealing;
+
+namespace BloomCoin.Ledger.Votes;
+
+/// <summary>What finality demands of this node's next block, and why the node may seal none. May be read on any thread.</summary>
+/// <param name="finality">The final block, and whether the last step still holds.</param>
+/// <param name="voter">The rules of finality.</param>
+/// <param name="parameters">The network, whose definition can change.</param>
+/// <param name="time">The clock.</param>
+internal sealed class SealGate(IFinality finality, Voter voter, ChainParameters parameters, TimeProvider time)
+{
+    private readonly SealerClock _clock = new(time);
+    private volatile PeerNews _news = PeerNews.None;
+    private volatile NextBlock _next = new(null, HasRoom: true, null);
+    private volatile Hash256[] _connected = [];
+
+    /// <summary>The news of peers in the last step.</summary>
+    public PeerNews News => _news;
+
+    /// <summary>The stop block in the best chain that is not final; null if there is none.</summary>
+    public BlockId? Stop => _next.Stop;
+
+    /// <summary>What miners must hear of at once when it changes.</summary>
+    public (SealWait?, bool, NextBlock) Summary => (FindHold(), _news.IsBlockRequested, _next);
+
+    /// <summary>Takes over what a stored step has decided.</summary>
+    public void Follow(PeerNews news, NextBlock next, IReadOnlyList<Hash256> sealers)
+    {
+        if (!ReferenceEquals(news.Examined, _news.Examined)) _connected = [.. sealers.Where(news.IsConnected)];
+        (_news, _next) = (news, next);
+    }
+
+    /// <summary>Returns how far the clock has jumped ahead, for which the node does not seal; null if it has not.</summary>
+    public TimeSpan? FindClockJump(uint tipTimestamp) =>
+        _clock.FindJump(DateTimeOffset.FromUnixTimeSeconds(tipTimestamp) + parameters.BlockTime);
+
+    /// <summary>Adds what a miner must know about finality to the end of the chain.</summary>
+    public ChainEnd Describe(StoredTip tip)
+    {
+        var (final, end, next) = (finality.Final, tip.Best.ToEnd(), _next);   // in this order, or the final block can be above the tip
+        var hold = FindHold(end.Timestamp);
+        return end with
+        {
+            FinalHeight = final?.Height,
+            FinalBlock = final?.Hash,
+            IsSealingHeld = hold is not null,
+            Hold = hold,
+            IsBlockRequested = _news.IsBlockRequested,
+            IsStopped = next.Stop is not null,
+            Approved = next.Approved,
+            Round = next.Round,
+            RoundNumber = next.RoundNumber,
+            Connected = _connected,
+        };
+    }
+
+    /// <summary>Returns whether a block of this node's miner may follow the tip. Called under the writer's lock.</summary>
+    /// <remarks>It must not be the twin of a block that its sealer has left because of its date.</remarks>
+    public bool MaySeal(StoredTip tip, Block block) =>
+        FindHold(tip.Best.Timestamp) is null
+        && (Stop is not { } stop || AmendmentRules.IsAttempt(block, tip.Best.Height + 1, stop, parameters.Definition!))
+        && !voter.Early.Any(early => early.Parent == block.Header.PrevHash && early.Sealer == block.Sealer
+            && BestChain.AreTwins(early.Timestamp, block.Header.Timestamp));
+
+    private SealWait? FindHold(uint tipTimestamp) => FindClockJump(tipTimestamp) is null ? FindHold() : SealWait.Clock;
+
+    private SealWait? FindHold() =>
+        finality.IsUnsettled ? SealWait.Store
+        : !voter.MaySeal(parameters.Definition!) ? SealWait.Recovery
+        : _news.IsClockAhead ? SealWait.Clock
+        : _news.IsBehind ? SealWait.Sync
+        : !_next.HasRoom ? SealWait.Amendment
+        : null;
+}
