@@ -17,6 +17,12 @@ public static class Bounds
     /// <summary>The inbound connections of one key of the network. Each gateway of a cluster opens a few.</summary>
     public const int ConnectionsPerKey = 32;
 
+    /// <summary>The connections whose rates one key has, and the connections of one key that a gateway offers to the sync.</summary>
+    public const int RatesPerKey = 4, SyncPeersPerKey = 2;
+
+    /// <summary>The new blocks from one key that are being validated, and the bytes of these and of those that are arriving.</summary>
+    public const int BlocksPerKey = 4, BlockBytesPerKey = 2 * Block;
+
     /// <summary>The unsent bytes of all connections, and of one.</summary>
     public const int Unsent = 4 * Block, UnsentPerPeer = Unsent / 32;
 

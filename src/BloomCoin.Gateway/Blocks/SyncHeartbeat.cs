@@ -84,14 +84,21 @@ internal sealed class SyncHeartbeat(
     private IEnumerable<SyncPeer> Candidates()
     {
         var best = new PriorityQueue<PeerSession, (int, bool, uint, long)>();
-        foreach (var session in sessions.AllEstablished.Where(session => session.Peer!.Services.HasFlag(NodeServices.Blocks)))
+        var fewOfEachKey = sessions.KnownEstablished.Where(session => HasBlocks(session) && session.Trust.Share is not null)
+            .GroupBy(session => session.Trust.Share).SelectMany(same => same.OrderByDescending(Usefulness).Take(Bounds.SyncPeersPerKey));
+        foreach (var session in fewOfEachKey.Concat(sessions.AllEstablished.Where(one => HasBlocks(one) && one.Trust.Share is null)))
         {
-            var rank = (-(int)session.Rank, session.Outbound, HasNews(session) ? session.ClaimedHeight : 0, -session.EstablishedAt!.Value);
+            var (news, age) = Usefulness(session);
+            var rank = (-(int)session.Rank, session.Outbound, news, age);
             if (best.Count < GatewayPeers.Limit) best.Enqueue(session, rank);
             else best.EnqueueDequeue(session, rank);
         }
 
         return best.UnorderedItems.OrderByDescending(peer => peer.Priority).Select(peer => Report(peer.Element));
+
+        static bool HasBlocks(PeerSession session) => session.Peer!.Services.HasFlag(NodeServices.Blocks);
+
+        (uint News, long Age) Usefulness(PeerSession peer) => (HasNews(peer) ? peer.ClaimedHeight : 0, -peer.EstablishedAt!.Value);
     }
 
     private bool HasNews(PeerSession session) => context.Tip.Current is var tip && (session.ClaimedHeight > tip.Height

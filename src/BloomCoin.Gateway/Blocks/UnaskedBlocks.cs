@@ -11,8 +11,9 @@ using BloomCoin.Peering.Protocol;
 namespace BloomCoin.Gateway.Blocks;
 
 /// <summary>
-/// Blocks that peers push, and those that were requested as soon as a peer announced them. Each block is offered to the chain once, whoever sends it, and
-/// the memory for all of them is limited. Blocks of trusted peers are never evicted or refused (spec/networks 4.1); the others get what they leave.
+/// Blocks that peers push, and those that were requested as soon as a peer announced them. Each block is offered to the chain once, whoever
+/// sends it, and the memory for all of them is limited. Blocks of trusted peers are never evicted, and refused only beyond the share of
+/// their key (spec/networks 4.1); the others get what they leave.
 /// </summary>
 internal sealed class UnaskedBlocks(MemoryBudget memory)
 {
@@ -54,7 +55,7 @@ internal sealed class UnaskedBlocks(MemoryBudget memory)
             return Task.CompletedTask;
         }
 
-        if (!TryReserve(block.Length, peer.Session.Rank.IsTrusted()))
+        if (!TryReserve(block.Length, peer.Session))
         {
             End(hash, isAccepted: false);
             peer.Session.Context.Log.UnaskedBlockLeft(peer.Session.Key, "too many others are being validated");
@@ -96,7 +97,9 @@ internal sealed class UnaskedBlocks(MemoryBudget memory)
         }
         finally
         {
-            _validating.Add(BlockBatch.PrefixLength - block.Blob.Length);
+            var length = block.Blob.Length - BlockBatch.PrefixLength;
+            _validating.Add(-length);
+            session.Trust.Share?.EndValidation(length);
         }
     }
 
@@ -146,11 +149,12 @@ internal sealed class UnaskedBlocks(MemoryBudget memory)
     }
 
     /// <summary>Reserves memory for a complete block, which takes precedence over all blocks that are still arriving.</summary>
-    private bool TryReserve(int length, bool isTrusted)
+    private bool TryReserve(int length, PeerSession sender)
     {
         lock (_lock)
         {
-            if (!isTrusted && _validating.Bytes + length > Bounds.IncomingBlocks) return false;
+            if (!sender.Rank.IsTrusted() && _validating.Bytes + length > Bounds.IncomingBlocks) return false;
+            if (sender.Trust.Share?.TryBeginValidation(length) == false) return false;
             _validating.Add(length);
             return true;
         }

@@ -18,7 +18,7 @@ internal sealed class PeerPhases : IGossipPeer
     public PeerPhases(PeerSession session)
     {
         Session = session;
-        Key = PhaseContribution.PeerOf(session.Node);
+        Key = PhaseContribution.PeerOf(session.Trust.Key is { } key ? $"key:{key}" : session.Node);
         Network = IsTrusted ? NetworkGroup.None : NetworkGroup.Of(session.Connection.Remote.Address, session.Context.Trusted);
         Tally = new PhaseTally(session);
         Exchange = new PhaseExchange(session.SendLimits, session.Context.Time);
@@ -26,7 +26,7 @@ internal sealed class PeerPhases : IGossipPeer
 
     public PeerSession Session { get; }
 
-    /// <summary>Identifies the peer's node in a merge, at every gateway alike, by a hash for which no collision can be found.</summary>
+    /// <summary>Identifies the peer's key, or else its node, in a merge: at every gateway alike, by a strong hash.</summary>
     public ulong Key { get; }
 
     /// <summary>The peer's network; <see cref="NetworkGroup.None"/> if its phases are merged.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
@@ -15,6 +16,9 @@ internal sealed class GatewayContext : IDisposable
 {
     /// <summary>The category of all log messages of a gateway.</summary>
     private const string LogCategory = "BloomCoin.Gateway";
+
+    /// <summary>Only keys that a definition of the network has named get an entry.</summary>
+    private readonly ConcurrentDictionary<Hash256, KeyShare> _shares = new();
 
     /// <param name="network">The network of this node.</param>
     /// <param name="silo">The silo that holds the sockets.</param>
@@ -138,6 +142,9 @@ internal sealed class GatewayContext : IDisposable
 
     /// <summary>Returns the <see cref="FastRates"/> if a peer offers them too.</summary>
     public MessageRates? FastRatesFor(NodeServices? offered) => offered?.HasFlag(NodeServices.FastRelay) == true ? FastRates : null;
+
+    /// <summary>Returns what the connections of a key of the network share. It outlasts them, so dialling again gains nothing.</summary>
+    public KeyShare ShareOf(Hash256 key) => _shares.GetOrAdd(key, static (_, context) => new KeyShare(context.Rates, context.Time), this);
 
     public void Dispose() => Capacity.Dispose();
 }

@@ -6,7 +6,7 @@ namespace BloomCoin.Gateway.Sessions;
 
 /// <summary>
 /// Applies the limits of spec/wire-protocol 6 to one peer: its own limit for each message type, and the budget that all connections of its
-/// address share.
+/// address or of its key share.
 /// </summary>
 /// <remarks>Used by the receive loop only.</remarks>
 /// <param name="session">The peer's session.</param>
@@ -23,6 +23,8 @@ internal sealed class MessageLimits(PeerSession session)
         var budget = session.Budget;
         switch (LimitOf(type).Judge())
         {
+            case LimitVerdict.Accept when session.Trust.Share?.TryTake(type) == false:
+                break;   // without a penalty, because the gateways of a cluster cannot know what the others send
             case LimitVerdict.Accept when budget is null || budget.TryTake(type):
                 return true;
 

@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Sync;
@@ -15,6 +16,12 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
 
     /// <summary>The time for which the last report of a gateway is valid.</summary>
     private static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(10);
+
+    /// <summary>The ended connections after which a key counts as tried. Otherwise it could delay a new sealer by dialling again.</summary>
+    private const int TriesOfKey = 2 * Bounds.SyncPeersPerKey;
+
+    /// <summary>For the keys of chosen peers, how many of their connections have ended, up to <see cref="TriesOfKey"/>.</summary>
+    private readonly RecentMap<string, int> _ended = new(2 * NetworkLimits.MaxMembers);
 
     private readonly Dictionary<string, Report> _gateways = [];
     private readonly Dictionary<Guid, SyncCandidate> _candidates = [];
@@ -41,7 +48,7 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
     /// </summary>
     public bool AreTried => _gateways.Count > 0
         && !_gateways.Values.Any(report => report.Peers.IsDialling)
-        && _candidates.Values.All(candidate => !candidate.Peer.IsChosen || candidate.WasTried)
+        && _candidates.Values.All(one => !one.Peer.IsChosen || one.WasTried || CountEnded(one.Peer) == TriesOfKey)
         && (_candidates.Count == 0 || _candidates.Values.Any(candidate => candidate.WasTried));
 
     /// <summary>Whether all configured peers and seeds are connected, and each chosen peer has shown all its headers.</summary>
@@ -94,8 +101,12 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
             }
         }
 
-        foreach (var connection in _candidates.Keys.Where(connection => !connections.Contains(connection)).ToList())
-            _candidates.Remove(connection);
+        foreach (var peer in _candidates.Values.Select(one => one.Peer).Where(peer => !connections.Contains(peer.Connection)).ToList())
+        {
+            _candidates.Remove(peer.Connection);
+            if (peer.IsChosen && Hash256.TryParse(peer.Name, out _)) _ended.Set(peer.Name!, Math.Min(TriesOfKey, CountEnded(peer) + 1));
+        }
+
         Count = _candidates.Values.DistinctBy(candidate => candidate.Peer.Node ?? candidate.Peer.Key, StringComparer.Ordinal).Count();
     }
 
@@ -126,6 +137,8 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
     {
         foreach (var candidate in _candidates.Values.Where(candidate => used.Contains(candidate.Load))) candidate.Avoid();
     }
+
+    private int CountEnded(SyncPeer peer) => peer.Name is { } name && _ended.TryGetValue(name, out var count) ? count : 0;
 
     private IEnumerable<SyncCandidate> Askable(int height) =>
         _candidates.Values.Where(candidate => candidate.IsWorthAsking(height) && candidate.MayBeAsked);

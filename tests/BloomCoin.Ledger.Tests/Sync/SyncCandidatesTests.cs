@@ -27,6 +27,18 @@ public sealed class SyncCandidatesTests
         Assert.Equal(high, Next(19));
     }
 
+    [Theory, InlineData(true), InlineData(false)]   // spec/members 3.3. Several nodes can have one address
+    public void A_key_that_keeps_dialling_again_counts_as_tried_after_four_connections(bool hasKey)
+    {
+        var honest = Peer(10) with { IsChosen = true };
+        Tried(honest, HeaderStep.Done("no more"));
+        for (var ended = 0; ended <= 4; ended++)
+        {
+            Report(honest, Peer(20) with { IsChosen = true, Name = hasKey ? $"{Block}" : "10.0.0.1" });
+            Assert.Equal(hasKey && ended == 4, _candidates.AreTried);
+        }
+    }
+
     [Fact]   // docs/scenarios 25: two halves of the network at the same height agree on the chain with more work
     public void A_peer_without_news_is_asked_once_after_all_peers_with_news()
     {

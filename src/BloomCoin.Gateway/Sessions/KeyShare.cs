@@ -1,0 +1,57 @@
+using BloomCoin.Peering;
+using BloomCoin.Peering.Limits;
+using BloomCoin.Peering.Protocol;
+
+namespace BloomCoin.Gateway.Sessions;
+
+/// <summary>The rates and the memory that the connections of one key share at a gateway (spec/members 3.3). Thread-safe.</summary>
+/// <param name="rates">The limits of one connection.</param>
+/// <param name="time">The clock.</param>
+internal sealed class KeyShare(MessageRates rates, TimeProvider time)
+{
+    private readonly Lock _lock = new();
+    private readonly MessageLimit?[] _limits = new MessageLimit?[MessageRates.LimitedTypes.Count];
+    private long _blockBytes;
+    private int _validating;
+
+    /// <summary>Counts a message, and returns whether it is within the key's rate.</summary>
+    /// <remarks>
+    /// Only the messages that every connection repeats are counted, so a dropped one is usually a copy. Requests and payments are not
+    /// repeated, and have their own bounds.
+    /// </remarks>
+    public bool TryTake(MessageType type)
+    {
+        if (type is not (MessageType.Block or MessageType.Headers or MessageType.Votes or MessageType.Phase or MessageType.Coherence
+            or MessageType.Approvals or MessageType.Amendment or MessageType.NeedBlock))
+            return true;
+
+        var perMinute = int.CreateSaturating((long)rates.PerMinute(type) * Bounds.RatesPerKey);
+        using var locked = _lock.EnterScope();
+        ref var limit = ref _limits[MessageRates.IndexOf(type)];
+        if (limit?.PerMinute != perMinute) limit = new MessageLimit(perMinute, time);
+        return limit.TryTake();
+    }
+
+    /// <summary>Reserves memory for a block that is arriving. Negative bytes release it.</summary>
+    public bool TryAddArriving(long bytes)
+    {
+        using var locked = _lock.EnterScope();
+        if (bytes > 0 && _blockBytes + bytes > Bounds.BlockBytesPerKey) return false;
+        _blockBytes += bytes;
+        return true;
+    }
+
+    /// <summary>Reserves a place and memory for the validation of a block.</summary>
+    public bool TryBeginValidation(int bytes)
+    {
+        using var locked = _lock.EnterScope();
+        if (_validating == Bounds.BlocksPerKey || !TryAddArriving(bytes)) return false;
+        _validating++;
+        return true;
+    }
+
+    public void EndValidation(int bytes)
+    {
+        lock (_lock) (_validating, _blockBytes) = (_validating - 1, _blockBytes - bytes);
+    }
+}
