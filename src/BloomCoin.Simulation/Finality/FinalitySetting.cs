@@ -130,6 +130,8 @@ internal sealed record FinalitySetting(string Name, Faults Faults)
         new("combined", Faults.None) { IsCombined = true },
         new("false-phases", Faults.Liars) { Tactics = Tactics.FalsePhases },
         new("twins", Faults.Liars) { Tactics = Tactics.Twins },
+        new("twin-flood", Faults.Liars) { Tactics = Tactics.TwinFlood },
+        new("false-clocks", Faults.Liars) { Tactics = Tactics.FalseClocks },
         new("rivals", Faults.Liars) { Tactics = Tactics.Rivals },
         new("late-quorums", Faults.Liars) { Tactics = Tactics.Rivals | Tactics.LateQuorums },
         new("cartel", Faults.Liars) { Tactics = Tactics.All },

@@ -8,13 +8,17 @@ namespace BloomCoin.Simulation.Finality.Liveness;
 /// <summary>Liars that act together to stop payments. They see every honest node, and their messages arrive when they wish.</summary>
 internal sealed class Cartel(World world, Links links, List<Machine> liars, List<Machine> honest, Tactics tactics)
 {
-    private const int TwinsOfHeight = 100;
+    private const int IdleConnections = 4;
 
     private readonly Forger _forger = new(world, liars, tactics.HasFlag(Tactics.Dates));
     private readonly HashSet<Hash256> _tips = [];
 
     /// <summary>A ballot for each honest prepare that the liars have not answered yet.</summary>
     private readonly List<Ballot> _prepares = [];
+
+    /// <summary>The twins that the liars make for one height, and how many of them they send in a second.</summary>
+    private readonly (int Count, int Rate) _twins =
+        tactics.HasFlag(Tactics.TwinFlood) ? (300, 64) : tactics.HasFlag(Tactics.Twins) ? (100, 2) : (0, 0);
 
     private int _twinHeight, _preparedHeight;
     private bool _isGone;
@@ -28,6 +32,7 @@ internal sealed class Cartel(World world, Links links, List<Machine> liars, List
         links.OnTip += OnTip;
         links.OnVote += (_, vote) => OnVote(vote.Ballot);
         if (tactics.HasFlag(Tactics.WithheldBodies)) AnnounceNothing();
+        if (tactics.HasFlag(Tactics.FalseClocks)) HoldIdleConnections();
     }
 
     public void Leave()
@@ -53,7 +58,7 @@ internal sealed class Cartel(World world, Links links, List<Machine> liars, List
                 world.Time.Schedule(world.Between(0, world.Pick([0, 0.3, 3])), () => Send(node, tip.Stored.Block, block));
         }
 
-        if (tactics.HasFlag(Tactics.Twins) && tip.Height >= _twinHeight && _forger.Forge(tip, network, TwinsOfHeight) is [_, ..] twins)
+        if (_twins.Count > 0 && tip.Height >= _twinHeight && _forger.Forge(tip, network, _twins.Count) is [_, ..] twins)
         {
             _twinHeight = tip.Height + 1;
             foreach (var (index, node) in Shuffle().Index()) Send(node, tip.Stored.Block, twins[index % 2]);
@@ -61,7 +66,7 @@ internal sealed class Cartel(World world, Links links, List<Machine> liars, List
         }
     }
 
-    private void SendTwins(List<Block> twins, int next, int height) => world.Time.Schedule(TimeSpan.FromSeconds(0.5), () =>
+    private void SendTwins(List<Block> twins, int next, int height) => world.Time.Schedule(TimeSpan.FromSeconds(1) / _twins.Rate, () =>
     {
         if (next == twins.Count || honest.TrueForAll(node => node.Database.State.Tip?.Height > height)) return;
         foreach (var node in honest) Send(node, twins[next]);
@@ -93,7 +98,23 @@ internal sealed class Cartel(World world, Links links, List<Machine> liars, List
             .Where(one => one.Value > liars.Count).Select(one => one.Key).ToList();
         if (reachable is not [.., var late]) return;
         _prepares.RemoveAll(ballot => ballot.Height <= late.Height);
-        foreach (var node in Shuffle().Take(world.Pick([1, honest.Count]))) Vote(node, late);
+        var (nodes, told) = (Shuffle(), world.Pick([1, honest.Count]));
+        Ballot[] decoys = [late with { Block = InventHash() }, late with { Block = InventHash() }];
+        foreach (var node in nodes.Skip(told)) Array.ForEach(decoys, decoy => Vote(node, decoy));
+        foreach (var node in nodes.Take(told)) Vote(node, late);
+    }
+
+    private void HoldIdleConnections()
+    {
+        if (_isGone) return;
+        foreach (var (liar, node) in liars.SelectMany(liar => honest, (liar, node) => (liar, node)))
+        {
+            if (liar.Running?.Gateways is not [var from, ..] || node.Running?.Gateways is not [var to, ..]) continue;
+            for (var held = to.Connections.Count(peer => peer.Remote == liar && peer.IsIdle); held < IdleConnections; held++)
+                Connection.OpenIdle(from, to, clockLead: TimeSpan.FromMinutes(-1));
+        }
+
+        world.Time.Schedule(TimeSpan.FromSeconds(1), HoldIdleConnections);
     }
 
     private void AnnounceNothing()
@@ -116,7 +137,7 @@ internal sealed class Cartel(World world, Links links, List<Machine> liars, List
     /// <summary>Lets a message arrive at once, on one of the node's connections with a liar.</summary>
     private void Deliver(Machine node, Func<Connection, Task> arrives)
     {
-        if (!_isGone && node.Running?.Connections.FindAll(peer => peer.Remote.IsLiar) is [_, ..] connections)
+        if (!_isGone && node.Running?.Connections.FindAll(peer => peer.Remote.IsLiar && !peer.IsIdle) is [_, ..] connections)
             node.Running.Begin(() => arrives(world.Pick(connections)));
     }
 

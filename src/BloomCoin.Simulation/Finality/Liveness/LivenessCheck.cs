@@ -23,7 +23,7 @@ internal sealed class LivenessCheck(World world, Links links, List<Machine> node
 
     private List<Machine> Honest => nodes.FindAll(node => !node.IsLiar && _network.Sealers.Contains(node.Key.Address));
 
-    /// <summary>Returns what was not final in time; null if everything was.</summary>
+    /// <summary>Returns what was not final in time, or which node has stored a flood of blocks; null if all went well.</summary>
     public string? Run()
     {
         var (list, slowest) = (SealerList.At(_network, 1)!, world.Pick([0.02, 0.2]));
@@ -37,8 +37,15 @@ internal sealed class LivenessCheck(World world, Links links, List<Machine> node
         cartel.Leave();
         Pass(TimeSpan.FromMinutes(1), BesideLiars);
         Pay(count: 5, WithoutLiars);
-        return _late;
+        return _late ?? FindFlood(list);
     }
+
+    /// <summary>Each sealer can vote for other twins and build on others, so the bound grows with their number.</summary>
+    private string? FindFlood(SealerList list) => (
+        from node in Honest
+        from same in node.Database.State.Arrivals.CountBy(block => (block.Height, block.Stored.Block.Sealer))
+        where same.Value > 3 * list.Sealers.Count
+        select $"{node.Name} has stored {same.Value} blocks of one key at height {same.Key.Height}").FirstOrDefault();
 
     private void Pay(int count, int blockTimes)
     {

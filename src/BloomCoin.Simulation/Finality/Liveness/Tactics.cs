@@ -18,7 +18,10 @@ internal enum Tactics
     /// <summary>Puts blocks on an honest one before that is committed.</summary>
     Overtaking = 8,
 
-    /// <summary>Completes an old quorum of prepares just when the honest sealers begin to vote on a higher block.</summary>
+    /// <summary>
+    /// Completes an old quorum of prepares just when the honest sealers begin to vote on a higher block. Where only one
+    /// sealer gets that prepare, two others for the same height make the rest drop it.
+    /// </summary>
     LateQuorums = 16,
 
     /// <summary>Sends different prepares to different sealers, some of them for blocks that do not exist.</summary>
@@ -30,5 +33,11 @@ internal enum Tactics
     /// <summary>Announces blocks, and answers no request.</summary>
     WithheldBodies = 128,
 
-    All = 255,
+    /// <summary>Holds four further, idle connections to each sealer, each with another nonce and a clock that is a minute behind.</summary>
+    FalseClocks = 256,
+
+    /// <summary>As <see cref="Twins"/>, but with 64 twins a second.</summary>
+    TwinFlood = 512,
+
+    All = 1023,
 }

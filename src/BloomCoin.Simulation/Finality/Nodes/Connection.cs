@@ -29,14 +29,15 @@ internal sealed class Connection : RelayPeer, IPeerLink
     private Hash256? _announced;
     private int _height;
 
-    private Connection(Gateway own, Gateway other, bool isEncrypted)
+    private Connection(Gateway own, Gateway other, bool isEncrypted, TimeSpan clockLead = default)
         : base(own, new SendLimits(own.PeerRates, own.Time))
     {
         (_own, _other, _height) = (own, other, other.TipHeight);
         (Id, EstablishedAt, Clock) = (Node.Links.NewConnectionId(), own.Time.GetTimestamp(), new PeerClock(own.Time));
         Key = isEncrypted ? Remote.NodeKey : null;
         (Role, _access, _isOutbound) = (own.Keys.RoleOf(Key), AccessRules.Judge(own.Keys, Key), Node.Dials.Contains(Remote));
-        Clock.Told((ulong)other.Time.GetUtcNow().ToUnixTimeSeconds());
+        Nonce = other.Silo.Nonce;
+        Clock.Told((ulong)(other.Time.GetUtcNow() + clockLead).ToUnixTimeSeconds());
     }
 
     public Machine Remote => _other.Silo.Machine;
@@ -46,7 +47,10 @@ internal sealed class Connection : RelayPeer, IPeerLink
     /// <summary>Identifies it in the sync, and in the story.</summary>
     public string Address => field ??= $"{Remote.Name}:{Id.ToString()[4..8]}";
 
-    public ulong Nonce => _other.Silo.Nonce;
+    public ulong Nonce { get; private init; }
+
+    /// <summary>Whether the other side only holds the connection: it offers no service, and ignores all messages.</summary>
+    public bool IsIdle { get; private init; }
 
     public PeerClock Clock { get; }
 
@@ -99,6 +103,16 @@ internal sealed class Connection : RelayPeer, IPeerLink
         }
     }
 
+    /// <summary>Opens a connection on which a liar proves its key with a new nonce and a false clock, and then stays silent.</summary>
+    public static void OpenIdle(Gateway from, Gateway to, TimeSpan clockLead)
+    {
+        var nonce = (ulong)to.Silo.Process.World.Random.Next();
+        var end = new Connection(to, from, isEncrypted: true, clockLead) { IsIdle = true, Nonce = nonce };
+        end._back = end;
+        to.Connections.Add(end);
+        to.Payments.Spread.Begin(end.Payments);
+    }
+
     public SyncPeer ToSyncPeer() => new(Address, Id, (uint)_height, _announced, Rank.IsTrusted())
     {
         Name = Name,
@@ -138,7 +152,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
     /// <summary>Sends a message. Its handler gets the other end.</summary>
     public void Send(MessageType type, Func<Connection, Task> arrives, VoteKind? kind = null)
     {
-        if (!IsOpen || Node.IsMute || !AccessRules.MaySend(type, _access, AccessRules.Judge(_own.Keys, Key))) return;
+        if (!IsOpen || IsIdle || Node.IsMute || !AccessRules.MaySend(type, _access, AccessRules.Judge(_own.Keys, Key))) return;
         if (!_other.Silo.IsUp || Node.Links.Delay(Node.Number, Remote.Number, kind) is not { } delay)
         {
             Close();

@@ -168,10 +168,10 @@ internal sealed class Gateway : IRelayHost
         _isReportDue = false;
         var sealers = Connections.Where(one => one.Role == KeyRole.Sealer && Time.GetElapsedTime(one.EstablishedAt) >= DuplicateKey.Overlap)
             .Select(one => (one.Key!.Value, one.Nonce));
-        var leads = Connections.Where(one => one.Role != KeyRole.Stranger).DistinctBy(one => one.Remote)
+        var leads = Connections.Where(one => one.Role != KeyRole.Stranger).DistinctBy(one => (one.Key, one.Nonce))
             .Select(one => new PeerLead(one.Key, one.Clock.CertainLead!.Value)).ToList();
         var missesPeers = Diallers.Exists(dialler => !dialler.IsConnected);
-        Silo.Report(new GatewayPeers(_address, [.. Connections.Select(peer => peer.ToSyncPeer())])
+        Silo.Report(new GatewayPeers(_address, [.. Connections.Where(peer => !peer.IsIdle).Select(peer => peer.ToSyncPeer())])
         {
             IsDialling = Diallers.Exists(dialler => !dialler.Policy.WasTried),
             MissesPeers = missesPeers,
@@ -226,7 +226,7 @@ internal sealed class Dialler(Gateway gateway, Machine peer)
     }
 
     /// <remarks>Two nodes that dial each other share one link, which halves the cost of a mesh.</remarks>
-    private Connection? FindConnection() => gateway.Connections.Find(connection => connection.Remote == peer);
+    private Connection? FindConnection() => gateway.Connections.Find(connection => connection.Remote == peer && !connection.IsIdle);
 
     private void Pause(TimeSpan connected) => _due = World.Time.Elapsed + Policy.EndAttempt(connected);
 
