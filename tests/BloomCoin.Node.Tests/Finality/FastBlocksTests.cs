@@ -16,22 +16,22 @@ public sealed class FastBlocksTests : IAsyncDisposable
     public async Task A_paused_sealer_and_a_new_node_catch_up_under_load_without_penalties_or_a_log_line_for_each_block()
     {
         foreach (var node in _network.All[..Newcomer]) await Start(node, _network.SettingsOf(node));
-        await PayUntil(async () => (await _network.TipOf(0)).Height > 10);
+        await _network.PayUntil(async () => (await _network.TipOf(0)).Height > 10);
         await using (var client = await Bloom.Connect(_network[0]))
         {
-            await PayUntil(async () =>
+            await _network.PayUntil(async () =>
                 await client.Node.Phases.GetRound((await _network.TipOf(0)).Height) is { Merged.Contributors: 3 });
         }
 
         var start = (await _network.TipOf(0)).Height;
         await ProcessOf(Paused).Process.Pause();
-        await PayUntil(async () => (await _network.TipOf(0)).Height > start + 110);   // beyond the window for votes
+        await _network.PayUntil(async () => (await _network.TipOf(0)).Height > start + 110);   // beyond the window for votes
         await ProcessOf(Paused).Process.Continue();
-        await PayUntil(async () => (await _network.TipOf(0)).Sealer == _network.Files.Keys[Paused].Address.ToString());
+        await _network.PayUntil(async () => (await _network.TipOf(0)).Sealer == _network.Files.Keys[Paused].Address.ToString());
 
         var first = $"127.0.0.1:{_network[0].Ports.Gateway}";
         var joining = Start(Newcomer, new NodeSettings(_network.Stores[Newcomer], _network.Files.Network, first));
-        await PayUntil(async () => joining.IsCompleted && (await _network.TipOf(Newcomer)).Height > start + 110);
+        await _network.PayUntil(async () => joining.IsCompleted && (await _network.TipOf(Newcomer)).Height > start + 110);
         await _network.Pay(Newcomer, 0, 1, Paused);
 
         foreach (var node in _network.All)
@@ -50,10 +50,4 @@ public sealed class FastBlocksTests : IAsyncDisposable
 
     private async Task Start(int node, NodeSettings settings) =>
         _network[node] = await NodeProcess.Start(settings with { Trust = "Trusted=" });
-
-    /// <summary>Pays with a block for each payment. Fails when the coins are used up.</summary>
-    private async Task PayUntil(Func<Task<bool>> isDone)
-    {
-        while (!await isDone()) await _network.Pay(0);
-    }
 }

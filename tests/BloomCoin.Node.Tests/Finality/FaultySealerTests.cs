@@ -2,8 +2,10 @@ using System.Runtime.Versioning;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
+using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Peering;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Finality;
@@ -76,7 +78,60 @@ public sealed class FaultySealerTests
         while (!named.IsCompleted) await Pay(network, count: 1);
         await named;
         Assert.True(faulty.IsConnected);
+        await Remove(network);
+    }
 
+    [Fact]
+    public async Task Idle_connections_of_one_key_with_a_false_clock_hold_no_sealer_back()
+    {
+        await using var network = await StartFast();
+        await using var faulty = await FaultySealer.Join(network, Misbehaviour.FalseClocks);
+
+        // By then the nodes have counted the connections for 20 s.
+        await network.PayUntil(() => Honest.All(node => network.ConditionsOf(node).Contains(ConditionKind.SealerKeyTwice)));
+        await network.Pay(Honest);
+        Assert.True(faulty.IsConnected);
+        Assert.All(Honest, node => Assert.DoesNotContain(ConditionKind.ClockDiffers, network.ConditionsOf(node)));
+    }
+
+    [Fact]
+    public async Task Of_a_flood_of_twins_the_nodes_store_a_few_and_payments_become_final()
+    {
+        await using var network = await StartFast();
+        await using var faulty = await FaultySealer.Join(network, Misbehaviour.TwinFlood);
+        await network.PayUntil(() => faulty is { LongestFlood.Length: >= 40, Splits: >= 3 });
+        await network.Pay(Honest);
+
+        var flood = faulty.LongestFlood;
+        foreach (var store in Honest.Select(node => ((HostedNode)network[node]).Services.GetRequiredService<IChainStore>()))
+            Assert.InRange((await Task.WhenAll(flood.Select(twin => store.FindHeader(twin)))).Count(found => found is not null), 0, 8);
+        Assert.True(faulty.IsConnected);
+    }
+
+    [Fact]
+    public async Task Payments_go_on_while_a_distant_sealer_restarts_and_another_misbehaves_in_every_way_until_it_is_removed()
+    {
+        const int Distant = 2;
+        await using var network = await StartFast();
+        network.MoveAway(Distant, TimeSpan.FromMilliseconds(60));
+        await using var faulty = await FaultySealer.Join(
+            network, Misbehaviour.FalseClocks | Misbehaviour.TwinFlood | Misbehaviour.Rivals | Misbehaviour.FalsePhases);
+        await Pay(network);
+
+        var restart = faulty.Restart(Distant);
+        await network.PayUntil(() => restart.IsCompleted);   // a payment waits meanwhile, because the other two are no quorum
+        await restart;
+        await Pay(network);
+        await network.AwaitReason(0, "remove the key if it is misused");
+
+        var removal = Remove(network);
+        await network.PayUntil(() => removal.IsCompleted);
+        await removal;
+    }
+
+    private static async Task Remove(RelayedNetwork network)
+    {
+        var key = network.Files.Keys[3].Address.ToString();
         foreach (var node in Honest)
         {
             var (code, output) = await Bloom.Run(network[node], "network", "propose", "--remove", key, "--quorum", "2");
@@ -88,6 +143,14 @@ public sealed class FaultySealerTests
         await Eventually.True("the key is removed", () => parameters.Definition!.SealersAt(int.MaxValue).Count == 3);
         await network.Pay(Honest);
         foreach (var node in Honest) await network.Judge.Verify(network[node]);
+    }
+
+    private static async Task<RelayedNetwork> StartFast()
+    {
+        var network = new RelayedNetwork(nodes: 4, all => all with { MinBlockTimeMs = 200 }) { Trust = "Trusted=" };
+        await network.Start(Honest);
+        await network.Pay(Honest);
+        return network;
     }
 
     private static double DifficultyOf(TestNode node) => CompactTarget.DifficultyOf(FaultySealer.EndOf(node).Difficulty);

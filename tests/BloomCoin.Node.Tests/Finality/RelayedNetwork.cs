@@ -58,6 +58,9 @@ internal sealed class RelayedNetwork : IAsyncDisposable
 
     public IEnumerable<Link> Links => _links.Values;
 
+    /// <summary>The setting of trusted addresses. With "Trusted=", nodes trust each other only for their keys.</summary>
+    public string Trust { get; init; } = "Trusted=127.0.0.0/8";
+
     /// <summary>A node that runs. The network stops it in the end.</summary>
     public TestNode this[int number]
     {
@@ -74,7 +77,7 @@ internal sealed class RelayedNetwork : IAsyncDisposable
         var links = Enumerable.Range(0, number).Select(to => $"--Bloom:Gateway:Connect:{to}={_links[(number, to)].Address}");
         return sealer with
         {
-            Trust = "Trusted=127.0.0.0/8",
+            Trust = Trust,
             More = [.. sealer.More, "--Bloom:Gateway:AllowPrivateAddresses=false", .. links],
         };
     }
@@ -90,6 +93,12 @@ internal sealed class RelayedNetwork : IAsyncDisposable
         var node = this[number];
         _nodes[number] = null;
         await node.DisposeAsync();
+    }
+
+    /// <summary>Delays all messages from and to one node.</summary>
+    public void MoveAway(int node, TimeSpan delay)
+    {
+        foreach (var (_, link) in _links.Where(one => one.Key.From == node || one.Key.To == node)) link.Delay = delay;
     }
 
     /// <summary>Leaves only the links within the groups up. A node that is in no group is alone.</summary>
@@ -156,6 +165,15 @@ internal sealed class RelayedNetwork : IAsyncDisposable
         await Eventually.True($"node {nodes[0]} accepts the payment", () => Submit(nodes[0], payment));
         await AwaitFinal(nodes, payment);
     }
+
+    /// <summary>Pays at node 0, with a block for each payment. Fails when the coins are used up.</summary>
+    public async Task PayUntil(Func<Task<bool>> isDone)
+    {
+        while (!await isDone()) await Pay(0);
+    }
+
+    /// <inheritdoc cref="PayUntil(Func{Task{bool}})"/>
+    public Task PayUntil(Func<bool> isDone) => PayUntil(() => Task.FromResult(isDone()));
 
     /// <summary>Returns a node's newest block.</summary>
     public async Task<BlockSummaryFacts> TipOf(int node)

@@ -2,6 +2,8 @@ using System.Diagnostics.CodeAnalysis;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using BloomCoin.Chain;
+using BloomCoin.Keys;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Testing.Peers;
@@ -67,19 +69,24 @@ public sealed class Stranger(Socket socket) : IDisposable
         }
     }
 
+    /// <summary>Connects with TLS, and proves a key with a new nonce. Its VERSION shows a clock that differs by some time.</summary>
+    public static async Task<Stranger> Prove(int port, PrivateKey key, Hash256 genesis, TimeSpan clockLead = default)
+    {
+        using var limit = new CancellationTokenSource(Eventually.Limit, TimeProvider.System);
+        var (stranger, certificate) = (await Connect(IPAddress.Loopback, port, limit.Token), new PeerCertificate());
+        await stranger.Encrypt(certificate);
+        var version = Wire.Version(
+            services: NodeServices.Tls, genesisHash: genesis.ToArray(), time: TimeProvider.System.GetUtcNow() + clockLead,
+            credential: certificate.Certify(key, genesis));
+        await stranger.Shake(version, limit.Token);
+        return stranger;
+    }
+
     /// <summary>
     /// Completes the handshake (spec/wire-protocol 3) and returns the nonce in the node's VERSION. Throws if the node disconnects.
     /// </summary>
-    public async Task<ulong> Shake(CancellationToken over, NodeServices services = NodeServices.None, uint claims = 0)
-    {
-        await Send(Wire.Version(services: services, startHeight: claims), over);
-        var version = await Expect(MessageType.Version, over);
-        await Send(Wire.Verack(), over);
-        await Expect(MessageType.Verack, over);
-        if (!VersionMessage.TryRead(version, out var said, out _)) throw new InvalidDataException("the node sent an invalid VERSION");
-        Node = (said.PrintableUserAgent(), said.Services, said.StartHeight);
-        return said.Nonce;
-    }
+    public Task<ulong> Shake(CancellationToken over, NodeServices services = NodeServices.None, uint claims = 0) =>
+        Shake(Wire.Version(services: services, startHeight: claims), over);
 
     public async Task Send(ReadOnlyMemory<byte> bytes, CancellationToken over)
     {
@@ -148,6 +155,19 @@ public sealed class Stranger(Socket socket) : IDisposable
     {
         socket.Dispose();
         Tls?.Dispose();
+    }
+
+    private async Task Encrypt(PeerCertificate certificate) => Tls = await certificate.Open(socket, isClient: true);
+
+    private async Task<ulong> Shake(byte[] own, CancellationToken over)
+    {
+        await Send(own, over);
+        var version = await Expect(MessageType.Version, over);
+        await Send(Wire.Verack(), over);
+        await Expect(MessageType.Verack, over);
+        if (!VersionMessage.TryRead(version, out var said, out _)) throw new InvalidDataException("the node sent an invalid VERSION");
+        Node = (said.PrintableUserAgent(), said.Services, said.StartHeight);
+        return said.Nonce;
     }
 
     private async Task<byte[]> Expect(MessageType type, CancellationToken over) =>
