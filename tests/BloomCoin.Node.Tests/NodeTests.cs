@@ -57,7 +57,10 @@ public sealed class NodeTests
         Report.Line($"stopped after {TimeProvider.System.GetElapsedTime(stopping).TotalSeconds:0.00} s");
         Assert.Matches(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z info: BloomCoin\.Node\[1002\] The node has stopped$", node.Process.Output.Last());
         Assert.Empty(node.Process.Errors);
-        Assert.DoesNotContain(node.Process.Output, line => line.Contains(" fail: ", StringComparison.Ordinal) || line.Contains(" warn: ", StringComparison.Ordinal));
+
+        // Orleans reports that as an error if a call still waits for a grain when the last silo stops.
+        var own = node.Process.Output.Where(line => !line.Contains("while selecting a migration destination", StringComparison.Ordinal));
+        Assert.DoesNotContain(own, line => line.Split(' ') is [_, "fail:" or "warn:", ..]);
     }
 
     /// <summary>Waits until a metric with a label is 1.</summary>
