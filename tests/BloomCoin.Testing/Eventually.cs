@@ -19,7 +19,7 @@ public static class Eventually
     public static Task True(string what, Func<bool> condition) => True(what, () => Task.FromResult(condition()));
 
     /// <summary>Waits until a condition holds. An assertion inside the condition must hold at every check.</summary>
-    public static Task True(string what, Func<Task<bool>> condition) => Poll(what, condition, IsTransient, TimeProvider.System);
+    public static Task True(string what, Func<Task<bool>> condition) => Poll(what, condition, IsTransient);
 
     /// <inheritdoc cref="Passes(Func{Task})"/>
     public static Task Passes(Action assertions) => Passes(() =>
@@ -29,14 +29,9 @@ public static class Eventually
     });
 
     /// <summary>Waits until all assertions pass in one run. After a hang, the test fails with the assertion that failed last.</summary>
-    public static Task Passes(Func<Task> assertions) => Passes(assertions, TimeProvider.System);
-
-    /// <inheritdoc cref="Passes(Func{Task})"/>
-    /// <param name="assertions">The assertions.</param>
-    /// <param name="time">The clock of the limit, for the tests of this class.</param>
-    public static Task Passes(Func<Task> assertions, TimeProvider time)
+    public static Task Passes(Func<Task> assertions)
     {
-        return Poll("the assertions pass", Check, failure => IsAssertion(failure) || IsTransient(failure), time);
+        return Poll("the assertions pass", Check, failure => IsAssertion(failure) || IsTransient(failure));
 
         async Task<bool> Check()
         {
@@ -45,8 +40,9 @@ public static class Eventually
         }
     }
 
-    private static async Task Poll(string what, Func<Task<bool>> check, Predicate<Exception> meansNotYet, TimeProvider time)
+    private static async Task Poll(string what, Func<Task<bool>> check, Predicate<Exception> meansNotYet)
     {
+        var time = TimeProvider.System;
         var start = time.GetTimestamp();
         while (true)
         {
@@ -67,7 +63,7 @@ public static class Eventually
 
             // Costly checks and long waits get longer pauses, so that the checks leave the processor to the work that they wait for.
             var pause = Math.Max(time.GetElapsedTime(checkStart).Ticks, waited.Ticks / 20);
-            await Task.Delay(TimeSpan.FromTicks(Math.Clamp(pause, ShortestPause.Ticks, LongestPause.Ticks)), TimeProvider.System);
+            await Task.Delay(TimeSpan.FromTicks(Math.Clamp(pause, ShortestPause.Ticks, LongestPause.Ticks)), time);
         }
     }
 
