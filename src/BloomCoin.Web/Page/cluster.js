@@ -153,9 +153,11 @@ function senderCard({ name, coherence }) {
 
 /** @returns {HTMLElement} */
 function mergeCard() {
-  if (merge.coherence === undefined) return make("li", { className: "box note" }, "No phases for the next block yet.");
+  if (merge.coherence === undefined || merge.working_height === undefined) {
+    return make("li", { className: "box note" }, "No phases for the next block yet.");
+  }
   return make("li", { className: "box result" },
-    make("b", null, `for block ${number(merge.working_height ?? 0)}`),
+    make("b", null, `for block ${number(merge.working_height)}`),
     make("span", { className: "count" }, merge.coherence.toFixed(2)),
     bar(merge.coherence),
     make("span", { className: "note" }, `coherence of ${counted(merge.contributors, "contributor")}`));
