@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Grains.Chain;
 using BloomCoin.Grains.Dashboard;
 using BloomCoin.Grains.Hosting;
 using BloomCoin.Ledger.Blocks;
@@ -13,7 +14,7 @@ namespace BloomCoin.Grains;
 /// name their parents by hash, so while the last one is on the best chain, all before it are too.
 /// </remarks>
 [OnCompute]
-internal sealed class ChainSegmentGrain(IChainStore store, BlockGathering bodies, TimeProvider time)
+internal sealed class ChainSegmentGrain(IChainStore store, BlockGathering bodies, ActiveSegments active, TimeProvider time)
     : Grain, IChainSegmentGrain, IChainSegmentView
 {
     /// <summary>
@@ -35,11 +36,19 @@ internal sealed class ChainSegmentGrain(IChainStore store, BlockGathering bodies
 
     private int Cached => _headers.Length / BlockHeader.Length;
 
+    public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
+    {
+        active.Remove(GrainContext);
+        _headers = [];   // caches of Orleans can refer to the activation for longer
+        return Task.CompletedTask;
+    }
+
     public async Task<HeaderRange> GetHeaders(int start, int count)
     {
         var from = start - First;
         if (from is < 0 or >= IChainSegmentGrain.Heights || count < 1) return new HeaderRange(start, default);
 
+        active.Use(GrainContext);
         var to = (int)Math.Min(IChainSegmentGrain.Heights, from + (long)count);
         if ((to > Cached && !_isComplete) || time.GetElapsedTime(_readAt) >= CacheLifetime) await ReaderQueue.AsReader(ReadMore);
 

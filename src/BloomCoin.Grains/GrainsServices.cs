@@ -69,6 +69,7 @@ public static class GrainsServices
             .AddSingleton<GatewayClient>()
             .AddSingleton<EventPublisher>()
             .AddSingleton<ChainNews>()
+            .AddSingleton<ActiveSegments>()
             .AddSingleton<VerifiedTransactions>()
             .AddSingleton<LocalSignatureChecks>()
             .AddSingleton<SharedSignatureChecks>()
