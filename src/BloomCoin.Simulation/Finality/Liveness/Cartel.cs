@@ -18,7 +18,7 @@ internal sealed class Cartel(World world, Links links, List<Machine> liars, List
 
     /// <summary>The twins that the liars make for one height, and how many of them they send in a second.</summary>
     private readonly (int Count, int Rate) _twins =
-        tactics.HasFlag(Tactics.TwinFlood) ? (300, 64) : tactics.HasFlag(Tactics.Twins) ? (100, 2) : (0, 0);
+        tactics.HasFlag(Tactics.TwinFlood) ? (128, 64) : tactics.HasFlag(Tactics.Twins) ? (100, 2) : (0, 0);
 
     private int _twinHeight, _preparedHeight;
     private bool _isGone;
