@@ -11,6 +11,7 @@ public sealed class ActiveSegmentsTests
     public async Task A_reader_of_every_height_leaves_only_the_most_recently_used_segments_active()
     {
         await using var cluster = await ChainCluster.Start();
+        await cluster.Chain.GetTip();   // stores the genesis block
         for (var segment = 1; segment < 3 * ActiveSegments.Limit; segment++)
         {
             await cluster.Segment(segment).GetHeaders(segment * IChainSegmentGrain.Heights, 1);
