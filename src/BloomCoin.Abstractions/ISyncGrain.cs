@@ -145,4 +145,38 @@ public sealed record SyncStatus(
     /// <inheritdoc cref="GatewayPeers.HasConfiguredPeers"/>
     [Id(14)]
     public bool HasConfiguredPeers { get; init; }
+
+    /// <summary>Why the node may lack blocks that it does not know of.</summary>
+    [Id(21)]
+    public SyncDoubt Doubt { get; init; }
+
+    /// <summary>Returns why the node's answers may be out of date, as a clause for people; null if the node is current.</summary>
+    /// <remarks>A single missing block does not count: every node lacks a block while it travels.</remarks>
+    public string? WhyNotCurrent() => MissingBlocks > 1
+        ? FormattableString.Invariant($"the node is at least {MissingBlocks} blocks behind, and is catching up")
+        : Doubt switch
+        {
+            SyncDoubt.None => null,
+            SyncDoubt.NoContact => "the node is not in contact with its network",
+            SyncDoubt.Stalled => "the node's chain stands still",
+            SyncDoubt.StoreFails => "the node cannot store new blocks",
+            _ => "the node may lack blocks",
+        };
+}
+
+/// <summary>Why a node cannot tell whether its tip is that of the network.</summary>
+[Alias("sync.doubt.v1")]
+public enum SyncDoubt
+{
+    /// <summary>There is no such reason.</summary>
+    None = 0,
+
+    /// <summary>The node depends on peers, and no connected one has shown its chain: the node is starting, or is cut off.</summary>
+    NoContact = 1,
+
+    /// <summary>A block or its votes are overdue. The network may stand still too, or go on without this node.</summary>
+    Stalled = 2,
+
+    /// <summary>The store does not accept the blocks of peers, for example because its disk is full.</summary>
+    StoreFails = 3,
 }

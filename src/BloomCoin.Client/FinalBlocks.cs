@@ -17,7 +17,7 @@ public static class FinalBlocks
     /// <param name="after">The hash of the last block that was handled; null to begin with the genesis block.</param>
     /// <param name="cancellation">Ends the enumeration.</param>
     /// <exception cref="ChainReorganisedException">
-    /// The best chain lacks the last block: the node is behind or was restored, or mainnet, whose blocks all count as final, has undone it.
+    /// The best chain of a current node lacks the last block: the node was restored, or mainnet, whose blocks are all final, has undone it.
     /// </exception>
     public static IAsyncEnumerable<FoundBlock> FollowFinalBlocks(
         this IBloomClient node, Hash256? after = null, CancellationToken cancellation = default) => EventsClient.OutagesOf(node.Events)
@@ -27,9 +27,7 @@ public static class FinalBlocks
     private static async IAsyncEnumerable<FoundBlock> Read(
         IBloomClient node, Hash256 last, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var height = last.IsZero ? -1
-            : await node.Chain.FindBlock(last, cancellation) is { OnBestChain: true } known ? known.Height
-            : throw Missing(last);
+        var height = last.IsZero ? -1 : await FindHeight(node, last, cancellation);
         while (true)
         {
             var position = await node.Events.GetPosition(cancellation);
@@ -37,12 +35,29 @@ public static class FinalBlocks
             while (height < final)
             {
                 var block = await node.Chain.GetBlockAt(++height, cancellation);
-                if (block is null || BlockHeader.Read(block.Bytes).PrevHash != last) throw Missing(last);
+                if (block is null || BlockHeader.Read(block.Bytes).PrevHash != last)
+                {
+                    height = await FindHeight(node, last, cancellation);   // after a failover, the node gets its blocks again
+                    break;
+                }
+
                 last = block.Hash;
                 yield return block;
             }
 
             await WaitForBlock(node, position, cancellation);
+        }
+    }
+
+    /// <summary>Returns the height of a block on the best chain. Waits for it while the node may still get it.</summary>
+    private static async Task<int> FindHeight(IBloomClient node, Hash256 hash, CancellationToken cancellation)
+    {
+        var catchUp = CatchUp.Of(node, TimeProvider.System);
+        for (var hasAll = false; ; hasAll = await catchUp.HasAllBlocks(cancellation))
+        {
+            if (await node.Chain.FindBlock(hash, cancellation) is { OnBestChain: true } known) return known.Height;
+            if (hasAll) throw Missing(hash);
+            if (!await catchUp.Wait(cancellation)) await catchUp.WaitToAskAgain(cancellation);
         }
     }
 

@@ -10,7 +10,7 @@ public static class NodeHealthCheck
 {
     /// <summary>
     /// Adds the check "bloomcoin". It is unhealthy while the node or its database does not answer within three seconds, and degraded while
-    /// the node is behind or its chain has stalled. Use it for readiness: a restart of the application does not help the node.
+    /// the node is not current. Use it for readiness: a restart of the application does not help the node.
     /// </summary>
     public static IHealthChecksBuilder AddBloomCoinNode(this IHealthChecksBuilder checks, params IEnumerable<string> tags) =>
         checks.AddCheck<Check>("bloomcoin", failureStatus: null, tags);
@@ -28,8 +28,9 @@ public static class NodeHealthCheck
             {
                 var (end, sync) = (await node.Chain.GetEnd(limit.Token), await node.Sync.GetStatus(limit.Token));
                 await node.Chain.ListBlocks(end.Tip.Height, 1, limit.Token);   // the other two answers come from memory
-                return sync.MissingBlocks > 0 ? HealthCheckResult.Degraded($"the node is at least {sync.MissingBlocks} blocks behind")
-                    : end.Pace?.State == PaceState.Stalled ? HealthCheckResult.Degraded($"the chain has stalled at height {end.Tip.Height}")
+                var isStalled = end.Pace?.State == PaceState.Stalled;
+                return isStalled ? HealthCheckResult.Degraded($"the chain has stalled at height {end.Tip.Height}")
+                    : sync.WhyNotCurrent() is { } why ? HealthCheckResult.Degraded(why)
                     : HealthCheckResult.Healthy();
             }
             catch (Exception failure) when (Outages.IsOutage(failure, cancellationToken))

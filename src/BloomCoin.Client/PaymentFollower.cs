@@ -33,7 +33,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     private const int AtOnce = 20;
 
     /// <summary>
-    /// How long to wait for a node that is behind a position. The node that made it may have had a block a moment earlier.
+    /// How long to wait for a current node that is behind a position. The node that made it may have had a block a moment earlier.
     /// </summary>
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(3);
 
@@ -66,11 +66,11 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
 
     private PaymentPosition Position => PaymentPosition.Of(_final, _last, _unsettled.Values.OrderByDescending(payment => payment.State));
 
-    /// <summary>Returns the position at which reading begins, with the hashes of its blocks.</summary>
+    /// <summary>Returns the position at which reading begins, with the hashes of its blocks. Waits until the node is current.</summary>
     /// <exception cref="ChainReorganisedException">The node does not have the final block of the position.</exception>
     public async Task<PaymentPosition> FindStart(PaymentPosition? after, CancellationToken cancellation)
     {
-        var position = after ?? await PaymentPosition.Latest(node, cancellation);
+        var position = after ?? await PaymentPosition.FindLatest(node, time, cancellation);
         if (after is not null) await AwaitHeight(Math.Max(position.Final, position.Height), cancellation);
         position.TryReadDetails(out var finalBlock, out var unsettled);
 
@@ -161,6 +161,12 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         _mustReadAgain = false;
         subscription.BeginQuery();
         var tip = await node.Chain.GetTip(cancellation);
+        if (tip.Height < _last.Height && !await CatchUp.Of(node, time).IsCurrent(cancellation))
+        {
+            _mustReadAgain = true;   // the node has lost blocks in a failover, and gets them again from its peers
+            yield break;
+        }
+
         await foreach (var news in Rewind(cancellation)) yield return news;
         await foreach (var news in ReadMempool(cancellation)) yield return news;
         await foreach (var news in ReadChain(new NamedBlock(tip.Height, tip.Hash), cancellation)) yield return news;
@@ -184,19 +190,31 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         return payment with { Position = Position };
     }
 
+    /// <summary>
+    /// Waits until the node is current, and has a height or has had time to get it. An outdated node would take the payments of a position
+    /// for undone.
+    /// </summary>
     private async Task AwaitHeight(int height, CancellationToken cancellation)
     {
-        if (await IsReached(cancellation)) return;
+        var catchUp = CatchUp.Of(node, time);
+        do await catchUp.Wait(cancellation);
+        while (!await Reaches(height, cancellation) && !await catchUp.HasAllBlocks(cancellation));
+    }
+
+    private async Task<bool> Reaches(int height, CancellationToken cancellation)
+    {
+        if (await IsReached(cancellation)) return true;
         using var subscription = await AddressNews.Of(node, time).Subscribe(address, cancellation);
         using var timeout = new CancellationTokenSource(CatchUpTimeout, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         try
         {
             while (!await IsReached(end.Token)) await subscription.WaitToRetry(end.Token);
+            return true;
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            // The caller goes on with the chain that the node has.
+            return false;
         }
 
         async Task<bool> IsReached(CancellationToken limit) => (await node.Chain.GetTip(limit)).Height >= height;

@@ -10,12 +10,13 @@ public static class PaymentFollowing
     /// a position, it begins with the payments that are not final yet. When reading fails with
     /// <see cref="Connection.NodeUnreachableException"/>, or after a restart of the application, continue after the last position: nothing
     /// is missed, but news can come twice. The client of <c>AddBloomCoinBackgroundClient</c> continues after an outage by itself.
+    /// Reading begins when the node is current.
     /// </summary>
     /// <param name="node">The node.</param>
     /// <param name="address">The address that is paid.</param>
     /// <param name="after">The position of the last news; see also <see cref="PaymentPosition.At"/>.</param>
     /// <param name="cancellation">Ends the enumeration.</param>
-    /// <exception cref="ChainReorganisedException">The node lacks the position's final block: it is behind, or was restored.</exception>
+    /// <exception cref="ChainReorganisedException">The node is current, but lacks the position's final block.</exception>
     public static IAsyncEnumerable<PaymentNews> FollowPayments(
         this IBloomClient node, Hash256 address, PaymentPosition? after = null, CancellationToken cancellation = default) =>
         node.Events is EventsClient { WaitsForNode: true }

@@ -31,9 +31,17 @@ public readonly record struct PaymentPosition(int Final, int Height, Hash256? Bl
     public static PaymentPosition At(int height) => new(height, height, null);
 
     /// <summary>Returns the position after the last final block, from which on payments are not final yet.</summary>
-    public static async Task<PaymentPosition> Latest(IBloomClient node, CancellationToken cancellation = default)
+    /// <remarks>Waits until the node is current. Payments that the network makes during that wait come after the position.</remarks>
+    public static Task<PaymentPosition> Latest(IBloomClient node, CancellationToken cancellation = default) =>
+        FindLatest(node, TimeProvider.System, cancellation);
+
+    /// <inheritdoc cref="Latest"/>
+    internal static async Task<PaymentPosition> FindLatest(IBloomClient node, TimeProvider time, CancellationToken cancellation)
     {
+        var asked = time.GetUtcNow().ToUnixTimeSeconds();
+        var hasWaited = await CatchUp.Of(node, time).Wait(cancellation);
         var final = await node.Chain.FindFinal(0, (await node.Chain.GetTip(cancellation)).Height, cancellation);
+        if (hasWaited) final = await node.Chain.FindLastBefore(asked, final, cancellation);
         return new(final, final, await node.Chain.FindHashAt(final, cancellation));
     }
 
@@ -137,4 +145,19 @@ internal static class BlockHashes
     /// <summary>Returns the hash at a height; null above the tip. Reads the store, as histories do: cached headers can be older.</summary>
     public static async Task<Hash256?> FindHashAt(this IChainClient chain, int height, CancellationToken cancellation) =>
         await chain.ListBlocks(height, 1, cancellation) is [var block] ? BlockHeader.HashOf(block.Header) : null;
+
+    /// <summary>Returns the last height up to a limit whose block is older than a time in Unix seconds; 0 if there is none.</summary>
+    public static async Task<int> FindLastBefore(this IChainClient chain, long time, int limit, CancellationToken cancellation)
+    {
+        var (older, last) = (0, limit);
+        while (older < last)
+        {
+            var middle = last - ((last - older) / 2);
+            var blocks = await chain.ListBlocks(middle, 1, cancellation);
+            if (blocks is [var block] && BlockHeader.Read(block.Header).Timestamp < time) older = middle;
+            else last = middle - 1;
+        }
+
+        return older;
+    }
 }

@@ -51,7 +51,7 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         {
             var (verdict, rival) = await Translate(node.SubmitOne(transaction.Bytes, cancellation));
             if (verdict.IsHeld()) return;
-            await ThrowIfBehind(cancellation);
+            if (verdict.Outcome == SubmitOutcome.Invalid) await ThrowIfBehind(cancellation);
             throw new NodeException($"the transaction was rejected: {verdict.Explain()}")
             {
                 Status = HttpStatusCode.UnprocessableEntity,
@@ -101,8 +101,12 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
     public async Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation)
     {
         var (receipt, whyNot) = await Translate(node.Chain.FindReceipt(txid, cancellation));
+        if (receipt is null) await ThrowIfBehind(cancellation);
         return receipt ?? throw new NodeException($"there is no receipt: {whyNot}") { Status = HttpStatusCode.NotFound };
     }
+
+    public async Task<string?> FindTrouble(CancellationToken cancellation) =>
+        (await Translate(node.Sync.GetStatus(cancellation))).WhyNotCurrent();
 
     public async Task<bool> HasPaid(Hash256 address, CancellationToken cancellation) =>
         (await Translate(node.Ledger.GetHistory(address, before: null, count: 1000, cancellation))).Transactions.Any(row => row.Sent > 0);
@@ -139,8 +143,8 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
     /// <summary>Makes the wallet ask again, because the missing blocks may bring its money.</summary>
     private async Task ThrowIfBehind(CancellationToken cancellation)
     {
-        if ((await Translate(node.Sync.GetStatus(cancellation))).MissingBlocks is > 0 and var missing)
-            throw new NodeException($"the node is at least {missing} blocks behind") { Status = HttpStatusCode.ServiceUnavailable };
+        if ((await Translate(node.Sync.GetStatus(cancellation))).WhyNotCurrent() is { } reason)
+            throw new NodeException(reason) { Status = HttpStatusCode.ServiceUnavailable };
     }
 
     private async Task<Transaction?> ReadPending(Hash256 txid, CancellationToken cancellation) =>

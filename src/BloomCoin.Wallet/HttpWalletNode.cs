@@ -7,7 +7,7 @@ namespace BloomCoin.Wallet;
 /// <summary>Asks a node through its HTTP API (docs/http.md).</summary>
 internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
 {
-    private const string IdField = "id:", DataField = "data:";
+    private const string IdField = "id:", DataField = "data:", BehindComment = ": behind: ", CurrentComment = ": current";
 
     /// <summary>How long a stream may be silent. The node sends a comment every 20 s.</summary>
     private static readonly TimeSpan StreamTimeout = TimeSpan.FromMinutes(1);
@@ -77,6 +77,8 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
             {
                 if (line.StartsWith(IdField, StringComparison.Ordinal)) id = line[IdField.Length..].Trim();
                 if (line.StartsWith(DataField, StringComparison.Ordinal)) data = line[DataField.Length..];
+                if (line.StartsWith(BehindComment, StringComparison.Ordinal)) api.WhyNotCurrent = line[BehindComment.Length..];
+                if (line == CurrentComment) api.WhyNotCurrent = null;
                 if (line.Length > 0) continue;
 
                 // Only a whole event moves the position.

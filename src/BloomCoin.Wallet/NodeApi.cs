@@ -64,8 +64,11 @@ public sealed class NodeApi : IDisposable
     /// <summary>Whether a follower of payments waits for a node that is down at the start, as it does during later outages.</summary>
     public bool WaitsForNode { get; init; }
 
-    /// <summary>The blocks that the node lacked at its last successful answer; 0 unless it is catching up.</summary>
+    /// <summary>The blocks that the node knew that it lacked at its last answer; 0 unless it is catching up.</summary>
     public int BlocksBehind { get; private set; }
+
+    /// <summary>Why the node's last answer, or its open stream of payments, may be out of date; null if the node is current.</summary>
+    public string? WhyNotCurrent { get; internal set; }
 
     /// <summary>The address of the node.</summary>
     public Uri Address => _node;
@@ -199,13 +202,8 @@ public sealed class NodeApi : IDisposable
             using var request = new HttpRequestMessage(method, RelativeToPrefix(path)) { Content = body?.Invoke() };
             var answer = await Send(request, timeout, cancellation);
             if (answer.Headers.TryGetValues(SymbolHeader, out var symbols) && symbols.First() is var symbol && symbol.All(char.IsAsciiLetterOrDigit)) OnSymbol?.Invoke(symbol);
-            if (answer.IsSuccessStatusCode)
-            {
-                BlocksBehind = answer.Headers.TryGetValues("Bloom-Behind", out var values)
-                    && int.TryParse(values.First(), CultureInfo.InvariantCulture, out var blocks) ? blocks : 0;
-                return answer;
-            }
-
+            ReadLag(answer);
+            if (answer.IsSuccessStatusCode) return answer;
             using (answer)
             {
                 if (answer.StatusCode != HttpStatusCode.TooManyRequests || answer.Headers.RetryAfter?.Delta is not { } pause || attempt == MaxAttempts)
@@ -231,6 +229,16 @@ public sealed class NodeApi : IDisposable
         {
             throw new NodeException($"no node answers at {_node} within {timeout.TotalSeconds:0} s", late);
         }
+    }
+
+    private void ReadLag(HttpResponseMessage answer)
+    {
+        var isBehind = answer.Headers.TryGetValues("Bloom-Behind", out var values);
+        if (!isBehind && !answer.IsSuccessStatusCode && answer.StatusCode != HttpStatusCode.NotFound) return;   // it may be from a proxy
+        BlocksBehind = int.TryParse(values?.First(), CultureInfo.InvariantCulture, out var blocks) ? blocks : 0;
+        WhyNotCurrent = !isBehind ? null
+            : answer.Headers.TryGetValues("Bloom-Behind-Reason", out var reasons) ? reasons.First()
+            : FormattableString.Invariant($"the node is at least {blocks} blocks behind");
     }
 
     /// <summary>The node's paths begin with its own prefix, before which a proxy may add another one.</summary>

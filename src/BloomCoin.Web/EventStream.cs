@@ -1,5 +1,6 @@
 using System.Net.ServerSentEvents;
 using BloomCoin.Client;
+using BloomCoin.Web.Api;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -11,17 +12,26 @@ namespace BloomCoin.Web;
 /// Sends server-sent events through proxies: nginx collects an answer before it passes it on, unless a header tells it not to, and closes a
 /// connection on which nothing has arrived for 60 s. The stream ends when the client disconnects or the host stops.
 /// </summary>
+/// <remarks>A comment says when the node is not current, and when it is again. Earlier clients would misread a new kind of event.</remarks>
 internal sealed class EventStream(IAsyncEnumerable<SseItem<string>> events, TimeProvider time) : IResult
 {
     /// <summary>How long a stream is silent before it gets a heartbeat.</summary>
     public static readonly TimeSpan Heartbeat = TimeSpan.FromSeconds(20);
 
-    /// <summary>
-    /// An id to send at once, without data. It is no event, but a browser that reconnects before the first one continues after it.
-    /// </summary>
-    public string? FirstId { get; init; }
+    /// <summary>Completes when <see cref="_reason"/> may be outdated; null on a host without <see cref="SyncLag"/>.</summary>
+    private Task? _changed;
 
-    /// <summary>The type of the heartbeat, for pages that must notice a dead connection. Without it, the heartbeat is a comment.</summary>
+    /// <summary>Why the node is not current, as the client was last told.</summary>
+    private string? _reason;
+
+    /// <summary>
+    /// Returns an id to send first, without data. It is no event, but a browser that reconnects before the first one continues after it.
+    /// </summary>
+    public Func<CancellationToken, Task<string>>? FirstId { get; init; }
+
+    /// <summary>
+    /// The type of the heartbeat, for pages, which see no comments. Its data is why the node is not current, or is empty.
+    /// </summary>
     public string? HeartbeatEvent { get; init; }
 
     public async Task ExecuteAsync(HttpContext httpContext)
@@ -38,9 +48,16 @@ internal sealed class EventStream(IAsyncEnumerable<SseItem<string>> events, Time
         using var end = CancellationTokenSource.CreateLinkedTokenSource(httpContext.RequestAborted, stopping);
         try
         {
-            if (FirstId is not null) await response.WriteAsync($"id: {FirstId}\n\n", end.Token);
+            var lag = httpContext.RequestServices?.GetService<SyncLag>();
+            await ReportLag(lag, response, end.Token);
+            if (FirstId?.Invoke(end.Token) is { } id)
+            {
+                if (!id.IsCompleted) await response.Body.FlushAsync(end.Token);   // the client waits only briefly for the headers
+                await response.WriteAsync($"id: {await Await(id, lag, response, end.Token)}\n\n", end.Token);
+            }
+
             await using var reader = events.GetAsyncEnumerator(end.Token);
-            while (await Arrives(reader.MoveNextAsync().AsTask(), response))
+            while (await Await(reader.MoveNextAsync().AsTask(), lag, response, end.Token))
                 await SseFormatter.WriteAsync(new[] { reader.Current }.ToAsyncEnumerable(), response.Body, end.Token);
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
@@ -54,13 +71,28 @@ internal sealed class EventStream(IAsyncEnumerable<SseItem<string>> events, Time
     }
 
     /// <summary>Waits for the next event. It must not return before, because an enumerator cannot be disposed while it moves.</summary>
-    private async Task<bool> Arrives(Task<bool> next, HttpResponse response)
+    private async Task<T> Await<T>(Task<T> next, SyncLag? lag, HttpResponse response, CancellationToken end)
     {
-        while (true)
+        for (var news = Task.CompletedTask; ;)
         {
-            await ((Task)next).WaitAsync(Heartbeat, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (news.IsCompleted) news = _changed is null || end.IsCancellationRequested ? next : Task.WhenAny(next, _changed);
+            await news.WaitAsync(Heartbeat, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_changed?.IsCompletedSuccessfully == true) await ReportLag(lag, response, end);
             if (next.IsCompleted) return await next;
-            await response.WriteAsync(HeartbeatEvent is null ? ":\n\n" : $"event: {HeartbeatEvent}\ndata:\n\n", CancellationToken.None);
+            if (!news.IsCompleted) await WriteHeartbeat(response, comment: null);
         }
     }
+
+    private Task ReportLag(SyncLag? lag, HttpResponse response, CancellationToken end)
+    {
+        _changed = lag?.Changed.WaitAsync(end);   // a task of its own, because thousands of streams wait for the same change
+        var before = _reason;
+        _reason = lag?.Reason;
+        return _reason == before ? Task.CompletedTask : WriteHeartbeat(response, _reason is null ? ": current" : $": behind: {_reason}");
+    }
+
+    private Task WriteHeartbeat(HttpResponse response, string? comment) => response.WriteAsync(
+        HeartbeatEvent is null ? $"{comment ?? ":"}\n\n"
+            : $"{(comment is null ? "" : $"{comment}\n")}event: {HeartbeatEvent}\ndata:{_reason}\n\n",
+        CancellationToken.None);
 }

@@ -25,10 +25,17 @@ public static class NodeCommand
         try
         {
             using var api = await Connect(context, nodes, cancellation);
-            var code = await work(api);
-            if (api.BlocksBehind > 0)
-                context.Error.WriteLine($"warning: the node is at least {api.BlocksBehind} blocks behind, so its answers are out of date");
-            return code;
+            try
+            {
+                var code = await work(api);
+                WarnIfOutdated(context, api);
+                return code;
+            }
+            catch (NodeException failure) when (failure.IsRefusal)
+            {
+                WarnIfOutdated(context, api);   // a block that it calls unknown may exist
+                throw;
+            }
         }
         catch (NodeException failure)
         {
@@ -39,6 +46,17 @@ public static class NodeCommand
         {
             return context.End(ExitCode.Stopped, "stopped");
         }
+    }
+
+    /// <summary>Says that the node is not current.</summary>
+    internal static void WarnOfLag(CommandContext context, string reason) =>
+        context.Error.WriteLine($"warning: {reason}, so its answers may be out of date");
+
+    private static void WarnIfOutdated(CommandContext context, NodeApi api)
+    {
+        if (api.BlocksBehind > 1)
+            context.Error.WriteLine($"warning: the node is at least {api.BlocksBehind} blocks behind, so its answers are out of date");
+        else if (api.WhyNotCurrent is { } reason) WarnOfLag(context, reason);
     }
 
     /// <summary>Returns the address in the environment, or else the default.</summary>

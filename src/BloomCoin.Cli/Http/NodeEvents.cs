@@ -1,4 +1,3 @@
-using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 
@@ -10,27 +9,34 @@ public static class NodeEvents
     /// <summary>How often to reconnect, once a second, before the node counts as lost. A silo restarts within seconds.</summary>
     private const int MaxAttempts = 60;
 
+    private const string DataField = "data:", BehindComment = ": behind: ";
+
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     /// <summary>Returns the events after a position; from now on without one. Continues where it stopped when the connection is lost.</summary>
-    public static async IAsyncEnumerable<EventFacts> ReadEvents(this NodeApi node, string? after, TimeProvider time, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        var stream = await Open(node, after, cancellation);
-        while (true)
-        {
-            await using (stream)
-            {
-                await using var events = SseParser.Create(stream, (_, data) => JsonSerializer.Deserialize(data, ApiJson.Default.EventFacts)!)
-                    .EnumerateAsync(cancellation).GetAsyncEnumerator(cancellation);
-                while (await Moves(events))
-                {
-                    var what = events.Current.Data;
-                    after = what.Position;
-                    if (what.Kind != "start") yield return what;   // only says where the stream begins
-                }
-            }
+    public static IAsyncEnumerable<EventFacts> ReadEvents(
+        this NodeApi node, string? after, TimeProvider time, CancellationToken cancellation) =>
+        node.ReadEvents(after, time, _ => { }, cancellation);
 
-            stream = await Reopen(node, after, time, cancellation);
+    /// <summary>The same, and passes on the reason whenever the node says that it is not current.</summary>
+    /// <remarks>Reads the lines itself, because SseParser does not report comments.</remarks>
+    internal static async IAsyncEnumerable<EventFacts> ReadEvents(
+        this NodeApi node, string? after, TimeProvider time, Action<string> onLag, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        for (var stream = await Open(node, after, cancellation); ; stream = await Reopen(node, after, time, cancellation))
+        {
+            using var lines = new StreamReader(stream);
+            string? data = null;
+            while (await ReadLine(lines, cancellation) is { } line)
+            {
+                if (line.StartsWith(BehindComment, StringComparison.Ordinal)) onLag(line[BehindComment.Length..]);
+                if (line.StartsWith(DataField, StringComparison.Ordinal)) data = line[DataField.Length..];
+                if (line.Length > 0 || data is null) continue;
+
+                var what = JsonSerializer.Deserialize(data, ApiJson.Default.EventFacts)!;
+                (after, data) = (what.Position, null);
+                if (what.Kind != "start") yield return what;   // only says where the stream begins
+            }
         }
     }
 
@@ -53,16 +59,16 @@ public static class NodeEvents
         }
     }
 
-    /// <summary>Returns false when the connection has ended, in whatever way.</summary>
-    private static async Task<bool> Moves(IAsyncEnumerator<SseItem<EventFacts>> events)
+    /// <summary>Returns null when the connection has ended, in whatever way.</summary>
+    private static async Task<string?> ReadLine(StreamReader lines, CancellationToken cancellation)
     {
         try
         {
-            return await events.MoveNextAsync();
+            return await lines.ReadLineAsync(cancellation);
         }
         catch (Exception failure) when (failure is IOException or HttpRequestException)
         {
-            return false;
+            return null;
         }
     }
 }

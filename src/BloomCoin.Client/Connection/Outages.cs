@@ -13,6 +13,9 @@ internal sealed partial class Outages(TimeProvider time, ILogger<Outages> log)
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1), LogEvery = TimeSpan.FromMinutes(1);
 
+    private readonly Lock _lock = new();
+    private long? _waitLogged;
+
     /// <summary>Returns whether the same call may succeed later. A silo cancels the calls that its database does not answer.</summary>
     public static bool IsOutage(Exception failure, CancellationToken cancellation) =>
         failure is NodeUnreachableException or StoreUnavailableException or LimitExceededException or OrleansException or TimeoutException
@@ -56,6 +59,18 @@ internal sealed partial class Outages(TimeProvider time, ILogger<Outages> log)
                 return null;
             }
         }
+    }
+
+    /// <summary>Logs that followers wait for a node that is not current, at most once a minute.</summary>
+    public void LogWait(string reason)
+    {
+        lock (_lock)
+        {
+            if (_waitLogged is { } last && time.GetElapsedTime(last) < LogEvery) return;
+            _waitLogged = time.GetTimestamp();
+        }
+
+        LogWaiting(log, reason);
     }
 
     [LoggerMessage(5001, LogLevel.Warning, "A follower waits for the node: {Reason}")]

@@ -5,8 +5,10 @@ using BloomCoin.Chain.Finality;
 using BloomCoin.Grains.Chain;
 using BloomCoin.Grains.Health;
 using BloomCoin.Grains.Hosting;
+using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Sync;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -65,8 +67,8 @@ internal sealed class SyncGrain : Grain, ISyncGrain, ISyncFeed, IDisposable
 
     public async Task<SyncStatus> GetStatus()
     {
-        await _coordinator.ReadTip();
-        return _coordinator.Status(!_run.IsCompleted) with { StoreFault = _writes.Fault };
+        var end = await GrainFactory.GetGrain<IChainGrain>(0).GetEnd();
+        return _coordinator.Status(!_run.IsCompleted, end, ServiceProvider.GetService<MinerSettings>()?.Key?.Address, _writes.Fault);
     }
 
     public Task<SyncStatus> GetNews() => Task.FromResult(_coordinator.Status(!_run.IsCompleted));

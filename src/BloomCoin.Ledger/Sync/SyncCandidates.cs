@@ -48,6 +48,14 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
     public bool AreExamined => !_gateways.Values.Any(report => report.Peers.MissesPeers)
         && _candidates.Values.All(candidate => !candidate.Peer.IsChosen || candidate.IsExamined);
 
+    /// <summary>Whether a connected peer has shown all its headers.</summary>
+    public bool HasContact => Reports.Any() && _candidates.Values.Any(candidate => candidate.WasExamined);
+
+    /// <summary>Whether the node has configured peers or seeds, or a peer that it has dialled or trusts.</summary>
+    /// <remarks>A gateway that stops also reports that it is dialling, but without <see cref="GatewayPeers.HasConfiguredPeers"/>.</remarks>
+    public bool ExpectsPeers => Reports.Any(report =>
+        report.MissesPeers || report is { IsDialling: true, HasConfiguredPeers: true } || report.Peers.Any(peer => peer.IsChosen));
+
     /// <summary>The greatest height that a chosen peer claims which has not shown all its headers yet; 0 if there is none.</summary>
     public int HighestOpenClaim => int.CreateSaturating(
         _candidates.Values.Where(one => one.Peer.IsChosen && !one.IsExamined).Max(one => (uint?)one.Peer.ClaimedHeight) ?? 0);
@@ -172,8 +180,11 @@ internal sealed class SyncCandidate(SyncPeer peer, RemotePeer remote, long arriv
     /// <summary>Whether an examination of its headers has ended, however.</summary>
     public bool WasTried { get; private set; }
 
-    /// <summary>Whether it has shown all its headers, at some time.</summary>
+    /// <summary>Whether it has shown all its headers since the last <see cref="Reconsider"/> or <see cref="Redefine"/>.</summary>
     public bool IsExamined => _isExamined;
+
+    /// <summary>Whether it has shown all its headers, at some time.</summary>
+    public bool WasExamined { get; private set; }
 
     /// <summary>The blocks requested from it.</summary>
     public PeerLoad Load { get; } = new(peer.Key, time, peer.OffersFastSync) { Height = HeightOf(peer) };
@@ -229,7 +240,7 @@ internal sealed class SyncCandidate(SyncPeer peer, RemotePeer remote, long arriv
         _attempt = new Attempt(asked.ClaimedHeight, asked.Announced, time.GetTimestamp(), step.Retry, step.Kind == HeaderStepKind.Pause);
         if (step.Kind != HeaderStepKind.Done) return;
         if (missedAt is null || asked.Announced != _examined) _awaitedUpTo = null;
-        (_examined, _isExamined) = (asked.Announced, true);
+        (_examined, _isExamined, WasExamined) = (asked.Announced, true, true);
         if (missedAt is not { } height) return;
         _awaitedUpTo ??= Math.Max(asked.ClaimedHeight, height + 1L);
         _attempt = _attempt with { Retry = HeaderSource.RetryAfter };

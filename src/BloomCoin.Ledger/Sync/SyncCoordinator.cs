@@ -76,7 +76,27 @@ internal sealed class SyncCoordinator
         }
     }
 
-    /// <summary>Returns the status for clients.</summary>
+    /// <summary>Returns the status for clients, with the reason why the node may lack blocks that it does not know of.</summary>
+    /// <param name="isRunning">Whether a run is active.</param>
+    /// <param name="end">The end of the chain.</param>
+    /// <param name="sealer">The key with which this node seals; null if it does not.</param>
+    /// <param name="storeFault">Why the store cannot accept blocks; null if it can.</param>
+    public SyncStatus Status(bool isRunning, ChainEnd end, Hash256? sealer, string? storeFault)
+    {
+        _height = end.Tip.Height;
+        var network = _parameters.Definition;
+        var isOnlySealer = network?.SealersAt(_height + 1) is [var only] && only == sealer;
+
+        // On mainnet and on the devnet, a node without any peer is a common way to work with imported blocks.
+        var needsPeers = !isOnlySealer && ((network is not null && _parameters != ChainParameters.Devnet) || _candidates.ExpectsPeers);
+        var doubt = end.Pace?.State == PaceState.Stalled ? SyncDoubt.Stalled
+            : needsPeers && storeFault is not null ? SyncDoubt.StoreFails
+            : needsPeers && !_candidates.HasContact ? SyncDoubt.NoContact
+            : SyncDoubt.None;
+        return Status(isRunning) with { StoreFault = storeFault, Doubt = doubt };
+    }
+
+    /// <summary>Returns what the sync itself knows.</summary>
     public SyncStatus Status(bool isRunning) => new(
         isRunning,
         _round is { } round ? round.Source.Candidate.Remote.Address : null,
@@ -97,9 +117,6 @@ internal sealed class SyncCoordinator
         IsKeyShared = _candidates.Reports.Any(report => report.IsKeyShared),
         IsBlockRequested = _candidates.Reports.Any(report => report.IsBlockRequested),
     };
-
-    /// <summary>Reads the tip from the chain, because imported and unsolicited blocks do not pass through the sync.</summary>
-    public async Task ReadTip() => _height = (await _chain.GetTip()).Height;
 
     /// <summary>Takes over a gateway's report of its peers.</summary>
     public void Update(GatewayPeers peers)
@@ -127,7 +144,7 @@ internal sealed class SyncCoordinator
     {
         try
         {
-            await ReadTip();
+            _height = (await _chain.GetTip()).Height;   // imported and unsolicited blocks do not pass through the sync
             while (!stopping.IsCancellationRequested)
             {
                 Assign();

@@ -27,7 +27,8 @@ internal static class EventsRoute
         api.MapGet("/addresses/{address}/payments", FollowPayments)
             .WithName("followPayments").WithSummary("Streams what happens to the payments to an address").WithTags("Addresses")
             .WithDescription("Server-sent events, each with an event as JSON. Rewards and the change of the address's own payments are "
-                + "left out. The answer is 409 if the node does not have the final block of the position.")
+                + "left out. The stream waits until the node is current. "
+                + "The answer is 409 if a current node does not have the final block of the position.")
             .Produces<PaymentEventFacts>(contentType: "text/event-stream").ProducesProblem(StatusCodes.Status409Conflict)
             .DisableRequestTimeout();
     }
@@ -65,15 +66,27 @@ internal static class EventsRoute
 
         if (streams.Enter(context) is { } refusal) return refusal;
         var follower = new PaymentFollower(node, payee, time);
+        PaymentPosition? start = null;
         try
         {
-            var start = await follower.FindStart(position, context.RequestAborted);
-            var events = follower.Read(start, CancellationToken.None).Select(PaymentEventFacts.Of);
-            return new EventStream(events.Select(facts => Write(facts, facts.Position, json)), time) { FirstId = start.ToString() };
+            // The wait for the node has no limit, so it belongs into the stream, which has heartbeats.
+            if (await CatchUp.Of(node, time).IsCurrent(context.RequestAborted)) await FindStart(context.RequestAborted);
+            return new EventStream(ReadPayments(CancellationToken.None), time) { FirstId = FindStart };
         }
         catch (ChainReorganisedException missing)
         {
             return TypedResults.Problem(missing.Message, statusCode: StatusCodes.Status409Conflict);
+        }
+
+        async Task<string> FindStart(CancellationToken end) => (start ??= await follower.FindStart(position, end)).ToString();
+
+        async IAsyncEnumerable<SseItem<string>> ReadPayments([EnumeratorCancellation] CancellationToken end)
+        {
+            await foreach (var news in follower.Read(start, end))
+            {
+                var facts = PaymentEventFacts.Of(news);
+                yield return Write(facts, facts.Position, json);
+            }
         }
     }
 

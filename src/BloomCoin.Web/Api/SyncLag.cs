@@ -5,39 +5,53 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace BloomCoin.Web.Api;
 
-/// <summary>Makes a node that is catching up say so: in its health, in a header of each answer, and instead of a "no".</summary>
+/// <summary>
+/// Makes a node that is not current say so: in its health, in the headers of each answer, in open streams, and instead of a "no".
+/// </summary>
 /// <remarks>The node stays ready, accepts the payments that it finds valid, and shows what it has.</remarks>
 public sealed class SyncLag(IGrainFactory grains, TimeProvider time) : IHealthCheck
 {
-    /// <summary>The header with the number of missing blocks.</summary>
-    private const string Header = "Bloom-Behind";
+    /// <summary>The headers with the number of blocks that are known to be missing, which can be 0, and with the reason.</summary>
+    private const string Header = "Bloom-Behind", ReasonHeader = "Bloom-Behind-Reason";
 
-    /// <summary>Every node lacks one block while that block travels.</summary>
-    private const int LeastMissing = 2;
-
-    /// <summary>How long "not behind" holds, and how long a request waits for the sync, which may be on a silo that has failed.</summary>
+    /// <summary>How long "current" holds, and how long a request waits for the sync, which may be on a silo that has failed.</summary>
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1), Timeout = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>How long a request waits for the first answer. A node that has just started is slow, and often not current.</summary>
+    private static readonly TimeSpan FirstTimeout = TimeSpan.FromSeconds(3);
 
     private readonly Lock _lock = new();
     private Task _asking = Task.CompletedTask, _waiting = Task.CompletedTask;
+    private volatile TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Answer? _last;
 
-    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        await CountMissing() is > 0 and var missing ? HealthCheckResult.Degraded(Describe(missing)) : HealthCheckResult.Healthy();
+    /// <summary>Why the node was not current when it was last asked; null if it was.</summary>
+    internal string? Reason => _last?.Reason;
 
-    /// <summary>The filter of all routes of the API.</summary>
+    /// <summary>Completes when the node becomes current, or stops being so. Read it before <see cref="Reason"/>.</summary>
+    internal Task Changed => _changed.Task;
+
+    /// <remarks>A stalled chain and a failing store are conditions, which name their cause and remedy in the health already.</remarks>
+    public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        await Read() is { Reason: { } reason, Status: { MissingBlocks: > 1 } or { Doubt: SyncDoubt.NoContact } }
+            ? HealthCheckResult.Degraded(reason)
+            : HealthCheckResult.Healthy();
+
+    /// <summary>The filter of all routes of the API, and of the streams for the pages.</summary>
     internal static async ValueTask<object?> Filter(EndpointFilterInvocationContext call, EndpointFilterDelegate next)
     {
         var http = call.HttpContext;
-        var missing = http.RequestServices.GetService<SyncLag>() is { } lag ? await lag.CountMissing() : 0;
-        if (missing == 0) return await next(call);
+        var lag = http.RequestServices.GetService<SyncLag>();
+        if (lag is null || (await lag.Read() ?? await lag.ReadFirst()) is not { Reason: { } reason, Status: { } status })
+            return await next(call);
 
-        http.Response.Headers[Header] = missing.ToString(CultureInfo.InvariantCulture);
+        http.Response.Headers[Header] = status.MissingBlocks.ToString(CultureInfo.InvariantCulture);
+        http.Response.Headers[ReasonHeader] = reason;
         var answer = await next(call);
         var route = http.GetEndpoint()?.Metadata.GetMetadata<IEndpointNameMetadata>()?.EndpointName;
         if (!IsPremature(route, (answer as INestedHttpResult)?.Result)) return answer;
         http.Response.Headers.RetryAfter = NodeProblems.RetryAfter;
-        return TypedResults.Problem($"{Describe(missing)}; repeat the request later", statusCode: StatusCodes.Status503ServiceUnavailable);
+        return TypedResults.Problem($"{reason}; repeat the request later", statusCode: StatusCodes.Status503ServiceUnavailable);
     }
 
     /// <summary>Returns whether an answer denies a payment, or money, that a missing block may bring.</summary>
@@ -45,39 +59,52 @@ public sealed class SyncLag(IGrainFactory grains, TimeProvider time) : IHealthCh
     {
         ProblemHttpResult { StatusCode: StatusCodes.Status404NotFound } =>
             route is "getTransaction" or "getTransactionBytes" or "getReceipt" or "search",
-        ProblemHttpResult { StatusCode: StatusCodes.Status422UnprocessableEntity } => route is "submitTransaction",
+        ProblemHttpResult { StatusCode: StatusCodes.Status422UnprocessableEntity } refusal => route is "submitTransaction"
+            && refusal.ProblemDetails.Extensions["outcome"] is nameof(SubmitOutcome.Invalid),
         Ok<SubmittedListFacts> batch => batch.Value!.Transactions.Any(one => one.Outcome == nameof(SubmitOutcome.Invalid)),
         _ => answer is Ok<AvailableFacts> { Value.Available: 0 },
     };
 
-    private static string Describe(int missing) => $"the node is at least {missing} blocks behind, and is catching up";
-
-    /// <summary>A busy node that is not behind asks once a second, and no request waits for that.</summary>
-    private async ValueTask<int> CountMissing()
+    /// <summary>A busy node that is current asks once a second, and no request waits for that.</summary>
+    private async ValueTask<Answer?> Read()
     {
-        var age = _last is { Missing: 0 } last ? time.GetElapsedTime(last.At) : TimeSpan.MaxValue;
-        if (age < Fresh) return 0;
+        var age = _last is { Reason: null } last ? time.GetElapsedTime(last.At) : TimeSpan.MaxValue;
+        if (age < Fresh) return _last;
         lock (_lock)
         {
             if (_asking.IsCompleted) _waiting = (_asking = Ask()).WaitAsync(Timeout, time);
         }
 
         if (age > 2 * Fresh) await _waiting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        return _last?.Missing ?? 0;
+        return _last;
+    }
+
+    private async Task<Answer?> ReadFirst()
+    {
+        await _asking.WaitAsync(FirstTimeout, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return _last;
     }
 
     private async Task Ask()
     {
+        var before = _last;
         try
         {
-            var missing = (await grains.GetGrain<ISyncGrain>(0).GetStatus()).MissingBlocks;
-            _last = new Answer(missing < LeastMissing ? 0 : missing, time.GetTimestamp());
+            _last = new Answer(await grains.GetGrain<ISyncGrain>(0).GetStatus(), time.GetTimestamp());
         }
         catch (Exception exception) when (exception is OrleansException or TimeoutException or StoreUnavailableException)
         {
-            _last = new Answer(_last?.Missing ?? 0, time.GetTimestamp());   // the other health checks report the failure
+            _last = new Answer(before?.Status, time.GetTimestamp());   // the other health checks report the failure
         }
+
+        if ((Reason is null) == (before?.Reason is null)) return;
+        var changed = _changed;
+        _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        changed.SetResult();
     }
 
-    private sealed record Answer(int Missing, long At);
+    private sealed record Answer(SyncStatus? Status, long At)
+    {
+        public string? Reason { get; } = Status?.WhyNotCurrent();
+    }
 }

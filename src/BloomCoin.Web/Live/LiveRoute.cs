@@ -23,6 +23,7 @@ internal static class LiveRoute
     {
         var live = application.MapGroup(Path);
         live.WithMetadata(ApiRate.Limited).DisableRequestTimeout().ExcludeFromDescription();
+        live.AddEndpointFilter(SyncLag.Filter);
         live.MapGet("", Get);
         live.MapGet("/{address}", GetAddress);
     }

@@ -19,6 +19,12 @@ export const post = (path, body) => call(Prefix + path, { method: "POST", header
 // Keeps numbers exact that JavaScript would round, as BigInts. A sum of amounts can exceed 2^53 units.
 const exact = (_, value, context) => typeof value === "number" && !Number.isSafeInteger(value) && /^\d+$/.test(context?.source) ? BigInt(context.source) : value;
 
+// Says why the node's answers may be out of date; without a reason, that they no longer are. The live view has the node's health instead.
+export function showLag(reason) {
+  const notice = document.getElementById("behind");
+  if (notice) Object.assign(notice, { hidden: !reason, textContent: reason ? `This page may be out of date: ${reason}.` : "" });
+}
+
 async function call(path, options, attempt = 1) {
   let answer, body;
   try {
@@ -28,6 +34,7 @@ async function call(path, options, attempt = 1) {
     throw new Error("The node does not answer.");
   }
 
+  if (answer.ok || answer.headers.has("Bloom-Behind")) showLag(answer.headers.get("Bloom-Behind-Reason"));
   if (answer.ok) return body;
   if (answer.status === 429 && attempt < Attempts) {
     await new Promise(resume => setTimeout(resume, 1000 * (1 + Math.random() * attempt)));

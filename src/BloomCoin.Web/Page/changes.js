@@ -1,5 +1,6 @@
 // Says when the balance or the history of the page's address has changed. It asks nothing while the node's stream works, and falls back to
 // a timer while it does not: behind a proxy that holds events back, when the node has no room for it, or after a silent loss of the Wi-Fi.
+import { showLag } from "./api.js";
 import { showStatus } from "./live.js";
 import { setClock } from "./values.js";
 
@@ -38,7 +39,10 @@ export function watchAddress(address) {
 /** @param {string} address */
 function open(address) {
   const source = new EventSource(`live/${address}`);
-  source.addEventListener("alive", () => heardAt = Date.now());
+  source.addEventListener("alive", event => {
+    heardAt = Date.now();
+    showLag(event.data);
+  });
   source.addEventListener("changed", event => {
     [isLive, heardAt] = [true, Date.now()];
     setClock(event.data);

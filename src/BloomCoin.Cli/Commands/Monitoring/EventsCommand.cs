@@ -23,7 +23,8 @@ public static class EventsCommand
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, api => NodeCommand.UntilStopped(context, async stop =>
         {
             var left = parsed.GetValue(count) ?? int.MaxValue;
-            await foreach (var what in api.ReadEvents(parsed.GetValue(after), context.Time, stop))
+            var events = api.ReadEvents(parsed.GetValue(after), context.Time, reason => NodeCommand.WarnOfLag(context, reason), stop);
+            await foreach (var what in events)
             {
                 await context.Lines.WriteLineAsync(parsed.GetValue(json) ? JsonSerializer.Serialize(what, ApiJson.Default.EventFacts) : what.ToString());
                 await context.Lines.FlushAsync(stop);

@@ -1,0 +1,57 @@
+using System.Runtime.CompilerServices;
+using BloomCoin.Abstractions;
+
+namespace BloomCoin.Client;
+
+/// <summary>Lets the followers of a client wait until its node is current. They share their calls, however many they are.</summary>
+internal sealed class CatchUp(IBloomClient node, TimeProvider time)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    private static readonly ConditionalWeakTable<IBloomClient, CatchUp> Shared = [];
+
+    private readonly Lock _lock = new();
+    private Task<SyncStatus>? _asking;
+    private Task _pause = Task.CompletedTask;
+
+    /// <summary>Returns the instance that all followers of a client share.</summary>
+    public static CatchUp Of(IBloomClient node, TimeProvider time) => Shared.GetValue(node, _ => new CatchUp(node, time));
+
+    /// <summary>Returns whether the node is current and lacks no block, not even one that is on its way.</summary>
+    public async Task<bool> HasAllBlocks(CancellationToken cancellation) =>
+        await ReadStatus(cancellation) is { MissingBlocks: 0, Doubt: SyncDoubt.None };
+
+    public async Task<bool> IsCurrent(CancellationToken cancellation) => (await ReadStatus(cancellation)).WhyNotCurrent() is null;
+
+    /// <summary>Waits until the node is current, and returns whether it had to wait.</summary>
+    public async Task<bool> Wait(CancellationToken cancellation)
+    {
+        var hasWaited = false;
+        for (; (await ReadStatus(cancellation)).WhyNotCurrent() is { } reason; hasWaited = true)
+        {
+            EventsClient.OutagesOf(node.Events).LogWait(reason);
+            await WaitToAskAgain(cancellation);
+        }
+
+        return hasWaited;
+    }
+
+    /// <summary>Pauses for a moment. All followers continue together, and so share the next call.</summary>
+    public Task WaitToAskAgain(CancellationToken cancellation)
+    {
+        lock (_lock)
+        {
+            if (_pause.IsCompleted) _pause = Task.Delay(Pause, time, CancellationToken.None);
+            return _pause.WaitAsync(cancellation);
+        }
+    }
+
+    private Task<SyncStatus> ReadStatus(CancellationToken cancellation)
+    {
+        lock (_lock)
+        {
+            if (_asking is not { IsCompleted: false }) _asking = node.Sync.GetStatus(CancellationToken.None);
+            return _asking.WaitAsync(cancellation);
+        }
+    }
+}
