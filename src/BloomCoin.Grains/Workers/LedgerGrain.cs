@@ -221,10 +221,17 @@ internal sealed class LedgerGrain(IChainStore chain, ICoinStore coins, IVoteStor
         }
         while (page.Count == Payment.MaxInputs && outputs.Count < Payment.MaxInputs);
 
+        // The store has a block a moment before the mempool, so the pages can be newer than both the balance and the mempool. A sum of all
+        // outputs counts each once even then. Other sums hold only if the tip has not moved.
+        var all = outputs.Concat(pending.Available).DistinctBy(output => output.Output).ToList();
+        var hasAll = page.Count < Payment.MaxInputs;
+        if (!hasAll || pending.Waiting > 0) isConsistent = isConsistent && (await chain.ReadTip())?.Hash == balance.Tip?.Hash;
         var confirmed = balance.Total - balance.Immature;
-        var available = confirmed - UInt128.Min(confirmed, spent) + pending.Available.Aggregate(0ul, (sum, output) => sum + output.Amount);
-        var largest = outputs.Concat(pending.Available).DistinctBy(output => output.Output).OrderByDescending(output => output.Amount).Take(Payment.MaxInputs);
+        var available = hasAll ? Sum(all) : confirmed - UInt128.Min(confirmed, spent) + Sum(pending.Available);
+        var largest = all.OrderByDescending(output => output.Amount).Take(Payment.MaxInputs);
         var funds = new AvailableFunds(height, ulong.CreateSaturating(available), balance.Immature, pending.Waiting, [.. largest]);
         return (funds with { FeeRate = parameters.Definition?.FeeRateAt(height + 1) }, isConsistent);
+
+        static UInt128 Sum(IEnumerable<AvailableOutput> some) => some.Aggregate(UInt128.Zero, (sum, output) => sum + output.Amount);
     }
 }

@@ -12,6 +12,9 @@ internal static class AddressRoutes
 {
     private const int MaxPage = 1000, DefaultPage = 100;
 
+    /// <summary>How often a page of outputs is read if a new block arrives each time.</summary>
+    private const int MaxReads = 3;
+
     public static void Map(IEndpointRouteBuilder api)
     {
         api.MapGet("/addresses/{address}", GetBalance).WithName("getBalance").WithSummary("Returns the balance of an address").WithTags("Addresses")
@@ -21,7 +24,7 @@ internal static class AddressRoutes
         api.MapGet("/addresses/{address}/unspent", ListUnspent).WithName("listUnspent").WithSummary("Lists the unspent outputs of an address").WithTags("Addresses")
             .WithDescription("A payment can spend those that are neither immature nor pending.");
         api.MapGet("/addresses/{address}/history", ListHistory).WithName("listHistory").WithSummary("Lists the transactions that paid an address or were paid by it").WithTags("Addresses")
-            .WithDescription("The first page starts with pending transactions. The others follow, newest first. Long ones shorten a page.");
+            .WithDescription("The first page also has all pending transactions. The others follow, newest first. Long ones shorten a page.");
     }
 
     private static async Task<Results<Ok<BalanceFacts>, ProblemHttpResult>> GetBalance(
@@ -52,9 +55,19 @@ internal static class AddressRoutes
         }
 
         var count = limit ?? DefaultPage;
-        var tip = (await node.Chain.GetTip(cancellation)).Height;
-        var page = await node.Ledger.GetUnspent(owner, last, count, cancellation);
-        var pending = page.Length == 0 ? [] : await node.Mempool.FindSpent(Array.ConvertAll(page, unspent => unspent.Output), cancellation);
+        int before, reads = 0, tip = (await node.Chain.GetTip(cancellation)).Height;
+        Unspent[] page;
+        bool[] pending;
+        do
+        {
+            // After a block between these reads, an output that it has spent would count as neither spent nor pending.
+            page = await node.Ledger.GetUnspent(owner, last, count, cancellation);
+            pending = page.Length == 0 ? [] : await node.Mempool.FindSpent(Array.ConvertAll(page, one => one.Output), cancellation);
+            (before, tip) = (tip, (await node.Chain.GetTip(cancellation)).Height);
+        }
+        while (tip != before && ++reads < MaxReads);
+
+        tip = page.Aggregate(tip, (highest, unspent) => Math.Max(highest, unspent.Height));   // the store has a block a moment earlier
         return TypedResults.Ok(new UnspentPage(
             tip,
             [.. page.Zip(pending, (unspent, isPending) => UnspentFacts.Of(unspent, tip, isPending))],
@@ -82,7 +95,7 @@ internal static class AddressRoutes
         var waiting = last is null ? await mempool.Read(cancellation) : [];
         var final = await AddressHistory.FindFinal(node, cancellation);
         var page = await node.Ledger.GetHistory(owner, last, count, cancellation);
-        var pending = AddressHistory.Pending(waiting, owner, page.Transactions).Take(count);
+        var pending = await AddressHistory.FindPending(node, waiting, owner, page.Transactions, cancellation);   // no later page has any
         var confirmed = await AddressHistory.Describe(node, owner, page.Transactions, final, cancellation);
         var hasMore = confirmed.Count == count || confirmed.Count < page.Transactions.Length;
         var next = hasMore && page.Transactions[confirmed.Count - 1].Place is var end

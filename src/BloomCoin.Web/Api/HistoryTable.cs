@@ -64,17 +64,16 @@ internal static partial class HistoryTable
         var end = await period.FindEnd(node.Chain, tip, cancellation);
         var waiting = end is null ? await mempool.Read(cancellation) : [];
         var (indexed, newest) = await node.Ledger.GetHistory(owner, end, Page, cancellation);
-        if (indexed < tip || (end is not null && newest is [{ Balance: null }, ..]))
+        if (indexed < tip || await FindBalance(node, owner, newest, cancellation) is not { } balance)
         {
             return TypedResults.Problem(
                 "the node still completes the history of addresses; try again later", statusCode: StatusCodes.Status503ServiceUnavailable);
         }
 
-        var balance = newest is [{ Balance: { } known }, ..] ? known : (await node.Ledger.GetBalance(owner, cancellation)).Total;
         if (HeadRequest.Is(context)) return TypedResults.Bytes([], Type);
         if (tables.Enter(context) is { } refusal) return refusal;
 
-        var pending = AddressHistory.Pending(waiting, owner, newest).ToList();
+        var pending = await AddressHistory.FindPending(node, waiting, owner, newest, cancellation);
         return TypedResults.Stream(Write, Type, $"bloom-{owner.ToString()[..8]}{form.Suffix}.csv");
 
         async Task Write(Stream body)
@@ -89,6 +88,18 @@ internal static partial class HistoryTable
             foreach (var row in pending) await table.Write(row);
             if (!await WriteBlocks(node, owner, newest, final, table, cancellation)) context.Abort();   // nothing else tells the client now
         }
+    }
+
+    /// <summary>Returns the balance after the first row of a page; null if the node cannot tell it yet.</summary>
+    private static async Task<UInt128?> FindBalance(IBloomClient node, Hash256 owner, AddressPayment[] page, CancellationToken cancellation)
+    {
+        if (page is not [var first, ..]) return 0;
+        if (first.Balance is { } stated) return stated;
+
+        // The rows of an older version get their balances later. The present one holds only if no newer row exists.
+        var present = (await node.Ledger.GetBalance(owner, cancellation)).Total;
+        var newest = (await node.Ledger.GetHistory(owner, null, 1, cancellation)).Transactions;
+        return newest.FirstOrDefault()?.Txid == first.Txid ? present : null;
     }
 
     /// <summary>

@@ -116,6 +116,8 @@ internal sealed class LatestPayments(IBloomClient node, PendingTransactions memp
     /// <summary>Returns the payments, newest first: pending ones, then those on the best chain.</summary>
     public async Task<IReadOnlyList<PaymentFacts>> Read(int count, CancellationToken cancellation)
     {
+        // An older picture of the mempool would show what the new blocks have taken, or have replaced, as pending.
+        if ((await node.Chain.GetTip(cancellation)).Hash != _latest?.Tip) mempool.Invalidate();
         var waiting = await mempool.Read(cancellation);
         var confirmed = await ReadConfirmed(cancellation);
         var confirmedIds = confirmed.Select(payment => payment.Txid).ToHashSet(StringComparer.Ordinal);   // a block may have included some in the meantime

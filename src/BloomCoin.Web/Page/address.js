@@ -40,8 +40,9 @@ export async function holdingsOf(address, isOwn = false) {
     empty.hidden = page.transactions.length > 0;
     table.hidden = !empty.hidden;
     page.transactions.forEach(remember);
+    const shown = page.transactions.filter((one, index) => one.height !== undefined || index < PageSize);   // the newest pending ones
     // So that a row changes with its refund.
-    list.update({ ...page, transactions: page.transactions.map(one => ({ ...one, left: leftOf(one) })) });
+    list.update({ ...page, transactions: shown.map(one => ({ ...one, left: leftOf(one) })) });
   };
   await update();
   onChange(update);

@@ -16,6 +16,9 @@ public static class BalanceCommand
 
     private const string Example = "bloom balance 712c8d5eac95a29dcff0c000690d37ba7457f2e71b5e9f496a15131de618292b --unspent";
 
+    /// <summary>How often the sums and outputs are read if a block changes them each time.</summary>
+    private const int MaxReads = 10;
+
     public static Command Create(CommandContext context, NodeOption node)
     {
         var address = new AddressArgument();
@@ -24,21 +27,33 @@ public static class BalanceCommand
         var command = new Verb("balance", Description, Example) { address, unspent, json };
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
-            var facts = await Read(api, parsed.GetValue(address), parsed.GetValue(unspent), cancellation);
+            var facts = await Read(context, api, parsed.GetValue(address), parsed.GetValue(unspent), cancellation);
             return context.Show(facts, ApiJson.Indented.BalanceFacts, parsed.GetValue(json), BalanceText.WriteTo);
         }, cancellation));
         return command;
     }
 
-    private static async Task<BalanceFacts> Read(NodeApi node, Hash256 address, bool withUnspent, CancellationToken cancellation)
+    /// <summary>Reads the sums and the outputs of one moment. A block between two answers would show a payment twice, or never.</summary>
+    private static async Task<BalanceFacts> Read(
+        CommandContext context, NodeApi node, Hash256 address, bool withUnspent, CancellationToken cancellation)
     {
-        var balance = await node.Get($"addresses/{address}", ApiJson.Default.BalanceFacts, cancellation);
-        var funds = await node.Get($"addresses/{address}/available", ApiJson.Default.AvailableFacts, cancellation);
-        var unspent = withUnspent
-            ? await node.GetPages($"addresses/{address}/unspent?limit=1000", ApiJson.Default.UnspentPage, page => page.Next, cancellation)
-                .SelectMany(page => page.Unspent).ToListAsync(cancellation)
-            : null;
-        return balance with { Available = funds.Available, Waiting = funds.Waiting, Unspent = unspent };
+        var path = $"addresses/{address}";
+        var balance = await node.Get(path, ApiJson.Default.BalanceFacts, cancellation);
+        for (var reads = 1; ; reads++)
+        {
+            var funds = await node.Get($"{path}/available", ApiJson.Default.AvailableFacts, cancellation);
+            var unspent = withUnspent
+                ? await node.GetPages($"{path}/unspent?limit=1000", ApiJson.Default.UnspentPage, page => page.Next, cancellation)
+                    .SelectMany(page => page.Unspent).ToListAsync(cancellation)
+                : null;
+            var before = balance;
+            if (withUnspent || funds.Height != before.Height) balance = await node.Get(path, ApiJson.Default.BalanceFacts, cancellation);
+            var hasChanged = (before.Total, before.Immature, before.Outputs) != (balance.Total, balance.Immature, balance.Outputs);
+            if (hasChanged && reads < MaxReads) continue;
+            if (hasChanged)
+                await context.Error.WriteLineAsync("warning: blocks keep changing this address, so the lines are of different blocks");
+            return balance with { Available = funds.Available, Waiting = funds.Waiting, Unspent = unspent };
+        }
     }
 }
 
