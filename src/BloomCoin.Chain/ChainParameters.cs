@@ -65,8 +65,8 @@ public sealed class ChainParameters
     /// <summary>The file from which the host has read the definition; null if it is built in.</summary>
     public string? File { get; set; }
 
-    /// <summary>Returns the most heights that the chain grows in some seconds. Without fast blocks, each block takes a second.</summary>
-    public int Heights(int seconds) => (int)Math.Ceiling(seconds * 1000.0 / (Definition?.MinBlockTimeMs ?? 1000));
+    /// <inheritdoc cref="BlockPace.MostHeights"/>
+    public int Heights(int seconds) => Definition?.GetPace().MostHeights(seconds) ?? seconds;
 
     /// <summary>Replaces the definition by a newer one of the same network (spec/networks 1.5). It holds for all blocks that are checked from now on.</summary>
     /// <exception cref="ArgumentException">The definition has another identity.</exception>

@@ -71,7 +71,7 @@ public sealed record NetworkDefinition(
     public uint? MinBlockTimeMs { get; init; }
 
     /// <summary>The time between two blocks while blocks do not pause. The height of a planned change is counted in it.</summary>
-    public TimeSpan BusyBlockTime => TimeSpan.FromMilliseconds(MinBlockTimeMs ?? (BlockTime * 1000L));
+    public TimeSpan BusyBlockTime => GetPace().Busy;
 
     /// <summary>What people read after amounts.</summary>
     public string Symbol { get; init; } = DefaultSymbol;
@@ -124,6 +124,9 @@ public sealed record NetworkDefinition(
     public Transaction? CreateGenesisTransaction() => Allocations.Count == 0
         ? null
         : Transaction.Create([new(new OutPoint(ComputeIdentity(), uint.MaxValue), default)], [.. SortedAllocations()]);
+
+    /// <summary>Returns the pace of the network's blocks.</summary>
+    public BlockPace GetPace() => new(BlockTime, MinBlockTimeMs, IdleTime);
 
     /// <summary>Returns what the block at a height creates, in units; null for the reward of mainnet.</summary>
     public ulong? RewardAt(int height)

@@ -9,6 +9,9 @@ public static class Rewards
     /// <summary>The number of blocks between two halvings: the Lucas number L20.</summary>
     public const int HalvingInterval = 15_127;
 
+    /// <summary>The first height without a reward: the 30th halving leaves less than a unit.</summary>
+    public static int EndHeight => (int)(ulong.Log2(First) + 1) * HalvingInterval;
+
     /// <summary>Returns the reward at a height, in units. The coinbase may take it in addition to the block's fees.</summary>
     public static ulong At(int height)
     {

@@ -84,7 +84,7 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
         try
         {
             var json = (await Translate(node.Chain.GetAmendments(cancellation))).Definition;
-            return json is null ? null : TimeSpan.FromSeconds(NetworkDefinition.Parse(Encoding.UTF8.GetBytes(json)).BlockTime);
+            return json is null ? null : NetworkDefinition.Parse(Encoding.UTF8.GetBytes(json)).BusyBlockTime;
         }
         catch (Exception unknown) when (unknown is NotSupportedException or ArgumentException or TypeLoadException or FormatException)
         {

@@ -20,8 +20,11 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         return (network.Name, network.Genesis);
     }
 
-    public async Task<TimeSpan?> FindBlockTime(CancellationToken cancellation) =>
-        TimeSpan.FromSeconds((await api.Get("network", ApiJson.Default.NetworkFacts, cancellation)).BlockTime);
+    public async Task<TimeSpan?> FindBlockTime(CancellationToken cancellation)
+    {
+        var network = await api.Get("network", ApiJson.Default.NetworkFacts, cancellation);
+        return new BlockPace(network.BlockTime, network.MinBlockTimeMs, network.IdleTime).Busy;
+    }
 
     public Task<AvailableFacts> GetAvailable(Hash256 address, CancellationToken cancellation) =>
         api.Get($"addresses/{address}/available", ApiJson.Default.AvailableFacts, cancellation);

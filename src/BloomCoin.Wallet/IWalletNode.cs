@@ -32,7 +32,7 @@ public interface IWalletNode
     /// <summary>Returns the fee of a transaction that the node has, in units; null if the node does not say.</summary>
     async Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation) => (await Find(transaction.Id, cancellation))?.Fee;
 
-    /// <summary>Returns the mean time between blocks; null if it is unknown.</summary>
+    /// <summary>Returns the time between blocks while payments wait; null if it is unknown.</summary>
     Task<TimeSpan?> FindBlockTime(CancellationToken cancellation) => Task.FromResult<TimeSpan?>(null);
 
     /// <summary>Returns whether an address has paid in one of its newest 1000 transactions.</summary>

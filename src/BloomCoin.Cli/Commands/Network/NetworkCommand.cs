@@ -69,7 +69,9 @@ public static class NetworkCommand
         });
         var coins = ChangeOptions.AmountOption("--coins", "The number of coins that a new key, treasury.key, owns from the start.");
         var allocate = new AllocationOption();
-        var reward = ChangeOptions.AmountOption("--reward", "The coins that each block creates for its sealer.");
+        var reward = ChangeOptions.AmountOption(
+            "--reward",
+            "The coins that each block creates for its sealer. [default: 0 with --coins or --allocate; otherwise one that halves]");
         var idleTime = new Option<TimeSpan?>("--idle-time")
         {
             Description = "The time between two blocks while there is nothing to confirm, up to 10m; none for blocks that never pause. "

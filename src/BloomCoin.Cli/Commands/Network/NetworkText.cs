@@ -18,6 +18,7 @@ public static class NetworkText
         if (facts.Sealers is null) sheet.Add("sealers", "none: anybody can forge blocks, so nodes can follow this network but not mine on it");
         else facts.Sealers.WriteTo(sheet);
         if (facts.Reward is { } reward) sheet.Add("reward", $"{Amount.Format(reward)} {facts.Symbol} a block");
+        else WriteHalvings(facts, sheet);
         if (facts.Sealers is not null) WriteFeeRate(facts.FeeRate, facts.Symbol, sheet);
         if (facts.IdleTime is { } idle) sheet.Add("idle_time", $"{idle} s between blocks while there is nothing to confirm");
         foreach (var allocation in facts.Allocations ?? []) sheet.Add("allocation", $"{sheet.Address(allocation.Address)} {Amount.Format(allocation.Amount)} {facts.Symbol}");
@@ -36,6 +37,9 @@ public static class NetworkText
         foreach (var seed in facts.Seeds) sheet.Add("seed", seed);
         if (facts.Name == ChainParameters.Devnet.Name) sheet.Add("note", "everybody has this sealer's key: bloom keygen FILE --devnet writes it");
     }
+
+    /// <summary>Returns the pace of a network's blocks.</summary>
+    internal static BlockPace GetPace(this NetworkFacts facts) => new(facts.BlockTime, facts.MinBlockTimeMs, facts.IdleTime);
 
     /// <summary>Writes a fee rate, and what it costs to fill the disks of all nodes.</summary>
     internal static void WriteFeeRate(ulong? rate, string symbol, FactSheet sheet)
@@ -62,4 +66,27 @@ public static class NetworkText
         if (facts.Parent is { } parent) sheet.Add("parent", $"{parent} is final, whatever earlier sealers have voted");
         foreach (var key in facts.Keys) sheet.Add("  sealer", sheet.Address(key));
     }
+
+    /// <summary>Writes when the default reward halves and ends, unless a change replaces it before.</summary>
+    private static void WriteHalvings(NetworkFacts facts, FactSheet sheet)
+    {
+        var (pace, replaced) = (facts.GetPace(), facts.Changes.FirstOrDefault(change => change.Reward is not null)?.Height ?? int.MaxValue);
+        sheet.Add("reward", $"{Amount.Format(Rewards.First)} {facts.Symbol} a block at first");
+        if (Rewards.HalvingInterval < replaced)
+            sheet.Add("reward_halves", Invariant($"every {Rewards.HalvingInterval} blocks: {TimeOf(Rewards.HalvingInterval)}"));
+        if (Rewards.EndHeight < replaced)
+            sheet.Add("reward_ends", Invariant($"at height {Rewards.EndHeight}, counted from genesis_time: {TimeOf(Rewards.EndHeight)}"));
+
+        string TimeOf(int blocks) => pace.Busy == pace.Idle ? $"after about {InWords(blocks * pace.Busy)}"
+            : $"after {InWords(blocks * pace.Busy)} if payments keep coming, and {InWords(blocks * pace.Idle)} without payments";
+    }
+
+    /// <summary>Returns a time of several minutes or more, in the largest unit of which it has two.</summary>
+    private static string InWords(TimeSpan time) => time switch
+    {
+        { TotalHours: < 2 } => Invariant($"{time.TotalMinutes:0} minutes"),
+        { TotalDays: < 2 } => Invariant($"{time.TotalHours:0} hours"),
+        { TotalDays: < 730 } => Invariant($"{time.TotalDays:0} days"),
+        _ => Invariant($"{time.TotalDays / 365.25:0} years"),
+    };
 }

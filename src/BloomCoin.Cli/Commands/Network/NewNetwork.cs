@@ -62,6 +62,9 @@ internal static class NewNetwork
     private const string FastBlocksHint =
         "Under load, payments wait seconds for a block. For fast blocks, create the network with --min-block-time 200ms instead.";
 
+    private const string RewardHint =
+        "With fast blocks, the reward soon halves and ends. For one that lasts, create the network with --reward or --coins instead.";
+
     private static readonly IPNetwork[] ExampleNetworks = [IPNetwork.Parse("192.0.2.0/24"), IPNetwork.Parse("198.51.100.0/24"), IPNetwork.Parse("203.0.113.0/24"), IPNetwork.Parse("2001:db8::/32")];
 
     private static readonly string[] ExampleNames = [".example", ".example.com", ".example.net", ".example.org"];
@@ -104,6 +107,7 @@ internal static class NewNetwork
                 NetworkFacts.Of(network).WriteTo(sheet);
                 context.Output.WriteLine(Explain(folder, chosen, keys.Count, seeds, hasTreasury: coins.Treasury > 0));
                 if (minBlockTime is null && quorum is not null) context.Output.WriteLine(FastBlocksHint);
+                if (minBlockTime is not null && network.Definition!.Reward is null) context.Output.WriteLine(RewardHint);
             });
         }
         catch (FormatException e)

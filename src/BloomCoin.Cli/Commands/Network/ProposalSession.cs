@@ -152,7 +152,7 @@ internal sealed class ProposalSession(
 
         for (var start = context.Time.GetTimestamp(); proposal.Height is null;)
         {
-            if (context.Time.GetElapsedTime(start) >= LongestWait)
+            if (context.Time.GetElapsedTime(start) is var waited && waited >= LongestWait && waited >= network.GetPace().Overdue)
                 return context.End(ExitCode.NotFinal, "a quorum has approved, but the change is not adopted yet: see bloom status");
             await Task.Delay(Pause, context.Time, cancellation);
             proposal = await node.Get($"proposals/{proposal.Id}", ApiJson.Default.ProposalFacts, cancellation);

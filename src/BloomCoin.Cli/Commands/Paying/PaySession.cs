@@ -1,3 +1,4 @@
+using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands.Paying;
@@ -17,7 +18,7 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
 
     public const string FeeNotAgreed = "nothing was sent: answer y to pay this fee, or add --yes";
 
-    /// <summary>How long to wait for finality without --wait. A network with sealers that needs longer needs its operators.</summary>
+    /// <summary>The least wait for finality without --wait. With slow blocks, it lasts until a block is overdue.</summary>
     private static readonly TimeSpan WaitForSealers = TimeSpan.FromMinutes(1);
 
     /// <summary>The same on mainnet, whose blocks take minutes: the time in which the news of a rival would arrive.</summary>
@@ -31,7 +32,10 @@ internal sealed record PaySession(CommandContext Context, NodeApi Node, PrivateK
 
     /// <summary>Returns how long to wait for finality.</summary>
     public TimeSpan WaitOn(NetworkFacts network) =>
-        Options.Waits ? Timeout.InfiniteTimeSpan : network.Sealers is null ? WaitForRivals : WaitForSealers;
+        Options.Waits ? Timeout.InfiniteTimeSpan
+        : network.Sealers is null ? WaitForRivals
+        : network.GetPace().Overdue is var overdue && overdue > WaitForSealers ? overdue
+        : WaitForSealers;
 
     /// <summary>Sends an order, and goes on after the wallet's time limit if the user waits, or could not repeat the command.</summary>
     /// <param name="isRemembered">Whether the journal outlasts the command.</param>
