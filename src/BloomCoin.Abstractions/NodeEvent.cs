@@ -9,6 +9,7 @@ namespace BloomCoin.Abstractions;
 /// must never return new types; add a new method for them.
 /// </remarks>
 [GenerateSerializer, Immutable, Alias("event.v1")]
+[JsonPolymorphic(UnknownDerivedTypeHandling = JsonUnknownDerivedTypeHandling.FallBackToBaseType)]   // for an application's subclass
 [JsonDerivedType(typeof(EventsMissed), nameof(EventsMissed))]
 [JsonDerivedType(typeof(TipMoved), nameof(TipMoved))]
 [JsonDerivedType(typeof(TransactionsAccepted), nameof(TransactionsAccepted))]

@@ -132,7 +132,8 @@ public readonly record struct PaymentPosition(int Final, int Height, Hash256? Bl
     {
         // If the JSON has lost the hash, the final height still misses no payment.
         var final = json.Read<int>(nameof(Final));
-        return json.Has(nameof(Block)) ? new(final, json.Read<int>(nameof(Height)), json.ReadValue<Hash256>(nameof(Block))) : At(final);
+        var height = json.Read<int>(nameof(Height));
+        return json.HasHash(nameof(Block)) ? new(final, height, json.ReadValue<Hash256>(nameof(Block))) : At(final);
     }
 }
 

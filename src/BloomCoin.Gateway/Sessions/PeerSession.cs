@@ -220,7 +220,7 @@ internal sealed class PeerSession : IFrameSink
     public void Violate(MessageType type, ViolationKind kind, string rule)
     {
         if (Connection.IsOpen) Context.Metrics.Violated(kind);
-        Connection.Close(DisconnectReason.ProtocolViolation, $"{type}: {rule}");
+        Connection.Close(DisconnectReason.ProtocolViolation, type == MessageType.None ? rule : $"{type}: {rule}");
     }
 
     /// <summary>Closes the connection because the bytes of a message break a protocol rule.</summary>

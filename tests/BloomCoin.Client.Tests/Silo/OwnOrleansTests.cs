@@ -35,6 +35,21 @@ public sealed class OwnOrleansTests
         await host.StopAsync();
     }
 
+    [Theory, InlineData("127.0.0.1"), InlineData("localhost")]
+    public async Task A_client_of_the_application_that_names_the_node_gets_its_cluster_id(string name)
+    {
+        await using var node = await TestSilo.Start(new FakeNode(LinkedBlocks.Build(5)));
+        var builder = Host.CreateEmptyApplicationBuilder(new() { Args = [$"--Bloom:Client:Gateways:0={name}:{node.ClientPort}"] });
+        builder.UseOrleansClient(orleans => orleans.UseLocalhostClustering(node.ClientPort));
+        builder.Services.AddBloomCoinClient(builder.Configuration);
+        using var host = builder.Build();
+        await host.StartAsync().WaitAsync(Testing.Eventually.Limit);
+
+        var own = await host.Services.GetRequiredService<IGrainFactory>().GetGrain<IChainGrain>(0).GetTip();
+        Assert.Equal(await host.Services.GetRequiredService<IBloomClient>().Chain.GetTip(), own);
+        await host.StopAsync();
+    }
+
     [Fact]
     public async Task A_host_whose_node_has_never_answered_stops()
     {

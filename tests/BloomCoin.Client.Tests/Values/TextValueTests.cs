@@ -61,6 +61,34 @@ public sealed partial class TextValueTests
     }
 
     [Fact]
+    public void A_missing_member_has_its_default_as_in_version_0_5_0()
+    {
+        Assert.Equal(new(5, 0), Read<TransactionPlace>("""{"Height":5}"""));
+        Assert.Equal(new(Bob, 0), Read<OutPoint>($$"""{"TxId":"{{Bob}}"}"""));
+        Assert.Equal(PaymentPosition.At(3), Read<PaymentPosition>("""{"Final":3}"""));
+        Assert.Throws<JsonException>(() => Read<TransactionPlace>("""{"Height":"five"}"""));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void The_hashes_that_a_programs_own_converter_has_written_as_objects_are_read(bool isFactory)
+    {
+        var options = new JsonSerializerOptions { Converters = { isFactory ? new HashObjectFactory() : new HashObjects() } };
+        var hash = $$"""{"hex":"{{Bob}}"}""";
+        Assert.Equal(new(Bob, 7), Load<OutPoint>($$"""{"TxId":{{hash}},"Index":7}"""));
+        Assert.Equal(new(3, 5, Bob), Load<PaymentPosition>($$"""{"Final":3,"Height":5,"Block":{{hash}} }"""));
+        Assert.Equal(PaymentPosition.At(3), Load<PaymentPosition>("""{"Final":3,"Height":5,"Block":{"IsZero":false}}"""));
+
+        T? Load<T>(string json) => JsonSerializer.Deserialize<T>(json, options);
+    }
+
+    [Fact]
+    public void A_programs_own_event_is_written_with_the_members_of_all_events()
+    {
+        var json = JsonSerializer.SerializeToElement<NodeEvent>(new OwnEvent());
+        Assert.Equal(["Position", "At"], json.EnumerateObject().Select(member => member.Name));
+    }
+
+    [Fact]
     public void A_generated_serializer_and_the_serializer_of_grain_state_keep_an_order()
     {
         var payee = new Payee(Bob, 5, "INV-1");
@@ -99,6 +127,24 @@ public sealed partial class TextValueTests
 
     private static T? Bind<T>(string text) =>
         new ConfigurationBuilder().AddInMemoryCollection([new("Value", text)]).Build().GetValue<T>("Value");
+
+    private sealed record OwnEvent : NodeEvent;
+
+    private sealed class HashObjects : JsonConverter<Hash256>
+    {
+        public override Hash256 Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
+            Hash256.Parse(JsonElement.ParseValue(ref reader).GetProperty("hex").GetString()!);
+
+        public override void Write(Utf8JsonWriter writer, Hash256 value, JsonSerializerOptions options) =>
+            throw new NotSupportedException();
+    }
+
+    private sealed class HashObjectFactory : JsonConverterFactory
+    {
+        public override bool CanConvert(Type typeToConvert) => typeToConvert == typeof(Hash256);
+
+        public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options) => new HashObjects();
+    }
 
     [JsonSerializable(typeof(WalletOrder))]
     private sealed partial class OutboxJson : JsonSerializerContext;

@@ -60,7 +60,7 @@ public sealed class BanTests : IAsyncLifetime
         await Eventually.True("the banned address is refused", async () => !await IsServed("127.3.0.1"));
         await ExpectRefusal("127.3.0.1");
         var reputation = await Of("127.3.0.1").GetReputation();
-        Assert.Matches("last for ProtocolViolation: .*[Mm]agic", reputation.Ban!.Reason);
+        Assert.EndsWith("last for ProtocolViolation: WrongMagic", reputation.Ban!.Reason, StringComparison.Ordinal);
     }
 
     [Fact]
