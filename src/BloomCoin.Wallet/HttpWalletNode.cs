@@ -31,10 +31,19 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
 
     public Task Submit(Transaction transaction, CancellationToken cancellation) => api.Submit(transaction, cancellation);
 
-    public async Task<TransactionStatus?> Find(Hash256 txid, CancellationToken cancellation) =>
-        await api.Find($"transactions/{txid}", ApiJson.Default.FoundTransactionFacts, cancellation) is { } found
-            ? new TransactionStatus(found.Block, found.Contested == true, found.Transaction.Fee)
-            : null;
+    public async Task<TransactionStatus?> Find(Hash256 txid, CancellationToken cancellation)
+    {
+        try
+        {
+            return await api.Find($"transactions/{txid}", ApiJson.Default.FoundTransactionFacts, cancellation) is { } found
+                ? new TransactionStatus(found.Block, found.Contested == true, found.Transaction.Fee)
+                : null;
+        }
+        catch (NodeException unknown) when (unknown.IsPremature)
+        {
+            return null;   // so the wallet submits its bytes again, which is harmless, and lets a stalled chain have them
+        }
+    }
 
     public async Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation)
     {

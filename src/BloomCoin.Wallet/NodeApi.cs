@@ -16,6 +16,9 @@ public sealed class NodeApi : IDisposable
     /// <summary>The environment variable with the node's token. It is no option, because other users of a machine can read command lines.</summary>
     public const string TokenVariable = "BLOOM_TOKEN";
 
+    /// <summary>The header of a node that is not current.</summary>
+    internal const string BehindHeader = "Bloom-Behind";
+
     private const string Prefix = "api/v1/", Binary = "application/octet-stream", SymbolHeader = "Bloom-Symbol";
 
     private const int MaxAttempts = 30;
@@ -233,7 +236,7 @@ public sealed class NodeApi : IDisposable
 
     private void ReadLag(HttpResponseMessage answer)
     {
-        var isBehind = answer.Headers.TryGetValues("Bloom-Behind", out var values);
+        var isBehind = answer.Headers.TryGetValues(BehindHeader, out var values);
         if (!isBehind && !answer.IsSuccessStatusCode && answer.StatusCode != HttpStatusCode.NotFound) return;   // it may be from a proxy
         BlocksBehind = int.TryParse(values?.First(), CultureInfo.InvariantCulture, out var blocks) ? blocks : 0;
         WhyNotCurrent = !isBehind ? null

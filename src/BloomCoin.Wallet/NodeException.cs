@@ -42,6 +42,9 @@ public sealed class NodeException : Exception
     public bool IsRefusal =>
         Status is >= HttpStatusCode.BadRequest and < HttpStatusCode.InternalServerError and not HttpStatusCode.RequestTimeout;
 
+    /// <summary>Whether a node that is not current has answered 503 in place of a "no".</summary>
+    internal bool IsPremature { get; private init; }
+
     /// <summary>Describes an error that the node or a proxy in front of it has answered.</summary>
     /// <param name="answer">The answer.</param>
     /// <param name="problem">The body; null if it has another form.</param>
@@ -64,7 +67,13 @@ public sealed class NodeException : Exception
             HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout => $"a proxy at {node} does not reach the node: {status} {answer.ReasonPhrase}",
             _ => $"there is no BloomCoin node at {node}: {answer.RequestMessage?.RequestUri?.AbsolutePath} is answered with {status} {answer.ReasonPhrase}",
         };
-        return new NodeException(message) { Status = problem is null ? HttpStatusCode.BadGateway : answer.StatusCode, Outcome = problem?.Outcome, Rival = problem?.Rival };
+        return new NodeException(message)
+        {
+            Status = problem is null ? HttpStatusCode.BadGateway : answer.StatusCode,
+            Outcome = problem?.Outcome,
+            Rival = problem?.Rival,
+            IsPremature = answer.StatusCode == HttpStatusCode.ServiceUnavailable && answer.Headers.Contains(NodeApi.BehindHeader),
+        };
     }
 
     /// <summary>Describes why there was no answer.</summary>

@@ -29,6 +29,32 @@ public sealed class FastNetworkTests : IDisposable
         Assert.Equal(9 + (600_000 / (int)milliseconds), Assert.Single(Created.Changes).Height);
     }
 
+    [Theory]
+    [InlineData("--min-block-time 100ms", "after 25 minutes if payments keep coming, and 21 hours without payments", "after 13 hours if")]
+    [InlineData("--block-time 1h", "after about 630 days", "after about 52 years")]
+    public async Task New_and_show_say_when_the_default_reward_halves_and_ends(string pace, string halving, string end)
+    {
+        Assert.Equal(0, await _app.Run(["network", "new", Folder, "--sealers", "1", .. pace.Split(' ')]));
+        using var shown = new TestApp(node: null);
+        Assert.Equal(0, await shown.Run("network", "show", Path.Combine(Folder, "network.json")));
+        Assert.All([_app, shown], app =>
+        {
+            Assert.Equal($"every 15127 blocks: {halving}", app.Fact("reward_halves"));
+            Assert.StartsWith($"at height 453810, counted from genesis_time: {end}", app.Fact("reward_ends"), StringComparison.Ordinal);
+        });
+        Assert.Equal((1ul, 0ul), (Rewards.At(453_809), Rewards.At(453_810)));
+    }
+
+    [Theory, InlineData(15_127, false), InlineData(15_128, true)]
+    public async Task A_halving_after_a_change_of_the_reward_is_not_announced(int height, bool halves)
+    {
+        var network = NetworkDefinition.Devnet with { Name = "shop", GenesisTime = 1_767_225_600, Sealers = [TestBlocks.Bob] };
+        var json = (network with { Changes = [new(height, network.Sealers) { Reward = 1 }] }).ToJson();
+        await File.WriteAllTextAsync(_app.PathOf("network.json"), json, TestContext.Current.CancellationToken);
+        Assert.Equal(0, await _app.Run("network", "show", _app.PathOf("network.json")));
+        Assert.Equal((halves, null), (_app.Fact("reward_halves") is not null, _app.Fact("reward_ends")));
+    }
+
     [Fact]
     public async Task Without_the_option_the_command_only_mentions_it()
     {

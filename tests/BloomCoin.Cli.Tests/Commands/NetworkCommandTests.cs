@@ -196,6 +196,9 @@ public sealed class NetworkCommandTests : IDisposable
               sealer         {keys[0]}
               sealer         {keys[1]}
               sealer         {keys[2]}
+            reward           6.85410196 BLOOM a block at first
+            reward_halves    every 15127 blocks: after about 21 hours
+            reward_ends      at height 453810, counted from genesis_time: after about 26 days
             fee_rate         none: wallets pay 1 unit a byte, but nodes accept payments without a fee
             gigabyte         costs a stranger nothing: whoever owns one unit can write it, and every node stores it
             change           at height 5000

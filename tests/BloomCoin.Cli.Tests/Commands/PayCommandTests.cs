@@ -75,6 +75,17 @@ public sealed class PayCommandTests : IDisposable
             _app.Output);
     }
 
+    [Theory, InlineData(5u, 60), InlineData(12u, 120)]
+    public async Task The_wait_for_finality_lasts_a_minute_or_until_a_block_is_overdue(uint blockTime, int seconds)
+    {
+        _app.Network = ChainParameters.Sealed(NetworkDefinition.Devnet with { Name = "slow", BlockTime = blockTime });
+        _node.Own(_key.Address, 5 * Bloom);
+        var start = _app.Time.GetUtcNow();
+        await _app.RunInTime("pay", KeyPath, $"{TestBlocks.Bob}", "1.5");
+        Assert.Equal("no", _app.Fact("final"));
+        Assert.InRange((_app.Time.GetUtcNow() - start).TotalSeconds, seconds, seconds + 30);   // on the command's own clock
+    }
+
     [Fact]
     public async Task Blanks_around_an_amount_and_an_address_do_not_matter()
     {

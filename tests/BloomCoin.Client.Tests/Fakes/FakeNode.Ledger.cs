@@ -19,6 +19,12 @@ internal sealed partial class FakeNode
     /// <summary>Returns who has confirmed the block at a height. By default, blocks have no sealers, as on mainnet.</summary>
     public Func<int, Confirmations?> Confirm { get; set; } = _ => null;
 
+    /// <summary>Runs when a balance has been read, before it is returned.</summary>
+    public Action? AfterBalance { get; set; }
+
+    /// <summary>Runs when a page of a history has been read, before it is returned.</summary>
+    public Action? AfterHistory { get; set; }
+
     /// <summary>The only commits that the node has.</summary>
     public VoteSet? Commits { get; set; }
 
@@ -50,7 +56,9 @@ internal sealed partial class FakeNode
         var owned = Owned.GetValueOrDefault(address, []);
         var next = _best.Count;
         var immature = Sum(owned.Where(output => output.IsCoinbase && next - output.Height < 7));
-        return new Balance(next - 1, Sum(owned), immature, owned.Count);
+        var balance = new Balance(next - 1, Sum(owned), immature, owned.Count);
+        AfterBalance?.Invoke();
+        return balance;
     }, cancellation);
 
     public Task<Unspent[]> GetUnspent(Hash256 address, OutPoint? after, int count, CancellationToken cancellation = default) => Answer(() =>
@@ -79,8 +87,14 @@ internal sealed partial class FakeNode
         cancellation);
 
     public Task<AddressPayments> GetHistory(Hash256 address, TransactionPlace? before, int count, CancellationToken cancellation) => Answer(
-        () => new AddressPayments(_best.Count - 1, [.. History.GetValueOrDefault(address, [])
-            .Where(payment => before is not { } last || payment.Place.Height < last.Height || (payment.Place.Height == last.Height && payment.Place.Position < last.Position)).Take(count)]),
+        () =>
+        {
+            var older = History.GetValueOrDefault(address, [])
+                .Where(row => before is not { } last || (row.Place.Height, row.Place.Position).CompareTo((last.Height, last.Position)) < 0);
+            var page = new AddressPayments(_best.Count - 1, [.. older.Take(count)]);
+            AfterHistory?.Invoke();
+            return page;
+        },
         cancellation);
 
     public Task<Supply> GetSupply(CancellationToken cancellation = default) => Answer(() =>

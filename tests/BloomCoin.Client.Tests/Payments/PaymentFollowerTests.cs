@@ -145,6 +145,55 @@ public sealed class PaymentFollowerTests
         Assert.Equal("Pending 600 INV-2", await Next(news));
     }
 
+    [Theory, InlineData(61, SyncDoubt.None), InlineData(0, SyncDoubt.NoContact), InlineData(0, SyncDoubt.Stalled)]
+    public async Task A_position_waits_for_a_node_that_is_not_current(int missing, SyncDoubt doubt)
+    {
+        var (first, second) = (PaidChain.Pay(1, (Shop, 500, "INV-1")), PaidChain.Pay(2, (Shop, 600, "INV-2")));
+        _chain.Add(first);
+        _chain.Add(second);
+        var last = await ReadUntil("InBlock 600 INV-2 at 4");
+
+        var behind = new PaidChain(Shop);
+        behind.Node.Sync = new SyncStatus(false, null, 2, 2, 0) { MissingBlocks = missing, Doubt = doubt };
+        await using var news = Follow(last, behind);
+        var next = Next(news);
+        await AwaitCalls(behind, next);
+        behind.Add(first);
+        behind.Add(second);
+        behind.Add();
+        behind.Node.Sync = null;
+        Assert.Equal("Final 600 INV-2 at 4", await next);
+    }
+
+    [Fact]   // blocks are a minute apart, and the follower begins between blocks 4 and 5
+    public async Task Without_a_position_a_node_that_catches_up_reports_only_the_payments_since_the_follower_began()
+    {
+        var time = new PauseSkippingTime(TimeSpan.FromMinutes(1));
+        time.Advance(DateTimeOffset.FromUnixTimeSeconds(TestBlocks.Genesis.Header.Timestamp + (4 * 60) + 30) - time.GetUtcNow());
+        _chain.Node.Sync = new SyncStatus(true, null, 2, 6, 1) { MissingBlocks = 4 };
+        await using var news = new PaymentFollower(_chain.Node, Shop, time).Read(null, TestContext.Current.CancellationToken)
+            .GetAsyncEnumerator(TestContext.Current.CancellationToken);
+        var next = Next(news);
+        await AwaitCalls(_chain, next);
+        for (var number = 3; number <= 6; number++) _chain.Add(PaidChain.Pay(number, (Shop, 500, $"INV-{number}")));
+        _chain.Node.Sync = null;
+        Assert.Equal("Final 500 INV-5 at 5", await next);
+    }
+
+    [Fact]
+    public async Task A_follower_of_final_blocks_waits_for_a_node_that_is_not_current()
+    {
+        _chain.Add();
+        var behind = new PaidChain(Shop);
+        behind.Node.Sync = new SyncStatus(false, null, 2, 2, 0) { Doubt = SyncDoubt.NoContact };
+        var cancellation = TestContext.Current.CancellationToken;
+        var next = behind.Node.FollowFinalBlocks(_chain.Node.Best[3], cancellation).FirstAsync(cancellation).AsTask();
+        await AwaitCalls(behind, next, calls: 3);
+        for (var height = 3; height <= 5; height++) behind.Add();
+        behind.Node.Sync = null;
+        Assert.Equal(4, (await next).Height);
+    }
+
     [Fact]
     public async Task After_a_restore_a_position_that_the_chain_lacks_is_refused_however_far_the_new_chain_has_grown()
     {
@@ -228,6 +277,13 @@ public sealed class PaymentFollowerTests
     private IAsyncEnumerator<PaymentNews> Follow(PaymentPosition? after, PaidChain? chain = null) =>
         new PaymentFollower((chain ?? _chain).Node, Shop, new PauseSkippingTime(TimeSpan.FromMinutes(1)))
             .Read(after, TestContext.Current.CancellationToken).GetAsyncEnumerator(TestContext.Current.CancellationToken);
+
+    /// <summary>Waits until a follower has asked a node so often that it would have come to a result, and checks that it has not.</summary>
+    private static async Task AwaitCalls(PaidChain chain, Task result, int calls = 200)
+    {
+        await Testing.Eventually.True("the follower keeps asking", () => result.IsCompleted || chain.Node.Calls >= calls);
+        Assert.False(result.IsCompleted);
+    }
 
     /// <summary>Returns the position after some news, as a shop that has stored its text reads it.</summary>
     private async Task<PaymentPosition> ReadUntil(string wanted)

@@ -132,7 +132,7 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
     private static async Task<(int Code, string Lines)> Run(Server server, string[] arguments, (string, string)[] variables)
     {
         await using var bloom = ChildProcess.Start("cli/bloom", arguments, server.Home, server.Host.Under, [server.Token, .. variables]);
-        return await bloom.ExitAndLines();
+        return Processes.Bloom.WithoutLag(await bloom.ExitAndLines());
     }
 
     private static Task ExpectStatus(Server server, string text) =>

@@ -11,7 +11,7 @@ namespace BloomCoin.Node.Tests.Processes;
 /// <summary>Runs <c>bloom</c> as a process or inside the test process, or connects a client application.</summary>
 internal static class Bloom
 {
-    private const string Program = "cli/bloom";
+    private const string Program = "cli/bloom", MayBeOutdated = "so its answers may be out of date";
 
     public static ChildProcess Launch(TestNode node, params string[] arguments) =>
         ChildProcess.Start(Program, At(node.Ports.HttpEndpoint, arguments), environment: [(NodeApi.TokenVariable, NodeProcess.Token)]);
@@ -20,19 +20,28 @@ internal static class Bloom
     public static async Task<(int Code, string Line)> RunProcess(TestNode node, params string[] arguments)
     {
         await using var bloom = Launch(node, arguments);
-        return await bloom.ExitAndLines();
+        return WithoutLag(await bloom.ExitAndLines());
     }
+
+    /// <summary>Removes the warning of a node that is starting or cut off, so that a test can parse the output.</summary>
+    public static (int Code, string Line) WithoutLag((int Code, string Line) result) =>
+        (result.Code, string.Join('\n', result.Line.Split('\n').Where(line => !line.EndsWith(MayBeOutdated, StringComparison.Ordinal))));
+
+    /// <summary>Runs a command inside the test process, and returns whether it warns that the node may not be current.</summary>
+    public static async Task<bool> WarnsOfLag(TestNode node, params string[] arguments) =>
+        (await Run(node.Ports.HttpEndpoint, NodeProcess.Token, typed: null, arguments)).Line
+            .Contains(MayBeOutdated, StringComparison.Ordinal);
 
     /// <summary>Runs a command inside the test process, which is faster. For tests that do not depend on the process itself.</summary>
     public static Task<(int Code, string Line)> Run(TestNode node, params string[] arguments) => RunAt(node.Ports.HttpEndpoint, NodeProcess.Token, arguments);
 
     /// <summary>Runs a command inside the test process with the node at an address.</summary>
-    public static Task<(int Code, string Line)> RunAt(string address, string? token, params string[] arguments) =>
-        Run(address, token, typed: null, arguments);
+    public static async Task<(int Code, string Line)> RunAt(string address, string? token, params string[] arguments) =>
+        WithoutLag(await Run(address, token, typed: null, arguments));
 
     /// <summary>Runs a command inside the test process for a person who types an answer.</summary>
-    public static Task<(int Code, string Line)> RunAndType(TestNode node, string typed, params string[] arguments) =>
-        Run(node.Ports.HttpEndpoint, NodeProcess.Token, typed, arguments);
+    public static async Task<(int Code, string Line)> RunAndType(TestNode node, string typed, params string[] arguments) =>
+        WithoutLag(await Run(node.Ports.HttpEndpoint, NodeProcess.Token, typed, arguments));
 
     private static async Task<(int Code, string Line)> Run(string address, string? token, string? typed, string[] arguments)
     {

@@ -1,6 +1,9 @@
+using System.Globalization;
 using System.Net;
+using System.Runtime.Versioning;
 using BloomCoin.Abstractions;
 using BloomCoin.Api;
+using BloomCoin.Node.Tests.Finality;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Relay;
 using BloomCoin.Testing.Peers;
@@ -9,7 +12,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Web;
 
-/// <summary>What a node answers while a peer has shown its headers and holds back its blocks.</summary>
+/// <summary>What a node answers while it is not current.</summary>
 [Trait("Needs", "Time")]
 public sealed class BehindTests
 {
@@ -50,5 +53,48 @@ public sealed class BehindTests
             (await Assert.ThrowsAsync<NodeException>(() => api.Open($"transactions/{payment.Id}", default))).Status,
             (await Assert.ThrowsAsync<NodeException>(() => api.Submit(payment, default))).Status,
             (await Bloom.Run(node, "tip")).Line.Contains("warning: the node is at least 5 blocks behind", StringComparison.Ordinal));
+    }
+
+    [Fact, UnsupportedOSPlatform("windows")]
+    public async Task A_reader_that_is_cut_off_says_so_everywhere_and_its_followers_get_only_new_payments()
+    {
+        const string Reason = "the node is not in contact with its network";
+        using var limit = new CancellationTokenSource(2 * Eventually.Limit);
+        await using var network = new RelayedNetwork(nodes: 2, all => all with { Sealers = [all.Sealers[0]], Quorum = 1 });
+        await network.Start(0, 1);
+        await network.Pay(0, 1);
+        var (old, later) = (network.Rivals().Y, network.Rivals().Y);
+        using var api = new NodeApi(new Uri($"http://{network[1].Ports.HttpEndpoint}"), token: null, TimeProvider.System);
+        await Eventually.True("the reader is current", async () => !await Bloom.WarnsOfLag(network[1], "tip"));
+        using var events = new StreamReader(await api.Open("events", limit.Token));
+
+        network.Divide();
+        await network.Links.Single().Reset();
+        await network.AwaitReason(1, Reason);
+        await ReadUntil($": behind: {Reason}");
+        var sealedAt = DateTimeOffset.Parse((await network.Seal(0, old)).Time!, CultureInfo.InvariantCulture);
+        await network.AwaitFinal([0], old);
+        Assert.False(await Bloom.WarnsOfLag(network[0], "tip"));   // the only sealer needs no peer
+        Assert.True(await Bloom.WarnsOfLag(network[1], "balance", $"{network.Files.Keys[1].Address}"));
+        Assert.True(await Bloom.WarnsOfLag(network[1], "block", "99"));
+        Assert.True(await Bloom.WarnsOfLag(network[1], "events", "--count", "1", "--after", $"{new EventPosition(Guid.NewGuid(), 0)}"));
+        var unknown = await Assert.ThrowsAsync<NodeException>(() => api.Open($"transactions/{old.Id}", limit.Token));
+        Assert.Equal((HttpStatusCode.ServiceUnavailable, Reason, 0), (unknown.Status, api.WhyNotCurrent, api.BlocksBehind));
+
+        await Eventually.True("the payment is old", () => TimeProvider.System.GetUtcNow() > sealedAt.AddSeconds(1));
+        using var follower = new NodeApi(api.Address, token: null, TimeProvider.System);
+        var first = follower.FollowPayments(network.Files.Keys[1].Address, null, limit.Token).FirstAsync(limit.Token).AsTask();
+        await Eventually.True("the stream is open", () => follower.WhyNotCurrent == Reason);
+        await network.Seal(0, later);
+        await network.AwaitFinal([0], later);
+        network.Divide(network.All);
+        Assert.Equal($"{later.Id}:0", (await first).Output);
+        await Eventually.True("the reader is current again", async () => !await Bloom.WarnsOfLag(network[1], "tip"));
+        await ReadUntil(": current");
+
+        async Task ReadUntil(string wanted)
+        {
+            while (await events.ReadLineAsync(limit.Token) is var line && line != wanted) Assert.NotNull(line);
+        }
     }
 }

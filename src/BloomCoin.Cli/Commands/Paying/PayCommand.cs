@@ -15,8 +15,8 @@ public sealed class PayCommand
         Sends a payment: selects coins of the key, signs the transaction, submits it, and prints the txid, the fee and the change.
         Payments can be made at the same time, and small coins are joined first if there are too many. If another payment of the same
         coins becomes final, the command pays again with other coins. It ends when the payment is final. Without --wait it ends after a
-        minute, and then prints "final no" or says that nothing was sent; on mainnet it waits a second after sending. Only a payment
-        without --id that has a rival is followed until a block decides.
+        minute or ten block times, whichever is longer, and then prints "final no" or says that nothing was sent; on mainnet it waits a
+        second after sending. Only a payment without --id that has a rival is followed until a block decides.
 
         In a script, give each payment an --id, and repeat the command until it ends with 0: the same id is never paid twice, and the exit
         code is 4 while the payment is sent but not final. If its fee has become too low, it is replaced with the same coins.
