@@ -24,7 +24,7 @@ internal static class AddressRoutes
         api.MapGet("/addresses/{address}/unspent", ListUnspent).WithName("listUnspent").WithSummary("Lists the unspent outputs of an address").WithTags("Addresses")
             .WithDescription("A payment can spend those that are neither immature nor pending.");
         api.MapGet("/addresses/{address}/history", ListHistory).WithName("listHistory").WithSummary("Lists the transactions that paid an address or were paid by it").WithTags("Addresses")
-            .WithDescription("The first page also has all pending transactions. The others follow, newest first. Long ones shorten a page.");
+            .WithDescription("The first page starts with all pending transactions. Others follow, newest first. Long ones cut a page.");
     }
 
     private static async Task<Results<Ok<BalanceFacts>, ProblemHttpResult>> GetBalance(

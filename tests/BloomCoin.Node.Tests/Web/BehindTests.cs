@@ -3,6 +3,7 @@ using System.Net;
 using System.Runtime.Versioning;
 using BloomCoin.Abstractions;
 using BloomCoin.Api;
+using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Finality;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Relay;
@@ -87,6 +88,15 @@ public sealed class BehindTests
         await Eventually.True("the stream is open", () => follower.WhyNotCurrent == Reason);
         await network.Seal(0, later);
         await network.AwaitFinal([0], later);
+
+        // A wallet gives the reader a stored payment that it does not know, although the reader does not say "unknown".
+        var (key, journal) = (network.Files.Keys[0], new MemoryJournal());
+        using var sealer = new NodeApi(new Uri($"http://{network[0].Ports.HttpEndpoint}"), token: null, TimeProvider.System);
+        using BloomWallet atSealer = new(sealer, key, journal), atReader = new(api, key, journal);
+        var order = new WalletOrder(new Payee(key.Address, 1000));
+        await atSealer.Send("order", order, TimeSpan.Zero, limit.Token);
+        Assert.False((await atReader.Send("order", order, TimeSpan.Zero, limit.Token)).IsFinal);
+
         network.Divide(network.All);
         Assert.Equal($"{later.Id}:0", (await first).Output);
         await Eventually.True("the reader is current again", async () => !await Bloom.WarnsOfLag(network[1], "tip"));
