@@ -31,7 +31,8 @@ export async function holdingsOf(address, isOwn = false) {
   const list = new List(rows, more, "transactions", "txid", one => row(remember(one), isOwn));
   const update = async () => {
     const [held, page, funds] = await Promise.all([
-      get(`addresses/${address}`), get(`addresses/${address}/history?limit=${PageSize}`), isOwn && get(`addresses/${address}/available`)]);
+      get(`addresses/${address}`), get(`addresses/${address}/history?limit=${PageSize}`),
+      isOwn && get(`addresses/${address}/available`).catch(unlessOutdated)]);
     replace(balance, [
       make("h2", null, "Balance"), make("p", { className: "figure" }, bloom(held.total)),
       held.immature > 0 && make("p", { className: "note" }, `${bloom(held.immature)} are rewards less than 7 blocks old, which cannot be spent yet.`),
@@ -50,6 +51,9 @@ export async function holdingsOf(address, isOwn = false) {
     make("table", { className: "history" },
       make("thead", null, make("tr", null, ["amount", "from or to", "age", "block", "transaction"].map(name => make("th", { scope: "col" }, name)))), rows), empty, more)];
 }
+
+// A node that is not current does not claim that nothing can be spent. The page says so, and still shows the history.
+const unlessOutdated = failure => failure.status === 503 ? false : Promise.reject(failure);
 
 const MaxReferences = 3;
 

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
@@ -41,18 +42,31 @@ public static class BalanceCommand
         var balance = await node.Get(path, ApiJson.Default.BalanceFacts, cancellation);
         for (var reads = 1; ; reads++)
         {
-            var funds = await node.Get($"{path}/available", ApiJson.Default.AvailableFacts, cancellation);
+            var funds = await FindAvailable(node, path, cancellation);
             var unspent = withUnspent
                 ? await node.GetPages($"{path}/unspent?limit=1000", ApiJson.Default.UnspentPage, page => page.Next, cancellation)
                     .SelectMany(page => page.Unspent).ToListAsync(cancellation)
                 : null;
             var before = balance;
-            if (withUnspent || funds.Height != before.Height) balance = await node.Get(path, ApiJson.Default.BalanceFacts, cancellation);
+            if (withUnspent || funds?.Height != before.Height) balance = await node.Get(path, ApiJson.Default.BalanceFacts, cancellation);
             var hasChanged = (before.Total, before.Immature, before.Outputs) != (balance.Total, balance.Immature, balance.Outputs);
             if (hasChanged && reads < MaxReads) continue;
             if (hasChanged)
                 await context.Error.WriteLineAsync("warning: blocks keep changing this address, so the lines are of different blocks");
-            return balance with { Available = funds.Available, Waiting = funds.Waiting, Unspent = unspent };
+            return balance with { Available = funds?.Available, Waiting = funds?.Waiting, Unspent = unspent };
+        }
+    }
+
+    /// <summary>Returns null if the node is not current, and so does not claim that nothing is available.</summary>
+    private static async Task<AvailableFacts?> FindAvailable(NodeApi node, string path, CancellationToken cancellation)
+    {
+        try
+        {
+            return await node.Get($"{path}/available", ApiJson.Default.AvailableFacts, cancellation);
+        }
+        catch (NodeException failure) when (failure.Status == HttpStatusCode.ServiceUnavailable && node.WhyNotCurrent is not null)
+        {
+            return null;
         }
     }
 }
