@@ -7,7 +7,7 @@ namespace BloomCoin.Wallet;
 /// <summary>Asks a node through its HTTP API (docs/http.md).</summary>
 internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
 {
-    private const string IdField = "id:", DataField = "data:";
+    private const string IdField = "id:", DataField = "data:", BehindComment = ": behind: ", CurrentComment = ": current";
 
     /// <summary>How long a stream may be silent. The node sends a comment every 20 s.</summary>
     private static readonly TimeSpan StreamTimeout = TimeSpan.FromMinutes(1);
@@ -20,18 +20,30 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         return (network.Name, network.Genesis);
     }
 
-    public async Task<TimeSpan?> FindBlockTime(CancellationToken cancellation) =>
-        TimeSpan.FromSeconds((await api.Get("network", ApiJson.Default.NetworkFacts, cancellation)).BlockTime);
+    public async Task<TimeSpan?> FindBlockTime(CancellationToken cancellation)
+    {
+        var network = await api.Get("network", ApiJson.Default.NetworkFacts, cancellation);
+        return new BlockPace(network.BlockTime, network.MinBlockTimeMs, network.IdleTime).Busy;
+    }
 
     public Task<AvailableFacts> GetAvailable(Hash256 address, CancellationToken cancellation) =>
         api.Get($"addresses/{address}/available", ApiJson.Default.AvailableFacts, cancellation);
 
     public Task Submit(Transaction transaction, CancellationToken cancellation) => api.Submit(transaction, cancellation);
 
-    public async Task<TransactionStatus?> Find(Hash256 txid, CancellationToken cancellation) =>
-        await api.Find($"transactions/{txid}", ApiJson.Default.FoundTransactionFacts, cancellation) is { } found
-            ? new TransactionStatus(found.Block, found.Contested == true, found.Transaction.Fee)
-            : null;
+    public async Task<TransactionStatus?> Find(Hash256 txid, CancellationToken cancellation)
+    {
+        try
+        {
+            return await api.Find($"transactions/{txid}", ApiJson.Default.FoundTransactionFacts, cancellation) is { } found
+                ? new TransactionStatus(found.Block, found.Contested == true, found.Transaction.Fee)
+                : null;
+        }
+        catch (NodeException unknown) when (unknown.IsPremature)
+        {
+            return null;   // so the wallet submits its bytes again, which is harmless, and lets a stalled chain have them
+        }
+    }
 
     public async Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation)
     {
@@ -77,6 +89,8 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
             {
                 if (line.StartsWith(IdField, StringComparison.Ordinal)) id = line[IdField.Length..].Trim();
                 if (line.StartsWith(DataField, StringComparison.Ordinal)) data = line[DataField.Length..];
+                if (line.StartsWith(BehindComment, StringComparison.Ordinal)) api.WhyNotCurrent = line[BehindComment.Length..];
+                if (line == CurrentComment) api.WhyNotCurrent = null;
                 if (line.Length > 0) continue;
 
                 // Only a whole event moves the position.
