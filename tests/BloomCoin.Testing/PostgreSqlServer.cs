@@ -12,9 +12,11 @@ public sealed class PostgreSqlServer : IAsyncDisposable
 {
     private const string Variable = "BLOOM_TEST_POSTGRES";
 
+    /// <summary>Counts for all servers, because tests that listen to Npgsql's traces know their database only by its name.</summary>
+    private static int _databases;
+
     private readonly Lazy<Task<PostgreSqlProcess?>> _process;
     private readonly string? _given = Environment.GetEnvironmentVariable(Variable);
-    private int _databases;
     private bool _isPaused;
 
     public PostgreSqlServer()
