@@ -11,6 +11,7 @@ public interface IPaymentJournal
     bool IsNew => false;
 
     /// <summary>Returns all entries of an id in the order of their numbers; none for a new id.</summary>
+    /// <remarks>They must be durable, also if the call that added one has failed: the wallet submits their transactions.</remarks>
     Task<IReadOnlyList<string>> Read(string id, CancellationToken cancellation);
 
     /// <summary>

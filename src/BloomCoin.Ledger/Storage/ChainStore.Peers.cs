@@ -83,7 +83,13 @@ internal abstract partial class ChainStore : IMempoolStore, IWriterStore, IReput
     private const string DeleteAddress = "DELETE FROM address WHERE address = @address AND port = @port";
 
     public Task<IReadOnlyList<KeptTransaction>> ReadTransactions(long after, int count, CancellationToken cancellation = default) =>
-        Read(db => db.All(SelectTransactions, TransactionOf, ("@after", after), ("@count", count)), cancellation);
+        Read(async db =>
+        {
+            // The mempool acknowledges these transactions without another write.
+            var page = await db.All(SelectTransactions, TransactionOf, ("@after", after), ("@count", count));
+            if (page.Count > 0) await AwaitStandby(db);
+            return page;
+        }, cancellation);
 
     public Task<IReadOnlyList<UndoneBlock>> ReadUndone(int count, CancellationToken cancellation = default) =>
         Read(db => db.All(SelectUndone, UndoneOf, ("@count", count)), cancellation);

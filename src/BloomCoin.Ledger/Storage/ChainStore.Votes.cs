@@ -56,6 +56,9 @@ internal abstract partial class ChainStore : IVoteStore
         ON CONFLICT (id) DO UPDATE SET approvals = excluded.approvals
         """;
 
+    /// <summary>A final height that no synchronous failover can undo, so that reads up to it need not wait for the standby.</summary>
+    private volatile int _replicatedHeight;
+
     async Task<ChainFence> IVoteStore.TakeOver(CancellationToken cancellation)
     {
         ChainFence? fence = null;
@@ -69,6 +72,7 @@ internal abstract partial class ChainStore : IVoteStore
     public Task<StoredFinality> ReadState(CancellationToken cancellation = default) => Read(async db =>
     {
         var (stored, place) = ((await db.First(SelectFinality, FinalityOf))!, await ReadPlace(db));
+        await AwaitStandby(db);   // the writer sends the votes in this state, and publishes the blocks of a write that has failed
         return stored with { Place = place, PromotedFrom = place is null ? null : await ReadPromotedFrom(db, place) };
     }, cancellation);
 
@@ -102,10 +106,11 @@ internal abstract partial class ChainStore : IVoteStore
     }
 
     public Task<int> ReadFinalHeight(CancellationToken cancellation = default) =>
-        Read(db => db.First("SELECT final_height FROM tip", row => row.GetInt32(0)), cancellation);
+        ReadFinal(db => db.First("SELECT final_height FROM tip", row => row.GetInt32(0)), height => height, cancellation);
 
-    public Task<VoteSet?> FindCommits(int height, CancellationToken cancellation = default) =>
-        Read(db => db.First(SelectQuorum, row => VoteSet.Read(BytesOf(row, 0)), ("@height", height)), cancellation);
+    public Task<VoteSet?> FindCommits(int height, CancellationToken cancellation = default) => ReadFinal(
+        db => db.First(SelectQuorum, row => VoteSet.Read(BytesOf(row, 0)), ("@height", height)),
+        commits => commits?.Ballot.Height ?? 0, cancellation);
 
     public async Task<int?> FindGap(int start, int length, int end, CancellationToken cancellation = default)
     {
@@ -150,6 +155,19 @@ internal abstract partial class ChainStore : IVoteStore
     /// <summary>Called when a step of finality is committed, before its votes leave the node.</summary>
     protected virtual void OnSaved(long revision)
     {
+    }
+
+    /// <summary>Runs a query whose result says that a height is final, and returns only when the standby has that result.</summary>
+    private async Task<T> ReadFinal<T>(Func<StoreSession, Task<T>> query, Func<T, int> heightOf, CancellationToken cancellation)
+    {
+        var result = await Read(async db =>
+        {
+            var found = await query(db);
+            if (heightOf(found) > _replicatedHeight) await AwaitStandby(db);
+            return found;
+        }, cancellation);
+        _replicatedHeight = Math.Max(_replicatedHeight, heightOf(result));
+        return result;
     }
 
     private static ChainFence FenceOf(DbDataReader row) =>

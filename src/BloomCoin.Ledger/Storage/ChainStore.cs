@@ -290,6 +290,10 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
     /// <summary>Runs several statements on one state of the database.</summary>
     protected virtual Task<T> ReadSnapshot<T>(Func<StoreSession, Task<T>> query, CancellationToken cancellation) => Read(query, cancellation);
 
+    /// <summary>Waits until a synchronous standby has what a query has read. Otherwise the query's call fails.</summary>
+    /// <remarks>A commit that has stopped waiting for the standby is visible on the primary, but a failover undoes it.</remarks>
+    protected virtual Task AwaitStandby(StoreSession db) => Task.CompletedTask;
+
     /// <summary>
     /// Runs a transaction during which no other writer can add blocks or move the tip. It commits if <paramref name="write"/> returns true, and rolls back if it
     /// returns false or throws.

@@ -17,7 +17,7 @@ public interface IVoteStore
     /// <summary>Reads the tip with its epoch and revision.</summary>
     Task<ChainFence> ReadFence(CancellationToken cancellation = default);
 
-    /// <summary>Reads the state of finality.</summary>
+    /// <summary>Reads the state of finality, and waits until a synchronous standby has it and all earlier writes.</summary>
     Task<StoredFinality> ReadState(CancellationToken cancellation = default);
 
     /// <summary>Stores a step of finality in one transaction, and raises the revision by one.</summary>

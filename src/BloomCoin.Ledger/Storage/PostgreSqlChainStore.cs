@@ -82,10 +82,22 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
 
     /// <summary>
     /// Makes the commit wait for the disk if the server's default does not: a sealer that loses a vote in a crash can vote for a rival
-    /// block. Every other value waits for the disk already, and stays. The result has neither columns nor rows.
+    /// block. Every other value waits for the disk already, and stays. Also asks for warnings, because only a warning shows that no standby
+    /// has confirmed the commit. The result has neither columns nor rows.
     /// </summary>
     private const string CommitDurably = """
-        SELECT WHERE CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) = '' END
+        SELECT WHERE set_config('client_min_messages', 'warning', true) = ''
+            OR CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) = '' END
+        """;
+
+    /// <summary>
+    /// Writes an empty message to the log, because only a commit that has written waits for the standby. The standby then has all earlier
+    /// commits too. Unlike an update, this needs no lock.
+    /// </summary>
+    private const string FlushStandby = $"""
+        {CommitDurably};
+        SELECT pg_logical_emit_message(true, 'bloomcoin', ''::text)
+        WHERE current_setting('synchronous_standby_names') <> '' AND NOT pg_is_in_recovery()
         """;
 
     private const string LockTip = $"{LimitIdle}; {LimitSending}; {CommitDurably}; SELECT id FROM tip FOR UPDATE";
@@ -168,6 +180,8 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
         await using var transaction = await db.Connection.BeginTransactionAsync(IsolationLevel.RepeatableRead, cancellation);
         return await query(db);
     }, cancellation);
+
+    protected override Task AwaitStandby(StoreSession db) => db.Execute(FlushStandby);
 
     protected override Task<bool> WriteBlocks(Func<StoreSession, Task<bool>> write, CancellationToken cancellation) => Transact(async db =>
     {

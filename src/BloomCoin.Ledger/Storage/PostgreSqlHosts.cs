@@ -83,7 +83,9 @@ internal sealed class PostgreSqlHosts : DbDataSource
         _hosts.Length == 1 && _followingName.IsCompleted ? _followingName = ReplaceIfMoved(_primary) : Task.CompletedTask;
 
     /// <summary>Runs a call on a connection to the primary.</summary>
-    /// <exception cref="ChainStoreException">The call has failed, or another server has become the primary meanwhile.</exception>
+    /// <exception cref="ChainStoreException">
+    /// The call has failed, no standby has confirmed its commit, or another server has become the primary meanwhile.
+    /// </exception>
     public async Task<T> Run<T>(Func<StoreSession, Task<T>> call, CancellationToken cancellation)
     {
         var host = _primary;
@@ -99,7 +101,10 @@ internal sealed class PostgreSqlHosts : DbDataSource
             try
             {
                 await using var connection = await host.Connections.OpenConnectionAsync(cancellation);
-                return await call(new StoreSession(connection, cancellation));
+                var isUnconfirmed = false;
+                connection.Notice += (_, sent) => isUnconfirmed |= PostgreSqlFailure.IsCancelledWait(sent.Notice);
+                var result = await call(new StoreSession(connection, cancellation));
+                return isUnconfirmed ? throw PostgreSqlFailure.Unconfirmed() : result;
             }
             catch (Exception e) when (PostgreSqlFailure.IsOne(e))
             {
@@ -257,6 +262,16 @@ internal static class PostgreSqlFailure
 
     /// <summary>Returns whether an exception is a failure of the database. Npgsql does not convert those of resolving a host's name.</summary>
     public static bool IsOne(Exception e) => e is NpgsqlException or SocketException or TimeoutException;
+
+    /// <summary>Returns whether a commit has stopped waiting for the standby, for example because Npgsql's timeout cancelled it.</summary>
+    /// <remarks>PostgreSQL then reports success with only this warning (syncrep.c). Its code is generic, and its text translated.</remarks>
+    public static bool IsCancelledWait(PostgresNotice notice) => notice.Routine == "SyncRepWaitForLSN";
+
+    public static ChainStoreException Unconfirmed() =>
+        new("no synchronous standby has confirmed a commit, so a failover can undo it", isTransient: true, null)
+        {
+            Condition = ConditionKind.TipHeld,
+        };
 
     public static ChainStoreException Wrap(Exception e)
     {

@@ -21,6 +21,41 @@ public sealed class PostgreSqlJournalTests(PostgreSqlServer server)
         Assert.Equal((true, false), (journals.Exists(journal => journal.IsNew), later.IsNew));
     }
 
+    [Fact, Trait("Needs", "Time")]
+    public async Task No_call_reports_an_entry_that_the_synchronous_standby_lacks()
+    {
+        await using var pair = await SynchronousPair.Start();
+        await Sql.Run(pair.Primary, """
+            CREATE TABLE payment_journal (id text, number integer, entry text NOT NULL, PRIMARY KEY (id, number));
+            CREATE ROLE shop LOGIN; GRANT SELECT, INSERT ON payment_journal TO shop; ALTER ROLE shop SET client_min_messages = error
+            """);
+        await using var database = NpgsqlDataSource.Create($"{pair.Primary};Username=shop");
+        await using var impatient = NpgsqlDataSource.Create($"{pair.Primary};Username=shop;Command Timeout=3;Cancellation Timeout=0");
+        var journal = new PostgreSqlJournal(database);
+        pair.SetLink(isUp: false);
+
+        Assert.Empty(await journal.Read("a", default));
+        AssertUnconfirmed(await Record.ExceptionAsync(() => new PostgreSqlJournal(impatient).TryAppend("a", 0, "one", default)));
+        Assert.Equal("one", await Sql.Run(pair.Primary, "SELECT entry FROM payment_journal"));
+        AssertUnconfirmed(await pair.CancelWaitsOf(journal.Read("a", default)));
+        AssertUnconfirmed(await pair.CancelWaitsOf(journal.TryAppend("a", 0, "again", default)));
+
+        using var stop = new CancellationTokenSource();
+        var cancelled = journal.TryAppend("a", 1, "two", stop.Token);
+        await Eventually.True("the commit waits", async () =>
+            await Sql.Run(pair.Primary, "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'SyncRep'") is 1L);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => cancelled);
+
+        pair.SetLink(isUp: true);
+        await Eventually.Passes(async () => Assert.Equal(["one", "two"], await journal.Read("a", default)));
+        await pair.FailOver();
+        Assert.Equal(2L, await Sql.Run(pair.Standby, "SELECT count(*) FROM payment_journal"));
+
+        static void AssertUnconfirmed(Exception? failure) =>
+            Assert.True(failure is NpgsqlException { IsTransient: true } && failure.Message.Contains("standby"), $"{failure}");
+    }
+
     [Fact]
     public async Task An_entry_outlasts_the_rollback_of_its_caller_and_a_lost_entry_is_noticed()
     {
