@@ -29,6 +29,9 @@ internal sealed partial class PostgreSqlChainStore
         FROM pg_replication_slots WHERE NOT active AND wal_status = 'extended'
         """;
 
+    private const string HiddenTimeline = "the server hides its timeline, as Amazon Aurora does, so a sealer can miss a restore and undo "
+        + "final payments: use PostgreSQL itself";
+
     private const string FindLongestWait = """
         SELECT pid FROM pg_stat_activity
         WHERE datname = current_database() AND application_name = current_setting('application_name') AND wait_event_type = 'Lock'
@@ -38,8 +41,12 @@ internal sealed partial class PostgreSqlChainStore
     public override Task<(long Size, long? Free)> ReadSpace() =>
         Read(db => db.First("SELECT pg_database_size(current_database())", row => (row.GetInt64(0), (long?)null)), CancellationToken.None);
 
-    public override Task<IReadOnlyList<string>> FindRisks() =>
-        Read(db => db.All(SelectRisks, row => row.GetString(0), ("synchronous", HasSynchronousFailover)), CancellationToken.None);
+    public override Task<IReadOnlyList<string>> FindRisks() => Read<IReadOnlyList<string>>(async db =>
+    {
+        var risks = await db.All(SelectRisks, row => row.GetString(0), ("synchronous", HasSynchronousFailover));
+        var isPrimary = await db.First("SELECT NOT pg_is_in_recovery()", row => row.GetBoolean(0));
+        return isPrimary && await ReadPlace(db) is null ? [.. risks, HiddenTimeline] : risks;
+    }, CancellationToken.None);
 
     public override Task<string?> FindBlocker() => Read(async db => await db.First(
         FindHolder,

@@ -33,6 +33,7 @@ internal static class PostgreSqlSchemas
             ? $"the schemas {own} and {other} both have a chain, and this login uses {own}: name the node's schema with Search Path in "
                 + "Bloom:Storage:ConnectionString"
             : throw new StorageException($"the database has a chain in the schema {other}, and this login would begin a second one: set "
-                + $"Search Path={other} in Bloom:Storage:ConnectionString, or name another schema there for another node");
+                + $"Search Path={other} in Bloom:Storage:ConnectionString, or name another schema there for another node. Behind a "
+                + $"pooler, use ALTER ROLE ... SET search_path = {other}");
     }
 }

@@ -43,6 +43,19 @@ public sealed class ServerSettingsTests(PostgreSqlServer server)
     }
 
     [Fact]
+    public async Task A_primary_that_refuses_to_tell_the_position_of_its_log_is_a_risk()
+    {
+        var database = await server.CreateDatabase();
+        await using var storage = await ChainStorage.OpenPostgreSql($"{database};Search Path=public,pg_catalog");
+        await Sql.Run(database, """
+            CREATE FUNCTION public.pg_current_wal_lsn() RETURNS pg_lsn LANGUAGE plpgsql AS
+                $$ BEGIN RAISE object_not_in_prerequisite_state; END $$
+            """);
+
+        Assert.Contains(await storage.State.FindRisks(), risk => risk.Contains("hides its timeline", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public async Task An_ordinary_login_finds_the_risks()
     {
         await using var own = PostgreSqlServer.On("127.0.0.1", under: []);   // without fsync
