@@ -47,6 +47,19 @@ internal sealed class SealerFetch(IChainLink chain, IChainStore store, ChainPara
             sealer.Recommended = Try(sealer, () => Fetch(sealer.Connections[0].Remote, block));
     }
 
+    /// <summary>Waits until the clock shows a time. Returns false if that is further ahead than the clocks of sealers may differ.</summary>
+    /// <remarks>Timers round down, and on Windows they can end a whole tick of the clock early.</remarks>
+    internal static async Task<bool> WaitUntil(DateTimeOffset due, TimeProvider time)
+    {
+        while (due - time.GetUtcNow() is { Ticks: > 0 } early)
+        {
+            if (early > SealerWait.ClockMargin) return false;
+            await Task.Delay(early + TimeSpan.FromMilliseconds(10), time);
+        }
+
+        return true;
+    }
+
     private async Task FetchAnnounced(Sealer sealer)
     {
         while (Array.Find(sealer.Connections, IsNews) is { Peer: { Announced: { } block } peer } connection)
@@ -70,9 +83,7 @@ internal sealed class SealerFetch(IChainLink chain, IChainStore store, ChainPara
             var header = BlockHeader.Read(bytes.Span[..BlockHeader.Length]);
 
             // A liar can date a block so that only the sealers with the faster clocks accept it at once.
-            var early = DateTimeOffset.FromUnixTimeSeconds(header.Timestamp) - SealerWait.ClockMargin - time.GetUtcNow();
-            if (early > SealerWait.ClockMargin) return;
-            if (early > TimeSpan.Zero) await Task.Delay(early + TimeSpan.FromMilliseconds(10), time);   // timers round down
+            if (!await WaitUntil(DateTimeOffset.FromUnixTimeSeconds(header.Timestamp) - SealerWait.ClockMargin, time)) return;
             if ((await chain.Append(answer)).Refusal?.Kind != RefusalKind.Orphan) return;
             block = header.PrevHash;
         }
