@@ -29,4 +29,33 @@ public sealed class BackupCommandTests
             return await app.Run("backup", path);
         }
     }
+
+    [Theory, InlineData("backup"), InlineData("export", "--overwrite"), InlineData("network change", "--reward", "1")]
+    public async Task A_file_is_written_by_one_command_at_a_time(string verb, params string[] options)
+    {
+        var node = new FakeNode([.. TestBlocks.Chain(2).Select(block => block.Bytes.ToArray())]);
+        using TestApp first = new(node), second = new(node);
+        var path = first.PathOf("shop.backup");
+        using var gate = new ManualResetEventSlim();
+        var isAsked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var server = await NodeServer.Start(node, settings: web => web with
+        {
+            CopyDatabase = () =>
+            {
+                isAsked.SetResult();
+                gate.Wait(Eventually.Limit);
+                return (new MemoryStream([1, 2, 3]), 1);
+            },
+        });
+        first.Variables[NodeAddress.Variable] = server.Address;
+        var writing = first.Run("backup", path);
+        await isAsked.Task.WaitAsync(Eventually.Limit);
+
+        Assert.Equal(1, await second.Run([.. verb.Split(' '), path, .. options]));
+
+        Assert.Contains($"another command is writing {path}", second.Error, StringComparison.Ordinal);
+        gate.Set();
+        Assert.Equal(0, await writing);
+        Assert.Equal([path], Directory.GetFiles(first.PathOf("")));
+    }
 }

@@ -132,6 +132,29 @@ public sealed class JobRehearsalTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_backup_that_is_being_written_is_left_alone_and_two_restores_take_turns()
+    {
+        var (file, server) = (_pod.Path("backups/20200101T000000Z.dump"), new NpgsqlConnectionStringBuilder(_database));
+        string[] backup = [_pod.Path("scripts/backup"), $"postgresql://silo@{server.Host}:{server.Port}/shop", file];
+        await using var gate = new NpgsqlConnection($"{_database};Pooling=false");
+        await gate.OpenAsync();
+        await using var close = new NpgsqlCommand("BEGIN; LOCK TABLE note", gate);
+        await close.ExecuteNonQueryAsync();
+        var first = Run("console", backup);
+        await Eventually.True("the dump waits", async () => await Sql("SELECT count(*) FROM pg_locks WHERE NOT granted") is 1L);
+
+        Assert.Equal((1, $"backup: another backup is writing {file}, so nothing was saved"), await Run("console", backup));
+        Assert.Contains("another backup is writing", await Fail("backup"));
+        await gate.CloseAsync();
+        Assert.Equal(0, (await first).Code);
+        Assert.Equal([file], Backups);
+
+        await Sql("DROP DATABASE shop WITH (FORCE)", _maintenance);
+        Assert.All(await Task.WhenAll(Run("restore"), Run("restore")), run => Assert.True(run.Code == 0, run.Lines));
+        Assert.Equal("before", await Sql("SELECT text FROM note"));
+    }
+
+    [Fact]
     public async Task The_database_is_compacted()
     {
         Assert.Equal("the database is compact", await Succeed("compact"));

@@ -63,9 +63,10 @@ internal static class ChangeNetwork
             if (!Hash256.TryParse(hash, out _)) result.AddError($"--parent {hash} is not a block hash of 64 hexadecimal digits");
             if (result.GetResult(notice) is not null) result.AddError("--parent says where the change begins, so --after cannot");
         });
-        command.SetAction((parsed, cancellation) => members.AreGiven(parsed.CommandResult)
-            ? Task.FromResult(members.Change(context, parsed, parsed.GetRequiredValue(file)))
-            : ChangeAtHeight(parsed, cancellation));
+        command.SetAction((parsed, cancellation) => WriteLock.Run(context, parsed.GetRequiredValue(file), () =>
+            members.AreGiven(parsed.CommandResult)
+                ? Task.FromResult(members.Change(context, parsed, parsed.GetRequiredValue(file)))
+                : ChangeAtHeight(parsed, cancellation)));
         return command;
 
         Task<int> ChangeAtHeight(ParseResult parsed, CancellationToken cancellation) => NodeCommand.Run(context, node, parsed, async api =>

@@ -24,9 +24,9 @@ public static class BackupCommand
         var file = new Argument<string>("FILE") { Description = "The file to write." };
         var json = new JsonOption("Print JSON.");
         var command = new Verb("backup", Description, Example) { file, json };
-        command.SetAction((parsed, cancellation) => NodeCommand.Run(
+        command.SetAction((parsed, cancellation) => WriteLock.Run(context, parsed.GetRequiredValue(file), () => NodeCommand.Run(
             context, node, parsed,
-            api => Run(context, api, parsed.GetRequiredValue(file), parsed.GetValue(json), cancellation), cancellation));
+            api => Run(context, api, parsed.GetRequiredValue(file), parsed.GetValue(json), cancellation), cancellation)));
         return command;
     }
 

@@ -22,7 +22,8 @@ public static class ExportCommand
         var overwrite = new Option<bool>("--overwrite") { Description = "Replace the content of the file." };
         var command = new Verb("export", Description, Example) { file, overwrite };
         command.SetAction((parsed, cancellation) =>
-            Run(context, node, parsed, parsed.GetRequiredValue(file), parsed.GetValue(overwrite), cancellation));
+            WriteLock.Run(context, parsed.GetRequiredValue(file), () =>
+                Run(context, node, parsed, parsed.GetRequiredValue(file), parsed.GetValue(overwrite), cancellation)));
         return command;
     }
 
