@@ -33,6 +33,15 @@ folder_of() {
     printf '%s\n' "${XDG_DATA_HOME:-$HOME/.local/share}/bloomcoin/azure/$1"
 }
 
+# lock_folder FOLDER: keeps other runs of up and down out until this script ends, however it ends.
+# A process of its own holds the lock, because the servers that dotnet and az leave behind would inherit an open file.
+lock_folder() {
+    local is_locked
+    coproc holder { flock --wait 2 "$1/lock" sh -c 'echo true; exec cat' || { echo false && cat; }; }
+    read -r is_locked <&"${holder[0]}"
+    "$is_locked" || fail "another run of up or down uses $1: wait until it has ended"
+}
+
 # confirm QUESTION ANSWER: ends the script unless the user types the answer.
 confirm() {
     local answer=

@@ -90,7 +90,7 @@ module network 'modules/network.bicep' = {
     addressSpace: addressSpace
     peerAddress: peerAddress
     securityGroups: securityGroups || peerSources != null
-    peerSources: peerSources == null ? [] : union(peerSources ?? [], operatorAddresses)
+    peerSources: peerSources == null ? [] : concat(peerSources ?? [], operatorAddresses)
   }
 }
 

@@ -35,7 +35,8 @@ internal sealed partial class GuidePage(params string[] path)
         var command = values.Aggregate(
             Commands.Single(command => command.StartsWith($"./dev bloom {verb} ", StringComparison.Ordinal)),
             (text, one) => text.Replace(one.Placeholder, one.Value, StringComparison.Ordinal));
-        return Run("dotnet", [Path.Combine(AppContext.BaseDirectory, "cli", "bloom.dll"), .. command.Split(' ')[2..]], folder);
+        var words = command.Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        return Run("dotnet", [Path.Combine(AppContext.BaseDirectory, "cli", "bloom.dll"), .. words[2..]], folder);
     }
 
     /// <summary>Runs a program that must succeed, and returns its standard output.</summary>

@@ -11,6 +11,13 @@ param securityGroups bool
 @description('The ranges from which peers may connect. If empty, everybody may.')
 param peerSources string[]
 
+// Azure refuses a rule whose ranges overlap. Two ranges overlap only if one is within the other, so the wider one is enough.
+func widen(address string, bits int) string => '${parseCidr('${split(address, '/')[0]}/${bits}').network}/${bits}'
+func bitsOf(address string) int => contains(address, '/') ? int(split(address, '/')[1]) : 32
+func isWithin(inner string, outer string) bool => bitsOf(outer) < bitsOf(inner) && widen(inner, bitsOf(outer)) == outer
+var sources = union(map(peerSources, source => widen(source, bitsOf(source))), [])
+var widestSources = filter(sources, inner => empty(filter(sources, outer => isWithin(inner, outer))))
+
 // Pods have addresses outside the virtual network: podCidr in cluster.bicep.
 var nodesAndPods = [addressSpace, '10.244.0.0/16']
 var withinCluster = {
@@ -38,7 +45,7 @@ resource nodeRules 'Microsoft.Network/networkSecurityGroups@2026-03-01' = if (se
           direction: 'Inbound'
           priority: 110
           protocol: 'Tcp'
-          ...(empty(peerSources) ? { sourceAddressPrefix: 'Internet' } : { sourceAddressPrefixes: peerSources })
+          ...(empty(peerSources) ? { sourceAddressPrefix: 'Internet' } : { sourceAddressPrefixes: widestSources })
           sourcePortRange: '*'
           destinationAddressPrefix: '*'
           destinationPortRange: '8333'

@@ -14,19 +14,38 @@ public sealed class RefusingRegionTests : IDisposable
     public static TheoryData<string, string, string> Obstacles => new()
     {
         { "up --yes --location nowhere", ".", "has no region nowhere" },
+        { "up --yes --address 172.20.0.1", ".", "public IPv4" },
+        { "up --yes --address 203.0.113.256", ".", "public IPv4" },
         { "up --yes --location ukwest", ".", "ukwest has fewer than three availability zones" },
-        { Trial, """.quotas[1].limit = "0" """, "the quota of standardDASv5Family has 0 cores left; the cluster needs 8" },
-        { Trial, ".quotas[1] += { currentValue: 4, limit: 10 }", "standardDASv5Family has 6 cores left" },
-        { Trial, "del(.quotas[1])", "standardDASv5Family has 0 cores left" },
+        { Trial, """.quotas[1, 2].limit = "0" """, "the quota of standardDASv5Family has 0 cores left; the cluster needs 8" },
+        { Trial, ".quotas[1, 2] += { currentValue: 4, limit: 10 }", "standardDASv5Family has 6 cores left" },
+        { Trial, "del(.quotas[1, 2])", "standardDASv5Family has 0 cores left" },
         { Production, """.quotas[0].limit = "37" """, "all families together has 35 cores left; the cluster and its upgrades need 36" },
-        { Trial, "del(.sizes[0])", "cannot have nodes of the size Standard_D4as_v5" },
-        { Trial, """.sizes[0].restrictions = [{ type: "Location" }]""", "cannot have nodes of the size Standard_D4as_v5" },
+        { Trial, ".sizes = []", "cannot have nodes of the size Standard_D4as_v5" },
+        { Trial, """.sizes[].restrictions = [{ type: "Location" }]""", "cannot have nodes of the size Standard_D4as_v5" },
         { Production, """.sizes[1].restrictions = [{ type: "Zone", restrictionInfo: { zones: ["3"] } }]""", "not in all three zones" },
         { Trial, """.postgres[0] |= (.supportedFeatures[0].status = "Enabled" | .reason = "why")""", "cannot have PostgreSQL there: why" },
         { Trial, ".postgres = []", "cannot have PostgreSQL there" },
         { Trial, "del(.postgres[0].supportedServerVersions[1])", "PostgreSQL 17 is not offered" },
         { Trial, "del(.postgres[0].supportedServerEditions[0].supportedServerSkus[1])", "not offered as Burstable Standard_B2s" },
         { Production, """.postgres[0].supportedFeatures[1].status = "Disabled" """, "with a standby in another zone" },
+    };
+
+    /// <summary>The command, the change of offers.json, and what up says before it asks.</summary>
+    public static TheoryData<string, string, string> Notices => new()
+    {
+        { "up", ".", "32 GiB has 120 IOPS: payments slow down to under 1 a second" },
+        { "up --size production", ".", "1100 IOPS: payments slow down to about 33 a second" },
+        { "up", """.policies.quotaId = "FreeTrial_2014-09-01" """, "warning: this subscription runs on credits, which exclude ACR Tasks" },
+        { "up", ".policies = null", "warning: some subscriptions lack ACR Tasks" },
+        { "up", """.policies.spendingLimit = "On" """, "warning: the subscription has a spending limit" },
+        { "up", "del(.rights[1])", "warning: you may not assign roles" },
+        { "up --size production", ".addresses[0].currentValue = 1", "public addresses has 2 left; the cluster needs 3" },
+        { "up", """.sizes[0].restrictions = [{ type: "Location" }]""", "the cluster gets Standard_D4ds_v5," },
+        {
+            "up --size production", """.postgres[0].supportedServerEditions[1].supportedServerSkus[0].name = "Standard_D4ads_v5" """,
+            "the cluster gets Standard_D4ads_v5,"
+        },
     };
 
     public void Dispose() => _cloud.Dispose();
@@ -37,6 +56,54 @@ public sealed class RefusingRegionTests : IDisposable
         _cloud.Change("offers.json", change);
         await _cloud.Refuse(command, said);
         Assert.False(_cloud.Has("home"));
+    }
+
+    [Theory, MemberData(nameof(Notices))]
+    public async Task What_can_be_known_is_said_before_the_question(string command, string change, string said)
+    {
+        (_cloud["no-docker"], _cloud["no-podman"]) = ("", "");
+        _cloud.Change("offers.json", change);
+        await _cloud.Refuse(command, said);
+    }
+
+    [Theory]
+    [InlineData("""{ "addressSpace": "10.0.0.0/8" }""", "outside of 10.244.0.0/15")]
+    [InlineData("""{ "addressSpace": "10.245.16.0/20" }""", "outside of 10.244.0.0/15")]
+    [InlineData("""{ "peerAddress": false }""", "remove peerAddress")]
+    [InlineData("""{ "systemPool": { "size": "Standard_D4s_v5", "min": 2, "max": 2 } }""", "cannot have nodes of the size Standard_D4s_v5")]
+    public async Task A_parameter_that_would_fail_late_is_refused_and_not_replaced(string parameters, string said)
+    {
+        Directory.CreateDirectory(_cloud.PathOf(Kept()));
+        _cloud[Kept("parameters.json")] = parameters;
+        await _cloud.Refuse(Trial, said);
+    }
+
+    [Fact]
+    public async Task A_name_that_no_network_may_have_costs_nothing()
+    {
+        var (code, lines) = await _cloud.Run("up --yes --group mainnet");
+        Assert.Equal((1, false), (code, _cloud.Has("group")));
+        Assert.Contains("cannot create a network", lines, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Pools_get_the_families_that_have_quota_and_keep_them()
+    {
+        // The usual families have no quota, no other is enough alone, and the largest has processors of Arm.
+        _cloud.Change("offers.json", """
+            .quotas[1, 2].limit = "0" | .sizes[0] as $like
+            | reduce (["D4ps_v6", 99], ["D4as_v6", 24], ["D4s_v4", 16]) as [$size, $limit] (.;
+                .sizes += [$like + { name: "Standard_\($size)", family: $size }] | .quotas += [{ name: { value: $size }, $limit }])
+            """);
+
+        Assert.DoesNotContain("warning", await _cloud.Succeed(Production), StringComparison.Ordinal);
+        _cloud.Change("offers.json", """.quotas[].limit = "99" """);
+        _cloud[Kept("parameters.json")] = """{ "postgresSize": "Standard_D8ds_v5", "addressSpace": "10.246.0.0/16" }""";
+        Assert.Contains("keeps its max_connections", await _cloud.Succeed("up"), StringComparison.Ordinal);
+
+        Assert.Equal("""{"size":"Standard_D4as_v6","min":2,"max":5}""", _cloud.Parameter("systemPool"));
+        Assert.Equal("""{"size":"Standard_D4as_v6","min":3,"max":6}""", _cloud.Parameter("computePool"));
+        Assert.Equal("""{"size":"Standard_D4s_v4","min":3,"max":12}""", _cloud.Parameter("gatewayPool"));
     }
 
     [Fact]

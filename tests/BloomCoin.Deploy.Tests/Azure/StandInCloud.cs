@@ -13,7 +13,7 @@ internal sealed class StandInCloud : IDisposable
     private static readonly string[] Harmless =
     [
         "az account ", "az ad ", "curl ", "az group exists", "az group show", "az provider register", "az vm list-",
-        "az postgres flexible-server list",
+        "az postgres flexible-server list", "az rest --method get ", "docker info", "podman info",
     ];
 
     private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("bloom-azure-");

@@ -106,6 +106,17 @@ public sealed class UpAndDownTests : IDisposable
     }
 
     [Fact]
+    public async Task A_cluster_is_changed_by_one_run_at_a_time()
+    {
+        Directory.CreateDirectory(_cloud.PathOf(Kept()));
+        _cloud[Kept("choices")] = "first bloom12345 trial swedencentral\n";
+        using var held = new FileStream(_cloud.PathOf(Kept("lock")), FileMode.Create, FileAccess.Write, FileShare.None);
+
+        await _cloud.Refuse("up --yes", "another run of up or down");
+        await _cloud.Refuse("down --yes", "another run of up or down");
+    }
+
+    [Fact]
     public async Task A_later_run_deploys_only_what_has_changed()
     {
         _cloud["no-tasks"] = "";
@@ -226,7 +237,7 @@ public sealed class UpAndDownTests : IDisposable
         Assert.Equal(1, code);
         Assert.Contains("error CS1002", lines, StringComparison.Ordinal);
         Assert.DoesNotContain("ACR Tasks", lines, StringComparison.Ordinal);
-        Assert.DoesNotContain(_cloud.Calls, call => call.StartsWith("docker", StringComparison.Ordinal));
+        Assert.DoesNotContain(_cloud.Calls, call => call.StartsWith("docker build", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -252,7 +263,12 @@ public sealed class UpAndDownTests : IDisposable
     public async Task The_parameters_of_a_trial_give_one_small_pool_and_a_database_without_a_standby()
     {
         Directory.CreateDirectory(_cloud.PathOf(Kept()));
-        _cloud[Kept("parameters.json")] = """{ "postgresName": "restored", "kubernetesVersion": "1.36", "peerSources": [] }""";
+        _cloud[Kept("parameters.json")] = """
+            {
+              "postgresName": "restored", "kubernetesVersion": "1.36",
+              "peerSources": ["203.0.113.0/24", "198.51.100.9", "198.51.100.9/32", "192.0.2.128/25", "192.0.2.1/24"]
+            }
+            """;
         await _cloud.Succeed("up --yes");
         using var copy = new RepositoryCopy("deploy/azure", "deploy/prometheus");
         var names = JsonElement.Parse(_cloud["parameters.json"]).GetProperty("parameters").EnumerateObject().Select(given => given.Name);
@@ -276,8 +292,9 @@ public sealed class UpAndDownTests : IDisposable
         Assert.Equal(("\"Burstable\"", "\"Disabled\""), (server.At("sku.tier"), server.At("properties.highAvailability.mode")));
 
         Assert.Equal("1", resources["Microsoft.OperationalInsights/workspaces"].Single().At("properties.workspaceCapping.dailyQuotaGb"));
-        var rules = resources["Microsoft.Network/networkSecurityGroups"].First().At("properties.securityRules");
-        Assert.Equal((true, false), (rules.Contains("203.0.113.7/32"), rules.Contains("Internet")));
+        var rules = resources["Microsoft.Network/networkSecurityGroups"].First().GetProperty("properties").GetProperty("securityRules");
+        var sources = rules.EnumerateArray().Single(rule => rule.Name() == "peers").At("properties.sourceAddressPrefixes");
+        Assert.Equal(["203.0.113.0/24", "198.51.100.9/32", "192.0.2.0/24"], JsonSerializer.Deserialize<string[]>(sources)!);
 
         // AKS must not leave a version that the next deployment would ask for again.
         var cluster = resources["Microsoft.ContainerService/managedClusters"].Single();
@@ -296,7 +313,7 @@ public sealed class UpAndDownTests : IDisposable
         Assert.All(manifests.Silos, silo => Assert.Equal("read", Setting(silo, "Cluster__ClientRights")));
         var trial = manifests.WorkloadNamed("compute");
         Assert.Equal("true", Setting(trial, "Mining__GuardEmptyStore"));
-        Assert.Equal("4000", Setting(trial, "Storage__CapacityGiB"));
+        Assert.Equal("3800", Setting(trial, "Storage__CapacityGiB"));
         Assert.Equal("300000", Setting(manifests.WorkloadNamed("gateway"), "Gateway__BandwidthLimit"));
         Assert.Equal(3, manifests.Of<ScaledObject>().Single().Spec.MaxReplicaCount);
         Assert.DoesNotContain("SynchronousFailover", yaml, StringComparison.Ordinal);

@@ -16,5 +16,5 @@ patches:
                 env:
                   # Its standby has every commit.
                   - { name: Bloom__Storage__SynchronousFailover, value: "true" }
-                  # Its disk grows by itself up to 4 095 GiB, and also holds the write-ahead log.
-                  - { name: Bloom__Storage__CapacityGiB, value: "4000" }
+                  # Its disk grows by itself up to 4 095 GiB, and also holds the write-ahead log. Writes stop at 95 %.
+                  - { name: Bloom__Storage__CapacityGiB, value: "3800" }
