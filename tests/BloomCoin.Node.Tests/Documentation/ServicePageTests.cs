@@ -1,44 +1,36 @@
 using System.Net;
 using System.Net.Http.Json;
-using System.Reflection;
 using System.Runtime.Versioning;
 using System.Text.Json;
 using BloomCoin.Abstractions;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Cluster;
+using BloomCoin.Node.Tests.Finality;
 using BloomCoin.Node.Tests.Processes;
 using Npgsql;
 
 namespace BloomCoin.Node.Tests.Documentation;
 
-/// <summary>Builds the service of docs/service.md from the packages, and runs it in two replicas.</summary>
+/// <summary>Runs the service of docs/service.md in two replicas.</summary>
 [Trait("Needs", "Time"), Collection(SiloCluster.OneAtATime), Trait("Needs", "PostgreSQL")]
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
-public sealed class ServicePageTests(PostgreSqlServer server) : IDisposable
+public sealed class ServicePageTests(PostgreSqlServer server, BuiltService service) : IClassFixture<BuiltService>, IDisposable
 {
     private const int Orders = 200;
 
-    private static readonly string[] Libraries = ["Api", "Chain", "Phases", "Keys", "Wallet", "Abstractions", "Client"];
-
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-service-");
     private readonly HttpClient _http = new();
 
-    public void Dispose()
-    {
-        _http.Dispose();
-        _folder.Delete(recursive: true);
-    }
+    public void Dispose() => _http.Dispose();
 
     [Fact]
     public async Task Two_replicas_pay_and_book_200_orders_once_each_while_the_whole_cluster_is_restarted()
     {
-        await Build();
         using var network = new OwnNetwork(sealers: 1, allocation: 1_000_000_000, change: definition => definition with { Quorum = 1 });
         using var account = PrivateKey.Generate();
         var (own, chain) = (await server.CreateDatabase(), await server.CreateDatabase());
         await using var database = NpgsqlDataSource.Create(own);
         var payees = Enumerable.Range(1, Orders).Select(number => new Payee(account.Address, (ulong)number, $"order {number}")).ToList();
-        await Sql(Example("sql"));
+        await Sql(BuiltService.Example("sql"));
         await Order(payees[..(Orders / 2)]);
 
         await using var cluster = await SiloCluster.Start(chain, store => network.Sealer(0, store), compute: 1, gateways: 1);
@@ -74,14 +66,11 @@ public sealed class ServicePageTests(PostgreSqlServer server) : IDisposable
             Assert.Equal(HttpStatusCode.BadRequest, await Status($"{url}/history/12"));
         }
 
-        Task Order(IEnumerable<Payee> some) => Sql("INSERT INTO outbox (id, payee) VALUES "
-            + string.Join(',', some.Select(payee => $"('{payee.Reference}', '{JsonSerializer.Serialize(payee)}')")));
+        Task Order(IEnumerable<Payee> some) => Sql(Insert(some));
 
-        ChildProcess StartReplica(string url) => ChildProcess.StartCommand("service",
-        [
-            "dotnet", "out/service.dll", $"--urls={url}", $"--Database={own};Maximum Pool Size=8", $"--Key={network.KeyPath(0)}",
-            $"--Account={account.Address}", $"--Bloom:Client:ConnectionString={chain}",
-        ], _folder.FullName);
+        ChildProcess StartReplica(string url) => service.Start(
+            $"--urls={url}", $"--Database={own};Maximum Pool Size=8", $"--Key={network.KeyPath(0)}",
+            $"--Account={account.Address}", $"--Bloom:Client:ConnectionString={chain}");
 
         async Task<long> Count(string rows) => (long)(await Sql($"SELECT count(*) FROM {rows}"))!;
 
@@ -92,41 +81,81 @@ public sealed class ServicePageTests(PostgreSqlServer server) : IDisposable
         }
     }
 
-    private static string Example(string language) =>
-        File.ReadAllText(RepositoryFile.Path("docs", "service.md")).Split($"```{language}\n")[1].Split("```")[0];
+    [Fact]
+    public async Task Two_logins_pay_and_book_every_order_once_through_a_failover_while_their_node_is_cut_off()
+    {
+        const int Sealer = 0, Reader = 1, Half = 10;
+        await using var pair = await SynchronousPair.Start();
+        await using var network = new RelayedNetwork(nodes: 2, plain => plain with { Sealers = [plain.Sealers[Sealer]], Quorum = 1 });
+        await network.Start(Sealer);
+        network[Reader] = await HostedNode.Start(network.SettingsOf(Reader) with
+        {
+            RoundsPerSecond = null,
+            More = [$"--Bloom:Gateway:Connect:0={network.Links.Single().Address}"],
+        });
+        using var account = PrivateKey.Generate();
+        var payees = Enumerable.Range(1, 2 * Half).Select(number => new Payee(account.Address, (ulong)number, $"order {number}")).ToList();
+        await Sql.Run(pair.Primary, $"""
+            CREATE ROLE shop LOGIN; CREATE SCHEMA AUTHORIZATION shop; GRANT CREATE ON SCHEMA public TO PUBLIC;
+            CREATE ROLE shop_2 LOGIN IN ROLE shop; ALTER ROLE shop_2 SET role = shop;
+            SET ROLE shop; {BuiltService.Example("sql")}
+            {Insert(payees[Half..])}; UPDATE outbox SET due = 'infinity'; {Insert(payees[..Half])}
+            """);
+        var (old, promoted) = ($"{pair.Primary};Username=shop", $"{pair.Standby};Username=shop");
+        string[] urls = [$"http://127.0.0.1:{ReservedPorts.Take()}", $"http://127.0.0.1:{ReservedPorts.Take()}"];
+        await using ChildProcess first = StartReplica(urls[0], "shop"), second = StartReplica(urls[1], "shop_2");
+        await AwaitPaid(old, Half);
+        await second.Line("Application started");
+
+        // The standby falls behind. Entries of the journal and a booking remain on the primary alone.
+        pair.SetLink(isUp: false);
+        await Sql.Run(old, "SET synchronous_commit = local; UPDATE outbox SET due = now() WHERE txid IS NULL");
+        var gift = await Bloom.Run(network[Sealer], "pay", network.Files.KeyPath(Sealer), $"{account.Address}", "0.001");
+        Assert.True(gift.Code == 0, gift.Line);
+        await pair.CancelWaitsUntil("the primary has more than the standby", async () =>
+            await Count(old, "books WHERE reference IS NULL") == 1 && await Count(old, "payment_journal WHERE number = 0") > Half
+            && (first.Says("no synchronous standby") || second.Says("no synchronous standby")));
+
+        network.Links.Single().Set(isUp: false);
+        await pair.FailOver();
+        await Sql.Run(promoted, "UPDATE outbox SET due = now(); CREATE TABLE failover AS SELECT now() AS ended");
+        await Eventually.True("the other orders are overdue, so that both replicas may take them", async () =>
+            await Count(promoted, "failover WHERE now() > ended + '12 s'") == 1);
+        Assert.Equal(Half, await Count(promoted, "outbox WHERE txid IS NULL"));
+        network.Links.Single().Set(isUp: true);
+
+        await AwaitPaid(promoted, 2 * Half);
+        await Eventually.True("the lost booking is back", async () => await Count(promoted, "books WHERE reference IS NULL") == 1);
+        Assert.Equal((2 * Half) + 1, await Count(promoted, "books"));
+        foreach (var url in urls)
+        {
+            var history = (await _http.GetFromJsonAsync<AddressPayments>($"{url}/history/{account.Address}"))!.Transactions;
+            Assert.Equal(payees.Select(payee => payee.Amount).Append(100_000ul), history.Select(payment => payment.Received).Order());
+        }
+
+        // A failure that no wait can mend must reach the supervisor.
+        await Sql.Run(promoted, "DROP TABLE outbox");
+        Assert.Equal((1, 1), (await first.Exit(), await second.Exit()));
+
+        ChildProcess StartReplica(string url, string login) => service.Start(
+            $"--urls={url}", $"--Database={pair.Both};Username={login};Host Recheck Seconds=1", $"--Key={network.Files.KeyPath(Sealer)}",
+            $"--Account={account.Address}", $"--Bloom:Client:Gateways:0={network[Reader].Ports.ClientAddress}");
+
+        Task AwaitPaid(string database, int orders) => Eventually.True($"{orders} orders are paid and booked", async () =>
+        {
+            Assert.All([first, second], replica => Assert.False(replica.HasExited, replica.Everything));
+            return await Count(database, "outbox JOIN books ON output = txid || ':0' AND reference = id") == orders;
+        });
+
+        static async Task<long> Count(string database, string rows) => (long)(await Sql.Run(database, $"SELECT count(*) FROM {rows}"))!;
+    }
+
+    private static string Insert(IEnumerable<Payee> payees) => "INSERT INTO outbox (id, payee) VALUES "
+        + string.Join(',', payees.Select(payee => $"('{payee.Reference}', '{JsonSerializer.Serialize(payee)}')"));
 
     private async Task<HttpStatusCode> Status(string url)
     {
         using var answer = await _http.GetAsync(new Uri(url));
         return answer.StatusCode;
-    }
-
-    /// <summary>Takes the other packages from the cache of this repository's restore, so that nothing is downloaded.</summary>
-    private async Task Build()
-    {
-        var configuration = GetType().Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration;
-        var projects = Libraries.Select(name => RepositoryFile.Path("src", $"BloomCoin.{name}", $"BloomCoin.{name}.csproj"));
-        await File.WriteAllTextAsync(
-            $"{_folder}/libraries.slnx", $"<Solution>{string.Concat(projects.Select(path => $"<Project Path=\"{path}\" />"))}</Solution>");
-        await DotNet(
-            "pack", "libraries.slnx", "-c", configuration, "--no-build", "-o", "packages", $"-p:NuspecOutputPath={_folder}/specifications/",
-            "-m:1", "--disable-build-servers");
-
-        var cache = (await DotNet("nuget", "locals", "global-packages", "--list")).Split(':', 2)[1].Trim();
-        var project = ConsoleProject.With("""<PackageReference Include="BloomCoin.Client" Version="*" />""");
-        var source = _folder.CreateSubdirectory("service");
-        await File.WriteAllTextAsync($"{source}/service.csproj", project.Replace("NET.Sdk", "NET.Sdk.Web", StringComparison.Ordinal));
-        await File.WriteAllTextAsync($"{source}/Program.cs", Example("csharp"));
-        await DotNet(
-            "build", "service", "-o", "out", "--source", $"{_folder}/packages", "--packages", $"{_folder}/restored",
-            $"-p:RestoreFallbackFolders={cache}", "-p:UseAppHost=false", "-p:RunAnalyzers=false", "--disable-build-servers");
-    }
-
-    private async Task<string> DotNet(params string[] arguments)
-    {
-        await using var command = ChildProcess.StartCommand("dotnet", ["dotnet", .. arguments], _folder.FullName);
-        var (code, lines) = await command.ExitAndLines();
-        Assert.True(code == 0, lines);
-        return lines;
     }
 }
