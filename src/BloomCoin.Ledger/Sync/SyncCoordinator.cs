@@ -76,6 +76,9 @@ internal sealed class SyncCoordinator
         }
     }
 
+    /// <summary>The round, once its branch has brought more blocks than liars can make alone, counting its first one.</summary>
+    private SyncRound? ProvenRound => _round?.Download.NewBlocks >= CountLiars() ? _round : null;
+
     /// <summary>Returns the status for clients, with the reason why the node may lack blocks that it does not know of.</summary>
     /// <param name="isRunning">Whether a run is active.</param>
     /// <param name="end">The end of the chain.</param>
@@ -109,10 +112,10 @@ internal sealed class SyncCoordinator
         HasAllChains = _round is null && _candidates.AreTried && _candidates.AreExamined,
         HasConfiguredPeers = _candidates.Reports.All(report => report.HasConfiguredPeers),
         Examined = _candidates.FindExamined(),
-        IsBehind = _round is { IsCatchingUp: true } current && current.Source.Branch.Height > _height
-            && current.Download.NewBlocks >= CountLiars(),   // with the branch's first block, more than liars can make alone
+        IsBehind = ProvenRound is { IsCatchingUp: true } current && current.Source.Branch.Height > _height,
         MissingBlocks = Math.Max(
-            _wanted.CountMissing(_height), _round?.CountMissing(_height) ?? (_height == 0 ? _candidates.HighestOpenClaim : 0)),
+            _wanted.CountMissing(_height),
+            _height == 0 ? _round?.CountMissing(0) ?? _candidates.HighestOpenClaim : ProvenRound?.CountMissing(_height) ?? 0),
         IsClockAhead = _candidates.Reports.Any() && _candidates.Reports.All(report => report.IsClockAhead),
         IsKeyShared = _candidates.Reports.Any(report => report.IsKeyShared),
         IsBlockRequested = _candidates.Reports.Any(report => report.IsBlockRequested),

@@ -3,6 +3,7 @@ using System.Net;
 using System.Runtime.Versioning;
 using BloomCoin.Abstractions;
 using BloomCoin.Api;
+using BloomCoin.Chain;
 using BloomCoin.Keys;
 using BloomCoin.Node.Tests.Finality;
 using BloomCoin.Node.Tests.Processes;
@@ -54,6 +55,44 @@ public sealed class BehindTests
             (await Assert.ThrowsAsync<NodeException>(() => api.Open($"transactions/{payment.Id}", default))).Status,
             (await Assert.ThrowsAsync<NodeException>(() => api.Submit(payment, default))).Status,
             (await Bloom.Run(node, "tip")).Line.Contains("warning: the node is at least 5 blocks behind", StringComparison.Ordinal));
+    }
+
+    [Theory, InlineData(3, 5), InlineData(4, 0), UnsupportedOSPlatform("windows")]
+    public async Task Where_a_sealer_may_lie_its_block_and_its_headers_do_not_make_a_node_outdated(int sealers, int missing)
+    {
+        using var files = new OwnNetwork(
+            sealers, change: all => all with { Quorum = NetworkDefinition.SmallestQuorum(sealers), GenesisTime = all.GenesisTime - 60 });
+        var (network, blocks) = (ChainParameters.Sealed(files.Definition), new List<byte[]>());
+        var end = new SealedBlocks.ChainEnd(network.GenesisHash, 0, network.Genesis.Header.Timestamp, network.Genesis.Header.Difficulty);
+        while (end.Height < 7)
+        {
+            var block = SealedBlocks.Bare(network, end, files.Keys[end.Height % sealers], end.Timestamp + 1, carried: null);
+            blocks.Add(block.Bytes.ToArray());
+            end = end.After(block);
+        }
+
+        using var store = NodeStore.Sqlite();
+        await using var node = await HostedNode.Start(new NodeSettings(store, files.Network) { Trust = "Trusted=127.9.0.1" });
+        var (grains, first) = (node.Services.GetRequiredService<IGrainFactory>(), new BlockBatchBuilder());
+        first.Add(blocks[0]);
+        await grains.GetGrain<IChainGrain>(0).Append(first.Build());
+
+        var held = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var served = new ServedChain([network.Genesis.Bytes.ToArray(), .. blocks]) { Parameters = network };
+        var script = new PeerScript(IPAddress.Parse("127.9.0.1"), served) { BeforeBlock = at => at > 2 ? held.Task : Task.CompletedTask };
+        await using var peer = await ChainPeer.Connect(script, node.Ports.Gateway);
+        try
+        {
+            await Eventually.Passes(async () =>
+            {
+                var status = await grains.GetGrain<ISyncGrain>(0).GetStatus();
+                Assert.Equal((2, 7, missing), (status.Height, status.HeaderHeight, status.MissingBlocks));
+            });
+        }
+        finally
+        {
+            held.SetResult();
+        }
     }
 
     [Fact, UnsupportedOSPlatform("windows")]
