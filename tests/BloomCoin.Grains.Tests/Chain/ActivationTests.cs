@@ -43,7 +43,7 @@ public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProv
         var callers = new ConcurrentDictionary<string, bool>();
         await Restart(silo => silo.AddOutgoingGrainCallFilter(call =>
         {
-            if (call.MethodName is nameof(ISyncFeed.GetNews) or nameof(IChainGrain.GetTip)
+            if (call.MethodName is nameof(ISyncFeed.GetNews) or nameof(IChainGrain.GetEnd)
                 && NameOf(call.SourceContext) is "chain" or "sync" && callers.TryAdd(NameOf(call.SourceContext), true))
             {
                 bothCall.Signal();
@@ -67,7 +67,7 @@ public sealed class ActivationTests : IAsyncLifetime, IConfigureGrainContextProv
             var caller = (NameOf(call.SourceContext), call.MethodName) switch
             {
                 ("chain", nameof(ISyncFeed.GetNews)) => chainCalls,
-                ("sync", nameof(IChainGrain.GetTip)) => syncCalls,
+                ("sync", nameof(IChainGrain.GetEnd)) => syncCalls,
                 _ => null,
             };
             if (caller?.TrySetResult() == true) await haveEnded.Task;

@@ -21,6 +21,7 @@ public sealed class IdleNodeTests
         ["IGatewayService.OnPhases"] = 1,
         ["ISyncGrain.Announce"] = 2,
         ["ISyncGrain.GetStatus"] = 10,   // for the health check
+        ["IChainGrain.GetEnd"] = 10,   // for that status
         ["ISyncFeed.GetNews"] = 2,
         ["IChainGrain.GetTip"] = 1,   // for the gateway and for the sync
         ["IFinalityGrain.GetView"] = 2,
