@@ -6,9 +6,6 @@ namespace BloomCoin.Ledger.Sealing;
 /// <summary>Decides whether a sealed chain is idle, works or stands still. Everything that people and alerts see follows it.</summary>
 internal sealed class PaceWatch(TimeProvider time)
 {
-    /// <summary>A chain stands still when a block has been due, or none has become final, for more than this many block times.</summary>
-    public const int BlockTimes = 10;
-
     private Hash256 _tip;
 
     /// <summary>Since when a block is due on this tip; null while none is.</summary>
@@ -53,5 +50,5 @@ internal sealed class PaceWatch(TimeProvider time)
     }
 
     /// <summary>Returns how long a block may be due before the chain stands still.</summary>
-    public static TimeSpan LongestWait(NetworkDefinition network) => BlockTimes * TimeSpan.FromSeconds(network.BlockTime);
+    public static TimeSpan LongestWait(NetworkDefinition network) => network.GetPace().Overdue;
 }

@@ -8,7 +8,7 @@ namespace BloomCoin.Grains.Tests.Health;
 /// <summary>What an operator must know about a sealed chain. Blocks come every five seconds. Each letter is the sealer of a block.</summary>
 public sealed class ChainWatchTests
 {
-    private static readonly TimeSpan Stalled = TimeSpan.FromSeconds((5 * PaceWatch.BlockTimes) + 1);
+    private static readonly TimeSpan Stalled = TimeSpan.FromSeconds(51);   // more than ten block times
 
     [Theory]
     [InlineData(null)]   // a node without a miner says it too
