@@ -16,7 +16,7 @@ public enum Misbehaviour
     Twins = 2,
     Rivals = 4,
 
-    /// <summary>Three further, idle connections to each node, with other nonces and a clock that is a minute behind.</summary>
+    /// <summary>Four further, idle connections to each node, with other nonces and a clock that is a minute behind.</summary>
     FalseClocks = 8,
 
     /// <summary>As <see cref="Twins"/>, but 50 a second over four connections, which only the rates of fast blocks allow.</summary>
@@ -88,7 +88,7 @@ internal sealed class FaultySealer : IAsyncDisposable
     {
         var peers = new Stranger[_what.HasFlag(Misbehaviour.TwinFlood) ? 4 : 1];
         for (var i = 0; i < peers.Length; i++) peers[i] = await Open(TimeSpan.Zero);
-        for (var i = 0; i < 3 && _what.HasFlag(Misbehaviour.FalseClocks); i++) await Open(TimeSpan.FromMinutes(-1));
+        for (var i = 0; i < 4 && _what.HasFlag(Misbehaviour.FalseClocks); i++) await Open(TimeSpan.FromMinutes(-1));
         await Eventually.True("the node has its chain", () => EndOf(_network[node]) is not null);
         lock (_peers) (_peers[node], _ends[node]) = (peers, EndOf(_network[node]));
 
