@@ -21,13 +21,15 @@ internal sealed class CatchUp(IBloomClient node, TimeProvider time)
     public async Task<bool> HasAllBlocks(CancellationToken cancellation) =>
         await ReadStatus(cancellation) is { MissingBlocks: 0, Doubt: SyncDoubt.None };
 
-    public async Task<bool> IsCurrent(CancellationToken cancellation) => (await ReadStatus(cancellation)).WhyNotCurrent() is null;
+    /// <inheritdoc cref="FindLag" path="/remarks"/>
+    public async Task<bool> IsCurrent(int? reached, CancellationToken cancellation) => await FindLag(reached, cancellation) is null;
 
     /// <summary>Waits until the node is current, and returns whether it had to wait.</summary>
-    public async Task<bool> Wait(CancellationToken cancellation)
+    /// <inheritdoc cref="FindLag" path="/remarks"/>
+    public async Task<bool> Wait(int? reached, CancellationToken cancellation)
     {
         var hasWaited = false;
-        for (; (await ReadStatus(cancellation)).WhyNotCurrent() is { } reason; hasWaited = true)
+        for (; await FindLag(reached, cancellation) is { } reason; hasWaited = true)
         {
             EventsClient.OutagesOf(node.Events).LogWait(reason);
             await WaitToAskAgain(cancellation);
@@ -45,6 +47,15 @@ internal sealed class CatchUp(IBloomClient node, TimeProvider time)
             return _pause.WaitAsync(cancellation);
         }
     }
+
+    /// <remarks>
+    /// For a follower that has reached a height, a node with that height is current enough unless it knows that it lacks blocks. What the
+    /// node has after that height is true, also while it is cut off.
+    /// </remarks>
+    private async Task<string?> FindLag(int? reached, CancellationToken cancellation) =>
+        await ReadStatus(cancellation) is var status && status.MissingBlocks <= 1 && status.Height >= reached
+            ? null
+            : status.WhyNotCurrent();
 
     private Task<SyncStatus> ReadStatus(CancellationToken cancellation)
     {

@@ -57,7 +57,7 @@ public static class FinalBlocks
         {
             if (await node.Chain.FindBlock(hash, cancellation) is { OnBestChain: true } known) return known.Height;
             if (hasAll) throw Missing(hash);
-            if (!await catchUp.Wait(cancellation)) await catchUp.WaitToAskAgain(cancellation);
+            if (!await catchUp.Wait(reached: null, cancellation)) await catchUp.WaitToAskAgain(cancellation);
         }
     }
 

@@ -66,7 +66,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
 
     private PaymentPosition Position => PaymentPosition.Of(_final, _last, _unsettled.Values.OrderByDescending(payment => payment.State));
 
-    /// <summary>Returns the position at which reading begins, with the hashes of its blocks. Waits until the node is current.</summary>
+    /// <summary>Returns the position at which reading begins, with the hashes of its blocks. Waits for an outdated node.</summary>
     /// <exception cref="ChainReorganisedException">The node does not have the final block of the position.</exception>
     public async Task<PaymentPosition> FindStart(PaymentPosition? after, CancellationToken cancellation)
     {
@@ -161,7 +161,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         _mustReadAgain = false;
         subscription.BeginQuery();
         var tip = await node.Chain.GetTip(cancellation);
-        if (tip.Height < _last.Height && !await CatchUp.Of(node, time).IsCurrent(cancellation))
+        if (tip.Height < _last.Height && !await CatchUp.Of(node, time).IsCurrent(reached: null, cancellation))
         {
             _mustReadAgain = true;   // the node has lost blocks in a failover, and gets them again from its peers
             yield break;
@@ -191,13 +191,13 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     }
 
     /// <summary>
-    /// Waits until the node is current, and has a height or has had time to get it. An outdated node would take the payments of a position
-    /// for undone.
+    /// Waits until the node has a height and is not catching up, or is current and has had time to get the height. An outdated node would
+    /// take the payments of a position for undone.
     /// </summary>
     private async Task AwaitHeight(int height, CancellationToken cancellation)
     {
         var catchUp = CatchUp.Of(node, time);
-        do await catchUp.Wait(cancellation);
+        do await catchUp.Wait(height, cancellation);
         while (!await Reaches(height, cancellation) && !await catchUp.HasAllBlocks(cancellation));
     }
 
@@ -291,7 +291,10 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         var waiting = (await node.Mempool.ReadTransactions([.. unlisted], cancellation)).Select(transaction => transaction.Id).ToHashSet();
         var confirmed = await node.Ledger.FindConfirmed(
             doubtful.Select(one => one.Output.TxId).Concat(paying.Except(_read)), cancellation);
-        foreach (var payment in doubtful.Where(one => !confirmed.Contains(one.Output.TxId) && !waiting.Contains(one.Output.TxId)))
+        doubtful.RemoveAll(one => confirmed.Contains(one.Output.TxId) || waiting.Contains(one.Output.TxId));
+        var isPremature = doubtful.Count > 0 && !await CatchUp.Of(node, time).IsCurrent(reached: null, cancellation);
+        _mustReadAgain |= isPremature;   // a node that is cut off may never have had these payments
+        foreach (var payment in isPremature ? [] : doubtful)
             yield return Report(payment with { State = PaymentState.Undone, Height = null });
 
         foreach (var txids in paying.Except(_read).Except(confirmed).ToArray().Chunk(AtOnce))

@@ -10,7 +10,7 @@ public static class PaymentFollowing
     /// a position, it begins with the payments that are not final yet. When reading fails with
     /// <see cref="Connection.NodeUnreachableException"/>, or after a restart of the application, continue after the last position: nothing
     /// is missed, but news can come twice. The client of <c>AddBloomCoinBackgroundClient</c> continues after an outage by itself.
-    /// Reading begins when the node is current.
+    /// Reading waits for a node that is catching up, and for one that is not current unless it has the block of the position.
     /// </summary>
     /// <param name="node">The node.</param>
     /// <param name="address">The address that is paid.</param>

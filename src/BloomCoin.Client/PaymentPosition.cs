@@ -39,7 +39,7 @@ public readonly record struct PaymentPosition(int Final, int Height, Hash256? Bl
     internal static async Task<PaymentPosition> FindLatest(IBloomClient node, TimeProvider time, CancellationToken cancellation)
     {
         var asked = time.GetUtcNow().ToUnixTimeSeconds();
-        var hasWaited = await CatchUp.Of(node, time).Wait(cancellation);
+        var hasWaited = await CatchUp.Of(node, time).Wait(reached: null, cancellation);
         var final = await node.Chain.FindFinal(0, (await node.Chain.GetTip(cancellation)).Height, cancellation);
         if (hasWaited) final = await node.Chain.FindLastBefore(asked, final, cancellation);
         return new(final, final, await node.Chain.FindHashAt(final, cancellation));

@@ -143,8 +143,8 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
     /// <summary>Makes the wallet ask again, because the missing blocks may bring its money.</summary>
     private async Task ThrowIfBehind(CancellationToken cancellation)
     {
-        if ((await Translate(node.Sync.GetStatus(cancellation))).WhyNotCurrent() is { } reason)
-            throw new NodeException(reason) { Status = HttpStatusCode.ServiceUnavailable };
+        if ((await Translate(node.Sync.GetStatus(cancellation))) is { MissingBlocks: > 1 } status)
+            throw new NodeException(status.WhyNotCurrent()!) { Status = HttpStatusCode.ServiceUnavailable };
     }
 
     private async Task<Transaction?> ReadPending(Hash256 txid, CancellationToken cancellation) =>

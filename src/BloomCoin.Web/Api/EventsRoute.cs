@@ -27,7 +27,7 @@ internal static class EventsRoute
         api.MapGet("/addresses/{address}/payments", FollowPayments)
             .WithName("followPayments").WithSummary("Streams what happens to the payments to an address").WithTags("Addresses")
             .WithDescription("Server-sent events, each with an event as JSON. Rewards and the change of the address's own payments are "
-                + "left out. The stream waits until the node is current. "
+                + "left out. The stream waits for a node that lacks blocks or may lack the position. "
                 + "The answer is 409 if a current node does not have the final block of the position.")
             .Produces<PaymentEventFacts>(contentType: "text/event-stream").ProducesProblem(StatusCodes.Status409Conflict)
             .DisableRequestTimeout();
@@ -70,7 +70,8 @@ internal static class EventsRoute
         try
         {
             // The wait for the node has no limit, so it belongs into the stream, which has heartbeats.
-            if (await CatchUp.Of(node, time).IsCurrent(context.RequestAborted)) await FindStart(context.RequestAborted);
+            var reached = position is { } last ? Math.Max(last.Final, last.Height) : (int?)null;
+            if (await CatchUp.Of(node, time).IsCurrent(reached, context.RequestAborted)) await FindStart(context.RequestAborted);
             return new EventStream(ReadPayments(CancellationToken.None), time) { FirstId = FindStart };
         }
         catch (ChainReorganisedException missing)

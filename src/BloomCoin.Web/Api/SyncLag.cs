@@ -6,7 +6,8 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace BloomCoin.Web.Api;
 
 /// <summary>
-/// Makes a node that is not current say so: in its health, in the headers of each answer, in open streams, and instead of a "no".
+/// Makes a node that is not current say so: in its health, in the headers of each answer, and in open streams. A node that knows
+/// that it lacks blocks also says so instead of a "no". One that only may lack some keeps its answers, because that can last for ever.
 /// </summary>
 /// <remarks>The node stays ready, accepts the payments that it finds valid, and shows what it has.</remarks>
 public sealed class SyncLag(IGrainFactory grains, TimeProvider time) : IHealthCheck
@@ -49,7 +50,7 @@ public sealed class SyncLag(IGrainFactory grains, TimeProvider time) : IHealthCh
         http.Response.Headers[ReasonHeader] = reason;
         var answer = await next(call);
         var route = http.GetEndpoint()?.Metadata.GetMetadata<IEndpointNameMetadata>()?.EndpointName;
-        if (!IsPremature(route, (answer as INestedHttpResult)?.Result)) return answer;
+        if (status.MissingBlocks <= 1 || !IsPremature(route, (answer as INestedHttpResult)?.Result)) return answer;
         http.Response.Headers.RetryAfter = NodeProblems.RetryAfter;
         return TypedResults.Problem($"{reason}; repeat the request later", statusCode: StatusCodes.Status503ServiceUnavailable);
     }

@@ -165,6 +165,22 @@ public sealed class PaymentFollowerTests
         Assert.Equal("Final 600 INV-2 at 4", await next);
     }
 
+    [Fact]
+    public async Task A_node_that_is_cut_off_reports_what_it_has_after_a_position_but_calls_nothing_undone()
+    {
+        var (pending, paid) = (PaidChain.Pay(1, (Shop, 500, "INV-1")), PaidChain.Pay(2, (Shop, 600, "INV-2")));
+        _chain.Node.Waiting.Add(pending);
+        var last = await ReadUntil("Pending 500 INV-1");
+
+        var cutOff = new PaidChain(Shop);
+        cutOff.Add(paid);
+        cutOff.Node.Sync = new SyncStatus(false, null, 3, 3, 0) { Doubt = SyncDoubt.NoContact };
+        await using var news = Follow(last, cutOff);
+        Assert.Equal("InBlock 600 INV-2 at 3", await Next(news));
+        cutOff.Node.Sync = null;
+        Assert.Equal("Undone 500 INV-1", await Next(news));
+    }
+
     [Fact]   // blocks are a minute apart, and the follower begins between blocks 4 and 5
     public async Task Without_a_position_a_node_that_catches_up_reports_only_the_payments_since_the_follower_began()
     {

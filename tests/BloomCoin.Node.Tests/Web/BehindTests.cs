@@ -119,7 +119,7 @@ public sealed class BehindTests
         Assert.True(await Bloom.WarnsOfLag(network[1], "block", "99"));
         Assert.True(await Bloom.WarnsOfLag(network[1], "events", "--count", "1", "--after", $"{new EventPosition(Guid.NewGuid(), 0)}"));
         var unknown = await Assert.ThrowsAsync<NodeException>(() => api.Open($"transactions/{old.Id}", limit.Token));
-        Assert.Equal((HttpStatusCode.ServiceUnavailable, Reason, 0), (unknown.Status, api.WhyNotCurrent, api.BlocksBehind));
+        Assert.Equal((HttpStatusCode.NotFound, Reason, 0), (unknown.Status, api.WhyNotCurrent, api.BlocksBehind));
 
         await Eventually.True("the payment is old", () => TimeProvider.System.GetUtcNow() > sealedAt.AddSeconds(1));
         using var follower = new NodeApi(api.Address, token: null, TimeProvider.System);
@@ -128,7 +128,7 @@ public sealed class BehindTests
         await network.Seal(0, later);
         await network.AwaitFinal([0], later);
 
-        // A wallet gives the reader a stored payment that it does not know, although the reader does not say "unknown".
+        // A wallet gives the reader a stored payment that it does not know.
         var (key, journal) = (network.Files.Keys[0], new MemoryJournal());
         using var sealer = new NodeApi(new Uri($"http://{network[0].Ports.HttpEndpoint}"), token: null, TimeProvider.System);
         using BloomWallet atSealer = new(sealer, key, journal), atReader = new(api, key, journal);
