@@ -142,6 +142,7 @@ public sealed class SqliteDataSource : DbDataSource
 internal sealed class SqliteWriter(SqliteDataSource source, Func<StoreSession, Task> configure) : IDisposable
 {
     private readonly SemaphoreSlim _turn = new(1, 1);
+    private readonly PreparedStatements _prepared = new();
     private SqliteConnection? _connection;
     private WriterThread? _thread;
     private bool _isConfigured, _isDisposed;
@@ -157,7 +158,7 @@ internal sealed class SqliteWriter(SqliteDataSource source, Func<StoreSession, T
             return await (_thread ??= new WriterThread()).Run(async () =>
             {
                 source.RequireFile();
-                var db = new StoreSession(_connection ??= source.OpenAgain(), cancellation);
+                var db = new StoreSession(_connection ??= source.OpenAgain(), cancellation) { Prepared = _prepared };
                 if (!_isConfigured) await configure(db);
                 _isConfigured = true;
                 return await work(db);
@@ -178,6 +179,7 @@ internal sealed class SqliteWriter(SqliteDataSource source, Func<StoreSession, T
         if (_isDisposed) return;
         _isDisposed = true;
         _turn.Wait();   // for the end of the last write
+        _prepared.Dispose();
         _connection?.Dispose();
         _thread?.Dispose();
         _turn.Dispose();

@@ -51,11 +51,20 @@ internal sealed class SqliteStatement(StoreSession db, string sql) : IDisposable
     /// <summary>Returns a view that is valid until the next parameter is bound.</summary>
     public ReadOnlySpan<byte> Bytes(int column) => raw.sqlite3_column_blob(_prepared, column);
 
-    public void Dispose() => _prepared?.Dispose();
+    public void Dispose()
+    {
+        if (_prepared is null) return;
+        raw.sqlite3_reset(_prepared);
+        raw.sqlite3_clear_bindings(_prepared);   // SQLite has copied the blobs, and one can be a whole block
+        if (db.Prepared is { } idle) idle.Raw.Return(sql, _prepared);
+        else _prepared.Dispose();
+        _prepared = null;
+    }
 
     /// <summary>Moves to the next parameter. The first one ends the previous run.</summary>
     private sqlite3_stmt Next()
     {
+        _prepared ??= db.Prepared?.Raw.Take(sql);
         if (_prepared is null) Check(raw.sqlite3_prepare_v2(_connection, sql, out _prepared));
         if (_bound++ == 0) raw.sqlite3_reset(_prepared);
         return _prepared;

@@ -14,11 +14,14 @@ internal sealed class StoreSession(DbConnection connection, CancellationToken ca
 
     public CancellationToken Cancellation => cancellation;
 
+    /// <summary>The statements that earlier calls have prepared on the connection; null if it keeps none.</summary>
+    public PreparedStatements? Prepared { get; init; }
+
     /// <summary>Runs a statement, and returns the number of rows that it changed.</summary>
     public async Task<int> Execute(string sql, params (string Name, object? Value)[] parameters)
     {
-        await using var command = Command(sql, parameters);
-        return await command.ExecuteNonQueryAsync(cancellation);
+        using var lease = Lease(sql, parameters);
+        return await lease.Command.ExecuteNonQueryAsync(cancellation);
     }
 
     /// <summary>Reads the first row of a query; the default value if it has none.</summary>
@@ -39,15 +42,22 @@ internal sealed class StoreSession(DbConnection connection, CancellationToken ca
     /// <summary>Reads the rows of a query one at a time, because all of them may not fit into memory.</summary>
     public async IAsyncEnumerable<T> Rows<T>(string sql, Func<DbDataReader, T> read, params (string Name, object? Value)[] parameters)
     {
-        await using var command = Command(sql, parameters);
-        await using var reader = await command.ExecuteReaderAsync(cancellation);
+        using var lease = Lease(sql, parameters);
+        await using var reader = await lease.Command.ExecuteReaderAsync(cancellation);
         if (reader.FieldCount == 0) await reader.NextResultAsync(cancellation);   // settings have preceded the query
         while (await reader.ReadAsync(cancellation)) yield return read(reader);
     }
 
-    private DbCommand Command(string sql, (string Name, object? Value)[] parameters)
+    private CommandLease Lease(string sql, (string Name, object? Value)[] parameters)
     {
         var command = connection.CreateCommand();
+        if (Prepared?.Commands.Take(sql) is { } kept)
+        {
+            kept.Transaction = command.Transaction;   // only a new command shows which transaction is open
+            command.Dispose();
+            command = kept;
+        }
+
 #pragma warning disable CA2100 // Every text in the stores is a constant, or contains a number of its own.
         command.CommandText = sql;
 #pragma warning restore CA2100
@@ -58,7 +68,22 @@ internal sealed class StoreSession(DbConnection connection, CancellationToken ca
             command.Parameters.Add(parameter);
         }
 
-        return command;
+        return new CommandLease(command, Prepared);
+    }
+
+    private readonly record struct CommandLease(DbCommand Command, PreparedStatements? Owner) : IDisposable
+    {
+        public void Dispose()
+        {
+            if (Owner is null)
+            {
+                Command.Dispose();
+                return;
+            }
+
+            Command.Parameters.Clear();
+            Owner.Commands.Return(Command.CommandText, Command);
+        }
     }
 }
 

@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-
 namespace BloomCoin.Ledger.Storage;
 
 /// <summary>The thread on which one SQLite connection writes.</summary>
@@ -9,7 +7,8 @@ namespace BloomCoin.Ledger.Storage;
 /// </remarks>
 internal sealed class WriterThread : IDisposable
 {
-    private readonly BlockingCollection<Task> _waiting = [];
+    /// <summary>Also the monitor on which the thread sleeps. A semaphore would spin first, after each of many short writes.</summary>
+    private readonly Queue<Task?> _waiting = new();
 
     public WriterThread() => new Thread(RunAll) { Name = "SQLite writer", IsBackground = true }.UnsafeStart();
 
@@ -17,16 +16,34 @@ internal sealed class WriterThread : IDisposable
     public async Task<T> Run<T>(Func<Task<T>> work)
     {
         var started = new Task<Task<T>>(work, TaskCreationOptions.RunContinuationsAsynchronously);
-        _waiting.Add(started);
+        Add(started);
         var running = await started.ConfigureAwait(false);
         return await running.ConfigureAwait(false);
     }
 
     /// <summary>Ends the thread after the waiting work.</summary>
-    public void Dispose() => _waiting.CompleteAdding();
+    public void Dispose() => Add(null);
+
+    private void Add(Task? task)
+    {
+        lock (_waiting)
+        {
+            _waiting.Enqueue(task);
+            Monitor.Pulse(_waiting);
+        }
+    }
+
+    private Task? Take()
+    {
+        lock (_waiting)
+        {
+            while (_waiting.Count == 0) Monitor.Wait(_waiting);
+            return _waiting.Dequeue();
+        }
+    }
 
     private void RunAll()
     {
-        foreach (var task in _waiting.GetConsumingEnumerable()) task.RunSynchronously(TaskScheduler.Default);
+        while (Take() is { } task) task.RunSynchronously(TaskScheduler.Default);
     }
 }
