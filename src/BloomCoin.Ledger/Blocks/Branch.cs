@@ -56,7 +56,7 @@ internal sealed class Branch(HeaderWindow window, SealerHistory sealers, ChainWo
         if (headers.Blocks.Count == 0) return new BranchRun(this, this, [], violation, signatures);
 
         var outputs = _coins ??= await readCoins();
-        return await cores.Run(async () =>
+        return await cores.Run(headers.Blocks.Sum(block => (long)block.Bytes.Length), async () =>
         {
             await outputs.Load(headers.Blocks.Select(block => block.Block));
             var coins = outputs.Above(headers.Blocks);

@@ -42,9 +42,9 @@ internal sealed class CandidateBlock
     public static Hash256? ParentOf(ReadOnlySpan<byte> bytes) =>
         bytes.Length >= BlockHeader.Length ? new Hash256(bytes[ParentOffset..]) : null;
 
-    /// <summary>Judges every block of a batch on all cores, outside the grain's scheduler.</summary>
+    /// <summary>Judges every block of a batch, a long one on all cores and outside the grain's scheduler.</summary>
     public static Task<CandidateBlock[]> JudgeAll(BlockBatch batch, ChainParameters network, Cores cores) =>
-        cores.Run(() => JudgeAll(batch.Split(), network.Rules, cores));
+        cores.Run(batch.Blob.Length, () => JudgeAll(batch.Split(), network.Rules, cores));
 
     /// <summary>Replaces candidates that were judged by an earlier definition, and returns whether there were any.</summary>
     public static async ValueTask<bool> FollowDefinition(Memory<CandidateBlock> candidates, ChainParameters network, Cores cores)
@@ -106,7 +106,9 @@ internal sealed class CandidateBlock
         /// </summary>
         public async Task<bool> Verify(VerifiedTransactions verified, Cores cores)
         {
-            var known = await cores.Run(() => _claims.Select(claim => claim.Transaction).Distinct().Where(verified.Contains).ToHashSet());
+            var known = await cores.Run(
+                _blocks.Sum(one => (long)one.Block.Bytes.Length),
+                () => _claims.Select(claim => claim.Transaction).Distinct().Where(verified.Contains).ToHashSet());
             var open = _claims.FindAll(claim => !known.Contains(claim.Transaction));
             var invalid = await cores.FindInvalid(open) is >= 0 and var index ? _claims.IndexOf(open[index]) : -1;
             foreach (var (block, end) in _blocks)

@@ -14,7 +14,10 @@ internal sealed class NewestBlocks(int capacity = NewestBlocks.MaxKept)
     public const int MaxBytes = 16 * 1024 * 1024;
 
     private readonly Lock _lock = new();
-    private readonly Queue<KeptBlock> _blocks = new();
+
+    /// <summary>The newest first, because votes concern those.</summary>
+    private readonly LinkedList<KeptBlock> _blocks = new();
+
     private Hash256 _tip;
     private long _bytes;
 
@@ -25,12 +28,16 @@ internal sealed class NewestBlocks(int capacity = NewestBlocks.MaxKept)
         var dropsAll = blocks[0].ParentHash != _tip;
         foreach (var block in blocks)
         {
-            _blocks.Enqueue(new KeptBlock(block));
+            _blocks.AddFirst(new KeptBlock(block));
             _bytes += block.Bytes.Length;
         }
 
         for (var old = dropsAll ? _blocks.Count - blocks.Count : 0; old > 0 || _blocks.Count > capacity || _bytes > MaxBytes; old--)
-            _bytes -= _blocks.Dequeue().Bytes.Length;
+        {
+            _bytes -= _blocks.Last!.Value.Bytes.Length;
+            _blocks.RemoveLast();
+        }
+
         _tip = blocks[^1].Hash;
     }
 
@@ -38,7 +45,7 @@ internal sealed class NewestBlocks(int capacity = NewestBlocks.MaxKept)
     public IReadOnlyList<StoredBlock> After(Hash256 parent)
     {
         KeptBlock[] after;
-        lock (_lock) after = [.. _blocks.SkipWhile(block => block.Header.PrevHash != parent)];
+        lock (_lock) after = [.. _blocks.Reverse().SkipWhile(block => block.Header.PrevHash != parent)];
         return Array.ConvertAll(after, block => block.Parse());
     }
 

@@ -14,23 +14,29 @@ internal interface ISignatureChecks
     Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions);
 }
 
-/// <summary>Verifies signatures on all cores of this process, outside the grain's scheduler.</summary>
+/// <summary>Verifies signatures in this process: a few at once, and more on all cores outside the grain's scheduler.</summary>
 internal sealed class LocalSignatureChecks : ISignatureChecks
 {
     /// <summary>For fewer transactions, waking other threads costs more than it saves.</summary>
     private const int LeastShared = 16;
+
+    /// <summary>The most signatures that the caller's thread verifies itself: about a millisecond.</summary>
+    private const int MostInPlace = 8;
 
     private long _verified;
 
     public LocalSignatureChecks(IMeterFactory meters) => meters.CreateBloomMeter().CreateObservableCounter(
         "bloom.mempool.verified", () => Interlocked.Read(ref _verified), "{transaction}", "Transactions whose signatures were checked.");
 
-    public Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions) => Task.Run(() =>
+    public Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions) =>
+        transactions.Sum(claims => claims.Count) <= MostInPlace ? Task.FromResult(Check(transactions)) : Task.Run(() => Check(transactions));
+
+    private int[] Check(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions)
     {
         var invalid = transactions.Count < LeastShared ? [.. transactions.Select(FindInvalid)] : FindInvalidInParallel(transactions);
         Interlocked.Add(ref _verified, invalid.Length);
         return invalid;
-    });
+    }
 
     private static int[] FindInvalidInParallel(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions)
     {
