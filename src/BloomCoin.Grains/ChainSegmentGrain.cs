@@ -14,12 +14,11 @@ namespace BloomCoin.Grains;
 /// name their parents by hash, so while the last one is on the best chain, all before it are too.
 /// </remarks>
 [OnCompute]
-internal sealed class ChainSegmentGrain(IChainStore store, BlockGathering bodies, ActiveSegments active, TimeProvider time)
+internal sealed class ChainSegmentGrain(
+    IChainStore store, BlockGathering bodies, ActiveSegments active, LocalChain local, TimeProvider time)
     : Grain, IChainSegmentGrain, IChainSegmentView
 {
-    /// <summary>
-    /// How long cached headers are used without a check. The segment queries the store at most once in this time, unless the chain changes.
-    /// </summary>
+    /// <summary>How long cached headers are used without a check.</summary>
     public static readonly TimeSpan CacheLifetime = TimeSpan.FromSeconds(5);
 
     /// <summary>
@@ -27,14 +26,14 @@ internal sealed class ChainSegmentGrain(IChainStore store, BlockGathering bodies
     /// </summary>
     private byte[] _headers = [];
 
-    /// <summary>True if the store had no further headers of this segment when it was last read.</summary>
-    private bool _isComplete;
-
     private long _readAt;
 
     private int First => (int)this.GetPrimaryKeyLong() * IChainSegmentGrain.Heights;
 
     private int Cached => _headers.Length / BlockHeader.Length;
+
+    /// <summary>Whether the store may have further headers. The segment is not told of new blocks, so that none waits for it.</summary>
+    private bool MayHaveGrown => local.Writer.Value is not { } writer || writer.Tip.Height >= First + Cached;
 
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {
@@ -50,7 +49,7 @@ internal sealed class ChainSegmentGrain(IChainStore store, BlockGathering bodies
 
         active.Use(GrainContext);
         var to = (int)Math.Min(IChainSegmentGrain.Heights, from + (long)count);
-        if ((to > Cached && !_isComplete) || time.GetElapsedTime(_readAt) >= CacheLifetime) await ReaderQueue.AsReader(ReadMore);
+        if ((to > Cached && MayHaveGrown) || time.GetElapsedTime(_readAt) >= CacheLifetime) await ReaderQueue.AsReader(ReadMore);
 
         to = Math.Min(to, Cached);
         if (from >= to) return new HeaderRange(start, default);
@@ -65,7 +64,6 @@ internal sealed class ChainSegmentGrain(IChainStore store, BlockGathering bodies
     {
         var keep = Math.Clamp(fromHeight - First, 0, IChainSegmentGrain.Heights);
         if (keep < Cached) _headers = _headers[..(keep * BlockHeader.Length)];
-        _isComplete = false;
         return Task.CompletedTask;
     }
 
@@ -77,6 +75,6 @@ internal sealed class ChainSegmentGrain(IChainStore store, BlockGathering bodies
         var more = await store.ReadHeaders(First + before, IChainSegmentGrain.Heights - before);
         if (!more.AsSpan().StartsWith(last.Span)) _headers = await store.ReadHeaders(First, IChainSegmentGrain.Heights);
         else if (more.Length > last.Length) _headers = [.. _headers, .. more.AsSpan(last.Length)];
-        (_isComplete, _readAt) = (true, time.GetTimestamp());
+        _readAt = time.GetTimestamp();
     }
 }
