@@ -36,6 +36,9 @@ internal sealed class PhaseHeightGrain : Grain, IPhaseHeightGrain, IPhaseHeightV
     /// <summary>True if the grain was asked since the last upkeep.</summary>
     private bool _isAsked;
 
+    /// <summary>True if it got a contribution since the last upkeep.</summary>
+    private bool _isWorkedOn;
+
     /// <summary>The contributors of the last merge.</summary>
     private int _contributors;
 
@@ -103,6 +106,7 @@ internal sealed class PhaseHeightGrain : Grain, IPhaseHeightGrain, IPhaseHeightV
     private MergedPhases? MergeAndPublish(bool isOwn = false)
     {
         Expire();
+        _isWorkedOn = true;
         if (Merge().Merged is not { } merged) return null;
         var passes = _crossing.Passes(merged.Coherence);
         if (passes || !_isPublished) _events.Publish(new CoherenceReached(Height, _crossing.Level, merged.Coherence, merged.Contributors));
@@ -132,12 +136,13 @@ internal sealed class PhaseHeightGrain : Grain, IPhaseHeightGrain, IPhaseHeightV
     }
 
     /// <summary>
-    /// A height that is still asked stays active: Orleans drops a contribution that meets several deactivations in a row.
+    /// A height that is still asked stays active: Orleans drops a contribution that meets several deactivations in a row. With
+    /// fast blocks, a height that nobody works on ends before its contributions do, or hundreds of heights would be active.
     /// </summary>
     private Task DeactivateIfUnused()
     {
-        if (!_isAsked && !HoldsAny()) DeactivateOnIdle();
-        _isAsked = false;
+        if (!_isAsked && (_hasFastBlocks ? !_isWorkedOn : !HoldsAny())) DeactivateOnIdle();
+        (_isAsked, _isWorkedOn) = (false, false);
         return Task.CompletedTask;
     }
 }

@@ -20,6 +20,7 @@ internal sealed class PeerBlocks
     private StrongBox<Hash256>? _announced;
     private HeaderRequests? _headerRequests;
     private BlockRequests? _blockRequests;
+    private int _valid;
 
     public PeerBlocks(PeerSession session, SessionRegistry sessions, SyncDownloads downloads)
     {
@@ -57,6 +58,13 @@ internal sealed class PeerBlocks
             Volatile.Write(ref _announced, value is { } hash ? new StrongBox<Hash256>(hash) : null);
             Session.Merits.AnnouncedBlock();
         }
+    }
+
+    /// <summary>Credits the peer with a new valid block. Fast blocks are reported in groups, because a report takes two calls.</summary>
+    public void NoteValid()
+    {
+        var together = Session.Context.HasFastBlocks ? Session.Context.Network.Heights(seconds: 10) : 1;
+        if (Interlocked.Increment(ref _valid) % together == 0) Session.Note(PeerEvent.ValidBlock, together);
     }
 
     /// <summary>Records that the peer has a block, and reports it to the sync at once, which requests the block if it is missing here.</summary>

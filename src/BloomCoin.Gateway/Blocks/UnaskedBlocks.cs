@@ -84,7 +84,7 @@ internal sealed class UnaskedBlocks(MemoryBudget memory)
             }
             else if (report.New > 0)
             {
-                session.Note(PeerEvent.ValidBlock, 1);
+                peer.NoteValid();
                 if (report.Tip.Hash == hash) session.Merits.BroughtBlock();
             }
         }

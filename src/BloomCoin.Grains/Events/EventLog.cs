@@ -2,9 +2,10 @@ using BloomCoin.Abstractions;
 
 namespace BloomCoin.Grains.Events;
 
-/// <summary>The newest events of one epoch, and the readers that wait for the next one. Not thread-safe.</summary>
+/// <summary>The newest events of one epoch, and the readers that wait for the next one. Thread-safe.</summary>
 internal sealed class EventLog(Guid epoch, TimeProvider time, int capacity = IEventLogGrain.Capacity)
 {
+    private readonly Lock _lock = new();
     private readonly EventRing _ring = new(epoch, time, capacity);
 
     /// <summary>Completes with the next event.</summary>
@@ -15,6 +16,7 @@ internal sealed class EventLog(Guid epoch, TimeProvider time, int capacity = IEv
     /// <inheritdoc cref="IEventLogGrain.Publish"/>
     public void Publish(NodeEvent[] events)
     {
+        using var locked = _lock.EnterScope();
         foreach (var what in events) _ring.Add(what);
         if (_waiting == 0) return;
         _news.SetResult();
@@ -24,22 +26,26 @@ internal sealed class EventLog(Guid epoch, TimeProvider time, int capacity = IEv
     /// <inheritdoc cref="IEventLogGrain.Read"/>
     public async Task<EventPage> Read(EventPosition? after, int max)
     {
-        if (after is not { } position) return new EventPage(_ring.End, [], IsCrowded: false);
-        if (!_ring.HasNewsAfter(position))
+        Task? news = null;
+        lock (_lock)
         {
-            if (_waiting >= IEventLogGrain.MaxWaiting) return new EventPage(position, [], IsCrowded: true);
-            await WaitForNews();
+            if (after is not { } position) return new EventPage(_ring.End, [], IsCrowded: false);
+            if (!_ring.HasNewsAfter(position))
+            {
+                if (_waiting >= IEventLogGrain.MaxWaiting) return new EventPage(position, [], IsCrowded: true);
+                (news, _waiting) = (_news.Task, _waiting + 1);
+            }
         }
 
-        return _ring.ReadAfter(position, Math.Clamp(max, 1, IEventLogGrain.Capacity));
+        if (news is not null) await WaitFor(news);
+        lock (_lock) return _ring.ReadAfter(after.Value, Math.Clamp(max, 1, IEventLogGrain.Capacity));
     }
 
-    private async Task WaitForNews()
+    private async Task WaitFor(Task news)
     {
-        _waiting++;
-        await _news.Task.WaitAsync(IEventLogGrain.LongestWait, time)
+        await news.WaitAsync(IEventLogGrain.LongestWait, time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        _waiting--;
+        lock (_lock) _waiting--;
     }
 }
 

@@ -8,9 +8,19 @@ namespace BloomCoin.Grains.Events;
 
 /// <inheritdoc cref="IEventLogGrain"/>
 [OnCompute, KeepAlive, Reentrant]
-internal sealed class EventLogGrain(ChainParameters network, TimeProvider time) : Grain, IEventLogGrain
+internal sealed class EventLogGrain(ChainParameters network, EventPublisher publisher, TimeProvider time)
+    : Grain, IEventLogGrain, IDisposable
 {
     private readonly EventLog _log = new(Guid.NewGuid(), time, network.Heights(IEventLogGrain.Capacity));
+    private IDisposable? _shared;
+
+    public override Task OnActivateAsync(CancellationToken cancellationToken)
+    {
+        _shared = publisher.Here.Show(() => _log);
+        return Task.CompletedTask;
+    }
+
+    public void Dispose() => _shared?.Dispose();
 
     public Task Publish(NodeEvent[] events)
     {

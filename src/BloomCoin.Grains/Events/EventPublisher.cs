@@ -1,4 +1,5 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Ledger;
 
 namespace BloomCoin.Grains.Events;
 
@@ -9,10 +10,15 @@ namespace BloomCoin.Grains.Events;
 /// </remarks>
 internal sealed class EventPublisher(IGrainFactory grains)
 {
+    /// <summary>The log while its grain is on this silo. Events then need no call, of which a fast block would cause several.</summary>
+    public HeldHere<EventLog> Here { get; } = new();
+
     private IEventLogGrain Log => field ??= grains.GetGrain<IEventLogGrain>(IEventLogGrain.Key);
 
     public void Publish(params NodeEvent[] events)
     {
-        if (events.Length > 0) Log.Publish(events).Ignore();
+        if (events.Length == 0) return;
+        if (Here.Value is { } log) log.Publish(events);
+        else Log.Publish(events).Ignore();
     }
 }

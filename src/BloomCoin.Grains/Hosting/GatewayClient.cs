@@ -10,6 +10,9 @@ namespace BloomCoin.Grains.Hosting;
 internal sealed class GatewayClient(IServiceProvider services, ISiloStatusOracle silos, ISiloMetadataCache metadata, ILogger<GatewayClient> log)
     : GrainServiceClient<IGatewayService>(services)
 {
+    /// <summary>The gateways for one view of the cluster, because making a reference takes as long as a push.</summary>
+    private volatile Known? _known;
+
     /// <summary>Returns the gateway of one silo.</summary>
     public IGatewayService At(SiloAddress silo) => GetGrainService(silo);
 
@@ -22,7 +25,18 @@ internal sealed class GatewayClient(IServiceProvider services, ISiloStatusOracle
         .Order();
 
     /// <summary>The gateways of <see cref="Silos"/>.</summary>
-    public IEnumerable<IGatewayService> All => Silos.Select(At);
+    public IEnumerable<IGatewayService> All
+    {
+        get
+        {
+            var view = silos.GetApproximateSiloStatuses(onlyActive: true);   // the same instance until the membership changes
+            if (_known is { } known && ReferenceEquals(known.View, view)) return known.Gateways;
+            var areRolesKnown = view.Keys.All(silo => metadata.RolesOf(silo) is not null);
+            IGatewayService[] all = [.. Silos.Select(At)];
+            if (areRolesKnown) _known = new Known(view, all);
+            return all;
+        }
+    }
 
     /// <summary>Calls gateways and returns their answers; null for a gateway that does not answer, or is too old to know the question.</summary>
     public async Task<T?[]> Ask<T>(IEnumerable<IGatewayService> gateways, Func<IGatewayService, Task<T>> question) =>
@@ -60,4 +74,6 @@ internal sealed class GatewayClient(IServiceProvider services, ISiloStatusOracle
     {
         foreach (var gateway in All) news(gateway).Ignore();
     }
+
+    private sealed record Known(object View, IGatewayService[] Gateways);
 }
