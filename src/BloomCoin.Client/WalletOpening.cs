@@ -76,6 +76,18 @@ internal sealed class OrleansWalletNode(IBloomClient node) : IWalletNode
             : null;
     }
 
+    public async Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation)
+    {
+        try
+        {
+            return await Translate(FinalityWait.Of(node, TimeProvider.System).Wait(txid, longest, cancellation));
+        }
+        catch (NotSupportedException)
+        {
+            return false;   // the node has no events
+        }
+    }
+
     public async Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation) =>
         TransactionFacts.Of(transaction, (await Translate(SpentOutputs.Resolve(node, [transaction], cancellation)))[0].Spent).Fee;
 

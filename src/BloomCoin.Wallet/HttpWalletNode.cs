@@ -45,6 +45,13 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
         }
     }
 
+    /// <remarks>A node before version 0.7.0 ignores the parameter.</remarks>
+    public async Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation)
+    {
+        var route = FormattableString.Invariant($"transactions/{txid}?wait={Math.Ceiling(longest.TotalSeconds)}");
+        return (await api.Find(route, ApiJson.Default.FoundTransactionFacts, cancellation))?.Block?.IsFinal() == true;
+    }
+
     public async Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation)
     {
         try

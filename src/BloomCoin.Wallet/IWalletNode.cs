@@ -29,6 +29,11 @@ public interface IWalletNode
     /// <summary>Returns what happens to the payments to an address after a position, until it is cancelled.</summary>
     IAsyncEnumerable<PaymentEventFacts> Follow(Hash256 address, string? after, CancellationToken cancellation);
 
+    /// <summary>
+    /// Returns true as soon as a transaction is final, or false after <paramref name="longest"/>. A node that cannot wait returns at once.
+    /// </summary>
+    Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) => Task.FromResult(false);
+
     /// <summary>Returns the fee of a transaction that the node has, in units; null if the node does not say.</summary>
     async Task<ulong?> FindFee(Transaction transaction, CancellationToken cancellation) => (await Find(transaction.Id, cancellation))?.Fee;
 

@@ -31,6 +31,7 @@ public static class WebExtensions
         AccessControl.AddTo(services);
         services.AddSingleton<PendingTransactions>();
         services.AddSingleton<LatestPayments>();
+        services.AddSingleton<FinalityWaits>();
         services.AddSingleton<CoherenceHistory>();
         services.AddSingleton(new OpenStreams(settings.MaxStreams, settings.MaxStreamsPerAddress));
         services.AddSingleton<AddressFeed>();

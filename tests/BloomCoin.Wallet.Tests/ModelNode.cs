@@ -50,6 +50,9 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
 
     public TimeSpan? BlockTime { get; set; }
 
+    /// <summary>Answers a request to wait for finality; by default as a node that cannot wait.</summary>
+    public Func<bool> Wait { get; set; } = () => false;
+
     /// <summary>Delays each call, and may throw.</summary>
     public Func<Task> Delay { get; set; } = async () => await Task.Yield();
 
@@ -102,6 +105,8 @@ internal sealed class ModelNode(ModelChain chain) : IWalletNode
         if (Seals) Seal();
         return Lookup(txid) is null ? null : new TransactionStatus(chain.Transactions.ContainsKey(txid) ? FinalBlock : null, false, null);
     });
+
+    public Task<bool> WaitUntilFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation) => Task.FromResult(Wait());
 
     public Task<Transaction?> Read(Hash256 txid, CancellationToken cancellation) => Call(() => CanRead ? Lookup(txid) : null);
 

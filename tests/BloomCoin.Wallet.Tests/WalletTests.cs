@@ -277,6 +277,29 @@ public sealed class WalletTests : IDisposable
         Assert.Equal("the amount is zero", (await Assert.ThrowsAsync<PaymentException>(() => _wallet.Pay("two", order))).Message);
     }
 
+    [Fact]
+    public async Task A_node_that_tells_of_finality_is_not_polled()
+    {
+        _chain.Fund(_key.Address, 50 * Coin);
+        var time = new SkippingTime();
+        using var wallet = new BloomWallet(_node, _key, _journal) { Time = time };
+        _node.Seals = false;
+        _node.Wait = () => _node.Seals = true;
+        Assert.True((await wallet.Pay("told", new Payee(TestBlocks.Bob, Coin))).IsFinal);
+        Assert.Equal(TimeSpan.FromSeconds(9), time.GetElapsedTime(0));   // only the pauses between the attempts to get a receipt
+    }
+
+    [Theory, InlineData(false, 1), InlineData(true, 2)]
+    public async Task A_node_that_does_not_wait_or_wrongly_says_final_is_polled_with_pauses(bool saysFinal, int expectedWaits)
+    {
+        _chain.Fund(_key.Address, 50 * Coin);
+        var (waits, calls) = (0, 0);
+        _node.Wait = () => ++waits > 0 && saysFinal;
+        _node.Disturb = () => _node.Seals = ++calls > 30;
+        Assert.True((await _wallet.Pay("polled", new Payee(TestBlocks.Bob, Coin))).IsFinal);
+        Assert.Equal(expectedWaits, waits);
+    }
+
     private BloomWallet Open(ModelNode node, IPaymentJournal journal) => new(node, _key, journal) { Time = new SkippingTime() };
 
     /// <summary>Spends the key's first coin in a final block.</summary>

@@ -25,7 +25,7 @@ internal sealed class PaymentRun
     private static readonly TimeSpan SendTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// The pause between two rounds is a quarter of the time so far, within these limits. Votes take a quarter of a second.
+    /// Unless the node tells of finality, the pause between two rounds is a quarter of the time so far, within these limits.
     /// </summary>
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(40), LongestPause = TimeSpan.FromSeconds(1);
 
@@ -41,6 +41,12 @@ internal sealed class PaymentRun
 
     /// <summary>The transactions of which a rival was seen. They do not count as sent before a final block has decided.</summary>
     private readonly HashSet<Hash256> _contested = [];
+
+    /// <summary>The transactions whose wait the node has ended. A second time, it disagrees with its other answers.</summary>
+    private readonly HashSet<Hash256> _toldFinal = [];
+
+    /// <summary>False once the node has answered without waiting for finality.</summary>
+    private bool _canNodeWait = true;
 
     public PaymentRun(
         IWalletNode node, PrivateKey key, WalletOrder order, PaymentRecord record, SigningTurn signing, TimeProvider time,
@@ -65,7 +71,7 @@ internal sealed class PaymentRun
         var (answered, failures, sent) = (begun, 0, (long?)null);
         while (true)
         {
-            var isOver = _time.GetElapsedTime(begun) >= limit;
+            var (isOver, hasWaited) = (_time.GetElapsedTime(begun) >= limit, false);
             try
             {
                 if (await Advance(cancellation))
@@ -75,6 +81,7 @@ internal sealed class PaymentRun
                     sent ??= _time.GetTimestamp();
                     if (!_record.Parts.Any(IsInDoubt) && (isOver || _time.GetElapsedTime(sent.Value) >= wait))
                         return await Complete(payout, withReceipts: false, cancellation);
+                    hasWaited = !isOver && wait - _time.GetElapsedTime(sent.Value) >= LongestPause && await WaitAtNode(cancellation);
                 }
 
                 if (isOver) throw TimedOut(limit);
@@ -89,7 +96,7 @@ internal sealed class PaymentRun
 
             var elapsed = _time.GetElapsedTime(begun);
             if (elapsed >= LongestPause) await _notes.ExplainWait(cancellation);
-            await Task.Delay(NextPause(elapsed), _time, cancellation);
+            if (!hasWaited) await Task.Delay(NextPause(elapsed), _time, cancellation);
         }
     }
 
@@ -119,6 +126,25 @@ internal sealed class PaymentRun
         }
 
         return await SignForUnpaid(cancellation) && _record.Parts.All(part => _fates.GetValueOrDefault(part)?.IsAccepted == true);
+    }
+
+    /// <summary>Lets the node end the pause when the last open transaction is final. Returns false if that has taken no time.</summary>
+    /// <remarks>The answer decides nothing: the next round asks again.</remarks>
+    private async Task<bool> WaitAtNode(CancellationToken cancellation)
+    {
+        if (!_canNodeWait) return false;
+        var (open, asked) = (_record.Parts.Select(part => _fates[part]).Last(fate => fate.Kind != FateKind.Final), _time.GetTimestamp());
+        try
+        {
+            var isFinal = await _node.WaitUntilFinal(open.Transaction.Id, LongestPause, cancellation);
+            if (isFinal && _toldFinal.Add(open.Transaction.Id)) return true;
+        }
+        catch (NodeException)
+        {
+            return false;   // the next round meets the failure, if it lasts
+        }
+
+        return _canNodeWait = _time.GetElapsedTime(asked) >= LongestPause / 2;
     }
 
     /// <summary>Returns whether a part is not final, and the node lacks it or has seen a rival.</summary>

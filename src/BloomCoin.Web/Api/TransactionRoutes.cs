@@ -21,7 +21,9 @@ internal static class TransactionRoutes
     public static void Map(IEndpointRouteBuilder api)
     {
         api.MapGet("/transactions/{txid}", Get).WithName("getTransaction").WithSummary("Returns a transaction that is pending or in a block").WithTags("Transactions")
-            .WithDescription("Finds pending transactions and those on the best chain, but not those on a side branch.").ProducesProblem(StatusCodes.Status404NotFound);
+            .WithDescription("Finds pending transactions and those on the best chain, but not those on a side branch. "
+                + "A node at which too many requests wait answers at once.")
+            .ProducesProblem(StatusCodes.Status404NotFound);
         api.MapGet("/transactions/{txid}/raw", GetBytes).WithName("getTransactionBytes").WithSummary("Returns a transaction in its serialized form").WithTags("Transactions")
             .Produces(StatusCodes.Status200OK, contentType: BlockTransfer.Binary).ProducesProblem(StatusCodes.Status404NotFound);
         api.MapGet("/transactions/{txid}/receipt", GetReceipt).WithName("getReceipt").WithTags("Transactions")
@@ -40,10 +42,21 @@ internal static class TransactionRoutes
     }
 
     private static async Task<Results<Ok<FoundTransactionFacts>, ProblemHttpResult>> Get(
-        IBloomClient node, PendingTransactions mempool, [Description("The transaction id, 64 hexadecimal digits.")] string txid, CancellationToken cancellation)
+        HttpContext http, IBloomClient node, PendingTransactions mempool, FinalityWaits waits,
+        [Description("The transaction id, 64 hexadecimal digits.")] string txid,
+        [Description("The most seconds for which the answer waits until the transaction is final."), Range(0, FinalityWaits.MaxSeconds)]
+        int? wait,
+        CancellationToken cancellation)
     {
         if (!Hash256.TryParse(txid, out var id)) return Problem.Malformed($"{txid} is not a transaction id of 64 hexadecimal digits");
-        if (await Find(node, id, cancellation) is not var (transaction, found)) return Problem.Missing(Unknown(id));
+        var known = await Find(node, id, cancellation);
+        if (wait > 0 && known is { Found: null or { Confirmations.IsFinal: false } })
+        {
+            await waits.Wait(http, id, TimeSpan.FromSeconds(wait.Value), cancellation);
+            known = await Find(node, id, cancellation);
+        }
+
+        if (known is not var (transaction, found)) return Problem.Missing(Unknown(id));
         var facts = (await SpentOutputs.Describe(node, [transaction], cancellation))[0];
         if (found is null)
         {

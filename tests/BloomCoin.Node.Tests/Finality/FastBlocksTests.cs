@@ -34,6 +34,12 @@ public sealed class FastBlocksTests : IAsyncDisposable
         await _network.PayUntil(async () => joining.IsCompleted && (await _network.TipOf(Newcomer)).Height > start + 110);
         await _network.Pay(Newcomer, 0, 1, Paused);
 
+        var (payment, _) = _network.Rivals();
+        await Eventually.True("the payment is accepted", () => _network.Submit(0, payment));
+        await Eventually.True("a request that waits is told that the payment is final", async () =>
+            await FinalityJudge.Ask(_network[0], $"transactions/{payment.Id}?wait=8", Api.ApiJson.Default.FoundTransactionFacts)
+                is { Block.Confirmations.Final: true });
+
         foreach (var node in _network.All)
         {
             await _network.Judge.Verify(_network[node]);

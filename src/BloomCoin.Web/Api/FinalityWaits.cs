@@ -1,0 +1,22 @@
+using BloomCoin.Chain;
+using BloomCoin.Client;
+
+namespace BloomCoin.Web.Api;
+
+/// <summary>The requests that wait until a transaction is final. Each costs a query for each final block, so their number is limited.</summary>
+internal sealed class FinalityWaits(IBloomClient node, TimeProvider time)
+{
+    /// <summary>The longest wait, which leaves time for the answer within the limit of a request.</summary>
+    public const int MaxSeconds = 8;
+
+    /// <summary>The most requests that wait, in total and for one address.</summary>
+    public const int Limit = 512, LimitPerAddress = 256;
+
+    private readonly OpenStreams _open = new(Limit, LimitPerAddress);
+
+    /// <summary>Returns when the transaction is final or the time is over, and at once if too many requests wait.</summary>
+    public async Task Wait(HttpContext request, Hash256 txid, TimeSpan longest, CancellationToken cancellation)
+    {
+        if (_open.Enter(request) is null) await FinalityWait.Of(node, time).Wait(txid, longest, cancellation);
+    }
+}
