@@ -33,12 +33,14 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
 
     public static async Task Run()
     {
-        Console.WriteLine("| network | load | final/s | acknowledged, ms: p50 | final, ms: p50 | p99 | in m: p50 | p99 | blocks | orphaned "
+        Console.WriteLine("| network | load | final/s | acknowledged, ms: p50 | final, ms: p50 | p99 | blocks | orphaned "
             + "| rounds for a bloom: p50, p99, mean | cores | MB | violations, dropped messages | longest log | us a check |");
-        Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
+        Console.WriteLine("|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
         Environment.SetEnvironmentVariable(BusyBenchmark.HeapLimit, BusyBenchmark.ContainerHeap);
         await Measure("baseline", Fast with { MinBlockTimeMs = null }, run => run.MeasureLoads(Light, Full));
         await Measure("fast", Fast, run => run.MeasureLoads(Light, Steady, Full));
+        await Measure("short", Fast with { MinBlockTimeMs = 100 }, run => run.MeasureRows(WarmUp, Light, Steady));
+        await Measure("cost", Fast, run => run.MeasureCosts());
         await Measure("dead", Tolerant, run => run.MeasureDead());
         await Measure("keyless", Fast, run => run.MeasureKeyless());
         await Measure("cluster", Fast, run => run.MeasureRows(WarmUp, Steady), Deployment.OnPostgreSql);
@@ -67,8 +69,31 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         var before = await network.ReadCpu();
         await Task.Delay(pause, TimeProvider.System);
         var cores = (await network.ReadCpu()).Zip(before, (end, start) => (end.Cpu - start.Cpu) / pause).Sum();
-        Console.WriteLine($"| {name} | idle | | | | | | | | | | {cores:0.000} | | |");
+        Console.WriteLine($"| {name} | idle | | | | | | | | {cores:0.000} | | |");
         await MeasureRow(Sparse);
+    }
+
+    /// <summary>
+    /// Derives the processor time of a block and of a single payment at one sealer from two loads, which all sealers take in turn.
+    /// </summary>
+    private async Task MeasureCosts()
+    {
+        network.Entries = network.Nodes;
+        var seconds = Math.Min(Seconds, 60);
+        await MeasureRows(WarmUp with { Count = 120 * seconds, Together = 1, PerSecond = 120 });
+        var (low, high) = (await MeasureRate(20), await MeasureRate(120));
+        var determinant = (low.Payments * high.Blocks) - (high.Payments * low.Blocks);
+        var block = ((high.Checks * low.Payments) - (low.Checks * high.Payments)) / determinant;
+        var payment = ((low.Checks * high.Blocks) - (high.Checks * low.Blocks)) / determinant;
+        Console.WriteLine($"| {name} | a block costs a sealer {block:0} signature checks, and a single payment {payment:0.0} |");
+
+        async Task<(double Payments, double Blocks, double Checks)> MeasureRate(int perSecond)
+        {
+            var row = new Load($"{perSecond} a second", perSecond * seconds, Together: 1, perSecond);
+            var figures = await MeasureRow(row);
+            var cores = figures.Processes.Average(process => process.Cores);
+            return (figures.Rate, figures.Blocks * figures.Rate / row.Payments, cores / figures.Check.TotalSeconds);
+        }
     }
 
     private async Task MeasureDead()
@@ -122,7 +147,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         foreach (var load in loads) await MeasureRow(load);
     }
 
-    private async Task MeasureRow(Load row, Func<Task>? fault = null)
+    private async Task<LoadFigures> MeasureRow(Load row, Func<Task>? fault = null)
     {
         var payments = network.Payers.Pay(row.Payments).ToArray();
         var load = new PaymentLoad(network, payments, row.Together) { Client = await network.Entries[0].Client() };
@@ -130,16 +155,17 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         do memory = Math.Max(memory, network.FirstNode.Max(silo => silo.Memory));
         while (await Task.WhenAny(running, Task.Delay(TimeSpan.FromSeconds(3), TimeProvider.System)) != running);
 
-        var (rate, blocks, orphaned, check, processes) = await running;
+        var figures = await running;
+        var (rate, blocks, orphaned, check, processes) = figures;
         var final = await load.ReadFinal();
         var (median, p99, rounds) = (final.Quantile(0.5), final.Quantile(0.99), load.Rounds.Order().ToList());
         Console.WriteLine($"| {name} | {row.Title} | {rate:0} | {load.Acknowledged.Quantile(0.5):0} "
-            + $"| {median:0} | {p99:0} | {median / MinBlockTimeMs:0.00} | {p99 / MinBlockTimeMs:0.00} "
-            + $"| {blocks} | {orphaned} "
+            + $"| {median:0} | {p99:0} | {blocks} | {orphaned} "
             + $"| {rounds[blocks / 2]}, {rounds[blocks * 99 / 100]}, {rounds.Average(count => count):0.0} "
             + $"| {processes.Sum(process => process.Cores):0.00} | {memory / 1e6:0} "
             + $"| {await network.Sum("bloom_gateway_violations")}, {await network.Sum("bloom_gateway_dropped_messages")} "
             + $"| {network.Nodes.Union(network.FirstNode).Max(node => node.LogLines)} | {check.TotalMicroseconds:0} |");
+        return figures;
     }
 
     private sealed record Load(string Title, int Count, int Together, double? PerSecond)
