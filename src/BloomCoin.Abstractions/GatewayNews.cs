@@ -27,6 +27,10 @@ public sealed record TransactionNews([property: Id(0)] byte[] Txids, [property: 
     /// </summary>
     [Id(3)]
     public TransactionBatch? Rivals { get; init; }
+
+    /// <summary>The transactions of the txids, if the gateways may push them to other sealers.</summary>
+    [Id(4)]
+    internal TransactionBatch? Pushable { get; init; }
 }
 
 /// <summary>Peers of one gateway.</summary>

@@ -8,6 +8,7 @@ using BloomCoin.Gateway.Sessions;
 using BloomCoin.Gateway.Transactions;
 using BloomCoin.Gateway.Votes;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Gossip;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -25,6 +26,7 @@ public static class GatewayServices
         silo.Services.AddMetrics();
         silo.Services.TryAddSingleton<OutboundSettings>();
         silo.Services.TryAddSingleton<SiloConditions>();
+        silo.Services.TryAddSingleton<SeenVotes>();
         silo.Services
             .AddSingleton(services => TrustedNetworks.Parse(services.GetRequiredService<IOptions<GatewayOptions>>().Value.Trusted))
             .AddSingleton<Random, UnpredictableRandom>()

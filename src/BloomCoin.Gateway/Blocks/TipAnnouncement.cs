@@ -14,14 +14,17 @@ namespace BloomCoin.Gateway.Blocks;
 /// Announces a new tip: sends the block to a few peers and its header to the others, by rank and otherwise at random (spec/wire-protocol
 /// 5.4).
 /// </summary>
-/// <remarks>With fast blocks, strangers that get no single votes get the new headers once a second.</remarks>
+/// <remarks>
+/// With fast blocks, a sealer gets each block from its author only (spec/fast-blocks 4), and strangers that get no single votes get the new
+/// headers once a second.
+/// </remarks>
 internal sealed class TipAnnouncement(
     GatewayContext context, SessionRegistry sessions, PeerState<PeerBlocks> blocks, NewestHeaders headers, VoteAudience voters, int fanout)
 {
     private readonly Lock _lock = new();
     private NewestBlock? _newest;
 
-    /// <summary>The newest tip of which strangers have not heard, and the lowest height that has changed since they last did.</summary>
+    /// <summary>The newest tip of which some peers have not heard, and the lowest height that has changed since they last did.</summary>
     private (TipNews News, Hash256 Tip, int From)? _postponed;
 
     /// <summary>The last new block, if it has at most 1 MiB. All peers that get its header request it at once.</summary>
@@ -38,10 +41,14 @@ internal sealed class TipAnnouncement(
         var strangers = context.HasFastBlocks
             ? voters.Close.Select(peer => sessions.Find(peer.Id)).OfType<PeerSession>()
             : sessions.AllEstablished;
+        var hearing = voters.FindHearing(news.Source);
+        var others = sessions.KnownEstablished.Where(session => !hearing.Exists(peer => peer.Id == session.Connection.Id));
+        foreach (var peer in hearing) voters.Links.Postpone(peer, news.Headers.End - 1, () => SendLate(peer.Id, news, tip));
         foreach (var rank in Enum.GetValues<PeerRank>())
         {
-            var peers = SelectUnaware(rank == PeerRank.Stranger ? strangers : sessions.KnownEstablished, rank, news, tip);
+            var peers = SelectUnaware(rank == PeerRank.Stranger ? strangers : others, rank, news, tip);
             told += peers.Length;
+            pushes = Math.Max(pushes, peers.Count(peer => peer.Session.Links is not null));
             pushes -= new BlockSpread(pushes, order).Send(
                 peers,
                 peer => news.Block is { } block && HasRoom(peer.Session.Connection, block.Length)
@@ -54,7 +61,7 @@ internal sealed class TipAnnouncement(
         lock (_lock) _postponed = (news, tip, Math.Min(news.Headers.Start, _postponed?.From ?? int.MaxValue));
     }
 
-    /// <summary>Sends strangers the headers since the last call, or the newest of them. Called once a second.</summary>
+    /// <summary>Sends the headers since the last call, or the newest of them, to peers that lack the tip. Called once a second.</summary>
     public void SendPostponed()
     {
         (TipNews, Hash256, int)? postponed;
@@ -63,6 +70,17 @@ internal sealed class TipAnnouncement(
         var end = news.Headers.End;
         var range = headers.FindBetween(Math.Max(from, end - HeadersMessage.MaxAnnounced), end) ?? news.Headers;
         foreach (var peer in SelectUnaware(sessions.AllEstablished, PeerRank.Stranger, news, tip)) SendHeaders(peer, range);
+
+        // The sync of a sealer compares the chains and the clocks of its peers by their headers.
+        foreach (var peer in SelectUnaware(sessions.KnownEstablished, PeerRank.Sealer, news with { IsByVotes = false }, tip))
+            SendHeaders(peer, range);
+    }
+
+    /// <summary>Sends the header of a block that a sealer should have got from another one. Does nothing after a newer tip.</summary>
+    private void SendLate(Guid connection, TipNews news, Hash256 tip)
+    {
+        if (context.Tip.Current.Hash == tip && sessions.Find(connection) is { } session && blocks[session].Known.Add(tip))
+            SendHeaders(blocks[session], news.Headers);
     }
 
     private static void SendHeaders(PeerBlocks peer, HeaderRange range) =>

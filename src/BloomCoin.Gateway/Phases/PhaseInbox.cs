@@ -17,8 +17,10 @@ internal sealed class PhaseInbox(GatewayContext context, HeldPhases held, TimeSp
     /// <summary>How long the first contribution of a batch waits for more.</summary>
     public static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The same for sealers with fast blocks, whose next block begins from the merge.</summary>
-    public static readonly TimeSpan FastGathering = TimeSpan.FromMilliseconds(10);
+    /// <summary>
+    /// The same for sealers with fast blocks. The phases of one height arrive within it and share a merge, from which the next block begins.
+    /// </summary>
+    public static readonly TimeSpan FastGathering = TimeSpan.FromMilliseconds(50);
 
     private readonly PhaseGathering _batches = new(context.Tip, context.Time);
     private readonly PhaseAnswers _answers = new(held);

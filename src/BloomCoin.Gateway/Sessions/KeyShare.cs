@@ -1,6 +1,7 @@
 using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Transactions;
 
 namespace BloomCoin.Gateway.Sessions;
 
@@ -11,6 +12,7 @@ internal sealed class KeyShare(MessageRates rates, TimeProvider time)
 {
     private readonly Lock _lock = new();
     private readonly MessageLimit?[] _limits = new MessageLimit?[MessageRates.LimitedTypes.Count];
+    private readonly TokenBucket _pushes = new(TransactionPushes.Accepted.Burst, TransactionPushes.Accepted.Period, time);
     private long _blockBytes;
     private int _validating;
 
@@ -30,6 +32,12 @@ internal sealed class KeyShare(MessageRates rates, TimeProvider time)
         ref var limit = ref _limits[MessageRates.IndexOf(type)];
         if (limit?.PerMinute != perMinute) limit = new MessageLimit(perMinute, time);
         return limit.TryTake();
+    }
+
+    /// <summary>Counts a transaction that was not requested, and returns whether it is within the key's rate.</summary>
+    public bool TryTakePush()
+    {
+        lock (_lock) return _pushes.TryTake();
     }
 
     /// <summary>Reserves memory for a block that is arriving. Negative bytes release it.</summary>

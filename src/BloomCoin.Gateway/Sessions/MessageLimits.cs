@@ -50,6 +50,14 @@ internal sealed class MessageLimits(PeerSession session)
         return false;
     }
 
+    /// <summary>Returns whether to handle a TX that a sealer pushes. One over the limit of its key is dropped without a penalty.</summary>
+    public bool AdmitsPush()
+    {
+        if (session.Trust.Share?.TryTakePush() != false) return true;
+        session.Context.Metrics.Dropped(MessageType.Tx);
+        return false;
+    }
+
     private MessageLimit LimitOf(MessageType type)
     {
         _limits ??= new MessageLimit?[MessageRates.LimitedTypes.Count];

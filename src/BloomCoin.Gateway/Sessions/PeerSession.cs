@@ -160,6 +160,9 @@ internal sealed class PeerSession : IFrameSink
     public bool IsBetweenSealers =>
         Rank == PeerRank.Sealer && OwnRole == KeyRole.Sealer && Context.Network.Definition?.HasVotes == true;
 
+    /// <inheritdoc cref="Peering.Relay.RelayPeer.Links"/>
+    public IReadOnlySet<Hash256>? Links { get; set; }
+
     private bool OffersTls => Peer?.Services.HasFlag(NodeServices.Tls) == true;
 
     /// <summary>Runs the session until its connection ends, and returns why it ended.</summary>

@@ -24,6 +24,8 @@ internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(se
 
     public override bool IsCongested => session.Connection.IsCongested;
 
+    public override IReadOnlySet<Hash256>? Links => session.Links;
+
     public override RelayPace Pace
     {
         get
@@ -64,6 +66,8 @@ internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(se
     public override void Request(byte[] txids) => Send(() => session.Send(new GetTxMessage(new HashList(txids))));
 
     public override void Announce(byte[] txids) => Send(() => session.Send(new MempoolMessage(new HashList(txids))));
+
+    public override void Push(ReadOnlyMemory<byte> transaction) => session.Send(new TxMessage(transaction.Span));
 
     private void Send(Action send)
     {

@@ -37,7 +37,7 @@ internal sealed class TransactionAnnouncer(GatewayContext context)
 
     public void Add(TransactionNews news)
     {
-        Spread.Add(news.Txids, news.Source, news.Again);
+        Spread.Add(news.Txids, news.Source, news.Again, news.Pushable?.Split());
         Interlocked.Add(ref _added, news.Txids.Length / Hash256.Length);
         _due.Set();
     }

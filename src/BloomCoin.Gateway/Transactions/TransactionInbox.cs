@@ -82,15 +82,13 @@ internal sealed class TransactionInbox(GatewayContext context, TransactionReques
 
     public async Task Run(CancellationToken stopping)
     {
-        var pace = new BatchPace(context.Time);
+        var pace = new BatchPace(context.Time, context.HasFastBlocks);
         while (true)
         {
             await _arrived.Wait(stopping);
             if (Waiting.Count == 0) continue;   // they were part of the last batch
 
-            // With fast blocks the announcer has made the batch, so this waits only for the rest of one answer.
-            var wait = context.HasFastBlocks ? TimeSpan.FromMilliseconds(1) : pace.Begin();
-            await Task.WhenAny(_full.Task, Task.Delay(wait, context.Time, stopping));
+            if (pace.Begin() is { Ticks: > 0 } wait) await Task.WhenAny(_full.Task, Task.Delay(wait, context.Time, stopping));
             while (await SubmitNext())
             {
             }

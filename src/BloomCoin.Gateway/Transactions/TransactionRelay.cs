@@ -94,7 +94,7 @@ internal sealed class TransactionRelay : IPeerFeature
     {
         var peer = Peers[session];
         var mayBeRequested = peer.Wanted > 0;
-        if (!mayBeRequested && !AdmitsUnexpected(peer)) return;
+        if (!mayBeRequested && !AdmitsUnexpected(peer, message.Length)) return;
         if (!Transaction.TryParse(message.Transaction.ToArray(), out var transaction, out _))
         {
             _ = mayBeRequested && session.Limits.Admits(MessageType.Tx);   // answers no request, so it counts: a peer could otherwise send any amount of garbage
@@ -104,13 +104,19 @@ internal sealed class TransactionRelay : IPeerFeature
         var txid = transaction.Id.ToArray();
         peer.Known.Add(txid);
         var isRequested = mayBeRequested && Requests.Deliver(peer, txid);
-        if (mayBeRequested && !isRequested && !AdmitsUnexpected(peer)) return;
+        if (mayBeRequested && !isRequested && !AdmitsUnexpected(peer, message.Length)) return;
+        if (session.Links is not null) Announcer.Spread.NoteSender(transaction.Id, session.Trust.Key!.Value);
         if (!Inbox.TryAdd(session, transaction, isRequested) && isRequested) Requests.Postpone(txid);
     }
 
-    /// <summary>Counts a TX that fits no pending request. A slow peer's late answers are no flood.</summary>
-    private bool AdmitsUnexpected(PeerTransactions peer) =>
-        Requests.TakeOverdue(peer) ? peer.Session.Limits.AdmitsLate(MessageType.Tx) : peer.Session.Limits.Admits(MessageType.Tx);
+    /// <summary>Counts a TX that fits no pending request. A sealer's pushes and a slow peer's late answers are no flood.</summary>
+    private bool AdmitsUnexpected(PeerTransactions peer, int length)
+    {
+        var session = peer.Session;
+        if (length <= TransactionPushes.MaxLength && _context.HasFastBlocks && session.IsBetweenSealers)
+            return session.Limits.AdmitsPush();
+        return Requests.TakeOverdue(peer) ? session.Limits.AdmitsLate(MessageType.Tx) : session.Limits.Admits(MessageType.Tx);
+    }
 
     /// <summary>Queues the answer to a request, which shows that the peer has use for announcements.</summary>
     private void Serve(PeerTransactions peer, IAnswer answer)

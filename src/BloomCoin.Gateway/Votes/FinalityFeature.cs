@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Relay;
 
@@ -16,10 +17,10 @@ internal sealed class FinalityFeature : IPeerFeature
     /// <summary>Ends the wait for the next heartbeat.</summary>
     private readonly Signal _wake = new();
 
-    public FinalityFeature(GatewayContext context, SessionRegistry sessions)
+    public FinalityFeature(GatewayContext context, SessionRegistry sessions, SeenVotes seen)
     {
         _peers = new(session => new SessionPeer(session, _host!));
-        _host = new RelayHost(context, sessions, _peers, _wake.Set);
+        _host = new RelayHost(context, sessions, _peers, seen, _wake.Set);
         Relay = new FinalityRelay(_host);
         context.IsBlockRequested = () => Relay.Votes.Requests.IsBlockRequested;
     }
@@ -35,6 +36,7 @@ internal sealed class FinalityFeature : IPeerFeature
         messages.OnRequest<VotesMessage>((peer, votes) => Relay.Votes.OnVotes(_peers[peer], votes));
         messages.OnRequest<GetVotesMessage>((peer, asked) => Relay.Votes.OnQuestion(_peers[peer], asked));
         messages.OnRequest<NeedBlockMessage>((peer, request) => Relay.Votes.Requests.OnRequest(_peers[peer], request));
+        messages.OnRequest<LinksMessage>((peer, links) => Relay.Votes.Audience.Links.OnLinks(_peers[peer], links));
         messages.OnRequest<ApprovalsMessage>((peer, approvals) => Relay.Approvals.OnApprovals(_peers[peer], approvals));
         messages.OnRequest<AmendmentMessage>((peer, proof) => Relay.Proofs.OnProof(_peers[peer], proof));
         messages.OnRequest<GetAmendmentMessage>((peer, asked) => Relay.Proofs.OnQuestion(_peers[peer], asked));

@@ -4,18 +4,22 @@ using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Keys;
+using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Relay;
 
 namespace BloomCoin.Gateway.Votes;
 
 /// <summary>Connects the relay to the gateway's sessions and to the grains.</summary>
-internal sealed class RelayHost(GatewayContext context, SessionRegistry sessions, PeerState<RelayPeer> peers, Action refresh) : IRelayHost
+internal sealed class RelayHost(
+    GatewayContext context, SessionRegistry sessions, PeerState<RelayPeer> peers, SeenVotes seen, Action refresh) : IRelayHost
 {
     public ChainParameters Network => context.Network;
 
     public TimeProvider Time => context.Time;
 
     public IEnumerable<RelayPeer> Peers => sessions.AllEstablished.Select(session => peers[session]);
+
+    public SeenVotes Seen => seen;
 
     public int TipHeight => context.Tip.Height;
 

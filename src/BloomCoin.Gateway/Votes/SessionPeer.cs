@@ -1,3 +1,4 @@
+using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
@@ -16,6 +17,12 @@ internal sealed class SessionPeer(PeerSession session, IRelayHost host) : RelayP
     public override long EstablishedAt => session.EstablishedAt!.Value;
 
     public override PeerRank Rank => session.Rank;
+
+    public override Hash256? Key => session.Trust.Key;
+
+    public override bool IsBetweenSealers => session.IsBetweenSealers;
+
+    public override IReadOnlySet<Hash256>? Links { get => session.Links; set => session.Links = value; }
 
     public override bool IsFullNode => session.Peer!.Services.HasFlag(NodeServices.Blocks);
 

@@ -11,6 +11,7 @@ using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Replica;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Votes;
+using BloomCoin.Peering.Gossip;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -47,6 +48,7 @@ internal sealed class ChainGrain
     private readonly PaymentFlow _flow;
     private readonly ReplicaHost _host;
     private readonly ChainReplica _replica;
+    private readonly SeenVotes? _seen;
     private IDisposable?[] _shown = [];
     private long? _historyBegun;
 
@@ -55,6 +57,7 @@ internal sealed class ChainGrain
         (_coins, _parameters, _incidents, _time, _log) = (setup.Coins, setup.Parameters, incidents, setup.Time, log);
         _activity = new SealerActivity(_parameters, _time);
         _flow = new PaymentFlow(_parameters, _time);
+        _seen = services.GetService<SeenVotes>();
         _host = ActivatorUtilities.CreateInstance<ReplicaHost>(services, this, () => Voting!.Scope, incidents, _activity, _flow);
         _replica = new ChainReplica(setup, _host, log);
     }
@@ -94,7 +97,7 @@ internal sealed class ChainGrain
     public Task<Ancestry?> GetAncestors(Hash256 block, int count) => _replica.GetAncestors(block, count);
 
     public async Task<bool> AddVotes(VoteSet votes, Guid? source) =>
-        Voting is not null && SignatureCheck.Verifies(votes, _parameters.GenesisHash) && await Voting.AddVotes(votes, source);
+        Voting is not null && AreSigned(votes) && await Voting.AddVotes(votes, source);
 
     public Task AddBlockRequest(byte[] request) => Voting?.AddBlockRequest(request) ?? Task.CompletedTask;
 
@@ -156,6 +159,10 @@ internal sealed class ChainGrain
     }
 
     async Task<ChainSummary> IChainView.GetState() => ChainSummary.Of(_parameters.Name, await GetEnd(), Writer.Orphans);
+
+    /// <summary>Verifies the votes that no gateway in this process has verified.</summary>
+    private bool AreSigned(VoteSet votes) =>
+        (_seen is null ? votes : _seen.FindUnverified(votes)) is not { } open || SignatureCheck.Verifies(open, _parameters.GenesisHash);
 
     private async Task Load(CancellationToken cancellationToken)
     {

@@ -60,11 +60,14 @@ internal sealed partial class Mempool
         return tip;
     });
 
-    /// <summary>Announces waiting transactions again, and judges the displaced ones again. Call it once in each block time.</summary>
-    public Task Retry()
+    /// <summary>
+    /// Announces waiting transactions again, judges the displaced ones again, and makes the deferred writes. Call it once in each block time.
+    /// </summary>
+    public async Task Retry()
     {
         if (_network.Definition is not null) _rebroadcast.AnnounceWaiting(_pool);
-        return _displaced.IsEmpty ? Task.CompletedTask : InBackground(ReturnDisplaced);
+        if (!_displaced.IsEmpty) await InBackground(ReturnDisplaced);
+        if (!_deferred.IsEmpty) await InBackground(_deferred.Flush);
     }
 
     /// <summary>Rebuilds the pool. Call it when the store answers again after a failure.</summary>
@@ -120,7 +123,7 @@ internal sealed partial class Mempool
     {
         var tip = await CatchUp();
         var candidates = _displaced.Rows.Select(row => CandidateTransaction.ReadStored(row.Bytes, row.Received, row.IsLocal)).ToList();
-        var returned = await Admit(candidates, tip.Height + 1, keepOrphans: false);
+        var returned = await Admit(candidates, tip.Height + 1, isFromPeers: false);
         _rebroadcast.Announce(returned.Select(one => _pool.Find(one.Transaction!.Id)!));
         await _displaced.Expire(_fence.Epoch);
         return returned.Count;

@@ -3,6 +3,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Peering.Transactions;
 using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Ledger.Pool;
@@ -50,6 +51,7 @@ internal sealed partial class Mempool : IDisposable
     private readonly ILogger _log;
     private readonly PoolAdmission _admission;
     private readonly DisplacedTransactions _displaced;
+    private readonly DeferredWrites _deferred;
     private readonly Recovery _recovery;
     private readonly Reorganisation _reorganisation;
     private readonly ConnectedBlocks _connected;
@@ -76,7 +78,8 @@ internal sealed partial class Mempool : IDisposable
         VerifiedTransactions verified, ChainParameters network, MempoolLimits limits, MempoolMetrics metrics, TimeProvider time,
         Random random, ILogger log)
     {
-        store = _displaced = new DisplacedTransactions(store, network, time);
+        _deferred = new DeferredWrites(store, isOn: network.MinBlockTime is not null);
+        store = _displaced = new DisplacedTransactions(_deferred, network, time);
         (_host, _store, _fence, _chain, _limits, _metrics, _time, _log) = (host, store, fence, chain, limits, metrics, time, log);
         _network = network;
         _admission = new PoolAdmission(coins, signatures, verified, network, _displaced, new FormerFeeRate(chain, limits.Expiry, time));
@@ -250,7 +253,7 @@ internal sealed partial class Mempool : IDisposable
             var now = _time.GetUtcNow();
             var candidates = calls.SelectMany(call => call.Transactions).Select(bytes => CandidateTransaction.ReadNew(bytes, now, isLocal: source is null)).ToList();
             candidates.ForEach(_refused.RefuseForged);
-            Announce(await Admit(candidates, tip.Height + 1, keepOrphans: source is not null), source);
+            Announce(await Admit(candidates, tip.Height + 1, isFromPeers: source is not null), source);
             AnnounceRivals(candidates, source);
             if (source is null) _rebroadcast.AnnounceResubmitted(_pool, candidates);
             foreach (var candidate in candidates) _metrics.Judged(candidate.Verdict!.Outcome);
@@ -274,7 +277,7 @@ internal sealed partial class Mempool : IDisposable
 
     /// <summary>Judges a batch, stores the valid transactions, and judges the orphans that were waiting for them.</summary>
     /// <returns>The accepted transactions, parents before children.</returns>
-    private async Task<List<CandidateTransaction>> Admit(List<CandidateTransaction> candidates, int nextHeight, bool keepOrphans)
+    private async Task<List<CandidateTransaction>> Admit(List<CandidateTransaction> candidates, int nextHeight, bool isFromPeers)
     {
         var judged = new List<CandidateTransaction>();
         var evicted = new List<PooledTransaction>();
@@ -292,11 +295,12 @@ internal sealed partial class Mempool : IDisposable
                 candidate.Refuse(new PoolRefusal(SubmitOutcome.FeeTooLow, "the mempool is full, and other transactions of the batch have higher fee rates"));
             var accepted = judged.Where(one => one.IsAccepted).OrderBy(one => _pool.Find(one.Transaction!.Id)!.Arrival).ToList();
             await Save(accepted, evicted);
+            if (!isFromPeers) await _deferred.Flush();   // "already held" acknowledges a transaction that a peer has sent
 
             foreach (var candidate in judged)
             {
                 _refused.Remember(candidate);
-                if (keepOrphans && candidate.IsOrphan) _orphans.Add(candidate);
+                if (isFromPeers && candidate.IsOrphan) _orphans.Add(candidate);
             }
 
             return accepted;
@@ -327,7 +331,11 @@ internal sealed partial class Mempool : IDisposable
     private void Announce(List<CandidateTransaction> accepted, Guid? source)
     {
         var txids = accepted.ConvertAll(one => one.Transaction!.Id);
-        foreach (var some in txids.Chunk(MaxInventory)) _host.Announce(new TransactionNews(Hash256.Join(some), source, Again: false));
+        var isPushable = _network.MinBlockTime is not null && accepted.Count is > 0 and <= TransactionPushes.MaxBatch
+            && accepted.TrueForAll(one => one.Transaction!.Bytes.Length <= TransactionPushes.MaxLength);
+        var pushable = isPushable ? TransactionBatch.Of(accepted.Select(one => one.Transaction!.Bytes)) : null;
+        foreach (var some in txids.Chunk(MaxInventory))
+            _host.Announce(new TransactionNews(Hash256.Join(some), source, Again: false) { Pushable = pushable });
         _host.Publish([.. txids.Chunk(TransactionsAccepted.MaxTransactions).Select(TransactionsAccepted.Of)]);
     }
 

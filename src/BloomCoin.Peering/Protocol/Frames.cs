@@ -257,6 +257,7 @@ public static class MessageCaps
         MessageType.Amendment => AmendmentMessage.MaxLength,
         MessageType.GetAmendment => GetAmendmentMessage.MaxLength,
         MessageType.NeedBlock => NeedBlockMessage.MaxLength,
+        MessageType.Links => LinksMessage.MaxLength,
         MessageType.Tx => TxMessage.MaxLength,
         MessageType.GetTx => GetTxMessage.MaxLength,
         MessageType.Mempool => MempoolMessage.MaxLength,

@@ -69,6 +69,9 @@ public enum MessageType : byte
     /// <summary>A waiting sealer asks for a new block; see <see cref="NeedBlockMessage"/>.</summary>
     NeedBlock = 0x1a,
 
+    /// <summary>The sealers to which the sender is connected; see <see cref="LinksMessage"/>.</summary>
+    Links = 0x1b,
+
     /// <summary>One transaction; see <see cref="TxMessage"/>.</summary>
     Tx = 0x20,
 

@@ -107,3 +107,33 @@ public readonly ref struct NeedBlockMessage(ReadOnlySpan<byte> payload) : IMessa
     /// <inheritdoc/>
     public void Write(Span<byte> payload) => Payload.CopyTo(payload);
 }
+
+/// <summary>LINKS (0x1b): the keys of the sealers to which the sender is connected (spec/fast-blocks 4).</summary>
+/// <remarks>spec/wire-protocol 2. 0 u16 count (1 to 200); 2 count x key.</remarks>
+public readonly ref struct LinksMessage(HashList keys) : IMessage<LinksMessage>
+{
+    /// <summary>The most keys: those of two full lists of sealers.</summary>
+    public const int MaxCount = VoteSet.MaxVotes;
+
+    /// <summary>The longest payload, in bytes.</summary>
+    public const int MaxLength = sizeof(ushort) + (MaxCount * Hash256.Length);
+
+    /// <inheritdoc/>
+    public static MessageType Type => MessageType.Links;
+
+    public HashList Keys { get; } = keys.Within(1, MaxCount);
+
+    /// <inheritdoc/>
+    public int Length => Keys.CountedLength;
+
+    /// <inheritdoc/>
+    public static bool TryRead(ReadOnlySpan<byte> payload, out LinksMessage message, out ProtocolViolation violation)
+    {
+        var isValid = HashList.TryReadCounted(payload, 1, MaxCount, out var keys, out violation);
+        message = isValid ? new LinksMessage(keys) : default;
+        return isValid;
+    }
+
+    /// <inheritdoc/>
+    public void Write(Span<byte> payload) => Keys.WriteCounted(payload);
+}

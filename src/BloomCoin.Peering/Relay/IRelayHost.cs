@@ -1,6 +1,7 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Peering.Gossip;
 
 namespace BloomCoin.Peering.Relay;
 
@@ -12,6 +13,9 @@ public interface IRelayHost
     TimeProvider Time { get; }
 
     IEnumerable<RelayPeer> Peers { get; }
+
+    /// <summary>The votes that this process has verified. A replica in the same process does not verify them again.</summary>
+    SeenVotes Seen { get; }
 
     int TipHeight { get; }
 

@@ -1,3 +1,4 @@
+using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
@@ -21,6 +22,15 @@ public abstract class RelayPeer(IRelayHost host, SendLimits limits)
 
     public abstract PeerRank Rank { get; }
 
+    /// <summary>The key that the peer has proved; null if it has proved none.</summary>
+    public abstract Hash256? Key { get; }
+
+    /// <summary>Whether both ends have proved the key of a sealer.</summary>
+    public abstract bool IsBetweenSealers { get; }
+
+    /// <summary>The keys in the peer's last LINKS; null before the first.</summary>
+    public abstract IReadOnlySet<Hash256>? Links { get; set; }
+
     /// <summary>Whether the peer offers blocks.</summary>
     public virtual bool IsFullNode => true;
 
@@ -43,7 +53,16 @@ public abstract class RelayPeer(IRelayHost host, SendLimits limits)
     /// <summary>The commits of the last final block that the peer was sent.</summary>
     internal VoteSet? LastCommits { get; set; }
 
+    /// <summary>The keys in the last LINKS that the peer was sent; null before the first.</summary>
+    internal IReadOnlySet<Hash256>? ReportedLinks { get; set; }
+
+    /// <summary>The height that the peer's key has committed or passed, by its last vote on this connection.</summary>
+    internal int CommittedHeight { get; set; }
+
     internal PeerProofs Proofs => _proofs ?? Interlocked.CompareExchange(ref _proofs, new(this, host), null) ?? _proofs;
+
+    /// <summary>Returns whether the peer has reported a connection of its own to a sealer.</summary>
+    public bool Hears(Hash256 sealer) => Links?.Contains(sealer) == true;
 
     /// <summary>Returns the share of the send queue that would be used with some more bytes.</summary>
     public abstract double GetQueueLoad(int moreBytes);

@@ -18,6 +18,8 @@ public sealed class VoteAudience(IRelayHost host)
     /// <summary>The peers that get single votes; null when they must be selected again.</summary>
     private RelayPeer[]? _close;
 
+    public DirectLinks Links { get; } = new(host);
+
     /// <summary>
     /// All chosen peers by rank, then the strangers that were last the first to deliver a vote, then the oldest ones.
     /// </summary>
@@ -51,13 +53,29 @@ public sealed class VoteAudience(IRelayHost host)
     }
 
     /// <summary>Sends single votes to the close peers, except to the connection that delivered them.</summary>
+    /// <param name="votes">The votes.</param>
+    /// <param name="source">That connection. Without one, the votes are this node's own or a repetition, and none is postponed.</param>
     public void SendToClose(IEnumerable<VoteSet> votes, Guid? source)
     {
-        foreach (var payload in votes.Select(some => some.ToArray()))
+        foreach (var some in votes)
         {
-            foreach (var peer in Close.Where(peer => peer.Id != source && peer.Limits.TryTake(MessageType.Votes)))
-                peer.Send(new VotesMessage(payload));
+            var payload = some.ToArray();
+            foreach (var peer in Close.Where(peer => peer.Id != source))
+            {
+                if (source is not null && some.Keys.All(peer.Hears)) Links.Postpone(peer, some.Ballot.Height, () => Send(peer, payload));
+                else Send(peer, payload);
+            }
         }
+    }
+
+    /// <summary>Returns the peers that have a connection of their own to the sealer at the other end of a connection.</summary>
+    public List<RelayPeer> FindHearing(Guid? source) => Close.FirstOrDefault(peer => peer.Id == source)?.Key is { } sealer
+        ? [.. Close.Where(peer => peer.Id != source && peer.Hears(sealer))]
+        : [];
+
+    private static void Send(RelayPeer peer, byte[] votes)
+    {
+        if (peer.Limits.TryTake(MessageType.Votes)) peer.Send(new VotesMessage(votes));
     }
 
     private RelayPeer[] Select()

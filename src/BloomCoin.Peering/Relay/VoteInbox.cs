@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Peering.Relay;
@@ -21,8 +20,6 @@ internal sealed class VoteInbox(IRelayHost host, Action<RelayPeer> delivered)
     /// <summary>The most messages with another list hash that are kept until the definition changes.</summary>
     public const int MaxEarly = 128;
 
-    private readonly SeenVotes _seen = new(host.Time);
-
     /// <summary>Votes of new sealers often arrive just before this node has adopted their amendment.</summary>
     private readonly ConcurrentQueue<(RelayPeer Session, VoteSet Votes)> _early = [];
 
@@ -40,6 +37,7 @@ internal sealed class VoteInbox(IRelayHost host, Action<RelayPeer> delivered)
         }
 
         if (host.Network.Definition is not { } network) return;
+        DirectLinks.OnVotes(session, received);
         var scope = Scope;
         switch (scope.Screen(network, received))
         {
@@ -80,13 +78,13 @@ internal sealed class VoteInbox(IRelayHost host, Action<RelayPeer> delivered)
     /// <summary>Verifies votes and passes them on. Does not fail.</summary>
     private async Task Count(RelayPeer session, VoteSet votes, bool isQuorum)
     {
-        if (_seen.FindUnverified(votes) is { } unverified && !AreSigned(unverified))
+        if (host.Seen.FindUnverified(votes) is { } unverified && !AreSigned(unverified))
         {
             session.Violate(MessageType.Votes, $"a signature for block {votes.Ballot.Height} does not verify");
             return;
         }
 
-        if (!_seen.Record(votes, isQuorum)) return;
+        if (!host.Seen.Record(votes, isQuorum)) return;
         try
         {
             if (Interlocked.Increment(ref _inFlight) <= MaxInFlight && await host.AddVotes(votes, session.Id))

@@ -94,9 +94,10 @@ public sealed class VoteRelay
         }
     }
 
-    /// <summary>With fast blocks, sends the newest commits to the peers that lack them. Called once a second.</summary>
+    /// <summary>With fast blocks, reports the links, and sends the newest commits to the peers that lack them. Called once a second.</summary>
     public void Beat()
     {
+        Audience.Links.Report(Audience.Close);
         if (_host.Network.MinBlockTime is null || _final is not { } final || ReferenceEquals(final, _broadcast)) return;
         SendCommits(_broadcast = final, Audience.All);
     }
@@ -128,7 +129,10 @@ public sealed class VoteRelay
     {
         if (final is null || final.Ballot == _final?.Ballot) return;
         _final = final;
-        SendCommits(final, _host.Network.MinBlockTime is null ? Audience.All : Audience.Close);
+        var peers = _host.Network.MinBlockTime is null ? Audience.All : Audience.Close;
+        var hearsAll = peers.ToLookup(peer => peer.Links is not null && final.Keys.All(key => key == peer.Key || peer.Hears(key)));
+        SendCommits(final, hearsAll[false]);
+        foreach (var peer in hearsAll[true]) Audience.Links.Postpone(peer, final.Ballot.Height, () => SendCommits(_final, [peer]));
     }
 
     private static void SendCommits(VoteSet final, IEnumerable<RelayPeer> peers)

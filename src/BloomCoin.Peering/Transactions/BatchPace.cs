@@ -9,8 +9,8 @@ public sealed class BatchPace(TimeProvider time, bool hasFastBlocks = false)
     /// <summary>The shortest time between two batches.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The same with fast blocks. Each transaction of the last batch adds 0.8 ms, up to 50 ms at 750 a second.</summary>
-    public static readonly TimeSpan FastInterval = TimeSpan.FromMilliseconds(20);
+    /// <summary>The same with fast blocks. Each transaction of the last batch adds 0.8 ms, up to 50 ms at 500 a second.</summary>
+    public static readonly TimeSpan FastInterval = TimeSpan.FromMilliseconds(30);
 
     private readonly long _created = time.GetTimestamp();
 
@@ -21,7 +21,7 @@ public sealed class BatchPace(TimeProvider time, bool hasFastBlocks = false)
     /// <param name="lastBatch">The transactions in the batch before it.</param>
     public TimeSpan Begin(int lastBatch = 0)
     {
-        var interval = hasFastBlocks ? FastInterval + TimeSpan.FromMilliseconds(Math.Min(30, 0.8 * lastBatch)) : Interval;
+        var interval = hasFastBlocks ? FastInterval + TimeSpan.FromMilliseconds(Math.Min(20, 0.8 * lastBatch)) : Interval;
         var now = time.GetElapsedTime(_created);
         var end = new TimeSpan(Math.Clamp(_next.Ticks, now.Ticks, (now + interval).Ticks));   // a full batch may have left early
         _next = end + interval;

@@ -48,6 +48,9 @@ public abstract class TransactionPeer(SendLimits limits, TimeProvider time)
     /// <summary>True while announcements would only wait in the peer's send queue.</summary>
     public virtual bool IsCongested => false;
 
+    /// <inheritdoc cref="Relay.RelayPeer.Links"/>
+    public virtual IReadOnlySet<Hash256>? Links => null;
+
     /// <summary>Transactions that the peer has, because it announced, sent or received them. They are not announced to it.</summary>
     public KnownHashes Known { get; } = new(MaxKnown);
 
@@ -98,6 +101,9 @@ public abstract class TransactionPeer(SendLimits limits, TimeProvider time)
     /// <param name="txids">1 to 5000 txids of 32 bytes; none for an acknowledgement.</param>
     public abstract void Announce(byte[] txids);
 
+    /// <summary>Sends a TX that the peer has not requested. Only a peer with <see cref="Links"/> gets one.</summary>
+    public virtual void Push(ReadOnlyMemory<byte> transaction) => throw new NotSupportedException("this peer has reported no links");
+
     /// <summary>Sends txids, and counts them against the peer's window.</summary>
     public void SendInventory(byte[] txids)
     {
@@ -124,6 +130,14 @@ public abstract class TransactionPeer(SendLimits limits, TimeProvider time)
         limits.Reserve(MessageType.Mempool, pace.Inventories);
         if (pace.Txids is { } rate) limits.Reserve(MessageType.Tx, rate, txids.Length / HashLayout.Size);
         SendInventory(txids);
+    }
+
+    /// <summary>Pushes a transaction if the peer accepts that now.</summary>
+    internal bool TryPush(ReadOnlyMemory<byte> transaction)
+    {
+        if (Links is null || !Pace.HasWindow || !limits.TryTake(MessageType.Tx, TransactionPushes.Sent)) return false;
+        Push(transaction);
+        return true;
     }
 
     /// <summary>Returns whether the peer accepts a GET_TX now.</summary>

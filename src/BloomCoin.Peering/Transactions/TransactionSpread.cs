@@ -37,6 +37,12 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     private readonly RecentSet<Hash256> _newest = new(TransactionPeer.MaxKnown);
     private long _end, _dropped;
 
+    /// <summary>The sealers that have delivered the newest transactions. Peers that are connected to them get no announcement.</summary>
+    private readonly RecentMap<Hash256, Hash256> _senders = new(TransactionPeer.Window);
+
+    /// <summary>The transactions that the next round may push, and those of the current round.</summary>
+    private Dictionary<Hash256, ReadOnlyMemory<byte>> _nextPushes = [], _pushes = [];
+
     private readonly List<Announcement> _list = [];
 
     /// <summary>The inventory for the current peer, and the last one that was encoded.</summary>
@@ -65,19 +71,27 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     /// <param name="txids">Txids of 32 bytes.</param>
     /// <param name="source">The connection that sent the transactions; null for one of this node's clients.</param>
     /// <param name="again">True to announce them also to peers that know them.</param>
-    public void Add(byte[] txids, Guid? source, bool again)
+    /// <param name="pushable">The transactions of the txids, if sealers may get them instead.</param>
+    public void Add(byte[] txids, Guid? source, bool again, IReadOnlyList<ReadOnlyMemory<byte>>? pushable = null)
     {
         lock (_lock)
         {
             var batch = new Batch(source, again, time.GetTimestamp());
-            foreach (var id in Hash256.Split(txids))
+            foreach (var (index, id) in Hash256.Split(txids).Index())
             {
                 if (!again && _newest.Contains(id)) continue;
                 if (!again) _newest.Add(id);
-                _added.Enqueue(new Announcement(_end++, id, batch));
+                if (pushable is not null && _nextPushes.Count < TransactionPushes.Sent.Burst) _nextPushes[id] = pushable[index];
+                _added.Enqueue(new Announcement(_end++, id, batch, !again && _senders.TryGetValue(id, out var sender) ? sender : null));
                 if (_added.Count > maxBehind && _added.TryDequeue(out _)) _dropped++;
             }
         }
+    }
+
+    /// <summary>Notes that a sealer has delivered a transaction, before the mempool judges it.</summary>
+    public void NoteSender(Hash256 txid, Hash256 sealer)
+    {
+        lock (_lock) _senders.Set(txid, sealer);
     }
 
     /// <summary>Begins to announce to a peer. It gets later transactions only, and can request an inventory of the earlier ones.</summary>
@@ -129,6 +143,8 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
         {
             _list.AddRange(_added);
             _added.Clear();
+            (_pushes, _nextPushes) = (_nextPushes, _pushes);
+            _nextPushes.Clear();
             var excess = Math.Max(0, _list.Count - maxBehind);
             _list.RemoveRange(0, excess);
             _dropped += excess;
@@ -182,8 +198,12 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
             _inventory.Clear();
             for (; index < _list.Count && _inventory.Count < most && !(isProbed && sentNew == ProbeLength); index++)
             {
-                var (_, id, batch) = _list[index];
-                if (batch.Source == connection || (!batch.Again && peer.Known.Contains(id))) continue;
+                var (_, id, batch, sender) = _list[index];
+                if (batch.Source == connection || (sender is { } sealer && peer.Links?.Contains(sealer) == true)) continue;
+                if (!batch.Again && peer.Known.Contains(id)) continue;
+
+                // A push would overtake the announced transactions, among which its parent can be.
+                if (_inventory.Count == 0 && _pushes.TryGetValue(id, out var transaction) && peer.TryPush(transaction)) continue;
                 _inventory.Add(id);
                 if (!batch.Again) sentNew++;
             }
@@ -215,7 +235,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
 
     private sealed record Batch(Guid? Source, bool Again, long Added);
 
-    private readonly record struct Announcement(long Number, Hash256 Id, Batch Batch);
+    private readonly record struct Announcement(long Number, Hash256 Id, Batch Batch, Hash256? Sender);
 
     private readonly struct Position(long number) : IComparable<Announcement>
     {

@@ -81,7 +81,7 @@ internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
         return _payments[^1];
     }
 
-    private Transaction Submit(Machine node, Transaction payment)
+    public Transaction Submit(Machine node, Transaction payment)
     {
         var (silo, setbacks) = (node.Running, node.Database.Setbacks);
         silo?.Begin(async () =>

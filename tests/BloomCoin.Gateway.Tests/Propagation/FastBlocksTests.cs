@@ -101,12 +101,12 @@ public sealed class FastBlocksTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_phases_of_a_sealer_are_merged_after_10_ms()
+    public async Task The_phases_of_a_sealer_are_merged_after_50_ms()
     {
         var sealer = await Connect(Full, PeerRank.Sealer);
         await sealer.Peer.Send(TestPhases.Make(1).Frame(1));
         await sealer.Peer.ExpectAnswerToPing();
-        _gateway.Time.Advance(TimeSpan.FromMilliseconds(10));
+        _gateway.Time.Advance(TimeSpan.FromMilliseconds(50));
         _ = _gateway.Gossip.SealerInbox.Run(TestContext.Current.CancellationToken);
         await sealer.Peer.Expect(MessageType.Coherence);
     }
@@ -118,7 +118,7 @@ public sealed class FastBlocksTests : IAsyncDisposable
         Assert.Equal(isAccepted, _gateway.Gossip.Held.IsInWindow((uint)height));
     }
 
-    [Theory, InlineData(100, 20, 22), InlineData(500, 30, 34), InlineData(2000, 45, 50)]
+    [Theory, InlineData(100, 30, 33), InlineData(300, 37, 40), InlineData(2000, 45, 50)]
     public void Batches_are_short_at_low_rates_and_grow_with_the_load(int perSecond, int least, int most)
     {
         var (pace, wait) = (new BatchPace(_gateway.Time, hasFastBlocks: true), TimeSpan.Zero);

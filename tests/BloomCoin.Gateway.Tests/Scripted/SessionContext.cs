@@ -59,7 +59,7 @@ internal sealed class SessionContext : IDisposable, IAsyncDisposable
         {
             Nonce = nonce,
         };
-        Votes = new FinalityFeature(Context, Sessions);
+        Votes = new FinalityFeature(Context, Sessions, new SeenVotes(Time));
         Blocks = new BlockRelay(Context, Sessions, Votes.Relay.Votes.Audience, gossip);
         Relay = new TransactionRelay(Context);
         Gossip = new PhaseGossip(Context, Sessions, gossip);

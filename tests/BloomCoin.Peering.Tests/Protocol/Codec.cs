@@ -16,7 +16,7 @@ internal sealed record Codec(
         Of<GetHeadersMessage>(), Of<NotFoundMessage>(), Of<TxMessage>(), Of<GetTxMessage>(), Of<MempoolMessage>(),
         Of<PhaseMessage>(), Of<GetPhaseMessage>(), Of<CoherenceMessage>(), Of<AddrMessage>(), Of<GetAddrMessage>(),
         Of<PingMessage>(), Of<PongMessage>(), Of<VotesMessage>(), Of<GetVotesMessage>(),
-        Of<ApprovalsMessage>(), Of<AmendmentMessage>(), Of<GetAmendmentMessage>(), Of<NeedBlockMessage>(),
+        Of<ApprovalsMessage>(), Of<AmendmentMessage>(), Of<GetAmendmentMessage>(), Of<NeedBlockMessage>(), Of<LinksMessage>(),
     }.ToDictionary(codec => codec.Type);
 
     private static Codec Of<TMessage>()

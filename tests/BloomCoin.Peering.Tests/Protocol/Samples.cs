@@ -28,7 +28,7 @@ internal static class Samples
         MessageType.NeedBlock => "67748580" + HashA + HashB + HashB,
         MessageType.Approvals or MessageType.Amendment => HashA + HashB,
         MessageType.Tx => "01000000 00000000 00000000 00000000",
-        MessageType.GetTx => "0002" + HashA + HashB,
+        MessageType.GetTx or MessageType.Links => "0002" + HashA + HashB,
         MessageType.Mempool => "0002" + HashA + HashB,
         MessageType.Phase => "0000002a" + "3f5db3d7" + string.Concat(Enumerable.Range(0, 63).Select(j => $"{j:x2}01")),
         MessageType.GetPhase => "0003" + "00000029" + "0000002a" + "ffffffff",

@@ -117,6 +117,7 @@ public static class Wire
         MessageType.GetVotes or MessageType.GetAmendment => Frame(type, 0, 0, 0, 1),
         MessageType.NeedBlock => Frame(type, new byte[100]),
         MessageType.Approvals or MessageType.Amendment => Frame(type, new byte[100]),
+        MessageType.Links => Frame(new LinksMessage(new HashList(new byte[32]))),
         MessageType.Tx => Frame(type, new byte[100]),
         MessageType.GetTx => Frame(new GetTxMessage(new HashList(new byte[32]))),
         MessageType.Phase => Frame(type, new byte[134]),

@@ -42,7 +42,11 @@ internal sealed class Connection : RelayPeer, IPeerLink
 
     public Machine Remote => _other.Silo.Machine;
 
-    public Hash256? Key { get; }
+    public override Hash256? Key { get; }
+
+    public override bool IsBetweenSealers => Role == KeyRole.Sealer && _own.Keys.RoleOf(Node.NodeKey) == KeyRole.Sealer;
+
+    public override IReadOnlySet<Hash256>? Links { get; set; }
 
     /// <summary>Identifies it in the sync, and in the story.</summary>
     public string Address => field ??= $"{Remote.Name}:{Id.ToString()[4..8]}";
@@ -140,6 +144,11 @@ internal sealed class Connection : RelayPeer, IPeerLink
         Send(MessageType.Headers, to => to.OnAnnounced(tip.Hash, tip.Height));
     }
 
+    public void AnnounceIfUnknown()
+    {
+        if (KnownBlocks.Add(Silo.Writer.Tip.Hash)) Announce();
+    }
+
     public override void Send<TMessage>(scoped TMessage message)
     {
         var payload = new byte[message.Length];
@@ -159,6 +168,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
             return;
         }
 
+        if (Node.Links.OnMessage?.Invoke(Node.Number, Remote.Number, type) == false) return;
         var arrival = World.Time.Elapsed + delay;
         if (kind is null) arrival = _lastArrival = arrival > _lastArrival ? arrival : _lastArrival;
         if (AccessRules.MayReceive(type, _back._access))
@@ -250,6 +260,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
         if (type == MessageType.Votes) relay.Votes.OnVotes(this, Read<VotesMessage>(payload));
         if (type == MessageType.GetVotes) relay.Votes.OnQuestion(this, Read<GetVotesMessage>(payload));
         if (type == MessageType.NeedBlock) relay.Votes.Requests.OnRequest(this, Read<NeedBlockMessage>(payload));
+        if (type == MessageType.Links) relay.Votes.Audience.Links.OnLinks(this, Read<LinksMessage>(payload));
         if (type == MessageType.Approvals) relay.Approvals.OnApprovals(this, Read<ApprovalsMessage>(payload));
         if (type == MessageType.Amendment) relay.Proofs.OnProof(this, Read<AmendmentMessage>(payload));
         if (type == MessageType.GetAmendment) relay.Proofs.OnQuestion(this, Read<GetAmendmentMessage>(payload));
@@ -284,7 +295,15 @@ internal sealed class PaymentLink(Connection connection, Gateway gateway) : Tran
 
     public override RelayPace Pace => gateway.Network.MinBlockTime is null ? RelayPace.WithWindow(Rank) : RelayPace.WithFastBlocks(Rank);
 
+    public override IReadOnlySet<Hash256>? Links => connection.Links;
+
     private PaymentRelay Relay => gateway.Payments;
+
+    public override void Push(ReadOnlyMemory<byte> transaction) => connection.Send(
+        MessageType.Tx,
+        to => Transaction.TryParse(transaction, out var pushed, out _) && !gateway.Drops()
+            ? to.Payments.OnTransaction(pushed.Id.ToArray(), transaction)
+            : Task.CompletedTask);
 
     public override void Announce(byte[] txids) => connection.Send(MessageType.Mempool, to => to.Payments.OnInventory(txids));
 
@@ -316,6 +335,7 @@ internal sealed class PaymentLink(Connection connection, Gateway gateway) : Tran
     private async Task OnTransaction(byte[] txid, ReadOnlyMemory<byte> transaction)
     {
         Relay.Requests.Deliver(this, txid);
+        if (Links is not null) Relay.Spread.NoteSender(new Hash256(txid), connection.Key!.Value);
         var isJudged = await gateway.Silo.Try(async () =>
         {
             var outcome = (await gateway.Silo.Pool.Submit(TransactionBatch.Of([transaction]), Connection)).Verdicts[0].Outcome;

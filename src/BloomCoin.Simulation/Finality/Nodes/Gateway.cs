@@ -38,6 +38,9 @@ internal sealed class Links
     /// <summary>Sees every step of finality that a database has stored, with its definition and the state before it.</summary>
     public Action<Machine, NetworkDefinition, FinalityState, FinalityStep>? OnStep { get; set; }
 
+    /// <summary>Sees every message from one node to another, and returns false to lose it without ending the connection.</summary>
+    public Func<int, int, MessageType, bool>? OnMessage { get; set; }
+
     /// <summary>Sees every new tip of a node.</summary>
     public Action<Silo>? OnTip { get; set; }
 
@@ -80,6 +83,8 @@ internal sealed class Gateway : IRelayHost
 
     public IEnumerable<RelayPeer> Peers => Connections.ToList();
 
+    public SeenVotes Seen => field ??= new(Time);
+
     public int TipHeight => Silo.Writer.Tip.Height;
 
     public VoteScope? Finality { get; set; }
@@ -103,8 +108,12 @@ internal sealed class Gateway : IRelayHost
         _hasMissedTip = Drops();
         if (_hasMissedTip) return;
         var tip = change.Blocks[^1].Hash;
-        var peers = Connections.Where(peer => peer.Id != change.Source && (peer.KnownBlocks.Add(tip) || change.IsByVotes));
-        new BlockSpread(GossipStrategies.DefaultFanout, World.Random).Send(
+        var hearing = Relay.Votes.Audience.FindHearing(change.Source);
+        foreach (var peer in hearing.Cast<Connection>())
+            Relay.Votes.Audience.Links.Postpone(peer, change.To, () => peer.AnnounceIfUnknown());
+        var peers = Connections.Where(peer => peer.Id != change.Source && !hearing.Contains(peer))
+            .Where(peer => peer.KnownBlocks.Add(tip) || change.IsByVotes).ToList();
+        new BlockSpread(Math.Max(GossipStrategies.DefaultFanout, peers.Count(peer => peer.Links is not null)), World.Random).Send(
             [.. peers], peer => change is { Blocks: [var block], IsByVotes: false } && peer.Push(block.Block), peer => peer.Announce());
     }
 
@@ -157,6 +166,7 @@ internal sealed class Gateway : IRelayHost
         foreach (var peer in Connections.ToList()) peer.CheckDeadlines();
         foreach (var dialler in Diallers) dialler.DialIfDue();
         foreach (var peer in Connections.FindAll(_ => _hasMissedTip)) peer.Announce();
+        foreach (var peer in Connections.FindAll(peer => peer.Links is not null)) peer.AnnounceIfUnknown();
         _hasMissedTip = false;
         Relay.Beat();
         Payments.SendDue();
@@ -260,7 +270,7 @@ internal sealed class PaymentRelay
     public void OnNews(TransactionNews news)
     {
         if (news.Rivals is { } rivals) Rivals.Add(rivals.Split());
-        Spread.Add(news.Txids, news.Source, news.Again);
+        Spread.Add(news.Txids, news.Source, news.Again, news.Pushable?.Split());
         Spread.Announce();
     }
 

@@ -1,0 +1,96 @@
+using BloomCoin.Chain;
+using BloomCoin.Chain.Finality;
+using BloomCoin.Peering.Protocol;
+
+namespace BloomCoin.Peering.Relay;
+
+/// <summary>Spares sealers the copies of what they get from each other directly (spec/fast-blocks 4). Thread-safe.</summary>
+/// <remarks>
+/// Each sealer reports to which others it is connected. A liar can send a block or a vote to only some of them, and a link can fail
+/// unnoticed. So a copy is only postponed: it is sent after all, unless its receiver commits that height in time.
+/// </remarks>
+public sealed class DirectLinks(IRelayHost host)
+{
+    /// <summary>How long a copy waits. Half the wait for an older sealer, so a sealer that needs the copy still has its turn.</summary>
+    public static readonly TimeSpan LateAfter = TimeSpan.FromMilliseconds(200);
+
+    private readonly Lock _lock = new();
+
+    /// <summary>The oldest first. Only what the chain has counted or stored is postponed, so sealers' signatures bound the number.</summary>
+    private readonly Queue<Copy> _postponed = new();
+
+    private bool IsOn => host.Network.MinBlockTime is not null;
+
+    /// <summary>Sends LINKS to the sealers among the peers, if the keys have changed since the last one. Called once a second.</summary>
+    public void Report(IEnumerable<RelayPeer> peers)
+    {
+        if (!IsOn) return;
+        var sealers = peers.Where(peer => peer.IsBetweenSealers).ToList();
+        var keys = sealers.Select(peer => peer.Key!.Value).Distinct().Take(LinksMessage.MaxCount).ToHashSet();
+        foreach (var peer in sealers.Where(peer => peer.ReportedLinks?.SetEquals(keys) != true))
+        {
+            peer.ReportedLinks = keys;
+            peer.Send(new LinksMessage(new HashList(Hash256.Join([.. keys]))));
+        }
+    }
+
+    public void OnLinks(RelayPeer peer, LinksMessage message)
+    {
+        if (IsOn && peer.IsBetweenSealers) peer.Links = Hash256.Split(message.Keys.Bytes).ToHashSet();
+    }
+
+    /// <summary>Notes how far a peer has come by its own votes. They are not verified, because a false one only costs the peer its copies.</summary>
+    public static void OnVotes(RelayPeer peer, VoteSet votes)
+    {
+        if (peer.Links is null || !votes.Keys.Contains(peer.Key!.Value)) return;
+        peer.CommittedHeight = votes.Ballot.Kind == VoteKind.Commit ? votes.Ballot.Height : votes.Ballot.Height - 1;
+    }
+
+    /// <summary>Sends a copy after <see cref="LateAfter"/>, unless the peer has committed its height by then.</summary>
+    public void Postpone(RelayPeer peer, int height, Action send)
+    {
+        lock (_lock)
+        {
+            _postponed.Enqueue(new Copy(peer, height, host.Time.GetTimestamp(), send));
+            if (_postponed.Count > 1) return;
+        }
+
+        _ = SendLate();
+    }
+
+    /// <summary>Runs while copies wait.</summary>
+    private async Task SendLate()
+    {
+        for (TimeSpan? pause = LateAfter; pause is not null;)
+        {
+            await Task.Delay(pause.Value, host.Time);
+            (var late, pause) = TakeLate();
+            try
+            {
+                foreach (var copy in late) copy.Send();
+            }
+            catch (Exception exception)
+            {
+                host.LogVotesUnavailable(exception);
+            }
+        }
+    }
+
+    /// <summary>Removes the copies that are late or needless. Returns the late ones, and the time until the next one is.</summary>
+    private (List<Copy> Late, TimeSpan? Pause) TakeLate()
+    {
+        var late = new List<Copy>();
+        using var locked = _lock.EnterScope();
+        for (; _postponed.TryPeek(out var copy); _postponed.Dequeue())
+        {
+            if (copy.Peer.CommittedHeight >= copy.Height || !copy.Peer.IsOpen) continue;
+            var rest = LateAfter - host.Time.GetElapsedTime(copy.Since);
+            if (rest > TimeSpan.Zero) return (late, TimeSpan.FromMilliseconds(Math.Ceiling(rest.TotalMilliseconds)));
+            late.Add(copy);
+        }
+
+        return (late, null);
+    }
+
+    private sealed record Copy(RelayPeer Peer, int Height, long Since, Action Send);
+}
