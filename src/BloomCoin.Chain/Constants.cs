@@ -19,6 +19,7 @@ public static class Constants
     public const double CoherenceTolerance = 0.01;
 
     /// <summary>The number of consecutive rounds above the threshold that seal a block: the Lucas number L4.</summary>
+    // A block without payments is stored in 592 bytes. Tests: CertificateRuleTests, JudgementCostTests.
     public const int RequiredRounds = 7;
 
     /// <summary>The number of oscillators in a genesis block and in the blocks that this node mines.</summary>

@@ -21,6 +21,7 @@ public sealed record NetworkDefinition(
     public const uint ShortestFastBlockMs = 100, LongestFastBlockMs = 1000;
 
     /// <summary>The largest number of sealers.</summary>
+    // Bounds the recorded requests for a new block too. Tests: VoteRelayTests.
     public const int MaxSealers = NetworkLimits.MaxSealers;
 
     /// <summary>The largest number of members.</summary>

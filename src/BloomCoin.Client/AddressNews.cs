@@ -9,6 +9,7 @@ namespace BloomCoin.Client;
 internal sealed class AddressNews(IBloomClient node, TimeProvider time)
 {
     /// <summary>The most followers that query the node at a time.</summary>
+    // Tests: AddressNewsTests.
     public const int MaxQueries = 3;
 
     private static readonly ConditionalWeakTable<IBloomClient, AddressNews> Shared = [];

@@ -13,7 +13,7 @@ public sealed class BloomClientOptions
     public const string TlsSection = $"{Section}:{nameof(Tls)}";
 
     /// <summary>The Orleans client ports of the node's silos. One is enough; with several, the client stays connected when one silo fails.</summary>
-    /// <value>HOST:PORT each; 127.0.0.1:30000 by default.</value>
+    /// <value>HOST:PORT each; by default <c>127.0.0.1:30000</c>.</value>
     public IList<string> Gateways { get; } = [];
 
     /// <summary>
@@ -23,8 +23,11 @@ public sealed class BloomClientOptions
     /// <value>An Npgsql connection string; none by default.</value>
     public string? ConnectionString { get; set; }
 
-    /// <summary>One of the node's tokens. It gives its right to all calls, also to those through <c>IGrainFactory</c>.</summary>
-    /// <value>None by default: the client then has the node's <c>Bloom:Cluster:ClientRights</c>.</value>
+    /// <summary>
+    /// One of the node's tokens. It gives its right to all calls, also to those through <c>IGrainFactory</c>. Without a token, the client
+    /// has the node's <c>Bloom:Cluster:ClientRights</c>.
+    /// </summary>
+    /// <value>A token; none by default.</value>
     public string? Token { get; set; }
 
     /// <summary>How long a starting client retries to connect before the start fails.</summary>

@@ -10,6 +10,7 @@ namespace BloomCoin.Client;
 internal sealed class FollowedAddresses
 {
     /// <summary>The number of blocks in memory. A follower that is further behind queries the node.</summary>
+    // Memory: 40 MB of a gateway. Tests: AddressNewsTests.
     public const int MaxBlocks = 64;
 
     /// <summary>The most payments of these blocks, and as many pending ones.</summary>

@@ -11,6 +11,7 @@ internal static class SpentOutputs
     public const int MaxOutputs = 1000;
 
     /// <summary>The number of outputs to read for one answer. The largest block spends 300 000, which would take seconds.</summary>
+    // Memory: 3 MB of a gateway, for a page of a history. Tests: BooksTests.
     public const int MaxInAll = 10_000;
 
     /// <summary>The size of the pending transactions to read in one call.</summary>

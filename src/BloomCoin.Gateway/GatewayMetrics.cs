@@ -22,16 +22,22 @@ internal sealed class GatewayMetrics
     {
         (_context, _sessions, _transactions, _phases) = (context, sessions, transactions, phases);
         var meter = meters.CreateBloomMeter();
-        meter.CreateObservableGauge("bloom.gateway.connections", Connections, "{connection}", "Established connections, by direction.");
-        meter.CreateObservableCounter("bloom.gateway.refusals", () => admission.Refusals.Measure(), "{connection}", "Refused inbound connections, by reason.");
-        meter.CreateObservableGauge("bloom.gateway.queue", () => Each(Length), "1", "Length of the queues that all peers share, in the unit of each queue.");
-        meter.CreateObservableGauge("bloom.gateway.queue_limit", () => Each(Limit), "1", "Maximum length of these queues.");
-        meter.CreateObservableCounter("bloom.gateway.queue_dropped", () => Each(Dropped), "1", "Items that were dropped because their queue was full.");
+        meter.CreateObservableGauge("bloom.gateway.connections", Connections, "{connection}",
+            "Established connections. Labels: direction.");
+        meter.CreateObservableCounter("bloom.gateway.refusals", () => admission.Refusals.Measure(), "{connection}",
+            "Refused inbound connections. Labels: reason.");
+        meter.CreateObservableGauge("bloom.gateway.queue", () => Each(Length), "1",
+            "Length of a queue that all peers share, in the queue's own unit. Labels: queue.");
+        meter.CreateObservableGauge("bloom.gateway.queue_limit", () => Each(Limit), "1",
+            "Maximum length of a queue that all peers share. Labels: queue.");
+        meter.CreateObservableCounter("bloom.gateway.queue_dropped", () => Each(Dropped), "1",
+            "Transactions, phases or connections that were dropped because a queue was full. Labels: queue.");
         meter.CreateObservableGauge("bloom.gateway.unsent", () => Unsent().Sum(), "By", "Unsent bytes of all connections.");
         meter.CreateObservableGauge("bloom.gateway.unsent_largest", () => Unsent().DefaultIfEmpty().Max(), "By", "Unsent bytes of the connection with the most.");
         meter.CreateObservableGauge("bloom.gateway.answers", () => sessions.All.Sum(session => session.WaitingAnswers), "{answer}",
             "Requests of peers that are not answered yet.");
-        meter.CreateObservableGauge("bloom.gateway.paced", Paced, "By", "Bytes that wait for bandwidth, by rank.");
+        meter.CreateObservableGauge("bloom.gateway.paced", Paced, "By",
+            "Bytes that Bloom:Gateway:BandwidthLimit holds back. Labels: rank.");
         meter.CreateObservableGauge("bloom.gateway.bandwidth_limit", () => context.Capacity.Bandwidth.Limit, "By",
             "Bytes that the gateway may send in a second; 0 without a limit.");
     }

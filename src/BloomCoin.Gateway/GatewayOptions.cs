@@ -11,84 +11,82 @@ public sealed class GatewayOptions
 {
     public const string Section = "Bloom:Gateway";
 
-    /// <summary>The address and port that peers connect to.</summary>
-    /// <value>address:port; 127.0.0.1:8333 by default. Port 0 selects a free port.</value>
+    /// <summary>The address and port to which peers connect. Port 0 selects a free port.</summary>
     [Endpoint, Description("an address and port, such as 0.0.0.0:8333 or [::]:8333")]
     public string Listen { get; init; } = "127.0.0.1:8333";
 
-    /// <summary>
-    /// The address to announce to peers. Set it if it differs from <see cref="Listen"/>, for example behind a load balancer or
-    /// router.
-    /// </summary>
-    /// <value>address:port; none by default.</value>
+    /// <summary>The address to announce to peers, if it differs from <c>Listen</c>, for example behind a load balancer or router.</summary>
     [Endpoint, Description("an address and port, such as 203.0.113.7:8333")]
     public string? ExternalAddress { get; init; }
 
-    /// <summary>Peers to which this node maintains a connection.</summary>
-    /// <value>address:port or name:port each; none by default.</value>
+    /// <summary>Peers to which the node always stays connected.</summary>
     [HostAndPort, Description("a host and port, such as 203.0.113.7:8333 or seed.example.org:8333")]
     public IReadOnlyList<string> Connect { get; init; } = [];
 
     /// <summary>
-    /// The maximum number of inbound connections. A further connection replaces the least useful one or is refused. An idle connection costs
-    /// 6 KB.
+    /// The maximum number of inbound connections. A further connection replaces the least useful one or is refused. Each peer
+    /// <see href="docs/limits.md#one-gateway">takes memory</see> and an open file.
     /// </summary>
-    /// <value>1 to 100000; 125 by default (spec/wire-protocol 6.1, max_connections).</value>
     [Range(1, 100_000), Description("1 to 100000 connections")]
     public int MaxConnections { get; init; } = 125;
 
-    /// <summary>Whether the gateway slowly disconnects strangers after another one has joined, so that some arrive there.</summary>
-    /// <value>true by default; false for gateways that do not share one address.</value>
+    /// <summary>
+    /// Whether the gateway slowly disconnects strangers so that <see href="docs/operations.md#scale">a new gateway gets its share</see>.
+    /// Set it to false if the gateways do not share one address.
+    /// </summary>
     [Description("true or false")]
     public bool Balance { get; init; } = true;
 
     /// <summary>
-    /// Whether loopback, private and link-local addresses (127.0.0.1, 10.0.0.0/8, fe80::/10 and others) are accepted from peers, announced to
-    /// them and dialled.
+    /// Whether the node accepts loopback, private and link-local addresses from peers, announces them and connects to them.
     /// </summary>
-    /// <value>true or false; by default false on mainnet and true on all other networks.</value>
+    /// <value>By default false on mainnet, true on other networks.</value>
     [Description("true or false")]
     public bool? AllowPrivateAddresses { get; init; }
 
-    /// <summary>The number of outbound connections that the node chooses itself, in addition to those in <see cref="Connect"/>.</summary>
-    /// <value>0 to 100000; 8 by default (spec/wire-protocol 6.1, max_peers). 0 disables the search for peers.</value>
+    /// <summary>
+    /// The number of peers that the node finds and connects to by itself, in addition to <c>Connect</c>. 0 disables the search.
+    /// </summary>
     [Range(0, 100_000), Description("0 to 100000 connections")]
     public int MaxPeers { get; init; } = 8;
 
-    /// <summary>The most connections that the node opens in addition while its peers limit a sync. None if <see cref="MaxPeers"/> is 0.</summary>
-    /// <value>0 to 50; 50 by default (connection_pool_size).</value>
+    /// <summary>
+    /// The most connections that the node opens in addition while its peers limit a sync, one a second. The node closes the least recently
+    /// used, and all after the sync. It opens none if <c>MaxPeers</c> is 0.
+    /// </summary>
     [Range(0, 50), Description("0 to 50 connections")]
     public int PoolSize { get; init; } = 50;
 
     /// <summary>
-    /// Nodes from which a new node gets its first addresses, in addition to the seeds in the network's definition. A name can resolve to many of them.
+    /// Where the node gets its first addresses of other nodes, in addition to the seeds in the network's definition. A host name stands for
+    /// all its addresses, and the default port is 8333. A node that has had no peer for 5 s dials the seeds again.
     /// </summary>
-    /// <value>Names or IP addresses, with an optional port (8333 by default); none by default.</value>
     [Seed, Description(SeedAttribute.Accepted)]
     public IReadOnlyList<string> Seeds { get; init; } = [];
 
     /// <summary>
-    /// The maximum number of bytes that this gateway sends to all peers in a second. Messages over the limit wait and are not dropped. Blocks and
-    /// headers have precedence; PONG and requests never wait.
+    /// The bytes per second that the gateway sends to all peers. Messages over the limit wait,
+    /// <see href="docs/spec/wire-protocol.md#64-bandwidth-and-unsent-bytes">those for strangers longest</see>. PONG, votes and requests
+    /// wait only when strangers cause more of them than the limit allows.
     /// </summary>
-    /// <value>At least 1000 B/s, or 0 for unlimited; by default 1000000 on mainnet (spec/wire-protocol 6) and 20000000 on other networks.</value>
+    /// <value>By default <c>1000000</c> on mainnet, <c>20000000</c> on other networks.</value>
     [Bandwidth, Description("0 for unlimited, else at least 1000 B/s")]
     public long? BandwidthLimit { get; init; }
 
     /// <summary>
-    /// The messages of each type that one peer may send in a minute. The budget of an address follows from them. Messages over the limit
-    /// are dropped; more than three times the limit closes the connection. Answers to requests do not count.
+    /// The messages of a type that one peer may send in a minute; 0 for no limit. Answers to requests do not count. Messages over the limit
+    /// are dropped, and three times as many close the connection. All peers of one address share 16 times the limit; on mainnet, or if you
+    /// lower the limit, they share the limit itself. Peers with <see href="docs/spec/networks.md#5-message-rates">fast relay</see> keep its
+    /// higher limits. A limit below 100 for <c>MEMPOOL</c> or <c>GET_TX</c> switches fast relay off.
     /// </summary>
-    /// <value>0 (unlimited) or more for each message type; by default the limits of spec/wire-protocol 6.3 and spec/networks 5.</value>
+    /// <value>By default <see href="docs/spec/networks.md#5-message-rates">the network's</see>.</value>
     [RateLimits, Description("0 or more a minute, by message type such as TX")]
     public IReadOnlyDictionary<string, int> RateLimits { get; init; } = new Dictionary<string, int>(StringComparer.Ordinal);
 
     /// <summary>
-    /// Networks whose peers are trusted (spec/networks 4): miners follow their phases, blocks that they send always have room, and they are neither
-    /// evicted nor banned for their score. If a proxy on this machine forwards connections, all peers have loopback addresses; then remove loopback
-    /// from this list.
+    /// The addresses of <see href="docs/configuration.md#trusted-peers">trusted peers</see>, besides those that prove a key of the network.
+    /// If a proxy on this machine forwards connections, all peers have loopback addresses; then remove loopback from this list.
     /// </summary>
-    /// <value>IP addresses, or networks in CIDR form, separated by commas; loopback by default; an empty value trusts nobody.</value>
     [Networks, Description("IP addresses and networks, separated by commas, such as 127.0.0.0/8,::1; empty for none")]
     public string Trusted { get; init; } = TrustedNetworks.LoopbackText;
 
@@ -102,23 +100,25 @@ public sealed class GossipOptions
     public const string Section = "Bloom:Gossip";
 
     /// <summary>
-    /// The gossip strategy for phases (spec/wire-protocol 4.5): eager sends them, lazy announces them, and adaptive is eager above a coherence
-    /// of 0.8.
+    /// How phases are relayed. Eager sends them to some peers. Lazy announces them to all peers, and sends them on request. Adaptive is
+    /// eager above a merged coherence of 0.8.
     /// </summary>
-    /// <value>eager, lazy or adaptive; by default adaptive on mainnet and eager on other networks.</value>
+    /// <value>By default <c>adaptive</c> on mainnet, <c>eager</c> on other networks.</value>
     [AllowedValues(null, GossipStrategies.Eager, GossipStrategies.Lazy, GossipStrategies.Adaptive), Description("eager, lazy or adaptive")]
     public string? Strategy { get; init; }
 
     /// <summary>
-    /// The number of peers that receive a new block, while the others receive its header, and that receive a PHASE in an eager round. A larger number
-    /// spreads both faster and costs a block, or 151 B, for each peer.
+    /// The number of peers that get a complete new block, while the others get its header. As many get the phases in an eager round. A
+    /// larger number spreads both faster, and costs a block, or 151 bytes, for each peer.
     /// </summary>
-    /// <value>1 to 32 peers; 3 by default (spec/wire-protocol 4 and 5).</value>
     [Range(1, 32), Description("1 to 32 peers")]
     public int Fanout { get; init; } = GossipStrategies.DefaultFanout;
 
-    /// <summary>The time between gossip rounds. Miners adopt the merged phases at the same interval.</summary>
-    /// <value>00:00:00.100 to 00:10:00; by default 00:00:10 on mainnet and 00:00:01 on other networks (spec/networks 4.3).</value>
+    /// <summary>
+    /// The time between gossip rounds for phases, and between the merges that a miner adopts. From 3 s on, sharing phases gains little. An
+    /// additional round starts when the merged coherence exceeds 0.8 or z_c.
+    /// </summary>
+    /// <value>By default <c>00:00:10</c> on mainnet, <c>00:00:01</c> on other networks.</value>
     [Range(typeof(TimeSpan), "00:00:00.100", "00:10:00"), Description("00:00:00.100 to 00:10:00 (hours:minutes:seconds)")]
     public TimeSpan? Interval { get; init; }
 

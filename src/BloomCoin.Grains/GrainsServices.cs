@@ -26,6 +26,7 @@ public static class GrainsServices
     /// <summary>
     /// The size of the grain location cache: about 300 B per entry. Orleans' default of a million entries would let remote peers fill more memory.
     /// </summary>
+    // Memory: 30 MB of a gateway.
     private const int LocationCacheSize = 100_000;
 
     private static readonly Type[] ComputeMetrics =

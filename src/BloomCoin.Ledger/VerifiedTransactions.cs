@@ -13,6 +13,7 @@ namespace BloomCoin.Ledger;
 internal sealed class VerifiedTransactions
 {
     /// <summary>The largest number of transactions: more than a full block has.</summary>
+    // Memory: 5 MB. Tests: JudgementCostTests.
     public const int Limit = 50_000;
 
     private readonly Lock _lock = new();

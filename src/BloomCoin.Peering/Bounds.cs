@@ -5,7 +5,7 @@ namespace BloomCoin.Peering;
 
 /// <summary>
 /// The bounds of what the peers of a gateway share (docs/architecture.md). Bytes derive from the longest block, and numbers of
-/// transactions from the longest inventory. A test adds up docs/limits.md, and compares the sum with the memory of a pod.
+/// transactions from the longest inventory. A test adds up the memory that docs/limits.md and comments ascribe to a gateway.
 /// </summary>
 public static class Bounds
 {
@@ -21,6 +21,7 @@ public static class Bounds
     public const int RatesPerKey = 4, SyncPeersPerKey = 2;
 
     /// <summary>The new blocks from one key that are being validated, and the bytes of these and of those that are arriving.</summary>
+    // These blocks may exceed IncomingBlocks. Tests: KeyShareTests.
     public const int BlocksPerKey = 4, BlockBytesPerKey = 2 * Block;
 
     /// <summary>The unsent bytes of all connections, and of one.</summary>
@@ -39,15 +40,19 @@ public static class Bounds
     public const int SharedBlocks = 4 * Block, SharedBlocksOfStrangers = SharedBlocks - (2 * Block);
 
     /// <summary>The concurrent reads for the answers to one tier. Sealers have no limit.</summary>
+    // Tests: SaturationTests.
     public const int Reads = 16;
 
     /// <summary>The requests of one peer that wait for their answers.</summary>
+    // Further requests are dropped. Tests: AnswerTests.
     public const int RequestsPerPeer = 32;
 
     /// <summary>The transactions that are requested from one peer. A trusted peer may be the only one that has a burst.</summary>
+    // Tests: FetchingTests.
     public const int WantedPerPeer = Inventory, WantedPerTrusted = 4 * Inventory;
 
     /// <summary>The requested transactions from which on announcements of strangers are ignored. Other peers may double them.</summary>
+    // Memory: 20 MB of a gateway. Tests: FetchingTests.
     public const int Wanted = 10 * Inventory;
 
     /// <summary>The transactions at which a line for the mempool is full. Those that were requested before still join it.</summary>
@@ -57,6 +62,7 @@ public static class Bounds
     public const int InboxBytes = Block / 4;
 
     /// <summary>The announcements of transactions that some peer has not received.</summary>
+    // Memory: 5 MB of a gateway. A longer backlog is read from the mempool again. Tests: TellingTests.
     public const int Announcements = 10 * Inventory;
 
     /// <summary>How long an answer waits for a read and for memory. The peer is then told to ask others.</summary>

@@ -7,6 +7,7 @@ namespace BloomCoin.Peering;
 /// a paused virtual machine, for example, loses time on both of its clocks. Written by one thread.
 /// </remarks>
 /// <param name="time">The clock.</param>
+// Memory: 200 bytes for each peer. Tests: PeerClockTests, PeerConditionsTests.
 public sealed class PeerClock(TimeProvider time)
 {
     /// <summary>The time for which a block counts. The longest pause between two blocks of a sealed network is ten minutes.</summary>

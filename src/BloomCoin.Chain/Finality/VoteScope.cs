@@ -8,6 +8,7 @@ namespace BloomCoin.Chain.Finality;
 public sealed record VoteScope(int FinalHeight, Hash256 FinalBlock, SealerList? FinalList, int TipHeight)
 {
     /// <summary>Votes that are no quorum count only this many heights below and above the tip.</summary>
+    // Memory: the votes take 1 MB with 3 sealers that all lie, 30 MB with 100. Tests: VotePoolTests.
     public const int Window = 100;
 
     /// <summary>

@@ -17,11 +17,11 @@ public static class BloomCommand
         Queries and controls a BloomCoin node.
 
         Query:    status, tip, blocks, block, header, tx, mempool, phases, addresses
-        Wallet:   keygen, balance, history, pay, request, send, receipt, verify
+        Wallet:   keygen, address, balance, history, pay, request, send, receipt, verify
         Monitor:  watch, top, events
-        Peers:    peers, peer, connect, disconnect, bans, ban, unban
+        Peers:    peers, peer, connect, disconnect, scores, bans, ban, unban
         Blocks:   import, export, backup
-        Networks: network
+        Networks: network, resume
         Shell:    completion
 
         Exit codes:

@@ -9,7 +9,7 @@ namespace BloomCoin.Client.Tls;
 /// </summary>
 public sealed class TlsFiles
 {
-    /// <summary>The certificate of this side, followed by the intermediate certificates up to its CA.</summary>
+    /// <summary>The certificate of this side. Switches on TLS, and requires <see cref="Key"/> and <see cref="Authority"/>.</summary>
     /// <value>A path, relative to the working directory; none by default.</value>
     [MinLength(1), Description("a PEM file with the certificate, followed by the intermediate certificates")]
     public string? Certificate { get; set; }

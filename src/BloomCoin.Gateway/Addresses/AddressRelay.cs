@@ -205,6 +205,7 @@ internal sealed class Seeds(
     Func<IReadOnlyList<DnsEndPoint>> seeds, GatewayContext context, AddressRelay addresses, Func<string, CancellationToken, Task<IPAddress[]>> resolve)
 {
     /// <summary>The number of addresses taken from one name. DNS answers are as untrusted as peers.</summary>
+    // Tests: SeedTests.
     public const int MaxAddresses = 256;
 
     /// <summary>Seeds are used while the address book has fewer addresses than this, or the node has no peers.</summary>

@@ -15,6 +15,7 @@ namespace BloomCoin.Gateway.Blocks;
 internal sealed class NewestHeaders(TipView tip, TimeProvider time, int capacity = NewestHeaders.Limit)
 {
     /// <summary>The most headers that are cached. With fast blocks, those of as many seconds.</summary>
+    // Memory: 60 KB of a gateway. Tests: NewestHeadersTests.
     public const int Limit = 64;
 
     private readonly SingleFlight<(Hash256 Tip, int Start, int Count), HeaderRange> _calls = new(Bounds.Reads, TimeSpan.Zero, time);

@@ -11,6 +11,7 @@ namespace BloomCoin.Gateway.Connections;
 /// </remarks>
 internal static class FrameMemory
 {
+    // Memory: 7 MiB of a gateway. Tests: FrameMemoryTests.
     private const int MaxShared = 256 * 1024, MaxPooled = 2 * 1024 * 1024;
 
     /// <summary>A pool for each size. One pool for all would lend the next larger size when the arrays of a size are in use.</summary>

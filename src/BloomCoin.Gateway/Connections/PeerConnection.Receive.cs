@@ -312,6 +312,7 @@ internal sealed class ReceiveBuffer : IDisposable
     public const int Least = 64 * 1024;
 
     /// <summary>The maximum number of bytes rented beyond those that have arrived.</summary>
+    // Memory: 33 MiB for the longest block, because the buffer is rounded up to a power of two. Tests: ReceiveBufferTests, FramingTests.
     public const int Ahead = 256 * 1024;
 
     /// <summary>The most bytes of the array that count for the connection. The rest counts for the block that arrives in it.</summary>

@@ -362,6 +362,7 @@ internal static class KernelQueue
     public const int MaxUnsent = 128 * 1024;
 
     /// <summary>The same for strangers, who are thousands. A container's limit of memory includes the kernel's buffers.</summary>
+    // Tests: OvertakingTests.
     public const int MaxUnsentOfStranger = 16 * 1024;
 
     private const int Tcp = 6, LinuxNotSentLowWater = 25;   // IPPROTO_TCP and TCP_NOTSENT_LOWAT of linux/tcp.h

@@ -11,6 +11,7 @@ namespace BloomCoin.Gateway.Connections;
 internal sealed class SocketStream(Socket socket) : Stream
 {
     /// <summary>The bytes of a handshake, or between two records with data, after which no more are read: two full records.</summary>
+    // Tests: EncryptedPeerTests.
     public const int MaxOverhead = 32 * 1024;
 
     private int _received;

@@ -201,8 +201,11 @@ internal sealed class GossipMetrics
     {
         _held = gossip.Held;
         var meter = meters.CreateBloomMeter();
-        meter.CreateObservableGauge("bloom.phases.coherence", () => Measure(merge => (double)merge.Coherence), "1", "Coherence r of the merged phases at the working height.");
-        meter.CreateObservableGauge("bloom.phases.contributors", () => Measure(merge => merge.Contributors), "{contributor}", "Peers and miners whose phases are in this merge.");
+        meter.CreateObservableGauge("bloom.phases.coherence", () => Measure(merge => (double)merge.Coherence), "1",
+            "Coherence of the merged phases for the next block; z_c is 0.8660254. Absent without a merge, for example without peers: "
+            + "use the miner's coherence then.");
+        meter.CreateObservableGauge("bloom.phases.contributors", () => Measure(merge => merge.Contributors), "{contributor}",
+            "Peers and miners whose phases are in the merge for the next block.");
     }
 
     private IEnumerable<Measurement<T>> Measure<T>(Func<MergedPhases, T> of)

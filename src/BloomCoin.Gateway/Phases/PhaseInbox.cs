@@ -165,6 +165,7 @@ internal sealed class PhaseGathering(TipView tip, TimeProvider time)
     public const int MaxHeights = 8;
 
     /// <summary>The maximum number of batches in all states: 500 KB.</summary>
+    // Memory: 1 MB of a gateway, with as many batches for sealers. Tests: InboxTests.
     public const int MaxBatches = 32;
 
     /// <summary>The maximum number of batches in flight.</summary>

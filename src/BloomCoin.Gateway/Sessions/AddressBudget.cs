@@ -236,6 +236,7 @@ internal sealed class AddressBudgets(
     /// The most calls in flight, and the most that fail in a second. Without it, thousands of addresses would each call a slow or lost
     /// compute silo once a second, and the gateway would spend its time on their exceptions.
     /// </summary>
+    // Memory: 1 KB for each peer of a gateway. Tests: MessageLimitsTests, AddressBudgetTests, OneNodeOverTwoGatewaysTests.
     public const int MaxCalls = 64;
 
     /// <summary>

@@ -15,6 +15,7 @@ namespace BloomCoin.Gateway.Sessions;
 internal sealed class AnswerQueue(PeerConnection connection, GatewayContext context, string peer)
 {
     /// <summary>How long a failing grain call is retried. A silo or database that restarts is usually back by then.</summary>
+    // After this time, GET_BLOCKS and GET_TX get NOT_FOUND, and other requests no answer. Tests: ServingTests.
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);

@@ -59,6 +59,7 @@ internal sealed class ClusterMembers
 internal sealed class OwnAddresses
 {
     /// <summary>The number of dialled addresses that are remembered.</summary>
+    // Memory: 100 KB of a gateway. Tests: ClusterMembersTests.
     public const int MaxMet = 1024;
 
     private readonly Lock _lock = new();

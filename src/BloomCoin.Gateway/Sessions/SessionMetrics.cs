@@ -24,11 +24,15 @@ internal sealed class SessionMetrics
             "bloom.gateway.disconnects",
             () => _inboundEnds.Measure(DirectionLabel(outbound: false)).Concat(_outboundEnds.Measure(DirectionLabel(outbound: true))),
             "{connection}",
-            "Connections that ended, by reason and direction.");
-        meter.CreateObservableCounter("bloom.gateway.dropped_messages", () => _dropped.Measure(), "{message}", "Messages over their limit, by type.");
-        meter.CreateObservableCounter("bloom.gateway.violations", () => _violations.Measure(), "{violation}", "Protocol rules that peers broke, by kind.");
-        meter.CreateObservableCounter("bloom.gateway.received_messages", () => ByType(Traffic.ReceivedOf), "{message}", "Messages received, by type; None stands for all unknown types.");
-        meter.CreateObservableCounter("bloom.gateway.sent_messages", () => ByType(Traffic.SentOf), "{message}", "Messages sent, by type.");
+            "Connections that ended. Labels: reason, direction.");
+        meter.CreateObservableCounter("bloom.gateway.dropped_messages", () => _dropped.Measure(), "{message}",
+            "Messages over the limit of a peer or an address. Labels: type.");
+        meter.CreateObservableCounter("bloom.gateway.violations", () => _violations.Measure(), "{violation}",
+            "Protocol violations by peers. Each ends the connection. Labels: kind.");
+        meter.CreateObservableCounter("bloom.gateway.received_messages", () => ByType(Traffic.ReceivedOf), "{message}",
+            "Messages received, including dropped and skipped ones. None stands for all unknown types. Labels: type.");
+        meter.CreateObservableCounter("bloom.gateway.sent_messages", () => ByType(Traffic.SentOf), "{message}",
+            "Messages whose first byte was sent. Labels: type.");
         meter.CreateObservableCounter("bloom.gateway.received", () => Traffic.BytesReceived, "By", "Bytes received from peers.");
         meter.CreateObservableCounter("bloom.gateway.sent", () => Traffic.BytesSent, "By", "Bytes sent to peers.");
     }

@@ -13,6 +13,7 @@ namespace BloomCoin.Gateway.Transactions;
 internal sealed class SharedReads(GatewayContext context)
 {
     /// <summary>The number of reads in memory. Each has about 1 MiB at most.</summary>
+    // Memory: 10 MB of a gateway. Tests: SharedReadsTests.
     public const int Limit = 8;
 
     /// <summary>How long a read is shared. A transaction that leaves the mempool can be served for that long.</summary>

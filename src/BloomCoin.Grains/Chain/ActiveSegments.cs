@@ -4,6 +4,7 @@ namespace BloomCoin.Grains.Chain;
 internal sealed class ActiveSegments
 {
     /// <summary>The most segments. Each holds up to 184 KB.</summary>
+    // Memory: 12 MB. Tests: ActiveSegmentsTests.
     public const int Limit = 64;
 
     private readonly Lock _lock = new();

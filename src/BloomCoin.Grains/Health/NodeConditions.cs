@@ -41,7 +41,7 @@ public sealed class NodeConditions : BackgroundService
                     kind => new Measurement<int>(active.Contains(kind) ? 1 : 0, new KeyValuePair<string, object?>("condition", kind.ToString())));
             },
             "{node}",
-            "1 while a condition that needs an operator holds on any silo, otherwise 0.");
+            "1 while a condition that needs an operator holds on any silo of the node. Labels: condition.");
     }
 
     /// <summary>The conditions that hold now, the most serious first.</summary>

@@ -16,8 +16,10 @@ public sealed class StoreSpace
     {
         _time = time;
         var meter = meters.CreateBloomMeter();
-        meter.CreateObservableGauge("bloom.store.size", () => IfKnown(Size), "By", "The size of the database.");
-        meter.CreateObservableGauge("bloom.store.free", () => IfKnown(Free), "By", "The space into which the database can grow.");
+        meter.CreateObservableGauge("bloom.store.size", () => IfKnown(Size), "By",
+            "Size of the database, read once a minute; on PostgreSQL without the write-ahead log.");
+        meter.CreateObservableGauge("bloom.store.free", () => IfKnown(Free), "By",
+            "Free space on SQLite's disk. On PostgreSQL, what is left of Bloom:Storage:CapacityGiB; absent without that setting.");
 
         static IEnumerable<Measurement<long>> IfKnown(long? bytes) => bytes is { } known ? [new(known)] : [];
     }

@@ -25,10 +25,10 @@ internal sealed class ClusterMetrics : ISiloStatusListener
                     roles => new Measurement<int>(active[roles].Count(), new KeyValuePair<string, object?>("roles", roles.ToString())));
             },
             "{silo}",
-            "Live silos as this one sees them, by role.");
+            "Silos that this silo considers alive. The silos disagree during a network partition. Labels: roles.");
         meter.CreateObservableCounter(
             "bloom.cluster.silos_lost", () => Interlocked.Read(ref _lost), "{silo}",
-            "Silos that were declared dead without having stopped.");
+            "Other silos that were declared dead without having been stopped. Every silo counts them, so take the maximum.");
         silos.SubscribeToSiloStatusEvents(this);
         foreach (var (silo, status) in silos.GetApproximateSiloStatuses(onlyActive: true)) _active[silo] = status;
     }

@@ -230,7 +230,7 @@ internal sealed class AddressBookMetrics
         "bloom.addresses",
         () => _book.Measure(book => book.NewCount, Half("New")).Concat(_book.Measure(book => book.TriedCount, Half("Tried"))),
         "{address}",
-        "Addresses in the address book, by half: new or tried.");
+        "Known addresses of nodes. Tried ones have answered this node, New ones have not. Labels: half.");
 
     /// <inheritdoc cref="HeldHere{T}.Show"/>
     public IDisposable Show(AddressTable book) => _book.Show(() => book);

@@ -11,6 +11,7 @@ namespace BloomCoin.Grains.Peers;
 /// <remarks>Holds at most <see cref="Limit"/> scores. Above that, the score that was added first is evicted.</remarks>
 internal sealed class AddressScores(TimeProvider time)
 {
+    // Memory: 2 MB. Tests: AddressScoresTests.
     public const int Limit = 20_000;
 
     private readonly RecentMap<string, ReputationScore> _scores = new(Limit);

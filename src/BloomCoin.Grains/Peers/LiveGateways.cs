@@ -12,6 +12,7 @@ namespace BloomCoin.Grains.Peers;
 internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider time)
 {
     /// <summary>The most networks that are used from one report.</summary>
+    // Memory: 5 KB. Tests: LiveGatewaysTests.
     public const int MaxNetworks = 256;
 
     /// <summary>The most addresses that are used from one report.</summary>

@@ -15,9 +15,12 @@ internal sealed class ReputationMetrics
     public ReputationMetrics(IMeterFactory meters)
     {
         var meter = meters.CreateBloomMeter();
-        meter.CreateObservableCounter("bloom.bans", () => _bans.Measure(), "{ban}", "Bans that began, by kind.");
-        meter.CreateObservableGauge("bloom.standing_bans", () => _standing.Measure(bans => bans.Count), "{ban}", "Bans in the list, including expired ones.");
-        meter.CreateObservableCounter("bloom.peer.events", () => _events.Measure(), "{event}", "Events that raised or lowered the scores of peers, by event.");
+        meter.CreateObservableCounter("bloom.bans", () => _bans.Measure(), "{ban}",
+            "Bans that began, automatically (Score) or by an operator (Manual). Labels: kind.");
+        meter.CreateObservableGauge("bloom.standing_bans", () => _standing.Measure(bans => bans.Count), "{ban}",
+            "Bans in the list. Expired ones are removed when the next ban begins.");
+        meter.CreateObservableCounter("bloom.peer.events", () => _events.Measure(), "{event}",
+            "Events that raised or lowered the score of a peer. Labels: event.");
     }
 
     /// <inheritdoc cref="HeldHere{T}.Show"/>

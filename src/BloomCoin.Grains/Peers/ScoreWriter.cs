@@ -15,6 +15,7 @@ internal sealed class ScoreWriter(
     : BackgroundService
 {
     /// <summary>The most scores that wait while the store fails. Those of further addresses are lost with their grains.</summary>
+    // Memory: 15 MB. Tests: ScoreWriterTests.
     public const int MaxPending = 100_000;
 
     private const int Batch = 1000;

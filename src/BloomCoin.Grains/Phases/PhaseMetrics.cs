@@ -15,8 +15,10 @@ internal sealed class PhaseMetrics
     {
         _time = time;
         var meter = meters.CreateBloomMeter();
-        meter.CreateObservableCounter("bloom.phases.batches", () => Interlocked.Read(ref _batches), "{batch}", "Batches of peers' contributions that were merged.");
-        meter.CreateObservableCounter("bloom.phases.contributions", () => Interlocked.Read(ref _contributions), "{contribution}", "Contributions in these batches.");
+        meter.CreateObservableCounter("bloom.phases.batches", () => Interlocked.Read(ref _batches), "{batch}",
+            "Calls that delivered phases of peers to the grain of a height.");
+        meter.CreateObservableCounter("bloom.phases.contributions", () => Interlocked.Read(ref _contributions), "{contribution}",
+            "Valid phases of peers that were delivered to the grain of a height.");
         _size = meter.CreateCounts("bloom.phases.batch_size", "{contribution}", "Valid contributions in a batch.");
         _duration = meter.CreateTimes("bloom.phases.merge_duration", "Time to add a batch of contributions and merge its height.");
     }

@@ -17,6 +17,7 @@ namespace BloomCoin.Grains.Phases;
 internal sealed class SiloPhases(IGrainFactory grains, ILocalSiloDetails silo, TimeProvider time) : BackgroundService
 {
     /// <summary>The largest number of heights. A further one replaces the lowest; those with phases of trusted peers come last.</summary>
+    // Memory: 32 MB of a gateway. Tests: GatewaySumsTests.
     public const int MaxHeights = 32;
 
     /// <summary>The time after which a sum is repeated.</summary>

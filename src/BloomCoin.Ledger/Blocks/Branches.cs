@@ -8,6 +8,7 @@ namespace BloomCoin.Ledger.Blocks;
 internal sealed class Branches(IChainStore chain, ICoinStore coins, IRuleSet rules)
 {
     /// <summary>The number of cached branches: more than honest miners extend at the same time.</summary>
+    // Memory: 100 bytes for each output. Tests: JudgementCostTests.
     private const int MaxCached = 8;
 
     /// <summary>The number of blocks in one query.</summary>

@@ -17,14 +17,21 @@ internal sealed class ChainMetrics
         var meter = meters.CreateBloomMeter();
         meter.CreateObservableGauge("bloom.chain.height", () => _chain.Measure(chain => chain.Writer.Tip.Height), "{block}", "Height of the tip.");
         meter.CreateObservableGauge(
-            "bloom.chain.tip_age", () => _chain.Measure(chain => time.GetUtcNow().ToUnixTimeSeconds() - (double)chain.Writer.Stored.Best.Timestamp), "s", "Time since the tip's own timestamp.");
+            "bloom.chain.tip_age",
+            () => _chain.Measure(chain => time.GetUtcNow().ToUnixTimeSeconds() - (double)chain.Writer.Stored.Best.Timestamp), "s",
+            "Time since the tip's timestamp, which its miner chose. Negative when the miner's clock is ahead.");
         meter.CreateObservableGauge(
-            "bloom.chain.tip_unchanged", () => _chain.Measure(chain => time.GetElapsedTime(chain.Writer.Stored.Since).TotalSeconds), "s", "Time since this silo last saw the tip change, or began to write the chain.");
-        meter.CreateObservableGauge("bloom.chain.pace", Paces, "{chain}", "1 for what the chain does, 0 for the others.");
+            "bloom.chain.tip_unchanged", () => _chain.Measure(chain => time.GetElapsedTime(chain.Writer.Stored.Since).TotalSeconds), "s",
+            "Time since the tip last changed, or since this silo became the chain's writer.");
+        meter.CreateObservableGauge("bloom.chain.pace", Paces, "{chain}",
+            "1 for the state of a sealed chain. Idle: there is nothing to confirm. Working: a block is due. Stalled: a block, or its "
+            + "finality, has been due for ten block times. Labels: state.");
         meter.CreateObservableGauge("bloom.chain.orphans", () => _chain.Measure(chain => chain.Writer.Orphans), "{block}", "Blocks that wait for their parent.");
-        meter.CreateObservableCounter("bloom.chain.blocks", () => _blocks.Measure(), "{block}", "Blocks stored, by branch.");
-        meter.CreateObservableCounter("bloom.chain.refusals", () => _refusals.Measure(), "{block}", "Blocks refused, by kind of refusal.");
-        meter.CreateObservableCounter("bloom.chain.reorganisations", () => _reorganisations.Measure(), "{reorganisation}", "Reorganisations, by the number of undone blocks.");
+        meter.CreateObservableCounter("bloom.chain.blocks", () => _blocks.Measure(), "{block}",
+            "Blocks stored. Best: on the best chain, also by a reorganisation. Side: on other branches. Labels: branch.");
+        meter.CreateObservableCounter("bloom.chain.refusals", () => _refusals.Measure(), "{block}", "Blocks refused. Labels: kind.");
+        meter.CreateObservableCounter("bloom.chain.reorganisations", () => _reorganisations.Measure(), "{reorganisation}",
+            "Reorganisations, by the number of blocks removed from the best chain. Labels: depth.");
     }
 
     /// <inheritdoc cref="HeldHere{T}.Show"/>

@@ -12,6 +12,7 @@ namespace BloomCoin.Ledger.Blocks;
 internal sealed class Refusals(ChainParameters parameters, ChainMetrics metrics, ILogger log)
 {
     /// <summary>The largest number of condemned blocks that are remembered. A forgotten one only costs another judgement.</summary>
+    // Memory: 1 MB, and as much for blocks that contradict the final one. Tests: VotingTests, RememberedBlocksTests.
     public const int MaxCondemned = 10_000;
 
     /// <summary>

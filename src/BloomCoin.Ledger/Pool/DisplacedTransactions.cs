@@ -13,6 +13,7 @@ namespace BloomCoin.Ledger.Pool;
 internal sealed class DisplacedTransactions(IMempoolStore store, ChainParameters network, TimeProvider time) : IMempoolStore
 {
     /// <summary>The largest number of transactions, and of their bytes. The oldest are dropped first.</summary>
+    // Tests: DisplacedTransactionsTests.
     public const int Limit = 1_000, MaxBytes = 2_000_000;
 
     /// <summary>How long one is kept. Blocks are final within seconds while a quorum runs.</summary>

@@ -11,6 +11,7 @@ namespace BloomCoin.Ledger.Pool;
 internal sealed class FormerFeeRate(IChainStore chain, TimeSpan lifetime, TimeProvider time)
 {
     /// <summary>The most bytes in one <see cref="Interval"/>: about 5 000 payments.</summary>
+    // Each rise of the fee rate can cost 14 MB of the chain for each sealer. Tests: PolicyTests.
     public const int Limit = 1_000_000;
 
     public static readonly TimeSpan Interval = TimeSpan.FromDays(1);

@@ -23,7 +23,8 @@ internal sealed class LocalSignatureChecks : ISignatureChecks
     private long _verified;
 
     public LocalSignatureChecks(IMeterFactory meters) => meters.CreateBloomMeter().CreateObservableCounter(
-        "bloom.mempool.verified", () => Interlocked.Read(ref _verified), "{transaction}", "Transactions whose signatures were checked.");
+        "bloom.mempool.verified", () => Interlocked.Read(ref _verified), "{transaction}",
+        "Transactions whose signatures this silo has checked for the mempool.");
 
     public Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions) => Task.Run(() =>
     {

@@ -14,6 +14,7 @@ namespace BloomCoin.Ledger.Pool;
 internal sealed class LostTransactions
 {
     /// <summary>The largest number of transactions. The oldest are forgotten first.</summary>
+    // Memory: 1 MB. Tests: LostTransactionsTests.
     public const int Limit = 10_000;
 
     /// <summary>The largest number of ancestors to follow. Only undone blocks can return longer chains.</summary>

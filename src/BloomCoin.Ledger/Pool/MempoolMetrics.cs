@@ -17,11 +17,18 @@ internal sealed class MempoolMetrics
     {
         var meter = meters.CreateBloomMeter();
         meter.CreateObservableGauge("bloom.mempool.transactions", () => _held.Measure(held => held.Pool.Count), "{transaction}", "Transactions that wait for a block.");
-        meter.CreateObservableGauge("bloom.mempool.size", () => _held.Measure(held => held.Pool.Bytes), "By", "Memory that the transactions take.");
-        meter.CreateObservableGauge("bloom.mempool.limit", () => _held.Measure(held => held.Pool.MaxBytes), "By", "Memory that the transactions may take.");
-        meter.CreateObservableCounter("bloom.mempool.submitted", () => _submitted.Measure(), "{transaction}", "Transactions judged, by outcome.");
-        meter.CreateObservableGauge("bloom.mempool.queue", () => MeasureQueue(Sender.Client).Concat(MeasureQueue(Sender.Peer)), "{transaction}", "Transactions that wait to be judged.");
-        meter.CreateObservableCounter("bloom.mempool.queue_dropped", () => _dropped.Measure(), "{transaction}", "Transactions that were not judged because too many waited.");
+        meter.CreateObservableGauge("bloom.mempool.size", () => _held.Measure(held => held.Pool.Bytes), "By",
+            "Memory that pending transactions use.");
+        meter.CreateObservableGauge("bloom.mempool.limit", () => _held.Measure(held => held.Pool.MaxBytes), "By",
+            "Memory that pending transactions may use.");
+        meter.CreateObservableCounter("bloom.mempool.submitted", () => _submitted.Measure(), "{transaction}",
+            "Transactions judged. Labels: outcome.");
+        meter.CreateObservableGauge(
+            "bloom.mempool.queue", () => MeasureQueue(Sender.Client).Concat(MeasureQueue(Sender.Peer)), "{transaction}",
+            "Transactions that wait to be judged, from clients of this node (Client) or from peers (Peer). Labels: sender.");
+        meter.CreateObservableCounter("bloom.mempool.queue_dropped", () => _dropped.Measure(), "{transaction}",
+            "Transactions that were not judged, because too many waited or they had waited too long. Their senders repeat them. "
+            + "Labels: sender.");
     }
 
     /// <summary>Who has sent a transaction to this node.</summary>

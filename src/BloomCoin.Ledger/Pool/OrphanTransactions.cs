@@ -10,6 +10,7 @@ namespace BloomCoin.Ledger.Pool;
 internal sealed class OrphanTransactions
 {
     /// <summary>The largest number of orphans. They take at most 10 MB, because each has at most 100 000 bytes.</summary>
+    // Memory: 11 MB, with the hashes of refused transactions. Tests: EnduranceTests, SubmitTests.
     public const int Limit = 100;
 
     private readonly List<CandidateTransaction> _orphans = [];

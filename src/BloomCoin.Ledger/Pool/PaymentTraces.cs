@@ -11,6 +11,7 @@ namespace BloomCoin.Ledger.Pool;
 internal sealed class PaymentTraces
 {
     /// <summary>The largest number of traces. The oldest are forgotten first, and end with the acknowledgement.</summary>
+    // Memory: 4 MB. Tests: PaymentTracesTests.
     public const int Limit = 10_000;
 
     private readonly RecentMap<Hash256, (string Parent, DateTimeOffset Since)> _pending = new(Limit);

@@ -11,6 +11,7 @@ namespace BloomCoin.Ledger.Pool;
 internal sealed class Rebroadcast(Action<TransactionNews> announce, TimeSpan every, TimeProvider time, Random random)
 {
     /// <summary>The most transactions for a block time of waiting, and the most that clients get in one <see cref="Interval"/>.</summary>
+    // Memory: 3 MB, with the txids that a reorganisation returns. Tests: AnnouncingAgainTests.
     public const int Limit = 1000;
 
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);

@@ -54,12 +54,14 @@ internal sealed class MinerMetrics
     public MinerMetrics(IMeterFactory meters)
     {
         var meter = meters.CreateBloomMeter();
-        meter.CreateObservableCounter("bloom.miner.rounds", () => Sum(miner => miner.Rounds), "{round}", "Rounds of the oscillators, of all miners on this silo.");
-        meter.CreateObservableCounter("bloom.miner.blooms", () => Sum(miner => miner.Blooms), "{bloom}", "Attempts that bloomed, of all miners on this silo.");
-        meter.CreateObservableCounter("bloom.miner.blocks", () => Sum(miner => miner.Blocks), "{block}", "Mined blocks that became the tip, of all miners on this silo.");
-        meter.CreateObservableCounter("bloom.miner.merges", () => Sum(miner => miner.Merges), "{merge}", "Merges adopted, of all miners on this silo.");
-        meter.CreateObservableCounter("bloom.miner.wait", Waits, "s", "Time for which the next block has waited, by what it waited for.");
-        meter.CreateObservableGauge("bloom.miner.coherence", Coherences, "1", "Coherence r of the oscillators of each miner on this silo, by its number.");
+        meter.CreateObservableCounter("bloom.miner.rounds", () => Sum(miner => miner.Rounds), "{round}", "Rounds of the oscillators.");
+        meter.CreateObservableCounter("bloom.miner.blooms", () => Sum(miner => miner.Blooms), "{bloom}", "Attempts that bloomed.");
+        meter.CreateObservableCounter("bloom.miner.blocks", () => Sum(miner => miner.Blocks), "{block}",
+            "Mined blocks that became the tip.");
+        meter.CreateObservableCounter("bloom.miner.merges", () => Sum(miner => miner.Merges), "{merge}", "Merges that miners adopted.");
+        meter.CreateObservableCounter("bloom.miner.wait", Waits, "s", "Time for which the next block has waited. Labels: waits_for.");
+        meter.CreateObservableGauge("bloom.miner.coherence", Coherences, "1",
+            "Coherence of a miner's own oscillators, while it mines. Labels: miner.");
     }
 
     /// <summary>Returns the counters of a miner. They continue when its grain returns to this silo.</summary>

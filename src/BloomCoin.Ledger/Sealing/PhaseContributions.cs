@@ -19,6 +19,7 @@ internal sealed class PhaseContributions(TimeProvider time)
     /// <summary>
     /// The largest number of contributions, about 170 bytes each. When it is reached, the networks with the most contributions lose their oldest ones.
     /// </summary>
+    // Memory: 1 MB of a gateway. Tests: PhaseContributionsTests.
     public const int MaxHeld = 4096;
 
     /// <summary>The number of contributions that are evicted at once, so that the search for them is rare.</summary>

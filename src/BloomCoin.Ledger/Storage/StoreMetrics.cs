@@ -20,8 +20,10 @@ public sealed class StoreMetrics
     {
         _time = time;
         var meter = meters.CreateBloomMeter();
-        _duration = meter.CreateTimes("bloom.store.duration", "Duration of the store's calls, failed ones included, by store and operation.");
-        meter.CreateObservableCounter("bloom.store.errors", () => _errors.Measure(), "{call}", "Failed calls of the store, by store. Cancelled calls do not count.");
+        _duration = meter.CreateTimes("bloom.store.duration",
+            "Duration of the store's calls, including those that fail. Labels: store, operation.");
+        meter.CreateObservableCounter("bloom.store.errors", () => _errors.Measure(), "{call}",
+            "Failed calls of the store. Cancelled calls do not count. Labels: store.");
     }
 
     /// <summary>The calls that keep failing or waiting.</summary>

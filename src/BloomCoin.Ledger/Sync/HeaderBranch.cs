@@ -30,6 +30,7 @@ internal sealed class HeaderBranch(
     SyncPeer source, RemotePeer peer, IChainLink chain, IChainStore store, ChainParameters parameters, TimeProvider time)
 {
     /// <summary>The largest number of hashes of one branch, and so the number of headers that may be known before their blocks.</summary>
+    // Memory: 3 MB. Tests: HeaderDeadlineTests, UnconfirmedHeadersTests, HostilePeerTests.
     public const int MaxHeld = 20_000;
 
     /// <summary>

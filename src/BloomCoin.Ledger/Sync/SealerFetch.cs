@@ -16,6 +16,7 @@ namespace BloomCoin.Ledger.Sync;
 internal sealed class SealerFetch(IChainLink chain, IChainStore store, ChainParameters parameters, TimeProvider time, ILogger log)
 {
     /// <summary>The most blocks that are fetched for one hash: the block and its missing ancestors. Longer gaps are the sync's.</summary>
+    // Tests: FaultySealerTests.
     public const int MaxDepth = 8;
 
     /// <summary>The head start of the sync, which usually brings an announced block.</summary>

@@ -11,10 +11,13 @@ internal sealed class SyncMetrics
     public SyncMetrics(IMeterFactory meters)
     {
         var meter = meters.CreateBloomMeter();
-        meter.CreateObservableGauge("bloom.sync.state", States, "{sync}", "1 for the current state of the sync, 0 for the others.");
+        meter.CreateObservableGauge("bloom.sync.state", States, "{sync}",
+            "1 for the state of the sync: Idle, Headers or Blocks. Labels: state.");
         meter.CreateObservableGauge("bloom.sync.headers", () => _sync.Measure(sync => sync.Progress.Headers), "{block}", "Height of the best checked header.");
-        meter.CreateObservableGauge("bloom.sync.blocks", () => _sync.Measure(sync => sync.Progress.Blocks), "{block}", "Height of the tip, as last read by the sync.");
-        meter.CreateObservableGauge("bloom.sync.peers", () => _sync.Measure(sync => sync.Progress.Peers), "{peer}", "Peers that the sync can use.");
+        meter.CreateObservableGauge("bloom.sync.blocks", () => _sync.Measure(sync => sync.Progress.Blocks), "{block}",
+            "Height up to which the sync knows that blocks are stored. Blocks from other sources, such as a miner, count later.");
+        meter.CreateObservableGauge("bloom.sync.peers", () => _sync.Measure(sync => sync.Progress.Peers), "{peer}",
+            "Peers that the sync can ask for blocks.");
         meter.CreateObservableGauge("bloom.sync.requests", () => _sync.Measure(sync => sync.Progress.Requests), "{request}", "Requests for blocks in flight.");
     }
 

@@ -14,6 +14,7 @@ namespace BloomCoin.Ledger.Votes;
 internal sealed class RivalAllowance(Func<BlockId, Hash256, bool> isNamed)
 {
     /// <summary>An honest sealer seals a height again when votes have moved its tip back. Two twins are also enough for evidence.</summary>
+    // Memory: 1 MB for the hashes. Tests: TwinFloodTests.
     public const int PerKey = 2;
 
     private const int Remembered = 4096;

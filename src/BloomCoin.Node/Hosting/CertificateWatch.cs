@@ -33,7 +33,8 @@ internal sealed class CertificateWatch : BackgroundService
             () => _certificates.Select(one => new Measurement<long>(
                 (long)(one.End - time.GetUtcNow()).TotalSeconds, new KeyValuePair<string, object?>("certificate", one.Label))),
             "s",
-            "The time until a certificate expires; negative afterwards.");
+            "Time until the certificate of the silo, or of its authority, expires. Negative afterwards, and absent without TLS. "
+            + "Labels: certificate.");
     }
 
     /// <summary>Updates the condition.</summary>

@@ -22,12 +22,14 @@ internal sealed class NodeMetrics : IHealthCheckPublisher
         [
             new("version", typeof(NodeMetrics).Assembly.GetName().Version!.ToString(3)), new("network", parameters.Name), new("roles", roles.ToString()),
         ];
-        meter.CreateObservableGauge("bloom.node.info", () => new Measurement<int>(1, what), "{node}", "Always 1. The labels are the version, the network and the roles of the process.");
-        meter.CreateObservableGauge("bloom.node.ready", () => _isReady ? 1 : 0, "{node}", "1 if the node is ready, otherwise 0.");
+        meter.CreateObservableGauge("bloom.node.info", () => new Measurement<int>(1, what), "{node}",
+            "Always 1. Labels: version, network, roles.");
+        meter.CreateObservableGauge("bloom.node.ready", () => _isReady ? 1 : 0, "{node}",
+            "1 while the silo is ready, as /health/ready says; checked every ten seconds.");
         meter.CreateObservableGauge(
             "bloom.node.only_sealer",
             () => parameters.Definition?.SealersAt(int.MaxValue) is [var only] && only == mining.Settings.Key?.Address ? 1 : 0,
-            "{node}", "1 if this silo has the key of the network's only sealer, otherwise 0.");
+            "{node}", "1 if the silo seals with the key of the network's only sealer, which needs no peer.");
     }
 
     public Task PublishAsync(HealthReport report, CancellationToken cancellationToken)
@@ -53,11 +55,14 @@ internal static class ProcessMetrics
     public static void Add(IMeterFactory meters)
     {
         var meter = meters.CreateBloomMeter();
-        meter.CreateObservableGauge("bloom.process.memory_limit", MemoryLimit, "By", "The memory limit of the container, or the memory of the machine.");
+        meter.CreateObservableGauge("bloom.process.memory_limit", MemoryLimit, "By",
+            "Memory limit of the container or service, or else the memory of the machine.");
         if (!Directory.Exists(OpenFiles.Folder)) return;
-        meter.CreateObservableGauge("bloom.process.open_files", () => OpenFiles.Count(), "{file}", "The number of open files and sockets.");
+        meter.CreateObservableGauge("bloom.process.open_files", () => OpenFiles.Count(), "{file}",
+            "Open files and sockets, on Linux. Each connection is one.");
         if (OpenFilesLimit() is { } limit)
-            meter.CreateObservableGauge("bloom.process.open_files_limit", () => limit, "{file}", "The maximum number of open files and sockets.");
+            meter.CreateObservableGauge("bloom.process.open_files_limit", () => limit, "{file}",
+                "Maximum number of open files and sockets, on Linux.");
     }
 
     /// <summary>Returns the smallest memory limit of the process's control group and the groups around it; null if there is none.</summary>

@@ -19,6 +19,7 @@ namespace BloomCoin.Node.Hosting;
 internal static class Telemetry
 {
     /// <summary>The most time series of one instrument. OpenTelemetry reserves memory for all of them, by default 150 KB for each instrument.</summary>
+    // A node has about 300 series in all. Tests: LabelTests, KindCountsTests, ScrapedNodeTests.
     private const int MaxSeries = 100;
 
     /// <summary>The same for Orleans' instruments of messages, some of which have series for each other silo.</summary>

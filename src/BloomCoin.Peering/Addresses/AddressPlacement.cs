@@ -16,6 +16,7 @@ namespace BloomCoin.Peering.Addresses;
 /// <param name="secret">32 random bytes. They are stored with the table, because all places depend on them.</param>
 public sealed class AddressPlacement(byte[] secret)
 {
+    // The store has at most 82 000 rows. Tests: AddressTableTests, AddressBookGrainTests.
     public const int NewBuckets = 1024;
     public const int TriedBuckets = 256;
     public const int BucketSize = 64;
@@ -299,6 +300,7 @@ public static class Routability
 public sealed class AddressIntake
 {
     /// <summary>The number of addresses accepted per second on average.</summary>
+    // Tests: AddressIntakeTests, AddressExchangeTests.
     public const double PerSecond = 0.1;
 
     /// <summary>The most addresses that an idle connection saves up, and the most in an answer to GET_ADDR.</summary>

@@ -11,6 +11,7 @@ namespace BloomCoin.Peering.Gossip;
 public sealed class BlockSpread(int fanout, Random random)
 {
     /// <summary>The number of blocks of which a node remembers that a peer has them, because it sent, announced or received them. They are not announced to it.</summary>
+    // Memory: 300 bytes for each peer. Tests: KnownHashesTests, PropagationTests.
     public const int MaxKnown = 32;
 
     /// <summary>Sends the block to some peers and announces it to the others.</summary>
@@ -60,6 +61,7 @@ public sealed class BlockSources<TPeer>(Predicate<TPeer> isTrusted, Random rando
     public static readonly TimeSpan Allowed = TimeSpan.FromSeconds(2);
 
     /// <summary>The announced blocks that a peer may leave unanswered before it gets no further request. A peer that invents headers thus gets few of them.</summary>
+    // Tests: DirectFetchTests.
     public const int MaxUnanswered = 2;
 
     private readonly Lock _lock = new();

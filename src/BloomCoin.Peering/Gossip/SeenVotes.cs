@@ -11,6 +11,7 @@ namespace BloomCoin.Peering.Gossip;
 public sealed class SeenVotes(TimeProvider time)
 {
     /// <summary>The largest number of votes: those of ten blocks with 100 sealers, twice over. They take about 1 MB.</summary>
+    // Memory: 2 MB of a gateway, with the calls that pass votes to the chain. Tests: VoteRelayTests.
     public const int Limit = 4096;
 
     /// <summary>

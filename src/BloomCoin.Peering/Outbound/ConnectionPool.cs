@@ -10,6 +10,7 @@ public sealed class ConnectionPool(int size)
     public const int FarBehind = 100;
 
     /// <summary>The time without a block after which a connection makes room for another one.</summary>
+    // Tests: ConnectionPoolTests, DiscoveryTests.
     public static readonly TimeSpan IdleAfter = TimeSpan.FromSeconds(30);
 
     private bool _hasWaited;

@@ -178,6 +178,7 @@ public sealed record OutboundPace(TimeSpan StaleAfter)
 /// </summary>
 public sealed class DialBackoffs(TimeProvider time, Random random)
 {
+    // Tests: DialBackoffsTests.
     public const int Limit = 256;
 
     private readonly OrderedDictionary<NetworkAddress, Entry> _entries = [];

@@ -11,6 +11,7 @@ namespace BloomCoin.Peering.Relay;
 public sealed class VoteAudience(IRelayHost host)
 {
     /// <summary>The most inbound peers that get single votes although they are not trusted.</summary>
+    // Other peers get one message for each final block, or one a second with fast blocks. Tests: VoteRelayTests.
     public const int MaxInbound = 32;
 
     private readonly Lock _lock = new();

@@ -19,6 +19,7 @@ internal sealed class VoteInbox(IRelayHost host, Action<RelayPeer> delivered)
     public const int MaxInFlight = 1000;
 
     /// <summary>The most messages with another list hash that are kept until the definition changes.</summary>
+    // Memory: 13 MB of a gateway. Tests: AmendmentRelayTests.
     public const int MaxEarly = 128;
 
     private readonly SeenVotes _seen = new(host.Time);

@@ -11,6 +11,7 @@ public sealed class AnnouncementBudget(long bandwidth, TimeProvider time)
     public const int MessagesPerSecond = 1000, MessagesAtOnce = 20_000;
 
     /// <summary>The percentage of the bandwidth. A payment has seven times the bytes of its txid, so all of them can be fetched.</summary>
+    // Tests: TransactionSpreadTests.
     public const int Percent = 10;
 
     private const long BandwidthWithoutLimit = 20_000_000;

@@ -9,6 +9,7 @@ namespace BloomCoin.Peering.Transactions;
 public sealed class RivalTransactions
 {
     /// <summary>The largest number of transactions. They take at most 10 MB, because each has at most 100 000 bytes.</summary>
+    // Memory: 10 MB of a gateway. Tests: ServingTests.
     public const int Limit = 100;
 
     private readonly Lock _lock = new();

@@ -17,6 +17,7 @@ public abstract class TransactionPeer(SendLimits limits, TimeProvider time)
     public const int InvalidPerMinute = 100;
 
     /// <summary>The number of transactions that <see cref="Known"/> remembers. A forgotten one may be announced once more.</summary>
+    // Memory: 8 KB for each peer. Tests: KnownHashesTests, TellingTests.
     public const int MaxKnown = 1000;
 
     /// <summary>The txids that may be unacknowledged, and those that one acknowledgement covers (spec/wire-protocol 5.6).</summary>

@@ -16,6 +16,7 @@ namespace BloomCoin.Peering.Transactions;
 public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown, TimeProvider time)
 {
     /// <summary>The most expired requests that one peer may still answer without a penalty. A node queues fewer for a peer.</summary>
+    // Tests: TransactionSpreadTests, FetchingTests.
     public const int MaxOverdue = 50_000;
 
     /// <summary>The maximum duration of a request.</summary>

@@ -22,9 +22,11 @@ internal static class AddressRoutes
         api.MapGet("/addresses/{address}/available", GetAvailable).WithName("getAvailable").WithSummary("Returns what an address can pay with now").WithTags("Addresses")
             .WithDescription("A payment can spend all outputs of the answer together, the change of pending payments included.");
         api.MapGet("/addresses/{address}/unspent", ListUnspent).WithName("listUnspent").WithSummary("Lists the unspent outputs of an address").WithTags("Addresses")
-            .WithDescription("A payment can spend those that are neither immature nor pending.");
+            .WithDescription("A payment can spend those that are neither immature nor pending. Pages add up to a balance only if "
+                + "they have the same `height`.");
         api.MapGet("/addresses/{address}/history", ListHistory).WithName("listHistory").WithSummary("Lists the transactions that paid an address or were paid by it").WithTags("Addresses")
-            .WithDescription("The first page starts with all pending transactions. Others follow, newest first. Long ones cut a page.");
+            .WithDescription("The first page starts with the pending transactions. The others follow, newest first. Long "
+                + "transactions shorten a page.");
     }
 
     private static async Task<Results<Ok<BalanceFacts>, ProblemHttpResult>> GetBalance(

@@ -10,7 +10,7 @@ internal sealed class BackupRoute
     private readonly OpenStreams _backups = new(total: 1, perCaller: 1);
 
     public static void Map(IEndpointRouteBuilder api) => api.MapGet("/backup", new BackupRoute().Get).Requires(Right.Operate)
-        .WithName("getBackup").WithSummary("Returns a backup of a node on SQLite").WithTags("Node")
+        .WithName("getBackup").WithSummary("Returns a backup of a node on SQLite, one at a time").WithTags("Node")
         .WithDescription("Contains the chain, pending transactions, bans and addresses of nodes. Its last line has the network, the height and a checksum.")
         .Produces(StatusCodes.Status200OK, contentType: BlockTransfer.Binary).ProducesProblem(StatusCodes.Status404NotFound).DisableRequestTimeout();
 

@@ -20,7 +20,8 @@ internal static class BanRoutes
         api.MapGet("/bans", List).Requires(Right.Operate).WithName("listBans").WithSummary("Lists the banned addresses").WithTags("Peers");
         api.MapPost("/bans", Ban).Requires(Right.Operate).WithName("ban").WithSummary("Bans an address, or replaces its ban")
             .WithTags("Peers")
-            .WithDescription("Closes its connections and rejects new ones.");
+            .WithDescription("Closes its connections and rejects new ones. Example: `{\"address\": \"203.0.113.7\", \"seconds\": "
+                + "3600, \"reason\": \"floods us\"}`.");
         api.MapDelete("/bans/{**address}", Unban).Requires(Right.Operate).WithName("unban")
             .WithSummary("Lifts the ban of an address and resets its score").WithTags("Peers")
             .ProducesProblem(StatusCodes.Status404NotFound);

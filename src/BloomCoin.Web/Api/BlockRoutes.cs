@@ -110,10 +110,10 @@ internal static class TipRoute
 {
     public static void Map(IEndpointRouteBuilder api)
     {
-        api.MapGet("/tip", Get).WithName("getTip").WithSummary("Returns the last block of the best chain").WithTags("Chain").DisableValidation();
+        api.MapGet("/tip", Get).WithName("getTip").WithSummary("Returns the last block of the best chain, and the final one")
+            .WithTags("Chain").DisableValidation();
         api.MapGet("/supply", GetSupply).Requires(Right.Read).WithName("getSupply")
-            .WithSummary("Returns the number and the sum of all unspent outputs").WithTags("Chain")
-            .WithDescription("Requires the node's token.");
+            .WithSummary("Returns the number and the sum of all unspent outputs").WithTags("Chain");
     }
 
     private static async Task<Results<Ok<TipFacts>, StatusCodeHttpResult>> Get(

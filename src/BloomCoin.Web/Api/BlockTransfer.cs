@@ -22,7 +22,8 @@ internal static class BlockTransfer
         api.MapGet("/blocks/raw", (IBloomClient node, HttpContext context, [Description("The height of the first block."), Range(0, int.MaxValue)] int? start, CancellationToken cancellation) =>
                 Export(exports, node, context, start ?? 0, cancellation))
             .WithName("exportBlocks").WithSummary("Returns all blocks of the best chain from a height on, in their serialized form").WithTags("Chain")
-            .WithDescription("Each block follows its length as a little-endian u32. To continue an interrupted export, start with the height after the last complete block.")
+            .WithDescription("Each block follows its length as a little-endian u32. The export ends at the tip that the node had at "
+                + "its start. To continue an interrupted export, start with the height after the last complete block.")
             .Produces(StatusCodes.Status200OK, contentType: Binary).DisableRequestTimeout();
         api.MapPost("/blocks", Import).Requires(Right.Operate).WithMetadata(new DisableRequestSizeLimitAttribute())
             .WithName("importBlocks").WithSummary("Imports consecutive blocks, oldest first").WithTags("Chain")

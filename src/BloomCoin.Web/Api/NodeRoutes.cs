@@ -16,8 +16,10 @@ internal static class NodeRoutes
     public static void Map(IEndpointRouteBuilder api)
     {
         api.MapGet("/status", GetStatus).WithName("getStatus").WithSummary("Returns the state of the node and of its parts").WithTags("Node")
-            .WithDescription("The addresses of silos are \"hidden\" without the node's token.");
-        api.MapGet("/network", GetNetwork).WithName("getNetwork").WithSummary("Returns the definition of the network and its sealers").WithTags("Node");
+            .WithDescription("Contains the tip, the final block, the pace, the sync, the health with its reasons, miners, pending "
+                + "transactions, gateways and silos. The addresses of silos are \"hidden\" without the node's token.");
+        api.MapGet("/network", GetNetwork).WithName("getNetwork")
+            .WithSummary("Returns the sealers, coins and fee rate, with later changes").WithTags("Node");
         api.MapGet("/sync", GetSync).WithName("getSync").WithSummary("Returns the progress of the block download").WithTags("Node");
     }
 

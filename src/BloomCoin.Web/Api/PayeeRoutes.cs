@@ -33,7 +33,8 @@ internal static class PayeeRoutes
             .Produces(StatusCodes.Status200OK, contentType: "image/svg+xml");
         api.MapPost("/payees", ReadPayees).ForEverybody(whenClosed: Right.Read)
             .WithName("readPayees").WithSummary("Reads a table of payees").WithTags("Payments")
-            .WithDescription("The table is separated by tabs, commas or semicolons, as spreadsheets copy or save it.")
+            .WithDescription("`table` is separated by tabs, commas or semicolons, as spreadsheets copy or save it. `address_column`, "
+                + "`amount_column` and the list `ignored_columns` settle an ambiguous table.")
             .ProducesProblem(StatusCodes.Status413PayloadTooLarge).WithMetadata(new RequestSizeLimitAttribute(MaxTable));
     }
 

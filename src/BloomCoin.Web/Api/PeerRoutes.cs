@@ -19,16 +19,21 @@ internal static class PeerRoutes
     public static void Map(IEndpointRouteBuilder api)
     {
         api.MapGet("/peers", List).WithName("listPeers").WithSummary("Lists the connected peers of all gateways").WithTags("Peers")
-            .WithDescription("The addresses of peers are \"hidden\" without the node's token.");
+            .WithDescription("Shows their `key`, and whether they are `encrypted`. "
+                + "Their addresses are \"hidden\" without the node's token.");
         api.MapGet("/peers/{peer}", Get).Requires(Right.Operate).WithName("getPeer")
             .WithSummary("Returns what the node knows of a peer, connected or not").WithTags("Peers")
             .ProducesProblem(StatusCodes.Status404NotFound);
         api.MapPost("/peers", Connect).Requires(Right.Operate).WithName("connectPeer")
             .WithSummary("Connects to a peer, even if it is banned").WithTags("Peers")
-            .WithDescription("Returns after the handshake. If the connection is lost later, it is not restored.").ProducesProblem(StatusCodes.Status422UnprocessableEntity);
+            .WithDescription("Returns after the handshake. A lost connection is not restored. "
+                + "Example: `{\"address\": \"seed.example.org:8333\"}`.")
+            .ProducesProblem(StatusCodes.Status422UnprocessableEntity);
         api.MapDelete("/peers/{**peer}", Disconnect).Requires(Right.Operate).WithName("disconnectPeer")
             .WithSummary("Closes the connections of a peer").WithTags("Peers")
-            .WithDescription("The peer may connect again. Ban it to prevent this.").ProducesProblem(StatusCodes.Status404NotFound);
+            .WithDescription("Name one connection, such as `203.0.113.7:8333`, or an address for all of its connections. The peer "
+                + "may connect again unless you ban it.")
+            .ProducesProblem(StatusCodes.Status404NotFound);
         api.MapGet("/address-book", ListAddresses).Requires(Right.Operate).WithName("listAddresses")
             .WithSummary("Lists the known addresses of other nodes, most recent answer first").WithTags("Peers");
     }

@@ -31,10 +31,12 @@ internal static class ProposalRoutes
         api.MapGet("/network/amendments", ListAdopted).WithName("listAmendments").WithTags(Tag)
             .WithSummary("Returns the proofs of the amendments that the network has adopted");
         api.MapGet("/proposals", List).WithName("listProposals").WithSummary("Lists the open proposals").WithTags(Tag);
-        api.MapGet("/proposals/{id}", Get).WithName("getProposal").WithSummary("Returns a proposal that is open or adopted").WithTags(Tag)
+        api.MapGet("/proposals/{id}", Get).WithName("getProposal")
+            .WithSummary("Returns a proposal, with its height once adopted").WithTags(Tag)
             .ProducesProblem(StatusCodes.Status404NotFound);
         api.MapPost("/proposals", Propose).Requires(Right.Operate).WithName("propose").WithTags(Tag)
-            .WithSummary("Proposes a change of the network for seven days, and approves it with this node's key").WithDescription(Effect)
+            .WithSummary("Proposes a change of the network for seven days, and approves it with this node's key")
+            .WithDescription(Effect + " Example: `{\"fee_rate\": 100}`.")
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).ProducesProblem(StatusCodes.Status413PayloadTooLarge)
             .WithMetadata(new RequestSizeLimitAttribute(MaxBody)).DisableValidation();
         api.MapPost("/proposals/{id}/approval", Approve).Requires(Right.Operate).WithName("approve").WithTags(Tag)
