@@ -12,11 +12,20 @@ public sealed partial class PagesTests
         .EnumerateFiles("*Tests.cs", SearchOption.AllDirectories)
         .Select(file => Path.GetFileNameWithoutExtension(file.Name))];
 
-    [Theory, InlineData("limits.md", 30), InlineData("scenarios.md", Scenarios), InlineData("operations.md", 13)]
+    [Theory, InlineData("limits.md", 30), InlineData("scenarios.md", Scenarios)]
     public void Every_test_that_a_page_names_is_there(string page, int atLeast)
     {
         var named = TestsIn(Read(page));
         Assert.True(named.Count >= atLeast, $"the page names {named.Count} tests");
+        Assert.All(named, name => Assert.Contains(name, Classes));
+    }
+
+    [Fact]   // the comments at bounds and conditions
+    public void Every_test_that_a_comment_in_the_code_names_is_there()
+    {
+        var named = Repository.Sources.SelectMany(file => File.ReadLines(file.FullName))
+            .Where(line => line.TrimStart().StartsWith("//", StringComparison.Ordinal)).SelectMany(TestsIn).ToList();
+        Assert.True(named.Count >= 100, $"the comments name {named.Count} tests");
         Assert.All(named, name => Assert.Contains(name, Classes));
     }
 

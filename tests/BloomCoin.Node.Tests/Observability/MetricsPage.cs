@@ -1,9 +1,9 @@
 namespace BloomCoin.Node.Tests.Observability;
 
-/// <summary>The table of metrics in docs/telemetry.md.</summary>
+/// <summary>The tables of metrics in docs/telemetry.md, whose labels come from "Labels: ..." at the end of each description.</summary>
 internal static class MetricsPage
 {
-    /// <summary>The cells of each metric: name, kind, labels, meaning, where, over silos.</summary>
+    /// <summary>The cells of each metric: name, kind, labels, meaning.</summary>
     public static IReadOnlyDictionary<string, string[]> Rows { get; } = File.ReadLines(RepositoryFile.Path("docs", "telemetry.md"))
         .Where(line => line.StartsWith("| `bloom_", StringComparison.Ordinal))
         .Select(line => line.Split('|', StringSplitOptions.TrimEntries)[1..^1])
