@@ -26,7 +26,8 @@ internal sealed class LocalSignatureChecks : ISignatureChecks
     private long _verified;
 
     public LocalSignatureChecks(IMeterFactory meters) => meters.CreateBloomMeter().CreateObservableCounter(
-        "bloom.mempool.verified", () => Interlocked.Read(ref _verified), "{transaction}", "Transactions whose signatures were checked.");
+        "bloom.mempool.verified", () => Interlocked.Read(ref _verified), "{transaction}",
+        "Transactions whose signatures this silo has checked for the mempool.");
 
     public Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions) =>
         transactions.Sum(claims => claims.Count) <= MostInPlace ? Task.FromResult(Check(transactions)) : Task.Run(() => Check(transactions));
