@@ -1,3 +1,4 @@
+using System.Threading.Channels;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client.Tests.Connection;

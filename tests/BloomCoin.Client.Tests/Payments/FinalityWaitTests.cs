@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client.Tests.Fakes;
 using BloomCoin.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Client.Tests.Payments;
 
@@ -11,7 +12,7 @@ public sealed class FinalityWaitTests
 
     private readonly PaidChain _chain = new(TestBlocks.Bob);
     private readonly LiveLog _log = new();
-    private readonly StoppedClock _time = new(DateTimeOffset.UnixEpoch);
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch);
     private readonly Transaction _payment = PaidChain.Pay(1, (TestBlocks.Bob, 500, null));
     private volatile bool _isFinal;
 
