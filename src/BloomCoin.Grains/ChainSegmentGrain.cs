@@ -57,12 +57,17 @@ internal sealed class ChainSegmentGrain(IChainStore store, BlockGathering bodies
         return new HeaderRange(start, _headers.AsMemory((from * BlockHeader.Length)..(to * BlockHeader.Length)));
     }
 
-    public Task<BlockAnswer> GetBlocks(BlockRequest request) => ReaderQueue.AsReader(() => bodies.Gather(request));
+    public Task<BlockAnswer> GetBlocks(BlockRequest request)
+    {
+        active.Use(GrainContext);
+        return ReaderQueue.AsReader(() => bodies.Gather(request));
+    }
 
     async Task<SegmentSummary> IChainSegmentView.GetState() => SegmentSummary.Of(await GetHeaders(First, IChainSegmentGrain.Heights));
 
     public Task Invalidate(int fromHeight)
     {
+        active.Use(GrainContext);
         var keep = Math.Clamp(fromHeight - First, 0, IChainSegmentGrain.Heights);
         if (keep < Cached) _headers = _headers[..(keep * BlockHeader.Length)];
         _isComplete = false;

@@ -180,7 +180,7 @@ public sealed class MemoryStoreTests
             await Same(store => store.Votes.ReadState());
             await Same(store => store.Votes.ReadFinalHeight());
             await Same(store => store.Votes.FindCommits(start));
-            await Same(store => store.Votes.ReadLaterHeaders(hash));
+            await Same(store => store.Votes.ReadLaterHeaders(hash, count));
             await Same(store => store.Votes.ReadEvidence());
             await Same(async store => (await store.Votes.ReadAmendments()).OrderBy(proof => proof.Block));
             await Same(async store => (await store.Votes.ReadProposals()).OrderBy(proposal => proposal.Amendment.Id));

@@ -59,7 +59,7 @@ internal sealed partial class Decision
         var line = new List<TreeBlock>();
         for (var hash = block.Hash; hash != root.Hash && line.Count < VoteScope.Window; hash = line[0].Parent)
             line.Insert(0, (await tree.Find(hash))!);
-        return (await BestChain.Find(tree, network, root, line, now, Competes)).Tip == block;
+        return (await BestChain.Find(tree, network, root, line.ToAsyncEnumerable(), now, Competes)).Tip == block;
     }
 
     /// <summary>

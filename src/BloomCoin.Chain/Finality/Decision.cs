@@ -218,7 +218,7 @@ internal sealed partial class Decision(
             root = await FindStop(root) ?? root;
         }
 
-        var best = await BestChain.Find(tree, network, root, await tree.ReadDescendants(root), now, Competes);
+        var best = await BestChain.Find(tree, network, root, tree.ReadDescendants(root), now, Competes);
         (_tip, _dropped, _early) = (best.Tip, best.Dropped, best.Early);
     }
 

@@ -12,8 +12,8 @@ internal interface IBlockTree
     /// <summary>Returns the hash at a height on the branch of a stored block, which is at least that high.</summary>
     Task<Hash256> FindAncestor(BlockId block, int height);
 
-    /// <summary>Reads all stored descendants of a block, parents before their children.</summary>
-    Task<IReadOnlyList<TreeBlock>> ReadDescendants(BlockId block);
+    /// <summary>Reads all stored descendants of a block, parents before their children. Few are in memory at a time.</summary>
+    IAsyncEnumerable<TreeBlock> ReadDescendants(BlockId block);
 
     /// <summary>Returns whether a block that is not stored is known not to descend from the final block.</summary>
     bool IsIgnored(Hash256 hash);

@@ -1,6 +1,6 @@
 namespace BloomCoin.Grains.Chain;
 
-/// <summary>Bounds the chain segments that hold headers on one silo, because anybody can ask for every height. Thread-safe.</summary>
+/// <summary>Bounds the active chain segments on one silo, because anybody can ask for every height. Thread-safe.</summary>
 internal sealed class ActiveSegments
 {
     /// <summary>The most segments. Each holds up to 184 KB.</summary>

@@ -25,6 +25,7 @@ internal sealed class ChainNews(
         using var span = Instrumentation.Source.StartActivity("bloom.chain.publish");
         local.Mempool.Value?.Enqueue(change);
         var (first, last) = (change.From / IChainSegmentGrain.Heights, change.To / IChainSegmentGrain.Heights);
+        first = Math.Max(first, last + 1 - ActiveSegments.Limit);   // a loss of blocks names all heights; older segments notice it later
         await Task.WhenAll(Enumerable.Range(first, last - first + 1).Select(segment => Invalidate(segment, change.From)))
             .WaitAsync(SegmentTimeout, time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);

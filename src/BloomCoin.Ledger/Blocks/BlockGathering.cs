@@ -87,18 +87,26 @@ internal sealed class BlockGathering(IChainStore store, BodyCache cache)
 /// <summary>The blocks that were last requested on this silo, by hash. When the cache is full, the least recently used ones are evicted.</summary>
 internal sealed class BodyCache : IDisposable
 {
-    /// <summary>The size of the cache in bytes: room for about 90 000 blocks of the usual size.</summary>
+    /// <summary>The size of the cache in bytes: room for about 70 000 blocks of the usual size.</summary>
     public const long MaxBytes = 64L * 1024 * 1024;
 
     /// <summary>How long an unused block stays. New blocks are read only in their first seconds, and would fill the cache.</summary>
     public static readonly TimeSpan Unused = TimeSpan.FromSeconds(30);
 
-    private readonly MemoryCache _bodies = new(new MemoryCacheOptions { SizeLimit = MaxBytes, ExpirationScanFrequency = Unused / 3 });
+    /// <summary>The bytes that an entry takes beside its block.</summary>
+    private const int EntryBytes = 250;
+
+    /// <summary>A process with a small heap gives at most an eighth of it to the cache.</summary>
+    private readonly MemoryCache _bodies = new(new MemoryCacheOptions
+    {
+        SizeLimit = Math.Min(MaxBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 8),
+        ExpirationScanFrequency = Unused / 3,
+    });
 
     public byte[]? Find(Hash256 hash) => _bodies.Get<byte[]>(hash);
 
     public void Add(Hash256 hash, byte[] body) =>
-        _bodies.Set(hash, body, new MemoryCacheEntryOptions { Size = body.Length, SlidingExpiration = Unused });
+        _bodies.Set(hash, body, new MemoryCacheEntryOptions { Size = body.Length + EntryBytes, SlidingExpiration = Unused });
 
     public void Dispose() => _bodies.Dispose();
 }

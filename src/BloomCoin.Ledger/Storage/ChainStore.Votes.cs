@@ -42,7 +42,8 @@ internal abstract partial class ChainStore : IVoteStore
         """;
 
     /// <summary>A block is stored after its parent, so it has the higher id.</summary>
-    private const string SelectLaterHeaders = "SELECT bytes FROM header WHERE id > (SELECT id FROM header WHERE hash = @hash) ORDER BY id";
+    private const string SelectLaterHeaders =
+        "SELECT bytes FROM header WHERE id > (SELECT id FROM header WHERE hash = @hash) ORDER BY id LIMIT @count";
 
     private const string UpsertEvidence = """
         INSERT INTO evidence (sealer, kind, height, seen, one, other) VALUES (@sealer, @kind, @height, @seen, @one, @other)
@@ -119,8 +120,8 @@ internal abstract partial class ChainStore : IVoteStore
         return gap + length - 1 <= end ? gap : null;
     }
 
-    public Task<IReadOnlyList<byte[]>> ReadLaterHeaders(Hash256 block, CancellationToken cancellation = default) =>
-        Read(db => db.All(SelectLaterHeaders, row => BytesOf(row, 0), ("@hash", block.ToArray())), cancellation);
+    public Task<IReadOnlyList<byte[]>> ReadLaterHeaders(Hash256 block, int count, CancellationToken cancellation = default) =>
+        Read(db => db.All(SelectLaterHeaders, row => BytesOf(row, 0), ("@hash", block.ToArray()), ("@count", count)), cancellation);
 
     public Task AddEvidence(
         Evidence evidence, ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other, CancellationToken cancellation = default) =>

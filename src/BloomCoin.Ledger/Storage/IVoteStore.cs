@@ -41,8 +41,8 @@ public interface IVoteStore
     /// </summary>
     Task<int?> FindGap(int start, int length, int end, CancellationToken cancellation = default);
 
-    /// <summary>Reads the headers of all branches that were stored after a block, in that order. Its descendants are among them.</summary>
-    Task<IReadOnlyList<byte[]>> ReadLaterHeaders(Hash256 block, CancellationToken cancellation = default);
+    /// <summary>Reads the next headers of any branch that were stored after a block, in that order.</summary>
+    Task<IReadOnlyList<byte[]>> ReadLaterHeaders(Hash256 block, int count, CancellationToken cancellation = default);
 
     /// <summary>Stores the proof that a key is in two places. If the store has one for this key, only its time changes.</summary>
     Task AddEvidence(Evidence evidence, ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other, CancellationToken cancellation = default);

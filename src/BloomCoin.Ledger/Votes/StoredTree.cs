@@ -16,7 +16,7 @@ namespace BloomCoin.Ledger.Votes;
 internal sealed class StoredTree(ChainTip tip, NewestBlocks newest, RecentSet<Hash256> ignored, IChainStore chain, IVoteStore votes)
     : IBlockTree
 {
-    /// <summary>The number of blocks whose sealers one query reads.</summary>
+    /// <summary>The number of blocks that one query reads.</summary>
     private const int Page = 2_000;
 
     public BlockId Tip { get; } = new(tip.Height, tip.Hash);
@@ -39,26 +39,15 @@ internal sealed class StoredTree(ChainTip tip, NewestBlocks newest, RecentSet<Ha
         return newest.FindHash(height) ?? BlockHeader.HashOf(await chain.ReadHeaders(height, 1));
     }
 
-    public async Task<IReadOnlyList<TreeBlock>> ReadDescendants(BlockId block)
+    public async IAsyncEnumerable<TreeBlock> ReadDescendants(BlockId block)
     {
-        var (descendants, heights) = (new List<Hash256>(), new Dictionary<Hash256, int> { [block.Hash] = block.Height });
-        foreach (var header in await votes.ReadLaterHeaders(block.Hash))
+        for (var after = block.Hash; ;)
         {
-            if (!heights.TryGetValue(BlockHeader.Read(header).PrevHash, out var below)) continue;
-            descendants.Add(BlockHeader.HashOf(header));
-            heights[descendants[^1]] = below + 1;
+            var headers = await votes.ReadLaterHeaders(after, Page);
+            foreach (var descendant in await SelectDescendants(block, headers)) yield return descendant;
+            if (headers.Count < Page) yield break;
+            after = BlockHeader.HashOf(headers[^1]);
         }
-
-        // From the ends of the branches down, because one query reads a block with its ancestors.
-        var found = new Dictionary<Hash256, TreeBlock>();
-        foreach (var end in Enumerable.Reverse(descendants).Where(hash => !found.ContainsKey(hash)))
-        {
-            var outlines = await chain.ReadOutlines(end, Math.Min(Page, heights[end] - block.Height));
-            foreach (var one in outlines.Select((outline, i) => Summarise(outline, heights[end] + 1 - outlines.Count + i)))
-                found[one.Id.Hash] = one;
-        }
-
-        return descendants.ConvertAll(hash => found[hash]);
     }
 
     public bool IsIgnored(Hash256 hash) => ignored.Contains(hash);
@@ -74,6 +63,32 @@ internal sealed class StoredTree(ChainTip tip, NewestBlocks newest, RecentSet<Ha
     }
 
     public Task<VoteSet?> FindCommits(int height) => votes.FindCommits(height);
+
+    private async Task<List<TreeBlock>> SelectDescendants(BlockId root, IReadOnlyList<byte[]> headers)
+    {
+        // The height is null for a block that does not descend from the root.
+        var (descendants, heights) = (new List<Hash256>(), new Dictionary<Hash256, int?> { [root.Hash] = root.Height });
+        foreach (var header in headers)
+        {
+            var (hash, parent) = (BlockHeader.HashOf(header), BlockHeader.Read(header).PrevHash);
+            if (!heights.TryGetValue(parent, out var below))
+                heights[parent] = below = await Find(parent) is { Id: var id } && await this.Descends(id, root) ? id.Height : null;
+            heights[hash] = below + 1;
+            if (below is not null) descendants.Add(hash);
+        }
+
+        // From the ends of the branches down, because one query reads a block with its ancestors.
+        var found = new Dictionary<Hash256, TreeBlock>();
+        foreach (var end in Enumerable.Reverse(descendants).Where(hash => !found.ContainsKey(hash)))
+        {
+            var height = heights[end]!.Value;
+            var outlines = await chain.ReadOutlines(end, Math.Min(descendants.Count, height - root.Height));
+            foreach (var one in outlines.Select((outline, i) => Summarise(outline, height + 1 - outlines.Count + i)))
+                found[one.Id.Hash] = one;
+        }
+
+        return descendants.ConvertAll(hash => found[hash]);
+    }
 
     private static TreeBlock Summarise(BlockOutline block, int height) =>
         Summarise(new BlockId(height, BlockHeader.HashOf(block.Header)), BlockHeader.Read(block.Header), block.Sealer);

@@ -1,6 +1,6 @@
 namespace BloomCoin.Peering.Relay;
 
-/// <summary>Asks peers for commits that this node lacks: those of a tip that does not become final, and old ones after a sync.</summary>
+/// <summary>Asks peers for commits that this node lacks: those of a tip that does not become final, and old ones during a sync.</summary>
 /// <remarks>
 /// Receipts of old payments need a quorum in every 2 000 heights (spec/finality 3). Peers take turns, so a silent one holds nothing up.
 /// </remarks>
@@ -9,7 +9,7 @@ internal sealed class MissingCommits(IRelayHost host, VoteAudience audience)
     /// <summary>The most requests for old commits in one heartbeat: half of what a peer accepts.</summary>
     private const int MaxAtOnce = 10;
 
-    /// <summary>A final block that is this much higher than at the last search makes the node search again.</summary>
+    /// <summary>A tip that is this much higher than at the last search starts another. So the final block follows a sync.</summary>
     private const int Stretch = 2000;
 
     /// <summary>The time after which a search that found something missing is repeated.</summary>
@@ -20,7 +20,7 @@ internal sealed class MissingCommits(IRelayHost host, VoteAudience audience)
     /// <summary>The height from which the current search goes on; null between searches.</summary>
     private int? _next;
 
-    /// <summary>The final height when the last search began.</summary>
+    /// <summary>The height of the tip when the last search began.</summary>
     private int _searchedAt;
 
     /// <summary>When the last search requested something; null if it did not.</summary>
@@ -34,9 +34,9 @@ internal sealed class MissingCommits(IRelayHost host, VoteAudience audience)
         if (!view.IsTipFinal && view.Scope.TipHeight == _lastTip) peer.RequestVotes(_lastTip);
         _lastTip = view.Scope.TipHeight;
 
-        var isDue = view.Scope.FinalHeight - _searchedAt >= Stretch
+        var isDue = view.Scope.TipHeight - _searchedAt >= Stretch
             || (_requested is { } last && host.Time.GetElapsedTime(last) >= SearchAgainAfter);
-        if (_next is null && isDue) (_next, _searchedAt, _requested) = (0, view.Scope.FinalHeight, null);
+        if (_next is null && isDue) (_next, _searchedAt, _requested) = (0, view.Scope.TipHeight, null);
         for (var sent = 0; sent < MaxAtOnce && _next is { } from; sent++)
         {
             var missing = await host.FindMissing(from);

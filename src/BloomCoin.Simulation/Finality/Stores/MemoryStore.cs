@@ -106,8 +106,8 @@ internal class MemoryStore(Database database) : IChainStore, ICoinStore, IVoteSt
 
     public Task<VoteSet?> FindCommits(int height, CancellationToken cancellation = default) => Call(() => State.FindCommits(height));
 
-    public Task<IReadOnlyList<byte[]>> ReadLaterHeaders(Hash256 block, CancellationToken cancellation = default) =>
-        List(() => State.Arrivals.SkipWhile(one => one.Hash != block).Skip(1).Select(one => one.Header));
+    public Task<IReadOnlyList<byte[]>> ReadLaterHeaders(Hash256 block, int count, CancellationToken cancellation = default) =>
+        List(() => State.Arrivals.SkipWhile(one => one.Hash != block).Skip(1).Take(count).Select(one => one.Header));
 
     public Task AddEvidence(
         Evidence evidence, ReadOnlyMemory<byte> one, ReadOnlyMemory<byte> other, CancellationToken cancellation = default) => Call(() =>

@@ -27,7 +27,9 @@ public abstract partial class ChainStoreRules
         Assert.Equal((TestChain.Tip(chain[3]), 2), (await Store.ReadTip(), (await Mempool.ReadUndone(10)).Count));
         Assert.Equal(CommitsOf(chain[2]).ToArray(), (await Votes.FindCommits(2))!.ToArray());
         Assert.Equal(
-            chain[4..].Select(block => block.Hash), (await Votes.ReadLaterHeaders(chain[3].Hash)).Select(one => BlockHeader.HashOf(one)));
+            chain[4..].Select(block => block.Hash),
+            (await Votes.ReadLaterHeaders(chain[3].Hash, 9)).Select(one => BlockHeader.HashOf(one)));
+        Assert.Equal(chain[4].Hash, BlockHeader.HashOf(Assert.Single(await Votes.ReadLaterHeaders(chain[3].Hash, 1))));
 
         Assert.Equal(3, await Votes.Save(await Votes.ReadFence(), new FinalityWrite("{}", 1, chain[5].Hash, []) { StaysFinal = 1 }));
         Assert.Equal((TestChain.Tip(chain[5]), 0), (await Store.ReadTip(), (await Mempool.ReadUndone(10)).Count));
