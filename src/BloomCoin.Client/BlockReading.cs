@@ -8,7 +8,7 @@ namespace BloomCoin.Client;
 public static class BlockReading
 {
     /// <summary>The size of one call: large enough that its overhead does not matter, and small enough to limit memory. A larger block is read alone.</summary>
-    private const int MaxBatch = 500, MaxBatchBytes = 4 * 1024 * 1024;
+    internal const int MaxBatch = 500, MaxBatchBytes = 4 * 1024 * 1024;
 
     /// <summary>The number of blocks below the tip among which the final one is looked for first.</summary>
     private const int NearTip = 200;

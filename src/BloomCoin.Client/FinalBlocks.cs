@@ -32,20 +32,43 @@ public static class FinalBlocks
         {
             var position = await node.Events.GetPosition(cancellation);
             var final = await node.Chain.FindFinal(Math.Max(0, height), (await node.Chain.GetTip(cancellation)).Height, cancellation);
-            while (height < final)
+            await foreach (var block in ReadRange(node.Chain, height + 1, final, cancellation))
             {
-                var block = await node.Chain.GetBlockAt(++height, cancellation);
-                if (block is null || BlockHeader.Read(block.Bytes).PrevHash != last)
-                {
-                    height = await FindHeight(node, last, cancellation);   // after a failover, the node gets its blocks again
-                    break;
-                }
-
-                last = block.Hash;
+                if (BlockHeader.Read(block.Bytes).PrevHash != last) break;
+                (height, last) = (block.Height, block.Hash);
                 yield return block;
             }
 
+            if (height < final) height = await FindHeight(node, last, cancellation);   // after a failover, the node gets its blocks again
             await WaitForBlock(node, position, cancellation);
+        }
+    }
+
+    /// <summary>Reads the final blocks between two heights, both included. Ends early if the node has lost some.</summary>
+    private static async IAsyncEnumerable<FoundBlock> ReadRange(
+        IChainClient chain, int start, int end, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        // Only this call returns the work of the chain, and the transaction of the genesis block.
+        if (start > end || await chain.GetBlockAt(start, cancellation) is not { } block) yield break;
+        yield return block;
+        while (block.Height < end)
+        {
+            var listed = await chain.ListBlocks(block.Height + 1, Math.Min(BlockReading.MaxBatch, end - block.Height), cancellation);
+            var summaries = listed.TakeWhile(BlockReading.IsFinal).ToArray();
+            if (summaries.Length == 0) yield break;
+            var hashes = Array.ConvertAll(summaries, summary => BlockHeader.HashOf(summary.Header));
+            for (var read = 0; read < hashes.Length;)
+            {
+                var answer = await chain.GetBlocks(hashes[read..], BlockReading.MaxBatchBytes, cancellation);
+                if (answer.Missing.Length > 0) yield break;
+                foreach (var bytes in answer.Found.Split())
+                {
+                    var (summary, hash) = (summaries[read], hashes[read++]);
+                    var work = summary.Sealer is null ? CompactTarget.Work(BlockHeader.Read(summary.Header).Difficulty) : new ChainWork(1);
+                    block = new FoundBlock(hash, summary.Height, block.Work + work, true, bytes.ToArray(), summary.Confirmations);
+                    yield return block;
+                }
+            }
         }
     }
 

@@ -23,14 +23,8 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
     /// <summary>The same for all followers of a process. Each may still remember as many as fit into a position.</summary>
     public const int MaxPendingInAll = 100_000, AlwaysRemembered = 40;
 
-    /// <summary>The rows of the history to read at once. A follower that is nearly up to date needs only the short page.</summary>
-    private const int Page = 1000, ShortPage = 16;
-
     /// <summary>The news of a query that are collected before its turn ends, so that a slow reader does not keep the turn.</summary>
     private const int NewsInATurn = 100;
-
-    /// <summary>The number of transactions whose outputs are in memory at a time. Each has at most 2500.</summary>
-    private const int AtOnce = 20;
 
     /// <summary>
     /// How long to wait for a current node that is behind a position. The node that made it may have had a block a moment earlier.
@@ -297,7 +291,7 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         foreach (var payment in isPremature ? [] : doubtful)
             yield return Report(payment with { State = PaymentState.Undone, Height = null });
 
-        foreach (var txids in paying.Except(_read).Except(confirmed).ToArray().Chunk(AtOnce))
+        foreach (var txids in paying.Except(_read).Except(confirmed).ToArray().Chunk(PaymentHistory.AtOnce))
         {
             var transactions = await node.Mempool.ReadTransactions(txids, cancellation);
             _read.UnionWith(transactions.Select(transaction => transaction.Id));
@@ -324,14 +318,16 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         foreach (var (state, end) in new[] { (PaymentState.Final, final), (PaymentState.InBlock, tip.Height) })
         {
             var start = state == PaymentState.Final ? _final.Height : _last.Height;
-            await foreach (var (height, payments) in ReadBlocks(start, end, state, cancellation))
+            await foreach (var payments in PaymentHistory.Read(node, address, start, end, state, cancellation))
             {
-                if (await FindOnChainOf(tip, height, cancellation) is not { } block) yield break;
-                foreach (var news in ReportBlock(new PaidBlock(block, payments), state)) yield return news;
+                var blocks = payments.GroupBy(payment => payment.Height!.Value).ToList();
+                if (await FindOnChainOf(tip, blocks.ConvertAll(block => block.Key), cancellation) is not { } named) yield break;
+                foreach (var news in named.Zip(blocks).SelectMany(one => ReportBlock(new PaidBlock(one.First, [.. one.Second]), state)))
+                    yield return news;
             }
 
             if (end <= start) continue;
-            if (await FindOnChainOf(tip, end, cancellation) is not { } reached) yield break;
+            if (await FindOnChainOf(tip, [end], cancellation) is not [var reached]) yield break;
             Advance(state, reached);
         }
     }
@@ -351,53 +347,14 @@ internal sealed class PaymentFollower(IBloomClient node, Hash256 address, TimePr
         if (block.Height > _last.Height) _last = block;
     }
 
-    /// <summary>Returns the block at a height; null if the tip has left the best chain, so that what was read may mix two chains.</summary>
-    private async Task<NamedBlock?> FindOnChainOf(NamedBlock tip, int height, CancellationToken cancellation)
+    /// <summary>Returns the blocks at some heights; null if the tip has left the best chain, so that reads may have mixed chains.</summary>
+    private async Task<List<NamedBlock>?> FindOnChainOf(NamedBlock tip, List<int> heights, CancellationToken cancellation)
     {
-        var hash = height == tip.Height ? tip.Hash : await node.Chain.FindHashAt(height, cancellation);
-        if (hash is not null && await node.Chain.FindHashAt(tip.Height, cancellation) == tip.Hash) return new(height, hash.Value);
+        var blocks = await node.Chain.FindBlocksAt(heights.FindAll(height => height != tip.Height), cancellation);
+        if (heights[^1] == tip.Height) blocks.Add(tip);
+        if (blocks.Count == heights.Count && await node.Chain.FindHashAt(tip.Height, cancellation) == tip.Hash) return blocks;
         _mustReadAgain = true;
         return null;
-    }
-
-    /// <summary>Reads the payments in the blocks between two heights, oldest first. The first height does not belong to them.</summary>
-    private async IAsyncEnumerable<(int Height, List<PaymentNews> Payments)> ReadBlocks(
-        int after, int end, PaymentState state, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        // The node lists payments newest first. So this asks for as many blocks as have a page of them.
-        for (var blocks = end - after; after < end;)
-        {
-            var last = Math.Min(end, after + blocks);
-            var page = await ReadPage(new TransactionPlace(last + 1, 0));
-            if (page.Count == Page && last > after + 1)
-            {
-                blocks = Math.Max(1, (last - after) / 2);
-                continue;
-            }
-
-            for (var more = page; more.Count == Page; page.AddRange(more)) more = await ReadPage(page[^1].Place);
-            foreach (var block in page.Where(row => row is { Sent: 0, Place.Position: > 0 }).Reverse().GroupBy(row => row.Place.Height))
-            {
-                var payments = new List<PaymentNews>();
-                foreach (var rows in block.Chunk(AtOnce))
-                {
-                    var outputs = await PaidOutputs.Read(node, Array.ConvertAll(rows, row => row.Txid), int.MaxValue, cancellation);
-                    payments.AddRange(rows.SelectMany(row => PaymentsIn(row.Txid, [.. outputs[row.Txid]], state)
-                        .Select(payment => payment with { Height = block.Key, Payer = row.HasOthers ? null : row.Other })));
-                }
-
-                if (payments.Count > 0) yield return (block.Key, payments);
-            }
-
-            (after, blocks) = (last, blocks * 2);
-        }
-
-        async Task<List<AddressPayment>> ReadPage(TransactionPlace before) =>
-            await ReadRows(before, ShortPage) is { Count: < ShortPage } few ? few : await ReadRows(before, Page);
-
-        async Task<List<AddressPayment>> ReadRows(TransactionPlace before, int count) =>
-            [.. (await node.Ledger.GetHistory(address, before, count, cancellation))
-                .Transactions.TakeWhile(row => row.Place.Height > after)];
     }
 
     /// <summary>Returns the payments of a transaction to the address; none if the address itself has signed it.</summary>

@@ -147,6 +147,23 @@ internal static class BlockHashes
     public static async Task<Hash256?> FindHashAt(this IChainClient chain, int height, CancellationToken cancellation) =>
         await chain.ListBlocks(height, 1, cancellation) is [var block] ? BlockHeader.HashOf(block.Header) : null;
 
+    /// <summary>Returns the blocks at ascending heights, without those above the tip. Heights that are close share a call.</summary>
+    public static async Task<List<NamedBlock>> FindBlocksAt(this IChainClient chain, List<int> heights, CancellationToken cancellation)
+    {
+        const int WidestGap = 30, MaxPage = 1000;   // a call costs as much as the summaries of about 30 blocks
+        var blocks = new List<NamedBlock>(heights.Count);
+        for (var (first, next) = (0, 1); first < heights.Count; first = next++)
+        {
+            var start = heights[first];
+            while (next < heights.Count && heights[next] - heights[next - 1] <= WidestGap && heights[next] - start < MaxPage) next++;
+            var listed = await chain.ListBlocks(start, heights[next - 1] + 1 - start, cancellation);
+            blocks.AddRange(heights[first..next].Where(height => height - start < listed.Length)
+                .Select(height => new NamedBlock(height, BlockHeader.HashOf(listed[height - start].Header))));
+        }
+
+        return blocks;
+    }
+
     /// <summary>Returns the last height up to a limit whose block is older than a time in Unix seconds; 0 if there is none.</summary>
     public static async Task<int> FindLastBefore(this IChainClient chain, long time, int limit, CancellationToken cancellation)
     {

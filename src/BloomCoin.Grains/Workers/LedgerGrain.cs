@@ -85,13 +85,26 @@ internal sealed class LedgerGrain(IChainStore chain, ICoinStore coins, IVoteStor
 
         // Before the blocks: those up to this height never change, but one that is read first could be replaced before its height is final.
         var final = SealerSchedule.Of(network).FirstHeight is null ? 0 : await votes.ReadFinalHeight();
-        var outlines = await chain.ReadOutlines(start, count + MostConfirming);
-        var counts = Confirming.Count(network, start, [.. outlines.Select(block => block.Sealer)], final);
+
+        // Every sealer that runs has a block among the next 2n. More are read only for blocks that votes have not made final.
+        var next = Math.Min(MostConfirming, 2 * network.SealersAt((int)Math.Min(int.MaxValue, (long)start + count)).Count);
+        var outlines = await chain.ReadOutlines(start, count + next);
+        var counts = CountSealers();
+        if (outlines.Count == count + next && counts.Take(count).Where(MayRise).Any())
+        {
+            outlines = await chain.ReadOutlines(start, count + MostConfirming);
+            counts = CountSealers();
+        }
+
         return [.. outlines.Take(count).Select((block, i) => start + i == 0 ? Summarise(0, block) : Summarise(start + i, block) with
         {
             Sealer = block.Sealer,
             Confirmations = new Confirmations(counts[i], network.SealersAt(start + i).Count) { Quorum = network.QuorumAt(start + i) },
         })];
+
+        int[] CountSealers() => Confirming.Count(network, start, [.. outlines.Select(block => block.Sealer)], final);
+
+        bool MayRise(int sealers, int index) => start + index > final && sealers < network.SealersAt(start + index).Count;
     }
 
     /// <remarks>
