@@ -48,6 +48,13 @@ public sealed record StatusFacts(
     /// <summary>True if the node's file lacks an amendment of the sealers, which it needs after losing its data; otherwise null.</summary>
     [JsonPropertyName("file_outdated")]
     public bool? FileOutdated { get; init; }
+
+    /// <summary>
+    /// The height up to which the node has checked its restored chain; null if nothing is left to check. Until then, its answers are only
+    /// as true as the backup.
+    /// </summary>
+    [JsonPropertyName("checked_height")]
+    public int? CheckedHeight { get; init; }
 }
 
 /// <summary>Whether a chain goes on as it should.</summary>

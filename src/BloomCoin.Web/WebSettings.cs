@@ -26,6 +26,9 @@ public sealed record WebSettings(bool IsLoopback, string? Token, IReadOnlyList<I
     /// <summary>Returns the end of the chain if this process has it; otherwise null, and the API asks the cluster.</summary>
     public Func<ChainEnd?>? ReadLocalEnd { get; init; }
 
+    /// <summary>Returns the height up to which a restored chain is checked; null if nothing is left to check.</summary>
+    public Func<int?>? ReadCheckedHeight { get; init; }
+
     /// <summary>The tokens beside <see cref="Token"/>, each with its own right.</summary>
     public IReadOnlyList<NamedToken> Tokens { get; init; } = [];
 

@@ -87,6 +87,8 @@ internal sealed class ChainGrain
 
     public Task<AppendReport> Append(BlockBatch blocks) => Writer.Append(blocks);
 
+    public Task<AppendReport> AppendGathered(BlockBatch blocks) => Writer.Append(blocks);
+
     public Task<AppendReport> Offer(BlockBatch block, Guid? source) => Writer.Offer(block, source);
 
     public Task<int> FindCondemned(byte[] hashes) => _replica.FindCondemned(hashes);

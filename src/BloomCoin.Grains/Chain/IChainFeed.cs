@@ -4,7 +4,7 @@ using BloomCoin.Chain.Amendments;
 
 namespace BloomCoin.Grains.Chain;
 
-/// <summary>What the Sync grain and other silos need of the Chain grain on a network with votes. Key: 0.</summary>
+/// <summary>What the Sync grain and other silos need of the Chain grain. Key: 0.</summary>
 [Alias("chain.feed.v1"), SilosOnly]
 internal interface IChainFeed : IGrainWithIntegerKey
 {
@@ -21,4 +21,8 @@ internal interface IChainFeed : IGrainWithIntegerKey
     /// <param name="known">The hashes of the stop blocks whose proofs the caller has.</param>
     [Alias("proofs")]
     Task<AmendmentProof[]> WaitForProofs(Hash256[] known);
+
+    /// <summary>Like <see cref="IChainGrain.Append"/>, for the tens of thousands of blocks that a sync gathers far below the tip.</summary>
+    [Alias("append-gathered"), ResponseTimeout("00:03:00")]
+    Task<AppendReport> AppendGathered(BlockBatch blocks);
 }

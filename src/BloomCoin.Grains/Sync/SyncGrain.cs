@@ -115,6 +115,18 @@ internal sealed class SyncGrain : Grain, ISyncGrain, ISyncFeed, IDisposable
 
         public Task<AppendReport> Append(BlockBatch blocks) => _chain.Append(blocks);
 
+        public async Task<AppendReport> AppendGathered(BlockBatch blocks)
+        {
+            try
+            {
+                return await grains.GetGrain<IChainFeed>(0).AppendGathered(blocks);
+            }
+            catch (TypeLoadException)
+            {
+                return await Append(blocks);   // a silo before version 0.7.0 does not know this call
+            }
+        }
+
         public Task Ignore(Hash256 descendant, Hash256 refused) => grains.GetGrain<IChainFeed>(0).Ignore(descendant, refused);
     }
 

@@ -10,16 +10,18 @@ public static class GenesisBlock
     /// <exception cref="StorageException">The store holds the chain of another network.</exception>
     public static async Task Plant(IChainStore store, ChainParameters parameters, CancellationToken cancellation)
     {
-        var genesis = new StoredBlock(parameters.Genesis, 0, parameters.Rules.WorkOf(parameters.Genesis.Header.Difficulty))
-        {
-            GenesisTransaction = parameters.GenesisTransaction,
-        };
-
         // If another silo of the cluster writes it first, the store rejects this write and already holds the same block.
-        if (await store.ReadTip(cancellation) is null) await store.Append(null, [genesis], cancellation);
+        if (await store.ReadTip(cancellation) is null) await store.Append(null, [Of(parameters)], cancellation);
 
         Check(BlockHeader.HashOf(await store.ReadHeaders(0, 1, cancellation)), parameters);
     }
+
+    /// <summary>Returns the network's genesis block as a store takes it.</summary>
+    public static StoredBlock Of(ChainParameters parameters) =>
+        new(parameters.Genesis, 0, parameters.Rules.WorkOf(parameters.Genesis.Header.Difficulty))
+        {
+            GenesisTransaction = parameters.GenesisTransaction,
+        };
 
     /// <summary>Checks the hash of a stored genesis block.</summary>
     /// <exception cref="StorageException">It is that of another network.</exception>

@@ -53,6 +53,8 @@ public sealed class ChainStorage : IAsyncDisposable
 
     public IWriterStore Writers { get; private init; }
 
+    internal IAuditStore Audit => _store;
+
     /// <summary>The database with the tables of Orleans' clustering and grain storage.</summary>
     /// <remarks>It also has the table of Orleans' reminders, which only version 0.1.0 needed.</remarks>
     public DbDataSource Orleans { get; }

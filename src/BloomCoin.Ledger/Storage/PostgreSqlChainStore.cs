@@ -128,6 +128,8 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
 
     protected override LedgerStatements Ledger => layout;
 
+    protected override string FindAuditTable => "SELECT 1 WHERE to_regclass('restore_check') IS NOT NULL";
+
     public override Task<int[]> Locate(IReadOnlyList<Hash256> hashes, CancellationToken cancellation = default) =>
         Read(async db => (await db.All(SelectBestHeights, row => row.GetInt32(0), ("hashes", Bytes(hashes)))).ToArray(), cancellation);
 
@@ -243,18 +245,24 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
 
     protected override async Task WriteHistory(StoreSession db, HistoryChanges changes)
     {
+        var rows = await DeriveHistory(db, changes);
+        if (rows.Count == 0) return;
         await using var batch = BatchOf(db);
-        await using (var before = BatchOf(db))
-        {
-            AddBefore(before, changes);
-            await using var reader = await before.ExecuteReaderAsync(db.Cancellation);
-            var rows = changes.Rows(await ReadBefore(reader, changes, db.Cancellation));
-            if (rows.Count > 0) Add(batch, DeleteHistory, ("first", rows[0].Place.Height), ("last", rows[^1].Place.Height));
-            AddHistory(batch, rows);
-        }
-
-        if (batch.BatchCommands.Count > 0) await batch.ExecuteNonQueryAsync(db.Cancellation);
+        Add(batch, DeleteHistory, ("first", rows[0].Place.Height), ("last", rows[^1].Place.Height));
+        AddHistory(batch, rows);
+        await batch.ExecuteNonQueryAsync(db.Cancellation);
     }
+
+    protected override async Task<List<HistoryRow>> DeriveHistory(StoreSession db, HistoryChanges changes)
+    {
+        await db.Execute(PostgreSqlLayout.UseIndexes);
+        await using var before = BatchOf(db);
+        AddBefore(before, changes);
+        await using var reader = await before.ExecuteReaderAsync(db.Cancellation);
+        return changes.Rows(await ReadBefore(reader, changes, db.Cancellation));
+    }
+
+    protected override Task LiftTimeLimit(StoreSession db) => db.Execute("SET LOCAL statement_timeout = 0");
 
     /// <summary>
     /// Runs a transaction that holds the lock on the tip's row. It commits if <paramref name="write"/> returns true, and rolls back if it returns false or throws.

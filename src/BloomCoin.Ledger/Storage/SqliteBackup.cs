@@ -14,7 +14,7 @@ public static class SqliteBackup
     private const string CopyFile = "chain.copy";
 
     /// <summary>The disk space that a copy leaves for the blocks that arrive meanwhile.</summary>
-    private const long Reserve = 256 << 20;
+    public const long Reserve = 256 << 20;
 
     /// <summary>
     /// Adds the transactions that waited before the chain was copied, and those that wait afterwards. Meanwhile, a block can take some from the mempool, and a
@@ -124,7 +124,12 @@ public static class SqliteBackup
     {
         try
         {
+            // The mark makes the node check the chain, so a backup from another hand must not be able to suppress it.
             using var database = Open(file);
+            using var find = new SqliteCommand("SELECT name FROM sqlite_master WHERE type = 'trigger'", database);
+            if (find.ExecuteScalar() is not null) throw new InvalidDataException("its database has a trigger, which no node makes");
+            using var drop = new SqliteCommand("DROP TABLE IF EXISTS restored", database);
+            drop.ExecuteNonQuery();
             MarkRestored(database);
         }
         catch (SqliteException failure)

@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-using System.Data.Common;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Peering;
@@ -27,6 +25,9 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     /// A long log of small appends would make one block wait for the pages of hundreds.
     /// </summary>
     private const int ShortestLog = 8000, LogPagesPerTransaction = 16;
+
+    /// <summary>An append of more blocks changes pages all over five indexes. It gets this much page cache for each of its bytes.</summary>
+    private const int ManyBlocks = 500, CachePerByte = 9;
 
     private const string SelectBestHeight =
         "SELECT h.height FROM header h JOIN best_chain c ON c.height = h.height AND c.header_id = h.id WHERE h.hash = @hash";
@@ -107,10 +108,15 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     /// <summary>The number of the last probe, which is in the file's header as its user_version.</summary>
     private int _probes = Environment.TickCount & 0xFFFFFF;
 
+    /// <summary>The size of the writer's page cache; null while it is that of the start.</summary>
+    private long? _cacheKiB;
+
     /// <summary>The file of the waiting transactions. A probe fails when it is lost.</summary>
     public SqliteDataSource? MempoolFile { get; init; }
 
     protected override LedgerStatements Ledger => Statements;
+
+    protected override string FindAuditTable => "SELECT 1 FROM sqlite_master WHERE name = 'restore_check'";
 
     /// <summary>
     /// Marks the database as restored if its folder has seen later votes. An emptied one is left alone: it may be for another network.
@@ -143,10 +149,10 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     }, cancellation);
 
     public override Task<IReadOnlyList<BlockOutline>> ReadOutlines(int start, int count, CancellationToken cancellation = default) =>
-        Read(db => db.All(SelectOutlines, row => OutlineOf(db, row), ("@start", start), ("@count", count)), cancellation);
+        Read(db => Task.FromResult(SqliteOutlines.Read(db, SelectOutlines, query => query.With(start).With(count))), cancellation);
 
     public override Task<IReadOnlyList<BlockOutline>> ReadOutlines(Hash256 hash, int count, CancellationToken cancellation = default) =>
-        Read(db => db.All(SelectAncestors, row => OutlineOf(db, row), ("@hash", hash.ToArray()), ("@count", count)), cancellation);
+        Read(db => Task.FromResult(SqliteOutlines.Read(db, SelectAncestors, query => query.With(hash).With(count))), cancellation);
 
     public override Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default) => Read(db =>
     {
@@ -177,6 +183,10 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
         "SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()",
         row => (row.GetInt64(0), (long?)new DriveInfo(Path.GetDirectoryName(source.Path)!).AvailableFreeSpace)), CancellationToken.None);
 
+    public override Task<string?> FindSchemaFault(CancellationToken cancellation) => Read(SqliteDamage.FindSchemaFault, cancellation);
+
+    public override Task<string?> FindIndexFault(CancellationToken cancellation) => Read(SqliteDamage.FindIndexFault, cancellation);
+
     public void Dispose() => _writer.Dispose();
 
     public static ChainStoreException FailureOf(SqliteException e) =>
@@ -192,6 +202,8 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
             if (!await Move(db, expected, new ChainTip(last.Hash, last.Height, last.Work), epoch)) return false;
             var logPages = Math.Clamp(blocks.Sum(block => block.Transactions.Count) * LogPagesPerTransaction, ShortestLog, longestLog);
             raw.sqlite3_wal_autocheckpoint(((SqliteConnection)db.Connection).Handle, logPages);
+            var neededKiB = blocks.Count > ManyBlocks ? blocks.Sum(block => (long)block.Bytes.Length) * CachePerByte / 1024 : 0;
+            await SetCache(db, Math.Max(cacheKiB, neededKiB));
             using SqliteStatement best = new(db, InsertBest), body = new(db, InsertBody);
             using var ledger = new SqliteLedger(db);
             var placed = await InsertHeaders(db, blocks);
@@ -296,6 +308,18 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
         ledger.Write(changes, await SupplyAt(db, changes.Before));
     }
 
+    protected override async Task<List<HistoryRow>> DeriveHistory(StoreSession db, HistoryChanges changes)
+    {
+        using var ledger = new SqliteLedger(db);
+        return ledger.Derive(changes, await SupplyAt(db, changes.Before));
+    }
+
+    private async Task SetCache(StoreSession db, long kiB)
+    {
+        if (kiB != (_cacheKiB ?? cacheKiB)) await db.Execute(FormattableString.Invariant($"PRAGMA cache_size = -{kiB}"));
+        _cacheKiB = kiB;
+    }
+
     /// <summary>Stores the best chain's blocks above a height plain. All must be done before any of their outputs is deleted.</summary>
     private static async Task Unpack(StoreSession db, int height)
     {
@@ -341,23 +365,6 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
         {
             command?.Dispose();
         }
-    }
-
-    /// <summary>Reads a few bytes of the body instead of the whole, which can have 32 MiB.</summary>
-    private static BlockOutline OutlineOf(StoreSession db, DbDataReader row)
-    {
-        using var body = new SqliteBlob((SqliteConnection)db.Connection, "body", "bytes", row.GetInt64(1), readOnly: true);
-        Span<byte> prefix = stackalloc byte[PackedBodies.PrefixLength];
-        body.ReadExactly(prefix);
-        var length = PackedBodies.IsPacked(prefix) ? PackedBodies.PlainLengthOf(prefix) : (int)body.Length;
-        if (!PackedBodies.IsPacked(prefix)) body.Position = 0;
-
-        Span<byte> certificate = stackalloc byte[sizeof(uint)];
-        body.ReadExactly(certificate);
-        body.Position += BinaryPrimitives.ReadUInt32LittleEndian(certificate);
-        Span<byte> list = stackalloc byte[OutlineLength];
-        var read = body.ReadAtLeast(list, list.Length, throwOnEndOfStream: false);
-        return StoredRows.OutlineOf(BytesOf(row, 0), BlockHeader.Length + length, list[..read]);
     }
 
     /// <summary>

@@ -76,27 +76,35 @@ internal sealed class SqliteLedger(StoreSession db) : IDisposable
         }
     }
 
+    /// <inheritdoc cref="Derive" path="/param"/>
+    public void Write(HistoryChanges changes, UnspentSum? supply)
+    {
+        using var replace = new SqliteStatement(db, ReplaceEntry);
+        foreach (var row in Derive(changes, supply))
+        {
+            replace.With(row.Place.Height).With(row.Place.Position).With(OwnerOf(row.Address)).With(FirstOutputOf(row.TxId))
+                .With(row.Received).With(row.Sent).With(row.Balance).With(row.Supply).Run();
+        }
+    }
+
+    /// <summary>Returns the rows of the history.</summary>
     /// <param name="changes">Blocks whose outputs are stored.</param>
     /// <param name="supply">See <see cref="HistoryBefore.Supply"/>.</param>
-    public void Write(HistoryChanges changes, UnspentSum? supply)
+    public List<HistoryRow> Derive(HistoryChanges changes, UnspentSum? supply)
     {
         foreach (var output in changes.Spent)
         {
             if (!_spent.ContainsKey(output) && Find(output) is { Coin: var coin }) _spent[output] = new(coin.Amount, coin.Address);
         }
 
-        using SqliteStatement latest = new(db, SelectBalanceAt), replace = new(db, ReplaceEntry);
+        using var latest = new SqliteStatement(db, SelectBalanceAt);
         var balances = new Dictionary<Hash256, UnspentSum>();
         foreach (var address in supply is null ? [] : changes.Payees.Union(_spent.Values.Select(output => output.Address)))
         {
             if (latest.With(OwnerOf(address)).With(changes.Before).Run()) balances[address] = new(UnspentSum.AmountOf(latest.Bytes(0)), latest.Number(1));
         }
 
-        foreach (var row in changes.Rows(new HistoryBefore(supply, _spent, balances)))
-        {
-            replace.With(row.Place.Height).With(row.Place.Position).With(OwnerOf(row.Address)).With(FirstOutputOf(row.TxId))
-                .With(row.Received).With(row.Sent).With(row.Balance).With(row.Supply).Run();
-        }
+        return changes.Rows(new HistoryBefore(supply, _spent, balances));
     }
 
     /// <summary>Deletes the outputs that a block has created, and restores those that it has spent, if they still exist.</summary>

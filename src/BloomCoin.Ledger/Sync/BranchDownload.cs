@@ -2,16 +2,17 @@ using System.Diagnostics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Sync;
 using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Ledger.Sync;
 
 /// <summary>
-/// Downloads the blocks of checked headers from many peers in parallel, and appends them to the chain in order, one range at a time.
+/// Downloads the blocks of checked headers from many peers in parallel, and appends them to the chain in order.
 /// </summary>
 internal sealed class BranchDownload(
-    HashQueue hashes, IChainLink chain, BlockRequestSize size, PeerVerdicts verdicts, TimeProvider time, ILogger log)
+    HashQueue hashes, IChainLink chain, BlockRequestSize size, AppendSize appendSize, PeerVerdicts verdicts, TimeProvider time, ILogger log)
 {
     /// <summary>
     /// The size at which an answer ends, in bytes. Requests are sized by the length of earlier blocks, so an answer reaches twice the target only
@@ -28,13 +29,22 @@ internal sealed class BranchDownload(
     private readonly RequestTraces _traces = new();
 
     /// <summary>The appends in flight: those of the first ranges of the window.</summary>
-    private readonly Queue<Task<AppendReport>> _appends = [];
+    private readonly Queue<(Task<AppendReport> Report, int Ranges)> _appends = [];
+
+    /// <summary>Since when delivered blocks have waited for more although no append is in flight; null if none do.</summary>
+    private long? _idleSince;
 
     /// <summary>The number of requests in flight.</summary>
     public int Requests => _requests.Count;
 
     /// <summary>Whether the chain has blocks of this download to judge or to store.</summary>
     public bool IsAppending => _appends.Count > 0;
+
+    /// <summary>Whether it has an append of several ranges, which can take many seconds.</summary>
+    public bool IsAppendingGathered => _appends.Any(append => append.Ranges > 1);
+
+    /// <summary>The number of blocks that can be gathered or appended at once, beyond those of the window.</summary>
+    public int MostGathered => (MaxAppends + 1) * BlocksAt(_window.Appended);
 
     /// <summary>The peers that were asked for blocks.</summary>
     public IReadOnlyCollection<PeerLoad> Used => _used.Keys;
@@ -52,14 +62,16 @@ internal sealed class BranchDownload(
     public bool IsDone => _window.Appended == hashes.End;
 
     public IEnumerable<Task> InFlight =>
-        _requests.Select(request => (Task)request.Answer).Concat(_appends.Take(1));
+        _requests.Select(request => (Task)request.Answer).Concat(_appends.Take(1).Select(append => append.Report));
 
     /// <summary>Sends the requests that the window assigns to peers, and appends the next ranges if they are complete.</summary>
     public void Assign(IReadOnlyCollection<SyncCandidate> candidates)
     {
         var remotes = candidates.ToDictionary(candidate => candidate.Load, candidate => candidate.Remote);
         IReadOnlyCollection<PeerLoad> peers = size.IsKnown ? remotes.Keys : [.. remotes.Keys.Where(peer => peer.Asks.Count == 0)];
-        var assignment = _window.Assign(peers, hashes.End, size.Next);
+        StartAppends();
+        var gathered = _appends.Sum(append => append.Ranges - 1) + Gather().Ranges.Count - 1;
+        var assignment = _window.Assign(peers, hashes.End, size.Next, Math.Max(0, gathered));
         foreach (var silent in assignment.Silent) verdicts.Slow(_used[silent], "blocks", time.GetElapsedTime(silent.Asks[0].AskedAt));
         foreach (var ask in assignment.Asks)
         {
@@ -68,9 +80,6 @@ internal sealed class BranchDownload(
             var trace = new RequestTrace();
             _requests.Add(new Request(ask, remote, trace, trace.Ask(remote, wanted)));
         }
-
-        while (_appends.Count < MaxAppends && _window.ReadyAfter(_appends.Count) is { } ready)
-            _appends.Enqueue(_traces.Append(ready.Start, chain, new BlockBatch(ready.Blocks!)));
     }
 
     /// <summary>Processes the answers and the append that have completed. Returns the chain's refusal if it ends this download.</summary>
@@ -83,9 +92,9 @@ internal sealed class BranchDownload(
             Complete(request);
         }
 
-        while (_appends.Count > 0 && _appends.Peek().IsCompleted)
+        while (_appends.Count > 0 && _appends.Peek().Report.IsCompleted)
         {
-            var report = _appends.Dequeue().GetAwaiter().GetResult();
+            var report = _appends.Dequeue().Report.GetAwaiter().GetResult();
             if (report.Refusal is not null) _appends.Clear();   // the next range follows a block that was refused, so it is appended again
             if (Complete(report) is { } refusal) return refusal;
         }
@@ -102,6 +111,59 @@ internal sealed class BranchDownload(
     {
         foreach (var request in _requests) Release(request);
         _requests.Clear();
+    }
+
+    private void StartAppends()
+    {
+        while (_appends.Count < MaxAppends && Gather() is ([var first, ..] ranges, var isFull))
+        {
+            if (!isFull && (_appends.Count > 0 || time.GetElapsedTime(_idleSince ??= time.GetTimestamp()) < AppendSize.LongestWait)) return;
+            _idleSince = null;
+            var append = _traces.Append(first.Start, () => ranges.Count == 1 ? chain.Append(new(first.Blocks!)) : AppendTogether(ranges));
+            _appends.Enqueue((append, ranges.Count));
+        }
+    }
+
+    /// <summary>Returns the delivered ranges for the next append, and whether no further one can join them.</summary>
+    private (List<BlockRange> Ranges, bool IsFull) Gather()
+    {
+        var (ranges, bytes, appending) = (new List<BlockRange>(), 0L, _appends.Sum(append => append.Ranges));
+        while (_window.ReadyAfter(appending + ranges.Count) is { } next)
+        {
+            bytes += next.Blocks!.Length;
+            if (ranges.Count > 0 && bytes > appendSize.Bytes) return (ranges, true);
+            ranges.Add(next);
+
+            // The next range is probably as long as this one.
+            var (start, end) = (ranges[0].Start, (long)next.End + next.Count);
+            var isFull = end - start > BlocksAt(start) || bytes + next.Blocks.Length > appendSize.Bytes;
+            if (isFull || end > hashes.End - AppendSize.NearTip || next.Blocks.Length >= AppendSize.LongAnswer) return (ranges, true);
+        }
+
+        return (ranges, false);
+    }
+
+    /// <summary>The first blocks are not gathered: only stored ones show that the node is behind, and that the branch is real.</summary>
+    private int BlocksAt(int height) => NewBlocks < GetBlocksMessage.MaxCount ? 0 : appendSize.BlocksAt(height);
+
+    private async Task<AppendReport> AppendTogether(List<BlockRange> ranges)
+    {
+        var (blob, started) = (GC.AllocateUninitializedArray<byte>(ranges.Sum(range => range.Blocks!.Length)), time.GetTimestamp());
+        var length = 0;
+        foreach (var blocks in ranges.Select(range => range.Blocks!))
+        {
+            blocks.CopyTo(blob, length);
+            length += blocks.Length;
+        }
+
+        try
+        {
+            return await chain.AppendGathered(new BlockBatch(blob));
+        }
+        finally
+        {
+            appendSize.Record(length, time.GetElapsedTime(started));
+        }
     }
 
     private void Complete(Request request)
@@ -125,18 +187,24 @@ internal sealed class BranchDownload(
 
     private BlockRefusal? Complete(AppendReport report)
     {
-        var deliverer = _used[_window.Ready!.Deliverer!];
         Tip = report.Tip;
         NewBlocks += report.New;
         if (report.Accepted > 0) LastAppend = time.GetTimestamp();
-        _window.Append(report.Accepted);
+
+        // Blocks that were stored before are the first ones.
+        var (accepted, old) = (report.Accepted, report.Accepted - report.New);
+        while (accepted > 0 && _window.Ready is { Count: var count } range && count <= accepted)
+        {
+            if (count > old) verdicts.Note(_used[range.Deliverer!], PeerEvent.ValidBlock, count - old);
+            (accepted, old) = (accepted - count, Math.Max(0, old - count));
+            _window.Append(count);
+        }
+
+        var deliverer = report.Refusal is null ? null : _used[_window.Ready!.Deliverer!];
+        if (deliverer is not null) _window.Append(accepted);
         hashes.DropBelow(_window.Appended);
         _traces.DropBelow(_window.Appended);
-        if (report.Refusal is not { } refusal)
-        {
-            if (report.New > 0) verdicts.Note(deliverer, PeerEvent.ValidBlock, report.New);
-            return null;
-        }
+        if (deliverer is null || report.Refusal is not { } refusal) return null;
 
         var isBad = refusal.Kind == RefusalKind.Invalid || (refusal.Kind == RefusalKind.UnknownSealer && !deliverer.IsChosen);
         if (isBad || refusal.Kind == RefusalKind.Condemned) verdicts.Disconnect(deliverer, PeerFault.InvalidBlock, refusal.ToString());
@@ -194,10 +262,10 @@ internal sealed class RequestTrace
     }
 
     /// <summary>Appends the delivered blocks to the chain, in the same trace.</summary>
-    public async Task<AppendReport> Append(IChainLink chain, BlockBatch blocks)
+    public async Task<AppendReport> Append(Func<Task<AppendReport>> append)
     {
         using var span = _context == default ? null : Instrumentation.Source.StartActivity("bloom.sync.append", ActivityKind.Internal, _context);
-        return await chain.Append(blocks);
+        return await append();
     }
 }
 
@@ -208,8 +276,8 @@ internal sealed class RequestTraces
 
     public void Delivered(int start, RequestTrace trace) => _traces[start] = trace;
 
-    public Task<AppendReport> Append(int start, IChainLink chain, BlockBatch blocks) =>
-        _traces.TryGetValue(start, out var trace) ? trace.Append(chain, blocks) : chain.Append(blocks);
+    public Task<AppendReport> Append(int start, Func<Task<AppendReport>> append) =>
+        _traces.TryGetValue(start, out var trace) ? trace.Append(append) : append();
 
     public void DropBelow(int height)
     {

@@ -29,7 +29,7 @@ namespace BloomCoin.Ledger.Sync;
 internal sealed class HeaderBranch(
     SyncPeer source, RemotePeer peer, IChainLink chain, IChainStore store, ChainParameters parameters, TimeProvider time)
 {
-    /// <summary>The largest number of hashes of one branch, and so the number of headers that may be known before their blocks.</summary>
+    /// <summary>The most hashes of one branch, apart from those of the blocks that its download gathers or appends.</summary>
     public const int MaxHeld = 20_000;
 
     /// <summary>

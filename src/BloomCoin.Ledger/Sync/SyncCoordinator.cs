@@ -22,6 +22,7 @@ namespace BloomCoin.Ledger.Sync;
 /// (<see cref="UnconfirmedHeaders"/>).</item>
 /// <item>A request for blocks has a deadline of at most 64 s, and a shorter one if the other blocks wait for it. Then other peers are asked
 /// (<see cref="BlockWindow.Assign"/>). If there are none, the round ends (<see cref="BlockWindow.CanGoOn"/>).</item>
+/// <item>Delivered blocks wait at most 5 s for more while the chain is idle (<see cref="AppendSize"/>).</item>
 /// <item>A round without a new header or a stored block for 300 s ends, and other peers are preferred (<see cref="SyncRound.Timeout"/>).</item>
 /// <item>A failed call to the chain ends the run. The next report of a gateway, two seconds later, starts another.</item>
 /// </list>
@@ -41,6 +42,7 @@ internal sealed class SyncCoordinator
     private readonly PeerVerdicts _verdicts;
     private readonly HeaderScouts _scouts;
     private readonly BlockRequestSize _size = new();
+    private readonly AppendSize _appendSize = new(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
     private NetworkDefinition? _definition;
     private SyncRound? _round;
     private Task _tick = Task.CompletedTask;
@@ -215,7 +217,7 @@ internal sealed class SyncCoordinator
         _logged = (_time.GetTimestamp(), _height);
         _log.SyncStarted(source.Candidate.Remote.Address, source.Peer.ClaimedHeight);
         foreach (var candidate in _candidates.Deliverers) candidate.Load.StartRound();
-        var download = new BranchDownload(source.Branch.Hashes, _chain, _size, _verdicts, _time, _log);
+        var download = new BranchDownload(source.Branch.Hashes, _chain, _size, _appendSize, _verdicts, _time, _log);
         _round = new SyncRound(source, download, step, _verdicts, _time);
     }
 
@@ -267,7 +269,8 @@ internal sealed class SyncRound(HeaderSource source, BranchDownload download, He
     /// keeps a sealer from sealing.
     /// </summary>
     public bool IsCatchingUp =>
-        source.Candidate.Peer.IsChosen && download.LastAppend is { } last && time.GetElapsedTime(last) < ProgressCounts;
+        source.Candidate.Peer.IsChosen && download.LastAppend is { } last
+        && (time.GetElapsedTime(last) < ProgressCounts || download.IsAppendingGathered);
 
     /// <summary>
     /// Returns the blocks of the branch above a height, if the branch is credible: its peer is trusted, or was dialled and has more than
@@ -281,7 +284,8 @@ internal sealed class SyncRound(HeaderSource source, BranchDownload download, He
     /// <summary>Sends the next requests for headers and blocks, as far as the limits allow.</summary>
     public void Assign(IReadOnlyCollection<SyncCandidate> candidates)
     {
-        var hasSpace = source.Branch.Hashes.Count + UnconfirmedHeaders.MaxHeaders + IChainSegmentGrain.Heights <= HeaderBranch.MaxHeld;
+        var hasSpace = source.Branch.Hashes.Count + UnconfirmedHeaders.MaxHeaders + IChainSegmentGrain.Heights
+            <= HeaderBranch.MaxHeld + download.MostGathered;
         if (_step.Kind == HeaderStepKind.More && source.MayAsk && hasSpace && _unconfirmed.Take(candidates) is { } before) source.Ask(before);
         download.Assign(candidates);
     }

@@ -18,6 +18,9 @@ internal interface IChainLink
     /// <inheritdoc cref="IChainGrain.Append"/>
     Task<AppendReport> Append(BlockBatch blocks);
 
+    /// <summary>The same for the blocks of many answers, which can take longer than other calls may.</summary>
+    Task<AppendReport> AppendGathered(BlockBatch blocks) => Append(blocks);
+
     /// <summary>Reports that a block descends from one that the chain has refused for contradicting the final block.</summary>
     Task Ignore(Hash256 descendant, Hash256 refused);
 }

@@ -60,6 +60,14 @@ public sealed class StorageOptions
     /// <value>GiB, at least 1; none by default.</value>
     [Range(1, int.MaxValue), Description("at least 1")]
     public int? CapacityGiB { get; init; }
+
+    /// <summary>
+    /// Whether the node checks a restored chain by all rules, and stops at a difference. That keeps one core busy, for about as long as a
+    /// sync. Turn it off only for a backup of your own.
+    /// </summary>
+    /// <value>true or false; true by default.</value>
+    [Description("true or false")]
+    public bool CheckRestored { get; init; } = true;
 }
 
 /// <summary>The supported databases.</summary>

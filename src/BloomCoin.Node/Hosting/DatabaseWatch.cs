@@ -56,7 +56,9 @@ internal sealed partial class DatabaseWatch(
         var (size, free) = await database.ReadSpace();
         if (((long?)options.CapacityGiB << 30) - size is { } allowed) free = Math.Clamp(allowed, 0, free ?? long.MaxValue);
         space.Record(size, free);
-        var risks = await database.FindRisks();
+        List<string> risks = [.. await database.FindRisks()];
+        if (space.DescribeShortage(options.Provider == StorageProvider.Sqlite ? SqliteBackup.Reserve : null) is { } shortage)
+            risks.Add(shortage);
         conditions.Report(ConditionKind.DatabaseAtRisk, risks.Count > 0 ? string.Join("; ", risks) : null);
     }
 

@@ -9,6 +9,7 @@ using BloomCoin.Gateway;
 using BloomCoin.Grains;
 using BloomCoin.Grains.Chain;
 using BloomCoin.Grains.Peers;
+using BloomCoin.Ledger.Restore;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Configuration;
 using BloomCoin.Web;
@@ -104,9 +105,10 @@ internal sealed class NodeHost : IAsyncDisposable
                 limits = limits with { Database = await DatabaseLimit.Read(storage.Orleans, silos: others + 1) };
             }
 
+            var check = await NodeStorage.CheckRestored(configuration, storage, parameters);
             var previous = await SiloMembership.NewestGeneration(storage.Orleans, cluster, CancellationToken.None);
             var application = Compose(
-                configuration, node.Roles, cluster, previous, tls, gateway, http, parameters, storage, plan, key, adjust);
+                configuration, node.Roles, cluster, previous, tls, gateway, http, parameters, storage, check, plan, key, adjust);
             LogTls(application.Logger, cluster, tls);
             if (mining.KeyFile is not null && plan.Settings.Key is not null && ClientAccess.BypassesTokens(cluster, http))
                 application.Logger.ClientsMayOperate(cluster.ClientPort);
@@ -129,7 +131,8 @@ internal sealed class NodeHost : IAsyncDisposable
 
     private static WebApplication Compose(
         IConfiguration configuration, SiloRoles roles, ClusterOptions cluster, int previousGeneration, TlsIdentity? tls, GatewayOptions gateway, HttpOptions http,
-        ChainParameters parameters, ChainStorage storage, MiningPlan mining, NodeKey key, Action<IServiceCollection>? adjust)
+        ChainParameters parameters, ChainStorage storage, RestoreCheck? restored, MiningPlan mining,
+        NodeKey key, Action<IServiceCollection>? adjust)
     {
         var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions
         {
@@ -166,6 +169,7 @@ internal sealed class NodeHost : IAsyncDisposable
         builder.Services.AddBloomCoinSiloClient();
         builder.Services.AddSingleton(storage.State).AddSingleton(configuration.Bind<StorageOptions>(StorageOptions.Section))
             .AddHostedService<DatabaseWatch>();
+        if (restored is not null) builder.Services.AddSingleton(restored).AddHostedService<RestoreWatch>();
         StoreCalls? calls = null;
         var (local, link) = (new LocalChain(), new DashboardLink(http));
         builder.Services.AddSingleton(local).AddSingleton(link).AddBloomCoinWeb(new WebSettings(
@@ -179,6 +183,7 @@ internal sealed class NodeHost : IAsyncDisposable
             MaxStreamsPerAddress = http.MaxStreamsPerAddress,
             IsClosed = () => !http.Public && parameters.Definition?.Members is not null,
             ReadLocalEnd = () => local.End,
+            ReadCheckedHeight = () => restored?.CheckedHeight,
         });
         builder.Services.AddSingleton(mining).AddSingleton(mining.Settings).AddSingleton(key);
         if (roles.HasFlag(SiloRoles.Compute)) builder.Services.AddHostedService<MinerHost>();

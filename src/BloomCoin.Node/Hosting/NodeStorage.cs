@@ -2,6 +2,7 @@ using System.Data.Common;
 using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Blocks;
+using BloomCoin.Ledger.Restore;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Configuration;
 using Microsoft.Win32.SafeHandles;
@@ -42,6 +43,23 @@ internal static class NodeStorage
         }
 
         void Check(Hash256 stored) => GenesisBlock.Check(stored, parameters);
+    }
+
+    /// <summary>Checks a restored chain as far as the start must wait for that. Returns the check if it goes on; otherwise null.</summary>
+    /// <exception cref="StartupException">The chain is wrong, or the store cannot be used.</exception>
+    public static async Task<RestoreCheck?> CheckRestored(IConfiguration configuration, ChainStorage storage, ChainParameters network)
+    {
+        if (!configuration.Bind<StorageOptions>(StorageOptions.Section).CheckRestored) return null;
+        try
+        {
+            var check = await RestoreCheck.Open(storage, network, TimeProvider.System, CancellationToken.None);
+            await check.CheckAtStart(CancellationToken.None);
+            return check.CheckedHeight is null ? null : check;
+        }
+        catch (StorageException exception)
+        {
+            throw new StartupException(exception.Message, exception);
+        }
     }
 
     /// <summary>Replaces the chain in the data folder by a file of <c>bloom backup</c>, and returns a line that says what was done.</summary>

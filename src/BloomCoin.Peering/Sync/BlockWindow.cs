@@ -137,7 +137,8 @@ public sealed class BlockWindow(int first, TimeProvider time)
     /// <param name="peers">The available peers.</param>
     /// <param name="known">The height after the last block whose header has been checked.</param>
     /// <param name="size">The number of blocks in a new range.</param>
-    public BlockAssignment Assign(IReadOnlyCollection<PeerLoad> peers, int known, int size)
+    /// <param name="gathered">The number of delivered ranges that do not count towards the limit, because they share an append.</param>
+    public BlockAssignment Assign(IReadOnlyCollection<PeerLoad> peers, int known, int size, int gathered = 0)
     {
         var silent = FindLate().Concat(FindStalled(peers)).Distinct().ToList();
         foreach (var peer in silent) peer.FallSilent();
@@ -149,7 +150,7 @@ public sealed class BlockWindow(int first, TimeProvider time)
             if (InFlight < MaxInFlight && Choose(peers, range) is { } peer) asks.Add(Ask(range, peer));
         }
 
-        while (InFlight < MaxInFlight && _ranges.Count < MaxRanges && End < known)
+        while (InFlight < MaxInFlight && _ranges.Count - gathered < MaxRanges && End < known)
         {
             var range = new BlockRange(End, Math.Min(size, known - End));
             if (Choose(peers, range) is not { } peer) break;

@@ -22,8 +22,8 @@ internal static class NodeRoutes
     }
 
     private static async Task<StatusFacts> GetStatus(
-        IBloomClient node, [FromServices] ChainParameters network, HealthCheckService health, HttpContext context,
-        CancellationToken cancellation)
+        IBloomClient node, [FromServices] ChainParameters network, [FromServices] WebSettings settings, HealthCheckService health,
+        HttpContext context, CancellationToken cancellation)
     {
         var checking = health.Read(cancellation, context.Has(Right.Operate));
         var unapproved = ProposalRoutes.ListUnapproved(node, network, cancellation);
@@ -31,6 +31,7 @@ internal static class NodeRoutes
         {
             Proposals = await unapproved is [_, ..] ids ? ids : null,
             FileOutdated = IsFileOutdated(network) ? true : null,
+            CheckedHeight = settings.ReadCheckedHeight?.Invoke(),
             Health = await checking,
             Version = typeof(NodeRoutes).Assembly.GetName().Version!.ToString(3),
         };

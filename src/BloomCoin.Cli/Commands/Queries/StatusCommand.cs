@@ -39,6 +39,7 @@ public static class StatusText
         sheet.Add("time", facts.Time);
         TipText.WriteFinal(facts.FinalBlock, sheet);
         if (facts.Health is { } health) sheet.Add("health", health.ToLine());
+        if (facts.CheckedHeight is { } done) sheet.Add("restored", $"checked up to height {done}; the rest is only as true as the backup");
         foreach (var id in facts.Proposals ?? []) sheet.Add("proposal", $"{id} waits for this sealer: see bloom network proposals");
         if (facts.FileOutdated == true) sheet.Add("file", $"lacks a change of the sealers: {ProposalSession.ReplaceFile}");
         if (facts.Pace is { } pace) sheet.Add("pace", pace.NextBlockBy is { } latest ? $"{pace.State}: the next block is due with the next payment, or at {latest}" : pace.State);

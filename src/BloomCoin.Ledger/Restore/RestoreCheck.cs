@@ -1,0 +1,152 @@
+using System.Text.Json;
+using BloomCoin.Chain;
+using BloomCoin.Ledger.Storage;
+
+namespace BloomCoin.Ledger.Restore;
+
+/// <summary>
+/// Checks a restored chain in short steps, while the node works on it. A backup may come from another organisation, so its chain must
+/// follow from the network's file.
+/// </summary>
+/// <remarks>
+/// The amendments and the final block are checked before the node starts. Then the blocks follow, from the genesis block to the tip. A
+/// count of all outputs and the indexes come last. The progress is stored, so a restart or another silo continues there.
+/// </remarks>
+public sealed class RestoreCheck
+{
+    /// <summary>A chain up to this height is checked before the node starts, for at most <see cref="LongestAtStart"/>.</summary>
+    public const int ShortChain = 5_000;
+
+    private static readonly TimeSpan LongestAtStart = TimeSpan.FromSeconds(10), SavePeriod = TimeSpan.FromSeconds(5);
+
+    private readonly ChainStorage _storage;
+    private readonly RestoredBlocks _blocks;
+    private readonly TimeProvider _time;
+
+    /// <summary>Null when the check has ended.</summary>
+    private volatile AuditProgress? _progress;
+
+    /// <summary>The outputs at the tip where the check ends; null until the blocks are checked nearly up to the tip.</summary>
+    private Census? _census;
+
+    private long _savedAt;
+
+    private RestoreCheck(ChainStorage storage, ChainParameters parameters, TimeProvider time, AuditProgress? progress) =>
+        (_storage, _blocks, _time, _progress, _savedAt) = (storage, new(storage, parameters), time, progress, time.GetTimestamp());
+
+    /// <summary>The height up to which the chain is checked; null if nothing is left to check. Thread-safe.</summary>
+    public int? CheckedHeight => _progress is { } progress ? Math.Max(0, progress.Height) : null;
+
+    /// <summary>Begins the check of a store that is marked as restored, or continues one. Call it before the node starts.</summary>
+    /// <exception cref="RestoredChainException">The store differs from what it should be.</exception>
+    public static async Task<RestoreCheck> Open(
+        ChainStorage storage, ChainParameters parameters, TimeProvider time, CancellationToken cancellation)
+    {
+        if ((await storage.Votes.ReadState(cancellation)).IsRestored)
+        {
+            if (await CatchDamage(FindFirstFault, reason => reason) is { } fault) throw new RestoredChainException(fault);
+            await storage.Audit.BeginAudit(clearsMark: parameters.Definition is null || parameters == ChainParameters.Devnet, cancellation);
+        }
+
+        return new RestoreCheck(storage, parameters, time, await storage.Audit.ReadProgress(cancellation));
+
+        async Task<string?> FindFirstFault() => await storage.Audit.FindSchemaFault(cancellation) is { } foreign
+            ? $"{foreign} is not as the node makes it"
+            : await new RestoredVotes(storage, parameters).FindStateFault(cancellation);
+    }
+
+    /// <summary>Finishes the check if the chain is short, or if it has failed before: such a node must not answer again.</summary>
+    /// <inheritdoc cref="Open" path="/exception"/>
+    public async Task CheckAtStart(CancellationToken cancellation)
+    {
+        if (_progress is not { } first) return;
+        var (isShort, started) = ((await _storage.Chain.ReadTip(cancellation))!.Height <= ShortChain, _time.GetTimestamp());
+        while (first.Fault is not null || (isShort && _time.GetElapsedTime(started) < LongestAtStart))
+        {
+            if (!await Advance(cancellation)) return;
+        }
+    }
+
+    /// <summary>Takes the next step. Calls must not overlap.</summary>
+    /// <returns>False if there is none now: the check has ended, or waits for the chain's writer.</returns>
+    /// <inheritdoc cref="Open" path="/exception"/>
+    public async Task<bool> Advance(CancellationToken cancellation)
+    {
+        if (_progress is null) return false;
+
+        // A reorganisation between two reads looks like a difference, but not twice in the same way.
+        var (next, before) = (await TryStep(cancellation), (string?)null);
+        for (; next is { Progress.Fault: { } fault } && fault != before; next = await TryStep(cancellation)) before = fault;
+        if (next is not { Progress: var progress }) return false;
+
+        if (progress is not { Fault: null } || _time.GetElapsedTime(_savedAt) >= SavePeriod)
+        {
+            await _storage.Audit.SaveProgress(progress, cancellation);
+            _savedAt = _time.GetTimestamp();
+        }
+
+        return Adopt(progress);
+    }
+
+    /// <summary>Reads the progress of another silo, which takes the steps.</summary>
+    /// <inheritdoc cref="Open" path="/exception"/>
+    public async Task Follow(CancellationToken cancellation)
+    {
+        _census = null;
+        Adopt(await _storage.Audit.ReadProgress(cancellation));
+    }
+
+    /// <summary>Turns data that cannot even be read into a fault. A store that is only unavailable still throws.</summary>
+    private static async Task<T> CatchDamage<T>(Func<Task<T>> check, Func<string, T> fail)
+    {
+        try
+        {
+            return await check();
+        }
+        catch (Exception exception) when (exception is ChainStoreException { IsDamage: true } or InvalidDataException or FormatException
+            or InvalidCastException or ArgumentException or OverflowException or JsonException)
+        {
+            return fail($"it has data that cannot be read ({exception.Message})");
+        }
+    }
+
+    private bool Adopt(AuditProgress? progress) =>
+        (_progress = progress) is { Fault: { } fault } ? throw new RestoredChainException(fault) : progress is not null;
+
+    private Task<Step?> TryStep(CancellationToken cancellation) =>
+        CatchDamage(() => TakeStep(_progress! with { Fault = null }, cancellation), reason => new Step(_progress! with { Fault = reason }));
+
+    private async Task<Step?> TakeStep(AuditProgress progress, CancellationToken cancellation)
+    {
+        if (!await _storage.Coins.ExtendHistory(cancellation)) return new Step(progress);   // the backup of an older version
+        progress = await _blocks.Rewind(progress, cancellation);
+        var tip = (await _storage.Chain.ReadTip(cancellation))!;
+        if (_census is not null && await _storage.Chain.FindHeader(_census.Tip.Hash, cancellation) is not { OnBestChain: true })
+            _census = null;
+
+        // Fast blocks move the tip during every step, so the count comes when the tip is near.
+        if (tip.Height - progress.Height <= RestoredBlocks.MaxBlocks) _census ??= await _storage.Audit.TakeCensus(cancellation);
+        var end = (_census?.Tip ?? tip).Height;
+        if (progress.Height < end) return await _blocks.CheckNext(progress, end, cancellation) is { } next ? new Step(next) : null;
+        return new Step(await FindLastFault(progress, _census!, cancellation) is { } fault ? progress with { Fault = fault } : null);
+    }
+
+    private async Task<string?> FindLastFault(AuditProgress progress, Census census, CancellationToken cancellation)
+    {
+        var stored = await _storage.Chain.FindHeader(progress.Hash, cancellation);
+        if (census.Tip != new ChainTip(progress.Hash, progress.Height, stored?.Work ?? default)) return "its tip is not its last block";
+        if (census.HasStrayRows) return "it has rows for heights outside its chain";
+        if (census.Outputs != progress.Outputs) return $"no block creates {census.Outputs - progress.Outputs} of its outputs";
+        if (census.Spent != progress.Spent) return $"no block spends {census.Spent - progress.Spent} of the outputs that it calls spent";
+        return await _storage.Audit.FindIndexFault(cancellation);
+    }
+
+    /// <param name="Progress">The progress after the step; null if it was the last, and has found no difference.</param>
+    private sealed record Step(AuditProgress? Progress);
+}
+
+/// <summary>A restored chain differs from what the network's file, its votes and its blocks imply. The node must not work on it.</summary>
+/// <param name="difference">The first difference.</param>
+public sealed class RestoredChainException(string difference) : StorageException(
+    $"the restored chain is wrong: {difference}. Compare the network's file with that of other nodes, and restore another backup "
+    + "or let the node sync from empty storage");
