@@ -14,7 +14,7 @@ namespace BloomCoin.Benchmarks;
 internal sealed class NodeUnderTest : IDisposable
 {
     /// <summary>The node of this build, or the program that BLOOM_BENCH_NODE names, such as that of a package.</summary>
-    private static readonly string[] Program =
+    public static readonly string[] Program =
         Environment.GetEnvironmentVariable("BLOOM_BENCH_NODE") is { Length: > 0 } other ? [other] : ["dotnet", Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.dll")];
 
     /// <summary>The variables that make the runtime compile each method once and optimised. A smoke run is too short for that.</summary>
@@ -57,8 +57,17 @@ internal sealed class NodeUnderTest : IDisposable
     /// <summary>The resident memory of the node's process in bytes.</summary>
     public long Memory => _process.WorkingSet;
 
+    /// <summary>Throws with the node's output if it has ended.</summary>
+    public void RequireRunning()
+    {
+        if (_process.HasExited) throw new InvalidOperationException($"a node has ended{Environment.NewLine}{_process.Everything}");
+    }
+
     /// <summary>Starts a node and waits until it is ready.</summary>
     public static Task<NodeUnderTest> Ready(IEnumerable<string> arguments) => WhenReady(new(Program, arguments));
+
+    /// <summary>The same with another command, such as that of an earlier version.</summary>
+    public static Task<NodeUnderTest> Ready(string[] program, IEnumerable<string> arguments) => WhenReady(new(program, arguments));
 
     /// <summary>The same for a <see cref="CountedSilo"/>.</summary>
     public static Task<NodeUnderTest> ReadyCounted(IEnumerable<string> arguments) =>

@@ -52,11 +52,13 @@ internal sealed class Payers : IDisposable
     })];
 
     /// <summary>Returns the next payment. Its change is spent when all older outputs are.</summary>
-    public Transaction Pay()
+    /// <param name="to">The payee; by default another owner.</param>
+    public Transaction Pay(Hash256? to = null)
     {
         var (output, amount, owner) = _coins.Dequeue();
         var (payee, price) = ((owner + 1 + (_paid % (Count - 1))) % Count, 1000 + (ulong)(_paid++ % 9973));
-        var payment = _keys[owner].Sign(Transaction.Create([new(output, default)], [new(price, _keys[payee].Address), new(amount - price - Fee, _keys[owner].Address)]));
+        var payment = _keys[owner].Sign(Transaction.Create(
+            [new(output, default)], [new(price, to ?? _keys[payee].Address), new(amount - price - Fee, _keys[owner].Address)]));
         _coins.Enqueue((new(payment.Id, 1), amount - price - Fee, owner));
         return payment;
     }

@@ -61,7 +61,7 @@ Benchmark[] benchmarks =
     new("long-sync", LongSyncBenchmark.Run),
     new("history", HistoryBenchmark.Run),
     new("disk", DiskBenchmark.Run),
-    new("aged", AgedBenchmark.Run),
+    new("aged", AgedBenchmark.Run, Smoke.WithPostgreSql),
     new("questions", QuestionsBenchmark.Run),
     new("startup", StartupBenchmark.Run),
     new("bloom", BloomBenchmark.Run),

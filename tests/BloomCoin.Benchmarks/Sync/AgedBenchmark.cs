@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using BloomCoin.Benchmarks.Late;
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Testing;
@@ -10,6 +11,7 @@ namespace BloomCoin.Benchmarks.Sync;
 /// <summary>
 /// Counts what the stores write and read for a payment as the chain grows, while 100 000 customers pay 100 shops. The baseline is the same
 /// chain with the settings of version 0.5.0, whose tables and indexes are the same. Also times a backup and a restore.
+/// <see cref="LateBenchmark"/> comes first, with a chain of many small blocks.
 /// </summary>
 /// <remarks>BLOOM_BENCH_PAYMENTS sets the number of payments, and BLOOM_BENCH_STORE selects SQLite or PostgreSQL.</remarks>
 internal static class AgedBenchmark
@@ -17,7 +19,7 @@ internal static class AgedBenchmark
     private const int Customers = 100_000, Shops = 100, PerBlock = 5000;
 
     /// <summary>The settings that docs/postgresql.md recommends for a server with 4 GB.</summary>
-    private static readonly string[] Recommended =
+    public static readonly string[] Recommended =
         ["shared_buffers = 1GB", "max_wal_size = 8GB", "checkpoint_timeout = 30min", "wal_compression = lz4"];
 
     private static readonly int Count =
@@ -26,6 +28,8 @@ internal static class AgedBenchmark
     public static async Task Run()
     {
         var only = Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE");
+        await LateBenchmark.Run(only);
+        if (Sizes.IsSmoke || !LateBenchmark.Includes("payments")) return;
         if (only is null or "SQLite") Print("SQLite", await OnSqlite(isBaseline: true), await OnSqlite(isBaseline: false));
         if (only is null or "PostgreSQL") Print("PostgreSQL", await OnPostgreSql(isBaseline: true), await OnPostgreSql(isBaseline: false));
     }
@@ -150,7 +154,7 @@ internal static class AgedBenchmark
     private sealed record Stage(int Payments, double Written, double Flushed, double Pages, double Stored);
 
     /// <summary>The bytes that processes have written to files, have made the kernel write to the disk, and have read from files.</summary>
-    private sealed record Counters(long Written, long Flushed, long Read, long Size)
+    public sealed record Counters(long Written, long Flushed, long Read, long Size)
     {
         public static Counters Of(string[] processes, long size)
         {

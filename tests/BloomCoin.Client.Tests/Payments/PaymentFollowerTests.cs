@@ -197,6 +197,42 @@ public sealed class PaymentFollowerTests
     }
 
     [Fact]
+    public async Task A_follower_reads_final_blocks_in_batches_and_gets_what_single_calls_return()
+    {
+        const int Blocks = 700;
+        for (var i = 0; i < Blocks; i++) _chain.Add();
+        var before = _chain.Node.Calls;
+        var followed = await _chain.Node.FollowFinalBlocks().Take(Blocks).ToListAsync();
+
+        Assert.InRange(_chain.Node.Calls - before, 1, 20);
+        foreach (var (height, block) in followed.Index())
+        {
+            var single = (await _chain.Node.GetBlockAt(height))!;
+            Assert.Equal(single.Bytes, block.Bytes);
+            Assert.Equal(single with { Bytes = block.Bytes }, block);
+        }
+    }
+
+    [Fact]
+    public async Task Final_payments_of_many_blocks_share_their_calls_and_each_has_the_position_of_its_block()
+    {
+        const int Payments = 250;
+        for (var number = 1; number <= Payments; number++)
+        {
+            _chain.Add(PaidChain.Pay(number, (Shop, (ulong)number, null)));
+            for (var empty = number % 50 == 0 ? 40 : number % 2; empty > 0; empty--) _chain.Add();
+        }
+
+        var before = _chain.Node.Calls;
+        var news = await new PaymentFollower(_chain.Node, Shop, TimeProvider.System).Read(PaymentPosition.At(0), default)
+            .Take(Payments).ToListAsync();
+
+        Assert.InRange(_chain.Node.Calls - before, 1, Payments / 4);
+        Assert.Equal(Enumerable.Range(1, Payments), news.Select(payment => (int)payment.Amount));
+        Assert.All(news, one => Assert.Equal((PaymentState.Final, _chain.Node.Best[one.Height!.Value]), (one.State, one.Position.Block)));
+    }
+
+    [Fact]
     public async Task A_follower_of_final_blocks_waits_for_a_node_that_is_not_current()
     {
         _chain.Add();

@@ -171,6 +171,16 @@ public sealed class VoteRelayTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task A_node_asks_for_commits_while_it_syncs_so_that_its_final_block_follows_the_tip()
+    {
+        var peer = await Connect();
+        _gateway.Finality.Missing.Add(1);
+        _gateway.Finality.View = new FinalityView(new VoteScope(0, default, null, TipHeight: 2500), [], IsTipFinal: false);
+        await _gateway.Votes.Relay.Votes.Refresh();
+        Assert.Equal([0, 0, 0, 1], await peer.Peer.Expect(MessageType.GetVotes));
+    }
+
+    [Fact]
     public async Task Commits_go_to_sealers_first_and_to_strangers_last()
     {
         PeerRank[] ranks = [.. Enumerable.Repeat(PeerRank.Stranger, 40), PeerRank.Outbound, PeerRank.Member, PeerRank.Sealer];

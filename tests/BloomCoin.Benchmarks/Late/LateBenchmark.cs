@@ -1,0 +1,42 @@
+using System.Globalization;
+
+namespace BloomCoin.Benchmarks.Late;
+
+/// <summary>Measures what it costs to come late to a million fast blocks: for a new node, a follower, a sealer and a member.</summary>
+/// <remarks>
+/// BLOOM_BENCH_BLOCKS sets the length of the chain, and BLOOM_BENCH_CHAIN names a folder that keeps it for later runs. BLOOM_BENCH_BASELINE
+/// is the BloomCoin.Node.dll of version 0.6.0; without it, there is no baseline. BLOOM_BENCH_PARTS selects some of sync, follow, heap,
+/// replace and payments.
+/// </remarks>
+internal static class LateBenchmark
+{
+    private static readonly int Blocks =
+        Sizes.Blocks(int.Parse(Environment.GetEnvironmentVariable("BLOOM_BENCH_BLOCKS") ?? "1000000", CultureInfo.InvariantCulture));
+
+    /// <summary>Returns whether a part runs. A smoke run leaves out the replacement, because the new sealer waits for 15 s.</summary>
+    public static bool Includes(string part) =>
+        Environment.GetEnvironmentVariable("BLOOM_BENCH_PARTS")?.Split(',').Contains(part) ?? !(Sizes.IsSmoke && part == "replace");
+
+    /// <param name="store">SQLite or PostgreSQL; null for both.</param>
+    public static async Task Run(string? store)
+    {
+        if (!((string[])["sync", "follow", "heap", "replace"]).Any(Includes)) return;
+        var folder = Directory.CreateTempSubdirectory("bloom-bench-");
+        try
+        {
+            var kept = Environment.GetEnvironmentVariable("BLOOM_BENCH_CHAIN") ?? folder.FullName;
+            var chain = new FastChain(Path.Combine(kept, Blocks.ToString(CultureInfo.InvariantCulture)), Blocks);
+            await chain.Create();
+            Console.WriteLine($"{Blocks:n0} fast blocks take {new FileInfo(chain.Whole).Length / Blocks:n0} bytes each on SQLite");
+            using var nodes = new LateNodes(chain, folder);
+            if (Includes("sync") || Includes("follow")) await new CatchUpBenchmark(chain, nodes).Run(store);
+            if (store is not (null or "SQLite")) return;
+            if (Includes("heap")) await SmallHeapBenchmark.Run(chain, nodes);
+            if (Includes("replace")) await new ReplacementBenchmark(chain, nodes).Run();
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+}
