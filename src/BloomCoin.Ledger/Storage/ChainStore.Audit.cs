@@ -37,6 +37,9 @@ internal abstract partial class ChainStore : IAuditStore
     /// <summary>A query that returns a row if the table restore_check exists.</summary>
     protected abstract string FindAuditTable { get; }
 
+    /// <summary>The table with one row for each output. A view could hide rows.</summary>
+    protected virtual string OutputTable => "output";
+
     public Task BeginAudit(bool clearsMark, CancellationToken cancellation) => WriteBlocks(async db =>
     {
         await db.Execute(CreateAudit);
@@ -102,7 +105,7 @@ internal abstract partial class ChainStore : IAuditStore
                 EXISTS (SELECT 1 FROM best_chain WHERE height < 0) OR EXISTS (SELECT 1 FROM best_chain WHERE height > t.height)
                 OR EXISTS (SELECT 1 FROM history WHERE height < 0) OR EXISTS (SELECT 1 FROM history WHERE height > t.height)
                 OR EXISTS (SELECT 1 FROM quorum WHERE height < 0) OR EXISTS (SELECT 1 FROM quorum WHERE height > t.height)
-            FROM tip t, (SELECT count(*) AS made, count(spent_height) AS spent FROM {Ledger.OutputTable}) o
+            FROM tip t, (SELECT count(*) AS made, count(spent_height) AS spent FROM {OutputTable}) o
             """;
 #pragma warning restore CA2100
         await using var row = await command.ExecuteReaderAsync(cancellation);

@@ -52,9 +52,6 @@ internal class LedgerStatements(string isOwned = "address = @address", string pr
     /// <summary>The header, body and height of the block with a transaction, and its position there if the history has it.</summary>
     public required string SelectHolder { get; init => field = preface + value; }
 
-    /// <summary>The table with one row for each output.</summary>
-    public string OutputTable { get; init; } = "output";
-
     /// <summary>Removes the blocks above a height from the history.</summary>
     public string CutHistory { get; init; } = "DELETE FROM history WHERE height > @height";
 }

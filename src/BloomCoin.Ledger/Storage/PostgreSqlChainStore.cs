@@ -128,6 +128,8 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
 
     protected override LedgerStatements Ledger => layout;
 
+    protected override string OutputTable => layout == PostgreSqlLayout.Plain ? "coin" : "output";
+
     protected override string FindAuditTable => "SELECT 1 WHERE to_regclass('restore_check') IS NOT NULL";
 
     public override Task<int[]> Locate(IReadOnlyList<Hash256> hashes, CancellationToken cancellation = default) =>

@@ -30,7 +30,6 @@ internal sealed class PostgreSqlLayout(string isOwned) : LedgerStatements(isOwne
             INSERT INTO history (height, position, address, txid, received, sent, balance, outputs, supply, supply_outputs)
             SELECT * FROM {Entries}
             """,
-        OutputTable = "coin",
         IsOfAddress = "address = a.address",
         SelectUnspent = """
             SELECT txid, position, amount, height, is_coinbase FROM coin

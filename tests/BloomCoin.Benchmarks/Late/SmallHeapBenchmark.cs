@@ -64,11 +64,14 @@ internal static class SmallHeapBenchmark
                 if (answer.Type == MessageType.Ping)
                     await stranger.Send(Wire.Frame(MessageType.Pong, answer.Payload), CancellationToken.None);
             }
-            while (answer.Type != MessageType.Headers);
+            while (!Begins(answer, start));   // the node also announces its tip
 
             if (answer.Payload.Length / BlockHeader.Length < Math.Min(IChainSegmentGrain.Heights, chain.Height + 1 - start))
                 throw new InvalidOperationException($"headers from {start} on are missing");
             await Task.Delay(RequestPause, TimeProvider.System);
         }
     }
+
+    private static bool Begins(NodeMessage message, int start) =>
+        message.Type == MessageType.Headers && HeadersMessage.TryRead(message.Payload, out var read, out _) && read.StartHeight == start;
 }

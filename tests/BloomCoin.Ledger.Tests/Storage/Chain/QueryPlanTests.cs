@@ -10,8 +10,9 @@ namespace BloomCoin.Ledger.Tests.Storage.Chain;
 /// </summary>
 public sealed partial class QueryPlanTests : IAsyncLifetime
 {
-    /// <summary>Exceptions: a query for operators, and fragments of other statements.</summary>
-    private static readonly string[] Excused = ["SumSupply", "Branch", "Ancestors", "IsOutput", "After"];
+    /// <summary>Exceptions: a query for operators, fragments of other statements, and those for the table of a restore.</summary>
+    private static readonly string[] Excused =
+        ["SumSupply", "Branch", "Ancestors", "IsOutput", "After", "CreateAudit", "InsertAudit", "UpdateAudit"];
 
     private static readonly Dictionary<string, string> Statements =
         new[] { typeof(ChainStore), typeof(SqliteChainStore), typeof(SqliteLedger), typeof(PackedBodies) }
