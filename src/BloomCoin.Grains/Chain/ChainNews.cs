@@ -43,6 +43,7 @@ internal sealed class ChainNews(
     private async Task Invalidate(TipChange change)
     {
         var (first, last) = (change.From / IChainSegmentGrain.Heights, change.To / IChainSegmentGrain.Heights);
+        first = Math.Max(first, last + 1 - ActiveSegments.Limit);   // a loss of blocks names all heights; older segments notice it later
         await Task.WhenAll(Enumerable.Range(first, last - first + 1).Select(segment => Invalidate(segment, change.From)))
             .WaitAsync(SegmentTimeout, time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
