@@ -7,7 +7,7 @@ using Npgsql;
 
 namespace BloomCoin.Node.Tests.Backup;
 
-/// <summary>Backups of a running node on both databases, and a node that continues from them (docs/backup.md).</summary>
+/// <summary>Backups of a running node on both databases, and a node that continues from them (docs/recovery.md).</summary>
 [Trait("Needs", "Time")]
 public sealed class BackupTests(PostgreSqlServer server) : IDisposable
 {

@@ -15,14 +15,18 @@ using BloomCoin.Wallet;
 namespace BloomCoin.Node.Tests.Documentation;
 
 /// <summary>
-/// Follows the steps with which docs/own-network.md changes a network, and replaces only their placeholders and files.
+/// Follows the steps with which docs/own-network.md and docs/recovery.md change a network, and replaces only placeholders and files.
 /// <see cref="PrivateNetworkPageTests"/> has those for members and for a private pair.
 /// </summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
 public sealed class ChangingPageTests : IDisposable
 {
-    private static readonly string[] Page = File.ReadAllLines(RepositoryFile.Path("docs", "own-network.md"));
+    private static readonly string[] Page =
+    [
+        .. File.ReadAllLines(RepositoryFile.Path("docs", "own-network.md")),
+        .. File.ReadAllLines(RepositoryFile.Path("docs", "recovery.md")),
+    ];
 
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-changing-");
     private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);

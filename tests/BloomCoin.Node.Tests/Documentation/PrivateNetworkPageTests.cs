@@ -16,7 +16,8 @@ namespace BloomCoin.Node.Tests.Documentation;
 [Trait("Needs", "Time"), Trait("Needs", "Namespaces")]
 public sealed class PrivateNetworkPageTests : IAsyncDisposable
 {
-    private static readonly string Section = ReadSection("A private network"), KeySection = ReadSection("When a key is lost or stolen");
+    private static readonly string Section = ReadSection("own-network.md", "A private network");
+    private static readonly string KeySection = ReadSection("recovery.md", "When a key is lost or stolen");
 
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-private-");
     private readonly ConcurrentDictionary<string, string> _values = new(StringComparer.Ordinal) { ["SECRET"] = new string('5', 48) };
@@ -92,8 +93,8 @@ public sealed class PrivateNetworkPageTests : IAsyncDisposable
         _folder.Delete(recursive: true);
     }
 
-    private static string ReadSection(string title) =>
-        File.ReadAllText(RepositoryFile.Path("docs", "own-network.md")).Split($"\n## {title}\n")[1].Split("\n## ")[0];
+    private static string ReadSection(string page, string title) =>
+        File.ReadAllText(RepositoryFile.Path("docs", page)).Split($"\n## {title}\n")[1].Split("\n## ")[0];
 
     private static void Distribute(Server author, params Server[] servers)
     {

@@ -9,7 +9,7 @@ using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Node.Tests.Mining;
 
-/// <summary>docs/own-network.md, "When a key is lost or stolen": the definition file changes while the nodes run.</summary>
+/// <summary>docs/recovery.md, "When too few sealers are left": the definition file changes while the nodes run.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
 public sealed class ChangedDefinitionTests
