@@ -10,7 +10,7 @@ using BloomCoin.Node.Tests.Verbs;
 namespace BloomCoin.Node.Tests.Cluster;
 
 /// <summary>
-/// An upgrade as docs/operations.md describes it: silos of an earlier build and of this one form one cluster, and each new silo is ready before an old one
+/// An upgrade as docs/upgrading.md describes it: silos of an earlier build and of this one form one cluster, and each new silo is ready before an old one
 /// stops.
 /// </summary>
 [Collection(SiloCluster.OneAtATime), UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
