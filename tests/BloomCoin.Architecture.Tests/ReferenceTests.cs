@@ -3,12 +3,12 @@ using System.Reflection.PortableExecutable;
 
 namespace BloomCoin.Architecture.Tests;
 
-/// <summary>Projects may reference only the projects and packages that the table in docs/architecture.md allows.</summary>
+/// <summary>Projects may reference only the projects and packages that the table in src/README.md allows.</summary>
 public sealed class ReferenceTests
 {
     /// <summary>The references that each project may have: the first table of the page.</summary>
-    private static readonly Dictionary<string, string[]> MayUse = new MarkdownPage("docs/architecture.md").Rows("")
-        .TakeWhile(row => !row[0].Contains(' ', StringComparison.Ordinal))   // the rows of the next table begin with a sentence
+    private static readonly Dictionary<string, string[]> MayUse = new MarkdownPage("src/README.md").Rows("")
+        .TakeWhile(row => row.Length == 3)   // the next table has two columns
         .ToDictionary(row => $"BloomCoin.{row[0]}", row => row[2].Split(", ").Except(["-"]).Select(name => $"BloomCoin.{name}").ToArray());
 
     private static readonly string[] KnowOrleans =
@@ -25,7 +25,7 @@ public sealed class ReferenceTests
     [Theory, MemberData(nameof(Projects))]
     public void A_project_references_only_what_the_table_allows(string project)
     {
-        Assert.True(MayUse.ContainsKey(project), $"{project} is not in the table of docs/architecture.md");
+        Assert.True(MayUse.ContainsKey(project), $"{project} is not in the table of src/README.md");
         Assert.Empty(Repository.Projects[project].ProjectReferences.Except(MayUse[project]));
     }
 
