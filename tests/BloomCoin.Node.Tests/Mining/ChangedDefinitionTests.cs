@@ -9,7 +9,7 @@ using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Node.Tests.Mining;
 
-/// <summary>docs/recovery.md, "When too few sealers are left": the definition file changes while the nodes run.</summary>
+/// <summary>The definition file changes while the nodes run (spec/networks 1).</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
 public sealed class ChangedDefinitionTests
