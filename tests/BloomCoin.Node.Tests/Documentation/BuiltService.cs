@@ -9,9 +9,8 @@ public sealed class BuiltService : IAsyncLifetime
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-service-");
 
-    /// <summary>Returns the page's first block of code in a language.</summary>
-    public static string Example(string language) =>
-        File.ReadAllText(RepositoryFile.Path("docs", "service.md")).Split($"```{language}\n")[1].Split("```")[0];
+    /// <summary>The statements that create the service's tables.</summary>
+    public static string Tables => File.ReadAllText(RepositoryFile.Path("docs", "samples", "service", "tables.sql"));
 
     public ChildProcess Start(params string[] arguments) =>
         ChildProcess.StartCommand("service", ["dotnet", "out/service.dll", .. arguments], _folder.FullName);
@@ -37,7 +36,7 @@ public sealed class BuiltService : IAsyncLifetime
         var project = ConsoleProject.With("""<PackageReference Include="BloomCoin.Client" Version="*" />""");
         var source = _folder.CreateSubdirectory("service");
         await File.WriteAllTextAsync($"{source}/service.csproj", project.Replace("NET.Sdk", "NET.Sdk.Web", StringComparison.Ordinal));
-        await File.WriteAllTextAsync($"{source}/Program.cs", Example("csharp"));
+        File.Copy(RepositoryFile.Path("docs", "samples", "service", "Program.cs"), $"{source}/Program.cs");
         await DotNet(
             "build", "service", "-o", "out", "--source", $"{_folder}/packages", "--packages", $"{_folder}/restored",
             $"-p:RestoreFallbackFolders={cache}", "-p:UseAppHost=false", "-p:RunAnalyzers=false", "--disable-build-servers");

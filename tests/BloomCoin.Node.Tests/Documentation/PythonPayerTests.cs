@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Node.Tests.Documentation;
 
-/// <summary>The program in docs/payments.md that pays once runs the scenarios of the library and the wallet page.</summary>
+/// <summary>The program docs/samples/pay.py runs the scenarios of the library and the wallet page.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Python")]
 public sealed class PythonPayerTests
@@ -69,7 +69,7 @@ public sealed class PythonPayerTests
     }
 }
 
-/// <summary>Runs the program in docs/payments.md that pays once.</summary>
+/// <summary>Runs docs/samples/pay.py, which pays once.</summary>
 internal static class PythonPayer
 {
     /// <param name="node">The address of the node.</param>
@@ -78,8 +78,7 @@ internal static class PythonPayer
     /// <param name="before">Python that runs first.</param>
     public static async Task<(int Code, string Lines)> Run(Uri node, string folder, string[] arguments, string before = "")
     {
-        var page = await File.ReadAllTextAsync(RepositoryFile.Path("docs", "payments.md"));
-        var program = page.Split("## Pay over HTTP\n")[1].Split("```python\n")[1].Split("```\n")[0]
+        var program = (await File.ReadAllTextAsync(RepositoryFile.Path("docs", "samples", "pay.py")))
             .Replace("127.0.0.1:8080", node.Authority, StringComparison.Ordinal);
         await using var python = ChildProcess.StartCommand("payer", ["python3", "-c", before + program, .. arguments], folder);
         var (code, lines) = await python.ExitAndLines();

@@ -30,7 +30,7 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
         var (own, chain) = (await server.CreateDatabase(), await server.CreateDatabase());
         await using var database = NpgsqlDataSource.Create(own);
         var payees = Enumerable.Range(1, Orders).Select(number => new Payee(account.Address, (ulong)number, $"order {number}")).ToList();
-        await Sql(BuiltService.Example("sql"));
+        await Sql(BuiltService.Tables);
         await Order(payees[..(Orders / 2)]);
 
         await using var cluster = await SiloCluster.Start(chain, store => network.Sealer(0, store), compute: 1, gateways: 1);
@@ -98,7 +98,7 @@ public sealed class ServicePageTests(PostgreSqlServer server, BuiltService servi
         await Sql.Run(pair.Primary, $"""
             CREATE ROLE shop LOGIN; CREATE SCHEMA AUTHORIZATION shop; GRANT CREATE ON SCHEMA public TO PUBLIC;
             CREATE ROLE shop_2 LOGIN IN ROLE shop; ALTER ROLE shop_2 SET role = shop;
-            SET ROLE shop; {BuiltService.Example("sql")}
+            SET ROLE shop; {BuiltService.Tables}
             {Insert(payees[Half..])}; UPDATE outbox SET due = 'infinity'; {Insert(payees[..Half])}
             """);
         var (old, promoted) = ($"{pair.Primary};Username=shop", $"{pair.Standby};Username=shop");

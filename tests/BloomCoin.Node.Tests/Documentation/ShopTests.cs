@@ -7,7 +7,7 @@ using Microsoft.Playwright;
 
 namespace BloomCoin.Node.Tests.Documentation;
 
-/// <summary>Runs the shop of docs/shop.md.</summary>
+/// <summary>Runs the shop as its README says.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Collection<ShopNode>]
 [Trait("Needs", "Time")]
