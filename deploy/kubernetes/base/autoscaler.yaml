@@ -1,6 +1,17 @@
 # Scales gateways by processor time and by connections (Bloom:Gateway:MaxConnections allows 4000 for each pod). Processor time needs the metrics
 # server, which kind does not have, and bloom_gateway_connections needs an adapter for custom metrics. Without both, the number of gateways never
 # changes. With the metrics server alone, gateways are added by processor time, and none is removed.
+#
+# The rule for prometheus-adapter (https://github.com/kubernetes-sigs/prometheus-adapter):
+#
+#   rules:
+#     custom:
+#       - seriesQuery: bloom_gateway_connections{namespace!="",pod!=""}
+#         resources:
+#           overrides:
+#             namespace: { resource: namespace }
+#             pod: { resource: pod }
+#         metricsQuery: sum(bloom_gateway_connections{<<.LabelMatchers>>}) by (<<.GroupBy>>)
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:

@@ -1,4 +1,4 @@
-# The part that compute silos and gateways share. deploy/kubernetes/README.md explains the probes and the shutdown.
+# The part that compute silos and gateways share. 
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -1,5 +1,5 @@
 # Copies the secrets in the Key Vault into the Kubernetes Secrets that the silos use. The driver creates these when the first pod starts that
-# mounts this class.
+# mounts this class. Only compute silos and jobs mount it, so the first gateway starts after the first compute silo.
 apiVersion: secrets-store.csi.x-k8s.io/v1
 kind: SecretProviderClass
 metadata:
