@@ -1,5 +1,21 @@
 # shellcheck shell=bash
-# Estimates what a cluster costs, in US dollars a month. README.md has the prices.
+# Estimates what a cluster costs, in US dollars for a month of 730 hours, without taxes and discounts. The prices are rounded pay-as-you-go
+# list prices, not from a bill or a current price list. Regions differ by a fifth.
+#
+#   usual cost                      assumed price                                          trial        production
+#   nodes with their disks          0.21 an hour for D4as_v5, 0.27 for D4ds_v5             320 for two  1 600 for eight
+#   PostgreSQL with its storage     0.08 an hour for B2s, 0.38 for D4ds_v5 or its standby  60           600
+#   AKS                             0.10 an hour in the tier Standard                      0            70
+#   addresses, load balancer, private endpoint, registry                                   40           100
+#   logs and metrics                by their amount                                        20           50 to 200
+#
+#   at most, in addition
+#   traffic to peers                350 for 1 MB/s: 0.10 a GB, and a third for headers     315          84 000
+#   further nodes                   as above                                               none         3 000 for 15
+#   logs                            3 a GB                                                 90           no limit, and not counted
+#
+# The traffic is that of 3 gateways of 300 kB/s, or of 12 of 20 MB/s. A flood of incoming packets is not counted. It costs about 5 for each
+# TB at the load balancer, and TCP's replies count as traffic.
 
 # estimate_costs PARAMETERS GATEWAYS BANDWIDTH: prints the usual cost, and that with all nodes and all gateways at their bandwidth limit.
 estimate_costs() {

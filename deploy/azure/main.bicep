@@ -1,4 +1,13 @@
 // Creates all Azure resources of a BloomCoin.Orleans cluster in one resource group. README.md explains the deployment step by step.
+//
+// After a change of the templates or the alerts, renew the snapshot in the root of the repository, or tests fail:
+//
+//   POSTGRES_PASSWORD=not-needed-for-this DASHBOARD_TOKEN=not-needed-for-this \
+//       bicep snapshot deploy/azure/main.bicepparam --mode overwrite --resource-group bloomcoin --location swedencentral \
+//       --subscription-id 00000000-0000-0000-0000-000000000000
+//
+// The differences in main.snapshot.json are what would change on Azure. Read them: the linter does not find a misspelled value where
+// Bicep's types accept any text. The snapshot has no secret, and the order of its outputs has no meaning.
 import { pool, principal } from 'modules/types.bicep'
 
 @description('The prefix of all resource names: lower-case letters and digits.')
@@ -9,7 +18,7 @@ param name string = 'bloomcoin'
 @description('A region with three availability zones.')
 param location string = resourceGroup().location
 
-@description('trial has one pool of nodes for everything, and a database without a standby. It cannot be changed later.')
+@description('trial has one pool of nodes, no standby database, no audit log of Kubernetes, and smaller defaults. It cannot change later.')
 param size 'trial' | 'production' = 'production'
 
 @description('Who may administer the Kubernetes cluster, write secrets and read metrics.')
@@ -19,39 +28,49 @@ param operator principal
 @minLength(1)
 param operatorAddresses string[]
 
+@description('The tier of AKS. Free has no guaranteed availability.')
 param clusterTier 'Free' | 'Standard' | 'Premium' = size == 'trial' ? 'Free' : 'Standard'
 
 @description('Keeps the cluster on a minor version, such as 1.34. Without it, AKS also upgrades to later ones.')
 param kubernetesVersion string?
 
-@description('Lets AKS upgrade Kubernetes and the images of nodes, for which it needs the quota of a spare node.')
+@description('Lets AKS upgrade Kubernetes and its nodes on Tuesdays from 1 to 7 UTC, for which it needs the quota of a spare node.')
 param automaticUpgrades bool = true
 
 @description('AKS asks for at least two nodes of four cores. The size of an existing pool cannot be changed.')
 param systemPool pool = size == 'trial'
   ? { size: 'Standard_D4as_v5', min: 2, max: 3 }
   : { size: 'Standard_D4ds_v5', min: 2, max: 5 }
+@description('The size and the number of the nodes for compute silos. A trial has no such pool.')
 param computePool pool = { size: 'Standard_D4ds_v5', min: 3, max: 6 }
+@description('The size and the number of the nodes for gateways. A trial has no such pool.')
 param gatewayPool pool = { size: 'Standard_D4ds_v5', min: 3, max: 12 }
 
 @description('The address range of the virtual network: /20 or larger, outside of 10.244.0.0/15.')
 param addressSpace string = '10.20.0.0/16'
 
+// If false, remove the annotations in deploy/kubernetes/overlays/aks/peers.yaml.
 @description('Creates a static public address for peers. Otherwise the Kubernetes service gets an address that is lost when the service is deleted.')
 param peerAddress bool = true
 
-@description('Gives the subnets security groups, which admit from the Internet only peers. Landing zones demand them.')
+// Landing zones demand security groups. Add other ports in modules/network.bicep.
+@description('Gives the subnets security groups, which admit from the Internet only port 8333. peerSources switches them on too.')
 param securityGroups bool = false
 
 @description('The IPv4 ranges from which the security group admits peers, besides operatorAddresses. Without it, everybody may connect.')
 param peerSources string[]?
 
+@description('The password of the administrator of PostgreSQL, as whom the silos log in.')
 @minLength(16)
 @secure()
 param postgresPassword string
+@description('The tier of the PostgreSQL server.')
 param postgresTier 'Burstable' | 'GeneralPurpose' | 'MemoryOptimized' = size == 'trial' ? 'Burstable' : 'GeneralPurpose'
+@description('The size of the PostgreSQL server. After a change, set max_connections as "Scale" in README.md says.')
 param postgresSize string = size == 'trial' ? 'Standard_B2s' : 'Standard_D4ds_v5'
+@description('The disk of PostgreSQL, which grows by itself and never shrinks. up keeps its size; by hand, give the present one.')
 param postgresStorageGb int = size == 'trial' ? 32 : 256
+@description('Copies the backups to a second region. It can be set only when the server is created.')
 param postgresGeoRedundantBackup bool = false
 
 @description('The server that a restore to a point in time has created. It takes the place of the first one.')
@@ -66,10 +85,12 @@ param postgresPoolSize int = size == 'trial' ? 30 : 50
 @secure()
 param dashboardToken string
 
+@description('The tier of the container registry.')
 param registrySku 'Basic' | 'Standard' | 'Premium' = size == 'trial' ? 'Basic' : 'Standard'
+@description('The days for which logs are kept.')
 param logRetentionDays int = 30
 
-@description('The gigabytes of logs that are collected, and billed, in a day. Without it, there is no limit.')
+@description('The gigabytes of logs that are collected and billed in a day; further logs are lost. Without it, there is no limit.')
 @minValue(1)
 param logGbPerDay int?
 

@@ -3,10 +3,10 @@ using System.Text.RegularExpressions;
 
 namespace BloomCoin.Deploy.Tests.Azure;
 
-/// <summary>The Bicep compiler accepts the templates, predicts the committed snapshot from them, and knows the parameters in the README.</summary>
+/// <summary>The Bicep compiler accepts the templates, predicts the committed snapshot from them, and knows the outputs in the README.</summary>
 public sealed partial class BicepTests
 {
-    private const string Renewal = "If the change is intended, renew main.snapshot.json: deploy/azure/README.md, \"Change the templates\".";
+    private const string Renewal = "If the change is intended, renew main.snapshot.json: see the top of deploy/azure/main.bicep.";
 
     private static readonly string Readme = File.ReadAllText(Path.Combine(Bicep.Folder, "README.md"));
 
@@ -55,15 +55,14 @@ public sealed partial class BicepTests
     }
 
     [Fact]
-    public async Task The_readme_explains_every_parameter_and_uses_every_output()
+    public async Task Every_parameter_is_described_and_the_readme_uses_every_output()
     {
         var (code, output, errors) = await Bicep.Run("build-params", Path.Combine(Bicep.Folder, "main.bicepparam"), "--stdout");
         Assert.True(code == 0, errors);
         var template = JsonElement.Parse(JsonElement.Parse(output).GetProperty("templateJson").GetString()!);
 
-        var parameters = Readme.Split('\n').SkipWhile(line => line != "## Parameters").TakeWhile(line => line != "## Scale")
-            .Where(line => line.StartsWith("| `", StringComparison.Ordinal)).SelectMany(line => Code().Matches(line.Split('|')[1]));
-        Assert.Equal(Names(template, "parameters"), Sorted(parameters));
+        Assert.All(template.GetProperty("parameters").EnumerateObject(), parameter => Assert.True(
+            parameter.Value.TryGetProperty("metadata", out var metadata) && metadata.TryGetProperty("description", out _), parameter.Name));
         var settings = Readme.Split('\n').Where(line => line.EndsWith("| the output of that name |", StringComparison.Ordinal))
             .SelectMany(line => Code().Matches(line));
         Assert.Equal(Names(template, "outputs"), Sorted(Output().Matches(Readme).Concat(settings)).Distinct(StringComparer.Ordinal));
