@@ -53,13 +53,13 @@ public sealed partial class PagesTests
         });
     }
 
-    private static readonly string[] ForContributors = ["docs/architecture.md", "docs/contributing.md", "docs/performance.md"];
+    private static readonly string[] ForContributors = ["docs/architecture.md", "docs/contributing.md", "tests/README.md"];
 
     private static readonly string[] FoldersOfPages = ["docs", "deploy"];
 
     public static TheoryData<string> LinkingPages => [.. FoldersOfPages
         .SelectMany(folder => new DirectoryInfo(Path.Combine(Repository.Root.FullName, folder)).EnumerateFiles("*.md", SearchOption.AllDirectories))
-        .Select(Repository.PathOf).Append("README.md")];
+        .Select(Repository.PathOf).Concat(["README.md", "src/README.md", "src/BloomCoin.Shop/README.md", "tests/README.md"])];
 
     private static string Read(string page) => File.ReadAllText(Path.Combine(Repository.Root.FullName, "docs", page));
 

@@ -8,9 +8,23 @@ public sealed class ReleasedLinksTests
 {
     public static TheoryData<string> Pages =>
     [
-        "deploy/azure/README.md", "docs/configuration.md", "docs/getting-started.md", "docs/operations.md", "docs/own-network.md",
-        "docs/security.md", "docs/upgrading.md",
+        "deploy/azure/README.md", "deploy/kubernetes/README.md", "docs/bloom.md", "docs/configuration.md", "docs/getting-started.md",
+        "docs/install.md", "docs/operations.md", "docs/own-network.md", "docs/platforms.md", "docs/security.md", "docs/upgrading.md",
     ];
+
+    /// <summary>The sections that released alerts, messages and scripts name.</summary>
+    public static TheoryData<string, string> Sections => new()
+    {
+        { "deploy/azure/README.md", "replace-the-sealers-key" },
+        { "deploy/azure/README.md", "scale" },
+        { "deploy/azure/README.md", "what-it-costs" },
+        { "deploy/kubernetes/README.md", "back-up-restore-and-compact" },
+        { "docs/operations.md", "backup-and-restore" },
+        { "docs/operations.md", "compact-a-database" },
+        { "docs/operations.md", "conditions" },
+        { "docs/operations.md", "install" },
+        { "docs/operations.md", "run-a-silo-as-a-service" },
+    };
 
     /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.6.0.</summary>
     public static TheoryData<string> Runbooks =>
@@ -25,6 +39,10 @@ public sealed class ReleasedLinksTests
     [Theory, MemberData(nameof(Pages))]
     public void A_page_that_a_released_message_names_exists(string page) =>
         Assert.True(File.Exists(Path.Combine(Repository.Root.FullName, page)), $"{page} is gone");
+
+    [Theory, MemberData(nameof(Sections))]
+    public void A_section_that_a_release_names_exists(string page, string anchor) =>
+        Assert.Contains(anchor, new MarkdownPage(page).Anchors);
 
     [Theory, MemberData(nameof(Runbooks))]
     public void The_runbook_of_a_released_alert_exists(string anchor) =>

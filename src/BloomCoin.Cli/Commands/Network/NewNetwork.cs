@@ -163,7 +163,7 @@ internal static class NewNetwork
             The service reads its settings from /etc/bloomcoin/settings.json.
             Give {definition} to everybody who runs a node. It contains no secret.
             Keep the keys secret. Each belongs on the machine of its sealer, with a copy in a safe place: whoever has {Needed(chosen)} controls the network.
-            docs/own-network.md says how the nodes find each other and what to do when a key is lost or stolen.
+            docs/own-network.md says how the nodes find each other, and docs/recovery.md what to do when a key is lost or stolen.
             """).ToString();
     }
 
