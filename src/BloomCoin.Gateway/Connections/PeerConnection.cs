@@ -10,8 +10,9 @@ namespace BloomCoin.Gateway.Connections;
 /// <summary>One TCP connection, with a receive loop, a send loop, and <see cref="Close(DisconnectReason, string)"/>, where the first reason wins.</summary>
 /// <remarks>
 /// It reads the socket itself instead of using Kestrel's pipelines, for three reasons: a frame lies contiguous in one buffer, so that messages are
-/// read from plain spans; outbound and inbound connections share one class; and an idle connection holds no buffer. docs/architecture.md has the
-/// measurements. While a frame is handled nothing more is received, which slows the sender down.
+/// read from plain spans; outbound and inbound connections share one class; and an idle connection holds no buffer. A bare socket loop
+/// received 1.2 to 1.5 times as many frames on a core.
+/// While a frame is handled nothing more is received, which slows the sender down.
 /// </remarks>
 internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
 {

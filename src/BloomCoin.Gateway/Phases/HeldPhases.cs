@@ -49,7 +49,7 @@ internal sealed class HeldPhases(GatewayContext context)
 
     /// <summary>
     /// Caches what the node shares of a merge, with a coherence that peers accept even if rounding has put it above 1: the phases of its own miners or, if none contributes, the merge itself. A relayed merge is older than the
-    /// phases in it, and old phases hold a miner back (docs/simulation.md).
+    /// phases in it, and old phases hold a miner back.
     /// </summary>
     public void Take(MergedPhases merged)
     {

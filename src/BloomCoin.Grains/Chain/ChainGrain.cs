@@ -162,6 +162,7 @@ internal sealed class ChainGrain
         await _replica.Start(cancellationToken);
         await _activity.Load(ServiceProvider.GetRequiredService<IChainStore>(), Writer.Tip.Height, cancellationToken);
         _host.Repeat(TimeSpan.Zero, ExtendHistory);
+        // Injected state would be read at every activation, but the chain must start without grain storage.
         var storage = ServiceProvider.GetRequiredKeyedService<IGrainStorage>(GrainStorage.Name);
         var incidents = new StateStorageBridge<ChainIncidents>(ChainIncidents.Name, GrainContext, storage);
         this.RegisterGrainTimer(

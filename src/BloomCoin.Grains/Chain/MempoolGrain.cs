@@ -128,6 +128,7 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
 
     async Task<MempoolSummary> IMempoolView.GetState() => MempoolSummary.Of(await List(MempoolSummary.Listed));
 
+    // Without a writer on this silo, it asks the grain: a cached tip could lack the block that a client has just added.
     async ValueTask<ChainTip> IMempoolHost.ReadTip() => _local.Writer.Value?.Tip ?? await Chain.GetTip();
 
     Task IMempoolHost.WaitForSlowBlocks() => _local.Writer.Value?.WaitForSlowBlocks() ?? Task.CompletedTask;

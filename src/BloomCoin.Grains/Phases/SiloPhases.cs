@@ -13,6 +13,7 @@ namespace BloomCoin.Grains.Phases;
 /// <remarks>
 /// Each sum contains all of the silo's contributions and replaces the previous one. Sums are therefore repeated while no batch arrives: a height that has
 /// moved to another silo gets them back, and it can drop the sum of a silo that has died (<see cref="PhaseSums.Lease"/>).
+/// A peer that moves to another gateway counts twice, until its phases at the first gateway expire.
 /// </remarks>
 internal sealed class SiloPhases(IGrainFactory grains, ILocalSiloDetails silo, TimeProvider time) : BackgroundService
 {

@@ -5,6 +5,7 @@ using BloomCoin.Peering.Protocol;
 namespace BloomCoin.Ledger.Storage;
 
 /// <summary>Reputation scores and bans of peers' addresses. They are separate, because different grains write them.</summary>
+/// <remarks>Scores have a table of their own, because Orleans' grain storage can neither list nor expire rows.</remarks>
 public interface IReputationStore
 {
     /// <summary>Reads the score of an address; null if none is stored.</summary>

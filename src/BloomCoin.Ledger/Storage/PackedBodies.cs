@@ -17,6 +17,10 @@ namespace BloomCoin.Ledger.Storage;
 /// 7 bits in each byte, lowest first; the eighth bit says that another byte follows.
 /// </para>
 /// <para>Stored files have this format, so it never changes. Another format needs another marker.</para>
+/// <para>
+/// The tables <c>output</c> and <c>owner</c> are therefore primary data: they cannot be rebuilt from the blocks, and their ids must never
+/// change. A reorganisation unpacks the reverted blocks before it deletes their outputs.
+/// </para>
 /// </remarks>
 internal sealed class PackedBodies(StoreSession db) : IDisposable
 {

@@ -53,7 +53,7 @@ public sealed class BlockSources<TPeer>(Predicate<TPeer> isTrusted, Random rando
     public const int MaxRequests = 4;
 
     /// <summary>
-    /// The time that a peer has to begin with the block before the next one is asked: most round trips are shorter (docs/simulation.md).
+    /// The time that a peer has to begin with the block before the next one is asked: most round trips are shorter.
     /// </summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(400);
 

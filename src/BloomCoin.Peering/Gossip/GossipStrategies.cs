@@ -93,7 +93,7 @@ public readonly record struct GossipPlan<TPeer>(IReadOnlyCollection<TPeer> Push,
 /// <remarks>
 /// The partners are the trusted peers whose nonces follow this node's own, as on a ring. So they stay the same, and in a group whose members are all
 /// connected everybody gets the phases of equally many others in every round. Random partners would leave old phases in everybody's merge, which hold the
-/// miners back (docs/simulation.md).
+/// miners back.
 /// </remarks>
 /// <param name="fanout">The number of peers.</param>
 /// <param name="nonce">The nonce in this node's VERSION.</param>

@@ -51,7 +51,7 @@ public sealed class StrategyTests
         Assert.All(chosen, peer => Assert.InRange(peer.Value, rounds * 3 / 10 * 0.95, rounds * 3 / 10 * 1.05));
     }
 
-    [Fact]   // docs/simulation.md
+    [Fact]
     public void In_a_group_of_trusted_peers_everybody_gets_phases_from_the_same_three_others_in_every_round() =>
         Gen.Select(Gen.ULong.HashSet[5, 50], Gen.Int).Sample((nonces, seed) =>
         {
