@@ -53,7 +53,7 @@ public sealed record SiloCondition(ConditionKind Kind, string Text, DateTimeOffs
 public enum ConditionKind
 {
     /// <summary>The database was deleted or replaced under the running node, which now refuses every write.</summary>
-    /// <remarks>Stop the node, and <see href="docs/backup.md#restore">restore a backup</see>.</remarks>
+    /// <remarks>Stop the node, and <see href="docs/recovery.md#restore">restore a backup</see>.</remarks>
     // Tests: DeletedFileTests, BackupTests.
     DatabaseDeleted = 0,
 
@@ -76,7 +76,7 @@ public enum ConditionKind
 
     /// <summary>A query or <c>bloom backup</c> has found that the database is damaged.</summary>
     /// <remarks>
-    /// Check the disk, and <see href="docs/backup.md#restore">restore a backup</see>. A restart ends the condition, but repairs nothing.
+    /// Check the disk, and <see href="docs/recovery.md#restore">restore a backup</see>. A restart ends the condition, but repairs nothing.
     /// </remarks>
     // Tests: DamageTests.
     DatabaseDamaged = 4,
@@ -98,7 +98,7 @@ public enum ConditionKind
     /// </summary>
     /// <remarks>
     /// Run <c>timedatectl set-ntp true</c>. If a block with a future date is already final, wait until that date, or revert the block:
-    /// <see href="docs/own-network.md#when-too-few-sealers-are-left">repair with <c>--parent</c></see>, naming the previous block.
+    /// <see href="docs/recovery.md#when-too-few-sealers-are-left">repair with <c>--parent</c></see>, naming the previous block.
     /// </remarks>
     // Tests: WrongClockTests, JumpingClockTests.
     ClockDiffers = 10,
@@ -127,13 +127,13 @@ public enum ConditionKind
     /// </summary>
     /// <remarks>
     /// Check the payments of those blocks with <c>bloom tx</c>. Without votes, look for failed links between the sealers, and for
-    /// <see href="docs/own-network.md#one-key-one-node">a key on two nodes</see>. The condition stays for a day.
+    /// <see href="docs/recovery.md#one-key-one-node">a key on two nodes</see>. The condition stays for a day.
     /// </remarks>
     // Tests: ChainWatchTests.
     ConfirmedBlockUndone = 13,
 
     /// <summary>
-    /// A key is in two places: <see href="docs/own-network.md#one-key-one-node">two nodes use one sealer's key</see>. The table
+    /// A key is in two places: <see href="docs/recovery.md#one-key-one-node">two nodes use one sealer's key</see>. The table
     /// <c>evidence</c> keeps the conflicting votes or blocks.
     /// </summary>
     /// <remarks>
@@ -165,7 +165,7 @@ public enum ConditionKind
 
     /// <summary>The definition came too late: the chain had already reached the height of a change.</summary>
     /// <remarks>
-    /// With votes, <see href="docs/own-network.md#when-too-few-sealers-are-left">repair with <c>--parent</c></see>. Without votes, set the
+    /// With votes, <see href="docs/recovery.md#when-too-few-sealers-are-left">repair with <c>--parent</c></see>. Without votes, set the
     /// change's <c>height</c> above every node's <c>bloom tip</c>, and copy the file to all nodes. The shorter branch is reverted, so check
     /// its payments with <c>bloom tx</c>. Nodes that are not in <c>Trusted</c> may need <c>bloom unban</c>.
     /// </remarks>
@@ -195,8 +195,8 @@ public enum ConditionKind
     /// </summary>
     /// <remarks>
     /// After a restore, usually just wait. Before you run <c>bloom resume</c>, read about
-    /// <see href="docs/own-network.md#when-a-sealer-is-restored">restored sealers</see>,
-    /// <see href="docs/own-network.md#an-empty-store">empty stores</see> or <see href="docs/own-network.md#one-key-one-node">duplicate
+    /// <see href="docs/recovery.md#when-a-sealer-is-restored">restored sealers</see>,
+    /// <see href="docs/recovery.md#an-empty-store">empty stores</see> or <see href="docs/recovery.md#one-key-one-node">duplicate
     /// keys</see>.
     /// </remarks>
     // Tests: ForgettingTests.
@@ -205,7 +205,7 @@ public enum ConditionKind
     /// <summary>A quorum has committed a block that contradicts this node's final block.</summary>
     /// <remarks>
     /// If the message says "Finality is broken", **stop delivering goods**. Find the sealer that was restored, ran twice or had its key
-    /// stolen, then <see href="docs/own-network.md#when-too-few-sealers-are-left">repair with <c>--parent</c></see>. If the message says
+    /// stolen, then <see href="docs/recovery.md#when-too-few-sealers-are-left">repair with <c>--parent</c></see>. If the message says
     /// that the keys are retired, destroy all copies of those keys; that warning stays for a day.
     /// </remarks>
     // Tests: ForgettingTests.
@@ -216,7 +216,7 @@ public enum ConditionKind
     /// </summary>
     /// <remarks>
     /// Start the former sealers with the new definition. If they are lost,
-    /// <see href="docs/own-network.md#when-too-few-sealers-are-left">repair with <c>--parent</c></see>. For a missing block, connect to a
+    /// <see href="docs/recovery.md#when-too-few-sealers-are-left">repair with <c>--parent</c></see>. For a missing block, connect to a
     /// node that has the block.
     /// </remarks>
     // Tests: HandoverTests.

@@ -162,7 +162,7 @@ public sealed class MiningOptions
     public string? PasswordFile { get; init; }
 
     /// <summary>
-    /// Whether the only founder of a network that is over a day old <see href="docs/own-network.md#an-empty-store">waits on an empty
+    /// Whether the only founder of a network that is over a day old <see href="docs/recovery.md#an-empty-store">waits on an empty
     /// store</see> instead of beginning a chain. The package and the manifests switch it on.
     /// </summary>
     [Description("true or false")]
