@@ -63,7 +63,8 @@ internal sealed class FinalityWait(IBloomClient node, TimeProvider time)
                 if (what is EventsMissed || (what is TipMoved moved && (moved.FinalHeight is not null || !_hasVotes))) return;
             }
 
-            await Task.Delay(Timeout.InfiniteTimeSpan, lifetime.Token);   // a client whose events end is asked again after the lifetime
+            // A client whose events end is asked again after the lifetime.
+            await Task.Delay(Timeout.InfiniteTimeSpan, time, lifetime.Token);
         }
         catch (OperationCanceledException) when (lifetime.IsCancellationRequested)
         {

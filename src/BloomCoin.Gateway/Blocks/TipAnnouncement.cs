@@ -42,7 +42,7 @@ internal sealed class TipAnnouncement(
             ? voters.Close.Select(peer => sessions.Find(peer.Id)).OfType<PeerSession>()
             : sessions.AllEstablished;
         var hearing = voters.FindHearing(news.Source);
-        var others = sessions.KnownEstablished.Where(session => !hearing.Exists(peer => peer.Id == session.Connection.Id));
+        var others = sessions.KnownEstablished.Where(session => !hearing.Any(peer => peer.Id == session.Connection.Id));
         foreach (var peer in hearing) voters.Links.Postpone(peer, news.Headers.End - 1, () => SendLate(peer.Id, news, tip));
         foreach (var rank in Enum.GetValues<PeerRank>())
         {

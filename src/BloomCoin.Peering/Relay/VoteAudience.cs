@@ -70,7 +70,7 @@ public sealed class VoteAudience(IRelayHost host)
     }
 
     /// <summary>Returns the peers that have a connection of their own to the sealer at the other end of a connection.</summary>
-    public List<RelayPeer> FindHearing(Guid? source) => Close.FirstOrDefault(peer => peer.Id == source)?.Key is { } sealer
+    public IReadOnlyList<RelayPeer> FindHearing(Guid? source) => Close.FirstOrDefault(peer => peer.Id == source)?.Key is { } sealer
         ? [.. Close.Where(peer => peer.Id != source && peer.Hears(sealer))]
         : [];
 

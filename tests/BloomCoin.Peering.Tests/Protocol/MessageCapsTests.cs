@@ -19,6 +19,7 @@ public sealed class MessageCapsTests
         [0x18] = 1_048_576,
         [0x19] = 4,
         [0x1a] = 100,
+        [0x1b] = 6_402,
         [0x20] = 100_000,
         [0x21] = 32_002,
         [0x22] = 160_002,
@@ -42,7 +43,7 @@ public sealed class MessageCapsTests
         }
     }
 
-    [Fact]   // spec/wire-protocol 2: 23 types
+    [Fact]   // spec/wire-protocol 2: 24 types
     public void The_enum_names_the_pages_types() => Assert.Equal(
         Page.Keys.Order(), Enum.GetValues<MessageType>().Where(type => type != MessageType.None).Select(type => (byte)type).Order());
 
