@@ -55,6 +55,13 @@ internal sealed class NodeServer : IDisposable
         builder.Services.AddBloomCoinWeb(settings?.Invoke(web) ?? web);
         builder.Services.AddHealthChecks().AddCheck("test", () => reasons?.Invoke() is { Length: > 0 } why ? HealthCheckResult.Degraded(why) : HealthCheckResult.Healthy());
         var application = builder.Build();
+
+        // A wait would never end on that clock. So this server ignores the parameter, as version 0.6.0 does.
+        application.Use((context, next) =>
+        {
+            if (context.Request.Query.ContainsKey("wait")) context.Request.QueryString = default;
+            return next(context);
+        });
         application.MapBloomCoinWeb();
         await application.StartAsync();
         return new NodeServer(application) { Log = log.Written };

@@ -10,13 +10,13 @@ internal class Cores
     public static readonly ParallelOptions OnePerCore = new() { MaxDegreeOfParallelism = Environment.ProcessorCount };
 
     /// <summary>The bytes of blocks that take about a millisecond to judge, without the signatures of their transactions.</summary>
-    private const int Short = 16 * 1024;
+    protected virtual int ShortLength => 16 * 1024;
 
     /// <summary>Runs work on blocks of a length in bytes. Short work stays on this thread, because two changes of thread cost more.</summary>
-    public Task<T> Run<T>(long length, Func<T> work) => length <= Short ? Task.FromResult(work()) : Run(work);
+    public Task<T> Run<T>(long length, Func<T> work) => length <= ShortLength ? Task.FromResult(work()) : Run(work);
 
     /// <inheritdoc cref="Run{T}(long, Func{T})"/>
-    public Task<T> Run<T>(long length, Func<Task<T>> work) => length <= Short ? work() : Run(work);
+    public Task<T> Run<T>(long length, Func<Task<T>> work) => length <= ShortLength ? work() : Run(work);
 
     public virtual Task<T> Run<T>(Func<T> work) => Task.Run(work);
 

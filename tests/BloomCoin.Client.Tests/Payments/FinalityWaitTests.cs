@@ -29,11 +29,11 @@ public sealed class FinalityWaitTests
         Task<bool>[] waits = [Wait(), Wait(), Wait()];
         await _log.Started.Task;
         Assert.DoesNotContain(waits, wait => wait.IsCompleted);
+        Assert.Equal(1, _log.Readers);
 
         _isFinal = true;
         _log.Publish(new TipMoved(3, _chain.Node.Best[3], Added: 0, Undone: 0, Transactions: 2) { FinalHeight = 3 });
         Assert.All(await Task.WhenAll(waits), Assert.True);
-        Assert.Equal(1, _log.Readers);
     }
 
     [Fact]

@@ -11,6 +11,9 @@ internal sealed class HeldCores : Cores
     /// <summary>Whether the verification that <see cref="HoldNextSignatures"/> holds up has begun.</summary>
     public bool HaveSignaturesBegun => Volatile.Read(ref _nextSignatures) is null;
 
+    /// <summary>Held work counts as long, whatever its length is.</summary>
+    protected override int ShortLength => Volatile.Read(ref _next) is null ? base.ShortLength : 0;
+
     public void HoldNext(Task until) => _next = until;
 
     public void HoldNextSignatures(Task until) => _nextSignatures = until;
