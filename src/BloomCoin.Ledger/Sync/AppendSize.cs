@@ -9,7 +9,7 @@ namespace BloomCoin.Ledger.Sync;
 internal sealed class AppendSize(long heap)
 {
     /// <summary>The most bytes of an append. The sync then needs about ten times as much heap, and SQLite as much for its cache.</summary>
-    public const int MaxBytes = 32 << 20;
+    public const int MaxBytes = 48 << 20;
 
     /// <summary>The number of blocks below the last known header that are not gathered, so that the newest ones never wait.</summary>
     public const int NearTip = 2_000;
@@ -17,7 +17,7 @@ internal sealed class AppendSize(long heap)
     /// <summary>The length from which an answer is appended alone. Its blocks are large, and share their pages already.</summary>
     public const int LongAnswer = 4 << 20;
 
-    private const int MinBytes = 1 << 20, ShareOfChain = 20, ShareOfHeap = 48;
+    private const int MinBytes = 1 << 20, ShareOfChain = 16, ShareOfHeap = 48;
 
     /// <summary>The length of a block without payments, rounded down.</summary>
     private const int ShortestBlock = 500;
@@ -26,7 +26,7 @@ internal sealed class AppendSize(long heap)
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
 
     /// <summary>The intended limit for the time of an append, half of which it waits for the one before it.</summary>
-    private static readonly TimeSpan LongestAppend = TimeSpan.FromSeconds(40);
+    private static readonly TimeSpan LongestAppend = TimeSpan.FromSeconds(60);
 
     private readonly int _mostBytes = (int)Math.Clamp(heap / ShareOfHeap, MinBytes, MaxBytes);
     private double _timelyBytes = MaxBytes;

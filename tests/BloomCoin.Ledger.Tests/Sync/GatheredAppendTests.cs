@@ -22,7 +22,7 @@ public sealed class GatheredAppendTests
     };
 
     [Fact]
-    public void An_append_is_a_twentieth_of_the_chain_except_near_the_tip()
+    public void An_append_is_a_sixteenth_of_the_chain_except_near_the_tip()
     {
         var peers = (ScenePeer[])[Connect(new("peer:1", Branch)), Connect(new("peer:2", Branch))];
         _scene.UntilTip(Branch.Tip, withinSeconds: 20);
@@ -30,7 +30,7 @@ public sealed class GatheredAppendTests
         Assert.Equal(Branch.Blocks.Skip(Held + 1).Select(block => block.Hash), _scene.Chain.Appended);
         var appends = _starts.Zip(_starts.Skip(1).Append(Height), (start, end) => (Start: start, Blocks: end - start)).ToList();
         Assert.Contains(appends, append => append.Blocks >= 3 * Answer);
-        Assert.All(appends, append => Assert.InRange(append.Blocks, 1, append.Start > Height - AppendSize.NearTip ? Answer : Height / 20));
+        Assert.All(appends, append => Assert.InRange(append.Blocks, 1, append.Start > Height - AppendSize.NearTip ? Answer : Height / 16));
         Assert.All(peers, peer => Assert.Equal(peer.Script.Delivered, peer.CountOf(PeerEvent.ValidBlock)));
     }
 
@@ -76,7 +76,7 @@ public sealed class GatheredAppendTests
 
         Assert.InRange(small.Bytes, 1 << 20, 3 << 20);
         Assert.Equal(AppendSize.MaxBytes, large.Bytes);
-        large.Record(large.Bytes, TimeSpan.FromSeconds(160));
+        large.Record(large.Bytes, TimeSpan.FromSeconds(240));
         Assert.Equal(AppendSize.MaxBytes / 4, large.Bytes);
     }
 
