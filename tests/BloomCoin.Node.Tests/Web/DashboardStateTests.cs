@@ -96,6 +96,7 @@ public sealed class DashboardStateTests(ApiNode api) : IDisposable
             var (name, methods) = ($"BloomCoin.Grains.{grain}", new JsonObject());
             await Eventually.True($"the dashboard has three calls of {work}", async () =>
             {
+                await log.Publish([]);   // the silo of the log adds its own events without a call
                 await log.Read(after: null, max: 1);
                 methods = (await Get($"/dashboard/GrainStats/{name}")).AsObject();
                 return methods[$"{name}.{work}"]?.AsObject().Sum(second => (long)second.Value!["count"]!) >= 3;
