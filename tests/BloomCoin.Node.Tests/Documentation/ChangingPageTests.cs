@@ -217,7 +217,7 @@ public sealed class ChangingPageTests : IDisposable
         }
 
         var start = TimeProvider.System.GetTimestamp();
-        Assert.Contains("adopted, from height", await Follow(network[node], "bloom network approve ID  "));
+        Assert.Contains("adopted, from height", await Follow(network[node], "bloom network approve ID    # at each"));
         await network.Pay(node);
         var seconds = TimeProvider.System.GetElapsedTime(start).TotalSeconds;
         Report.Line($"from the last approval to a final payment, {when}: {seconds:0.00} s");

@@ -44,7 +44,7 @@ public sealed class HungCallsTests : IIncomingGrainCallFilter, IAsyncDisposable
             if (one.IsHit) await PayQuietly(method);
         }
 
-        Assert.Superset(new HashSet<string>(["IPhaseHeightGrain.ContributeOwn", "IChainSegmentGrain.Invalidate"]), tried);
+        Assert.Superset(new HashSet<string>(["IPhaseHeightGrain.ContributeOwn", "IMempoolGrain.OnTip"]), tried);
         using var all = _hang = new Hang(name => !Essential.Contains(name));
         for (var payment = 0; payment < 5; payment++) await PayQuietly("every optional method");
     }
