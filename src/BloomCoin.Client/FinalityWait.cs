@@ -7,7 +7,9 @@ namespace BloomCoin.Client;
 /// <summary>Waits for transactions to become final. All who wait through one client share one reader of the node's events.</summary>
 internal sealed class FinalityWait(IBloomClient node, TimeProvider time)
 {
-    /// <summary>How long one reader waits for news, so that none outlasts the last caller for long, and a lost event costs no more.</summary>
+    /// <summary>
+    /// How long one reader waits for news, so that none outlasts the last caller for long, and a lost event costs no more.
+    /// </summary>
     private static readonly TimeSpan ReaderLifetime = TimeSpan.FromSeconds(2);
 
     private static readonly ConditionalWeakTable<IBloomClient, FinalityWait> Shared = [];

@@ -18,7 +18,8 @@ internal sealed class PhaseInbox(GatewayContext context, HeldPhases held, TimeSp
     public static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// The same for sealers with fast blocks. The phases of one height arrive within it and share a merge, from which the next block begins.
+    /// The same for sealers with fast blocks. The phases of one height arrive within it and share a merge, from which the next block
+    /// begins.
     /// </summary>
     public static readonly TimeSpan FastGathering = TimeSpan.FromMilliseconds(50);
 

@@ -12,7 +12,9 @@ internal class Cores
     /// <summary>The bytes of blocks that take about a millisecond to judge, without the signatures of their transactions.</summary>
     protected virtual int ShortLength => 16 * 1024;
 
-    /// <summary>Runs work on blocks of a length in bytes. Short work stays on this thread, because two changes of thread cost more.</summary>
+    /// <summary>
+    /// Runs work on blocks of a length in bytes. Short work stays on this thread, because two changes of thread cost more.
+    /// </summary>
     public Task<T> Run<T>(long length, Func<T> work) => length <= ShortLength ? Task.FromResult(work()) : Run(work);
 
     /// <inheritdoc cref="Run{T}(long, Func{T})"/>

@@ -30,7 +30,9 @@ internal sealed class LocalSignatureChecks : ISignatureChecks
         "Transactions whose signatures this silo has checked for the mempool.");
 
     public Task<int[]> FindInvalid(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions) =>
-        transactions.Sum(claims => claims.Count) <= MostInPlace ? Task.FromResult(Check(transactions)) : Task.Run(() => Check(transactions));
+        transactions.Sum(claims => claims.Count) <= MostInPlace
+            ? Task.FromResult(Check(transactions))
+            : Task.Run(() => Check(transactions));
 
     private int[] Check(IReadOnlyList<IReadOnlyList<SignatureClaim>> transactions)
     {

@@ -61,7 +61,8 @@ internal sealed partial class Mempool
     });
 
     /// <summary>
-    /// Announces waiting transactions again, judges the displaced ones again, and makes the deferred writes. Call it once in each block time.
+    /// Announces waiting transactions again, judges the displaced ones again, and makes the deferred writes. Call it once in each block
+    /// time.
     /// </summary>
     public async Task Retry()
     {

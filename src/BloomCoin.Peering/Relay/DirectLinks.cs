@@ -16,7 +16,9 @@ public sealed class DirectLinks(IRelayHost host)
 
     private readonly Lock _lock = new();
 
-    /// <summary>The oldest first. Only what the chain has counted or stored is postponed, so sealers' signatures bound the number.</summary>
+    /// <summary>
+    /// The oldest first. Only what the chain has counted or stored is postponed, so sealers' signatures bound the number.
+    /// </summary>
     private readonly Queue<Copy> _postponed = new();
 
     private bool IsOn => host.Network.MinBlockTime is not null;
@@ -39,7 +41,9 @@ public sealed class DirectLinks(IRelayHost host)
         if (IsOn && peer.IsBetweenSealers) peer.Links = Hash256.Split(message.Keys.Bytes).ToHashSet();
     }
 
-    /// <summary>Notes how far a peer has come by its own votes. They are not verified, because a false one only costs the peer its copies.</summary>
+    /// <summary>
+    /// Notes how far a peer has come by its own votes. They are not verified, because a false one only costs the peer its copies.
+    /// </summary>
     public static void OnVotes(RelayPeer peer, VoteSet votes)
     {
         if (peer.Links is null || !votes.Keys.Contains(peer.Key!.Value)) return;

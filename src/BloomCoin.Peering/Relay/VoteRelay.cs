@@ -94,7 +94,9 @@ public sealed class VoteRelay
         }
     }
 
-    /// <summary>With fast blocks, reports the links, and sends the newest commits to the peers that lack them. Called once a second.</summary>
+    /// <summary>
+    /// With fast blocks, reports the links, and sends the newest commits to the peers that lack them. Called once a second.
+    /// </summary>
     public void Beat()
     {
         Audience.Links.Report(Audience.Close);

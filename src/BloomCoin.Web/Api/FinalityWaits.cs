@@ -3,7 +3,9 @@ using BloomCoin.Client;
 
 namespace BloomCoin.Web.Api;
 
-/// <summary>The requests that wait until a transaction is final. Each costs a query for each final block, so their number is limited.</summary>
+/// <summary>
+/// The requests that wait until a transaction is final. Each costs a query for each final block, so their number is limited.
+/// </summary>
 internal sealed class FinalityWaits(IBloomClient node, TimeProvider time)
 {
     /// <summary>The longest wait, which leaves time for the answer within the limit of a request.</summary>
