@@ -8,8 +8,10 @@ using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Grains;
 using BloomCoin.Grains.Peers;
 using BloomCoin.Keys;
+using BloomCoin.Ledger.Replica;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -41,6 +43,9 @@ internal sealed class GatewayCluster : IAsyncDisposable
         (_folder, _silos, _storage, Events, Calls, _time, Gateways) = (folder, silos, storage, events, calls, time, gateways);
 
     public required ChainParameters Network { get; init; }
+
+    /// <summary>Runs the computations of the chain's writer.</summary>
+    public required HeldCores Cores { get; init; }
 
     public GatewayEvents Events { get; }
 
@@ -163,7 +168,7 @@ internal sealed class GatewayCluster : IAsyncDisposable
     {
         var storage = await ChainStorage.OpenSqlite(folder);
         var events = new GatewayEvents();
-        var calls = new GrainCalls();
+        var (calls, cores) = (new GrainCalls(), new HeldCores());
         var waiting = new ConcurrentQueue<GatewayOptions>(gateways);
         var silos = await TestSilos.Start(gateways.Length, hasClient: gateways.Length > 1, configure: silo =>
         {
@@ -180,6 +185,7 @@ internal sealed class GatewayCluster : IAsyncDisposable
             if (mining is not null) silo.Services.AddSingleton(mining);
             silo.Services.AddSingleton(new NodeKey(key));
             silo.AddBloomCoinGrains();
+            silo.Services.AddTransient(services => ActivatorUtilities.CreateInstance<ReplicaSetup>(services) with { Cores = cores });
             silo.AddBloomCoinGateway();
             UseClock(silo, time);
         });
@@ -192,6 +198,7 @@ internal sealed class GatewayCluster : IAsyncDisposable
             folder, silos, storage, events, calls, time, [.. started.OrderBy(gateway => Array.IndexOf(gateways, gateway.Options))])
         {
             Network = network,
+            Cores = cores,
         };
     }
 

@@ -54,9 +54,14 @@ public sealed class CostlyInputTests(CostlyInputTests.Node node) : IClassFixture
         using var stranger = await Establish("127.4.0.1");
         using var peer = await Establish("127.5.0.1");
 
+        var signatures = new TaskCompletionSource();
+        _cluster.Cores.HoldNextSignatures(signatures.Task);
         await stranger.Send(Wire.Block(costly.Bytes.ToArray()));
-        await stranger.ExpectAnswerAmongOthers();   // the gateway has passed the block to the chain
+        await Eventually.True("the costly block is being verified", () => _cluster.Cores.HaveSignaturesBegun);
         await peer.Send(Wire.Block(cheap.Bytes.ToArray()));
+        await Eventually.True("the honest block is the tip", async () => (await _cluster.Chain.GetTip()).Hash == cheap.Hash);
+
+        signatures.SetResult();
         await Eventually.True("the costly block is stored", async () => await _cluster.Store.FindHeader(costly.Hash) is not null);
         Assert.Equal(cheap.Hash, (await _cluster.Chain.GetTip()).Hash);
     }
