@@ -11,10 +11,10 @@ public sealed class ChainWorkTests
     private static readonly Gen<ChainWork> Works = Gen.Byte.Array[ChainWork.Length].Select(bytes => ChainWork.FromBytes(bytes));
 
     [Fact]
-    public void Stored_work_reads_back() => Works.Sample(work => ChainWork.FromBytes(work.ToArray()) == work);
+    public void Stored_work_reads_back() => Works.Seeded().Sample(work => ChainWork.FromBytes(work.ToArray()) == work);
 
     [Fact]
-    public void Stored_work_sorts_like_numbers() => Gen.Select(Works, Works).Sample((left, right) =>
+    public void Stored_work_sorts_like_numbers() => Gen.Select(Works, Works).Seeded().Sample((left, right) =>
         Math.Sign(left.ToArray().AsSpan().SequenceCompareTo(right.ToArray())) == Math.Sign(left.CompareTo(right))
         && left < right == right > left
         && left <= right == right >= left);

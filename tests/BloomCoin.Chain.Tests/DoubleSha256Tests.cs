@@ -7,7 +7,7 @@ namespace BloomCoin.Chain.Tests;
 public sealed class DoubleSha256Tests
 {
     [Fact]
-    public void The_hash_equals_that_of_the_plain_implementation() => Gen.Byte.Array[0, 1500].Sample(bytes =>
+    public void The_hash_equals_that_of_the_plain_implementation() => Gen.Byte.Array[0, 1500].Seeded().Sample(bytes =>
         Assert.Equal(new Hash256(SHA256.HashData(SHA256.HashData(bytes))), DoubleSha256.Of(bytes)));
 
     [Fact]   // blocks are validated on all cores

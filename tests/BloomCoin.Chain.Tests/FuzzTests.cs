@@ -30,20 +30,22 @@ public sealed class FuzzTests
         ReferenceChain.At(height).Transactions[^1].Bytes.ToArray()));
 
     [Fact]
-    public void Parsing_any_bytes_as_a_block_needs_memory_in_proportion_to_them() => Blocks.Sample(bytes => Bounded(bytes.Length, () =>
-    {
-        if (!Block.TryParse(bytes, out var block, out var violation))
-            Assert.True(violation.Rule is Rule.Structure or Rule.Transactions);   // no inputs, no outputs: rule 3
-        else if (BlockRules.CheckStructure(block) is { } broken)
-            Assert.True(broken.Rule is Rule.Certificate or Rule.Transactions);
-    }), iter: 30_000, threads: 1);
+    public void Parsing_any_bytes_as_a_block_needs_memory_in_proportion_to_them() =>
+        Blocks.Seeded().Sample(bytes => Bounded(bytes.Length, () =>
+        {
+            if (!Block.TryParse(bytes, out var block, out var violation))
+                Assert.True(violation.Rule is Rule.Structure or Rule.Transactions);   // no inputs, no outputs: rule 3
+            else if (BlockRules.CheckStructure(block) is { } broken)
+                Assert.True(broken.Rule is Rule.Certificate or Rule.Transactions);
+        }), iter: 30_000, threads: 1);
 
     [Fact]
-    public void Parsing_any_bytes_as_a_transaction_needs_memory_in_proportion_to_them() => Transactions.Sample(bytes => Bounded(bytes.Length, () =>
-    {
-        if (Transaction.TryParse(bytes, out var transaction, out var violation)) TransactionRules.Check(transaction);
-        else Assert.True(violation.Rule is Rule.Structure or Rule.Transactions);
-    }), iter: 30_000, threads: 1);
+    public void Parsing_any_bytes_as_a_transaction_needs_memory_in_proportion_to_them() =>
+        Transactions.Seeded().Sample(bytes => Bounded(bytes.Length, () =>
+        {
+            if (Transaction.TryParse(bytes, out var transaction, out var violation)) TransactionRules.Check(transaction);
+            else Assert.True(violation.Rule is Rule.Structure or Rule.Transactions);
+        }), iter: 30_000, threads: 1);
 
     [Theory]
     [InlineData(BlockHeader.Length)]                     // the certificate's length

@@ -5,7 +5,7 @@ namespace BloomCoin.Chain.Tests;
 public sealed class Hash256Tests
 {
     [Fact]
-    public void A_hash_is_shown_in_the_order_in_which_its_bytes_are_stored() => Gen.Byte.Array[Hash256.Length].Sample(bytes =>
+    public void A_hash_is_shown_in_the_order_in_which_its_bytes_are_stored() => Gen.Byte.Array[Hash256.Length].Seeded().Sample(bytes =>
     {
         var hash = new Hash256(bytes);
         Assert.Equal(Convert.ToHexStringLower(bytes), hash.ToString());
@@ -31,10 +31,11 @@ public sealed class Hash256Tests
     }
 
     [Fact]
-    public void Hashes_that_differ_in_one_bit_differ() => Gen.Select(Gen.Byte.Array[Hash256.Length], Gen.Int[0, 255]).Sample((bytes, bit) =>
-    {
-        var hash = new Hash256(bytes);
-        bytes[bit / 8] ^= (byte)(1 << (bit % 8));
-        return hash != new Hash256(bytes) && !hash.Equals((object)new Hash256(bytes));
-    });
+    public void Hashes_that_differ_in_one_bit_differ() =>
+        Gen.Select(Gen.Byte.Array[Hash256.Length], Gen.Int[0, 255]).Seeded().Sample((bytes, bit) =>
+        {
+            var hash = new Hash256(bytes);
+            bytes[bit / 8] ^= (byte)(1 << (bit % 8));
+            return hash != new Hash256(bytes) && !hash.Equals((object)new Hash256(bytes));
+        });
 }

@@ -10,11 +10,11 @@ public sealed class MerkleRootTests
         Gen.Byte.Array[Hash256.Length].Select(bytes => new Hash256(bytes)).Array[0, 70];
 
     [Fact]
-    public void The_root_matches_the_recursive_definition() => Leaves.Sample(leaves =>
+    public void The_root_matches_the_recursive_definition() => Leaves.Seeded().Sample(leaves =>
         MerkleRoot.Compute(leaves, out _) == Recursive(leaves));
 
     [Fact]
-    public void Computing_the_root_does_not_change_the_leaves() => Leaves.Sample(leaves =>
+    public void Computing_the_root_does_not_change_the_leaves() => Leaves.Seeded().Sample(leaves =>
     {
         var before = leaves.ToArray();
         MerkleRoot.Compute(leaves, out _);

@@ -26,7 +26,7 @@ public sealed class PropertyTests
         select new BlockHeader(version, hashes[0], hashes[1], numbers[0], numbers[1], numbers[2], floats[0], floats[1], numbers[3]);
 
     [Fact]
-    public void A_written_header_reads_back() => Headers.Sample(header =>
+    public void A_written_header_reads_back() => Headers.Seeded().Sample(header =>
     {
         var bytes = new byte[BlockHeader.Length];
         header.Write(bytes);
@@ -34,7 +34,7 @@ public sealed class PropertyTests
     });
 
     [Fact]
-    public void A_written_transaction_parses_back() => Transactions.Sample(transaction =>
+    public void A_written_transaction_parses_back() => Transactions.Seeded().Sample(transaction =>
     {
         Assert.True(Transaction.TryParse(transaction.Bytes.ToArray(), out var parsed, out _));
         Assert.Equal(transaction.Id, parsed.Id);
@@ -49,7 +49,7 @@ public sealed class PropertyTests
 
     [Fact]   // spec/chain 4.2: the same bytes without the signatures
     public void A_signature_changes_neither_the_signing_bytes_nor_the_txid() =>
-        Gen.Select(Transactions, Gen.Byte.Array[64]).Sample((transaction, signature) =>
+        Gen.Select(Transactions, Gen.Byte.Array[64]).Seeded().Sample((transaction, signature) =>
         {
             var resigned = Transaction.Create(
                 [.. transaction.Inputs.Select(input => input with { Signature = signature })],
@@ -58,7 +58,7 @@ public sealed class PropertyTests
         });
 
     [Fact]
-    public void Every_incomplete_transaction_is_rejected() => Transactions.Sample(transaction =>
+    public void Every_incomplete_transaction_is_rejected() => Transactions.Seeded().Sample(transaction =>
     {
         for (var length = 0; length < transaction.Bytes.Length; length++)
             Assert.False(Transaction.TryParse(transaction.Bytes[..length], out _, out _));
@@ -99,12 +99,12 @@ public sealed class PropertyTests
     }
 
     [Fact]
-    public void Random_bytes_break_a_rule() => Gen.Byte.Array[0, 2000].Sample(bytes =>
+    public void Random_bytes_break_a_rule() => Gen.Byte.Array[0, 2000].Seeded().Sample(bytes =>
         Mutation.Judge(bytes) is not null && !Transaction.TryParse(bytes, out _, out _));
 
     [Fact]
     public void Random_bytes_in_the_middle_of_a_block_break_a_named_rule_or_none() =>
-        Gen.Select(Gen.Int[0, Mutation.Original.Bytes.Length - 1], Gen.Byte.Array[1, 64]).Sample((at, noise) =>
+        Gen.Select(Gen.Int[0, Mutation.Original.Bytes.Length - 1], Gen.Byte.Array[1, 64]).Seeded().Sample((at, noise) =>
         {
             var bytes = Mutation.Original.Bytes.ToArray();
             noise.AsSpan(0, Math.Min(noise.Length, bytes.Length - at)).CopyTo(bytes.AsSpan(at));
@@ -112,7 +112,7 @@ public sealed class PropertyTests
         });
 
     [Fact]   // spec/chain 2.3: compact form as in Bitcoin's nBits
-    public void A_target_loses_at_most_its_low_bits_in_compact_form() => Gen.Byte.Array[1, 32].Sample(bytes =>
+    public void A_target_loses_at_most_its_low_bits_in_compact_form() => Gen.Byte.Array[1, 32].Seeded().Sample(bytes =>
     {
         var target = new System.Numerics.BigInteger(bytes, isUnsigned: true) + 1;
         if (!CompactTarget.TryDecode(CompactTarget.Encode(target), out var decoded, out _))
@@ -121,7 +121,7 @@ public sealed class PropertyTests
     });
 
     [Fact]   // CVE-2012-2459
-    public void A_list_without_equal_neighbours_has_no_repeated_tail() => Hashes.Array[0, 40].Sample(leaves =>
+    public void A_list_without_equal_neighbours_has_no_repeated_tail() => Hashes.Array[0, 40].Seeded().Sample(leaves =>
     {
         MerkleRoot.Compute(leaves, out var repeats);
         if (leaves.Length % 2 == 0 || leaves.Length == 1)
@@ -131,6 +131,6 @@ public sealed class PropertyTests
     });
 
     [Fact]   // spec/chain 1
-    public void Each_lucas_number_is_the_sum_of_the_two_before() => Gen.UInt[2, 3000].Sample(n =>
+    public void Each_lucas_number_is_the_sum_of_the_two_before() => Gen.UInt[2, 3000].Seeded().Sample(n =>
         Lucas.At(n) == unchecked(Lucas.At(n - 1) + Lucas.At(n - 2)));
 }

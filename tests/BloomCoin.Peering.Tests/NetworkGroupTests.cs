@@ -35,14 +35,15 @@ public sealed class NetworkGroupTests
     }
 
     [Fact]
-    public void Only_the_prefix_and_the_family_decide_and_no_key_is_0() => Gen.Select(V4, V4, V6, V6).Sample((v4, other4, v6, other6) =>
-    {
-        Assert.Equal(Prefix(v4, 2) == Prefix(other4, 2), Of(v4) == Of(other4));
-        Assert.Equal(Prefix(v6, 4) == Prefix(other6, 4), Of(v6) == Of(other6));
-        Assert.NotEqual(Of(v4), Of(v6));
-        Assert.Equal(Of(v4), Of(v4.MapToIPv6()));
-        Assert.DoesNotContain(NetworkGroup.None, new[] { Of(v4), Of(v6) });
-    });
+    public void Only_the_prefix_and_the_family_decide_and_no_key_is_0() =>
+        Gen.Select(V4, V4, V6, V6).Seeded().Sample((v4, other4, v6, other6) =>
+        {
+            Assert.Equal(Prefix(v4, 2) == Prefix(other4, 2), Of(v4) == Of(other4));
+            Assert.Equal(Prefix(v6, 4) == Prefix(other6, 4), Of(v6) == Of(other6));
+            Assert.NotEqual(Of(v4), Of(v6));
+            Assert.Equal(Of(v4), Of(v4.MapToIPv6()));
+            Assert.DoesNotContain(NetworkGroup.None, new[] { Of(v4), Of(v6) });
+        });
 
     private static string Prefix(IPAddress address, int bytes) => Convert.ToHexString(address.GetAddressBytes()[..bytes]);
 

@@ -10,7 +10,7 @@ public sealed class ReconnectBackoffTests
     private static readonly double[] Doubled = [1, 2, 4, 8, 16, 32, 64, 120, 120, 120];
 
     [Fact]
-    public void The_wait_doubles_from_1_second_to_the_longest_and_its_jitter_takes_at_most_half() => Gen.Int.Sample(seed =>
+    public void The_wait_doubles_from_1_second_to_the_longest_and_its_jitter_takes_at_most_half() => Gen.Int.Seeded().Sample(seed =>
     {
         var (announced, configured) = (new ReconnectBackoff(new Random(seed), Longest), new ReconnectBackoff(new Random(seed), ReconnectBackoff.LongestForConfigured));
         foreach (var seconds in Doubled)

@@ -10,14 +10,15 @@ public sealed class UnpredictableRandomTests
     private readonly UnpredictableRandom _random = new();
 
     [Fact]
-    public void Next_lies_in_its_range() => Gen.Select(Gen.Int, Gen.Int).Where((a, b) => a != b).Sample((a, b) =>
+    public void Next_lies_in_its_range() => Gen.Select(Gen.Int, Gen.Int).Where((a, b) => a != b).Seeded().Sample((a, b) =>
     {
         var (least, end) = (Math.Min(a, b), Math.Max(a, b));
         Assert.InRange(_random.Next(least, end), least, end - 1);
     });
 
     [Fact]
-    public void Next_below_a_limit_lies_below_it() => Gen.Int[1, int.MaxValue].Sample(limit => Assert.InRange(_random.Next(limit), 0, limit - 1));
+    public void Next_below_a_limit_lies_below_it() =>
+        Gen.Int[1, int.MaxValue].Seeded().Sample(limit => Assert.InRange(_random.Next(limit), 0, limit - 1));
 
     [Fact]
     public void A_range_of_one_value_is_that_value()

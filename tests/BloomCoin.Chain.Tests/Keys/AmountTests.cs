@@ -27,15 +27,15 @@ public sealed class AmountTests
     public void Amounts_are_formatted_with_eight_decimals(ulong units, string text) => Assert.Equal(text, Amount.Format(units));
 
     [Fact]
-    public void A_formatted_amount_parses_back_exactly() => Gen.ULong.Sample(units =>
+    public void A_formatted_amount_parses_back_exactly() => Gen.ULong.Seeded().Sample(units =>
         Amount.TryParse(Amount.Format(units), out var parsed) && parsed == units && Amount.Format((UInt128)units) == Amount.Format(units));
 
     [Fact]
-    public void Trailing_zeros_change_nothing() => Gen.ULong.Sample(units =>
+    public void Trailing_zeros_change_nothing() => Gen.ULong.Seeded().Sample(units =>
         Amount.TryParse(Amount.Format(units).TrimEnd('0').TrimEnd('.'), out var parsed) && parsed == units);
 
     [Fact]
-    public void No_text_throws() => Gen.String[Gen.Char["0123456789.,+-e x"], 0, 30].Sample(text =>
+    public void No_text_throws() => Gen.String[Gen.Char["0123456789.,+-e x"], 0, 30].Seeded().Sample(text =>
     {
         // Never more than the digits say: what parses has at most 8 decimals and no rounding.
         if (Amount.TryParse(text, out var units))

@@ -24,7 +24,7 @@ public sealed class PrivateKeyTests
     }
 
     [Fact]   // spec/payments 1
-    public void Every_key_can_be_paid() => Gen.Byte.Array[32].Sample(seed =>
+    public void Every_key_can_be_paid() => Gen.Byte.Array[32].Seeded().Sample(seed =>
     {
         using var key = PrivateKey.FromSeed(seed);
         Assert.True(AddressText.TryParsePayee(AddressText.Format(key.Address), out _, out var fault), fault);
@@ -43,7 +43,7 @@ public sealed class PrivateKeyTests
 
     [Fact]
     public void Signing_makes_every_input_valid_and_keeps_the_txid() =>
-        Gen.Select(Gen.Int[1, 20], Gen.Int[1, 5], Gen.UInt, Gen.Byte.Array[32]).Sample((inputs, outputs, lockTime, seed) =>
+        Gen.Select(Gen.Int[1, 20], Gen.Int[1, 5], Gen.UInt, Gen.Byte.Array[32]).Seeded().Sample((inputs, outputs, lockTime, seed) =>
         {
             using var key = PrivateKey.FromSeed(seed);
             var open = Open(inputs, outputs, lockTime);

@@ -14,7 +14,7 @@ public sealed class BatchMergeTests
             .Array[1, 150];
 
     [Fact]
-    public void A_batch_gives_the_same_merge_as_its_contributions_one_by_one() => Batch.Sample(all =>
+    public void A_batch_gives_the_same_merge_as_its_contributions_one_by_one() => Batch.Seeded().Sample(all =>
     {
         var one = new CircularMerge();
         foreach (var (phases, coherence) in all) one.Add(phases, coherence);
@@ -23,7 +23,7 @@ public sealed class BatchMergeTests
 
     [Fact]
     public void The_order_of_contributions_does_not_matter() =>
-        Gen.Select(Batch, Gen.Int[0, int.MaxValue]).Sample((all, seed) =>
+        Gen.Select(Batch, Gen.Int[0, int.MaxValue]).Seeded().Sample((all, seed) =>
         {
             Contribution[] shuffled = [.. all];
             new Random(seed).Shuffle(shuffled);
@@ -31,18 +31,19 @@ public sealed class BatchMergeTests
         }, iter: 50);
 
     [Fact]
-    public void The_grouping_of_contributions_does_not_matter() => Gen.Select(Batch, Gen.Int[0, 150], Gen.Int[0, 150]).Sample((all, a, b) =>
-    {
-        var (first, second) = (Math.Min(a, b), Math.Max(a, b));
-        var grouped = new CircularMerge();
-        grouped.Add(Merge(all.Take(first)));
-        grouped.Add(Merge(all.Skip(first).Take(second - first)));
-        grouped.Add(Merge(all.Skip(second)));
-        AssertSame(Merge(all), grouped);
-    }, iter: 50);
+    public void The_grouping_of_contributions_does_not_matter() =>
+        Gen.Select(Batch, Gen.Int[0, 150], Gen.Int[0, 150]).Seeded().Sample((all, a, b) =>
+        {
+            var (first, second) = (Math.Min(a, b), Math.Max(a, b));
+            var grouped = new CircularMerge();
+            grouped.Add(Merge(all.Take(first)));
+            grouped.Add(Merge(all.Skip(first).Take(second - first)));
+            grouped.Add(Merge(all.Skip(second)));
+            AssertSame(Merge(all), grouped);
+        }, iter: 50);
 
     [Fact]
-    public void Turning_every_phase_turns_the_merge() => Gen.Select(Batch, Gen.UShort).Sample((all, turn) =>
+    public void Turning_every_phase_turns_the_merge() => Gen.Select(Batch, Gen.UShort).Seeded().Sample((all, turn) =>
     {
         var before = Merge(all);
         var after = Merge(all.Select(one => one with { Phases = [.. one.Phases.Select(phase => unchecked((ushort)(phase + turn)))] }));
@@ -56,7 +57,7 @@ public sealed class BatchMergeTests
 
     [Fact]
     public void Equal_contributions_merge_to_themselves() =>
-        Gen.Select(Batch, Gen.UShort.Array[Oscillators.Count]).Sample((all, phases) =>
+        Gen.Select(Batch, Gen.UShort.Array[Oscillators.Count]).Seeded().Sample((all, phases) =>
         {
             var merged = new ushort[Oscillators.Count];
             Merge(all.Select(one => one with { Phases = phases })).CopyPhases(merged);
@@ -64,14 +65,14 @@ public sealed class BatchMergeTests
         }, iter: 50);
 
     [Fact]
-    public void A_contribution_without_weight_changes_nothing_but_the_count() => Batch.Sample(all =>
+    public void A_contribution_without_weight_changes_nothing_but_the_count() => Batch.Seeded().Sample(all =>
     {
         var merge = Merge(all.Append(new Contribution(new ushort[Oscillators.Count], 0)));
         AssertSame(Merge(all), merge, added: 1);
     }, iter: 50);
 
     [Fact]
-    public void The_merged_coherence_is_r_of_the_merged_phases() => Batch.Sample(all =>
+    public void The_merged_coherence_is_r_of_the_merged_phases() => Batch.Seeded().Sample(all =>
     {
         var merge = Merge(all);
         var phases = new double[Oscillators.Count];
@@ -80,7 +81,7 @@ public sealed class BatchMergeTests
     }, iter: 50);
 
     [Fact]
-    public void The_quantised_phases_are_the_steps_nearest_to_the_radians() => Batch.Sample(all =>
+    public void The_quantised_phases_are_the_steps_nearest_to_the_radians() => Batch.Seeded().Sample(all =>
     {
         var (merge, radians, quantized) = (Merge(all), new double[Oscillators.Count], new ushort[Oscillators.Count]);
         merge.CopyPhases(radians);

@@ -10,7 +10,7 @@ public sealed class CircularMergeTests
         Gen.Select(Gen.UShort.Array[Oscillators.Count], Gen.Float[0.1f, 1f]);
 
     [Fact]
-    public void A_single_contribution_merges_to_itself() => Contribution.Sample(one =>
+    public void A_single_contribution_merges_to_itself() => Contribution.Seeded().Sample(one =>
     {
         var quantized = new ushort[Oscillators.Count];
         Quantization.Quantize(Merged(Fold([one])), quantized);
@@ -18,7 +18,7 @@ public sealed class CircularMergeTests
     });
 
     [Fact]
-    public void The_order_of_contributions_does_not_matter() => Contribution.Array[2, 20].Sample(all =>
+    public void The_order_of_contributions_does_not_matter() => Contribution.Array[2, 20].Seeded().Sample(all =>
     {
         var forward = Fold(all);
         var backward = Fold(all.Reverse());
@@ -27,7 +27,7 @@ public sealed class CircularMergeTests
 
     [Fact]
     public void The_grouping_of_contributions_does_not_matter() =>
-        Gen.Select(Contribution.Array[2, 20], Gen.Int[0, 20]).Sample((all, cut) =>
+        Gen.Select(Contribution.Array[2, 20], Gen.Int[0, 20]).Seeded().Sample((all, cut) =>
         {
             var grouped = new CircularMerge();
             grouped.Add(Fold(all.Take(cut)));
@@ -36,18 +36,19 @@ public sealed class CircularMergeTests
         });
 
     [Fact]   // the source's weighted circular mean, weight = c_msg / (c_msg + c_local)
-    public void Two_contributions_merge_to_the_weighted_circular_mean() => Gen.Select(Contribution, Contribution).Sample((message, local) =>
-    {
-        double weight = message.Coherence / ((double)message.Coherence + local.Coherence);
-        var merge = Fold([message, local]);
-        for (var j = 0; j < Oscillators.Count; j++)
+    public void Two_contributions_merge_to_the_weighted_circular_mean() =>
+        Gen.Select(Contribution, Contribution).Seeded().Sample((message, local) =>
         {
-            var (s1, c1) = Math.SinCos(Quantization.ToRadians(message.Phases[j]));
-            var (s2, c2) = Math.SinCos(Quantization.ToRadians(local.Phases[j]));
-            Assert.Equal(weight * c1 + (1 - weight) * c2, merge.Cosines[j] / merge.Weight, 1e-12);
-            Assert.Equal(weight * s1 + (1 - weight) * s2, merge.Sines[j] / merge.Weight, 1e-12);
-        }
-    });
+            double weight = message.Coherence / ((double)message.Coherence + local.Coherence);
+            var merge = Fold([message, local]);
+            for (var j = 0; j < Oscillators.Count; j++)
+            {
+                var (s1, c1) = Math.SinCos(Quantization.ToRadians(message.Phases[j]));
+                var (s2, c2) = Math.SinCos(Quantization.ToRadians(local.Phases[j]));
+                Assert.Equal(weight * c1 + (1 - weight) * c2, merge.Cosines[j] / merge.Weight, 1e-12);
+                Assert.Equal(weight * s1 + (1 - weight) * s2, merge.Sines[j] / merge.Weight, 1e-12);
+            }
+        });
 
     [Fact]
     public void A_merge_without_contributions_has_no_coherence()

@@ -11,7 +11,7 @@ public sealed class OrderParameterTests
     private static readonly Gen<ushort[]> Phases = Gen.UShort.Array[Oscillators.Count];
 
     [Fact]
-    public void Equal_phases_are_fully_coherent() => Gen.UShort.Sample(phase =>
+    public void Equal_phases_are_fully_coherent() => Gen.UShort.Seeded().Sample(phase =>
     {
         var order = OrderParameter.Of(Enumerable.Repeat(phase, Oscillators.Count).ToArray());
         Assert.Equal(1, order.R, 1e-12);
@@ -26,21 +26,21 @@ public sealed class OrderParameterTests
     public void No_phases_have_no_coherence() => Assert.Equal(default, OrderParameter.Of(ReadOnlySpan<ushort>.Empty));
 
     [Fact]
-    public void R_is_within_0_and_1_and_psi_within_one_turn() => Phases.Sample(phases =>
+    public void R_is_within_0_and_1_and_psi_within_one_turn() => Phases.Seeded().Sample(phases =>
     {
         var order = OrderParameter.Of(phases);
         return order.R is >= 0 and <= 1 && order.Psi is >= 0 and < 2 * Math.PI;
     });
 
     [Fact]   // the phases of a certificate, of any length
-    public void R_is_within_0_and_1_for_any_finite_phases() => Gen.Float.Where(float.IsFinite).Array[1, 100].Sample(phases =>
+    public void R_is_within_0_and_1_for_any_finite_phases() => Gen.Float.Where(float.IsFinite).Array[1, 100].Seeded().Sample(phases =>
     {
         var order = OrderParameter.Of(phases);
         return order.R is >= 0 and <= 1 && order.Psi is >= 0 and < 2 * Math.PI;
     });
 
     [Fact]
-    public void Phases_in_single_and_in_double_precision_are_treated_alike() => Gen.Float[-10, 10].Array[0, 100].Sample(phases =>
+    public void Phases_in_single_and_in_double_precision_are_treated_alike() => Gen.Float[-10, 10].Array[0, 100].Seeded().Sample(phases =>
         OrderParameter.Of(phases) == OrderParameter.Of(phases.Select(phase => (double)phase).ToArray()));
 
     [Theory]   // sines and cosines with 50 decimal digits
@@ -52,23 +52,24 @@ public sealed class OrderParameterTests
         0, Math.IEEERemainder(OrderParameter.Of([phase]).Psi - Math.Atan2(sine, cosine), 2 * Math.PI), 1e-14);
 
     [Fact]   // the validity of a block depends on these bits
-    public void Turns_are_the_exact_product_with_the_digits_at_every_exponent() => Gen.Long[1L << 52, (1L << 53) - 1].Sample(mantissa =>
-    {
-        var turn = BigInteger.Parse("28be60db9391054a7f09d5f47d4d377036d8a5664f10e4107f9458eaf7aef158", NumberStyles.HexNumber, null);
-        for (var exponent = -200; exponent <= 128 - 53; exponent++)
+    public void Turns_are_the_exact_product_with_the_digits_at_every_exponent() =>
+        Gen.Long[1L << 52, (1L << 53) - 1].Seeded().Sample(mantissa =>
         {
-            var expected = Math.ScaleB(unchecked((long)(ulong)((((turn >> (128 - exponent)) * mantissa) >> 64) & ulong.MaxValue)), -64);
-            Assert.Equal(expected, Angle.ToTurns(Math.ScaleB(mantissa, exponent)));
-            Assert.Equal(-expected, Angle.ToTurns(-Math.ScaleB(mantissa, exponent)));
-        }
-    });
+            var turn = BigInteger.Parse("28be60db9391054a7f09d5f47d4d377036d8a5664f10e4107f9458eaf7aef158", NumberStyles.HexNumber, null);
+            for (var exponent = -200; exponent <= 128 - 53; exponent++)
+            {
+                var expected = Math.ScaleB(unchecked((long)(ulong)((((turn >> (128 - exponent)) * mantissa) >> 64) & ulong.MaxValue)), -64);
+                Assert.Equal(expected, Angle.ToTurns(Math.ScaleB(mantissa, exponent)));
+                Assert.Equal(-expected, Angle.ToTurns(-Math.ScaleB(mantissa, exponent)));
+            }
+        });
 
     [Fact]
-    public void Quantised_phases_and_their_radians_agree() => Phases.Sample(phases =>
+    public void Quantised_phases_and_their_radians_agree() => Phases.Seeded().Sample(phases =>
         Math.Abs(OrderParameter.Of(phases).R - OrderParameter.Of(phases.Select(Quantization.ToRadians).ToArray()).R) < 1e-15);
 
     [Fact]
-    public void Turning_every_phase_turns_psi_and_leaves_r() => Gen.Select(Phases, Gen.UShort).Sample((phases, turn) =>
+    public void Turning_every_phase_turns_psi_and_leaves_r() => Gen.Select(Phases, Gen.UShort).Seeded().Sample((phases, turn) =>
     {
         var before = OrderParameter.Of(phases);
         var after = OrderParameter.Of(phases.Select(phase => unchecked((ushort)(phase + turn))).ToArray());

@@ -14,7 +14,7 @@ public sealed class PhaseClaimTests
 
     [Theory, MemberData(nameof(Paths))]
     public void Verdicts_match_double_precision_even_at_the_edge_of_the_tolerance(KernelPath path) =>
-        Gen.Select(Row, Gen.Int[-40, 40], Gen.Bool).Sample((row, steps, above) =>
+        Gen.Select(Row, Gen.Int[-40, 40], Gen.Bool).Seeded().Sample((row, steps, above) =>
         {
             var r = OrderParameter.Of(row).R;
             var edge = (float)(r + (above ? PhaseClaim.Tolerance : -PhaseClaim.Tolerance));
@@ -24,15 +24,16 @@ public sealed class PhaseClaimTests
         }, iter: 2_000);
 
     [Fact]
-    public void A_batch_gets_the_same_verdicts_as_its_claims_one_by_one() => Gen.Select(Row, Gen.Float).Array[0, 50].Sample(claims =>
-    {
-        ushort[] rows = [.. claims.SelectMany(claim => claim.Item1)];
-        float[] coherences = [.. claims.Select((claim, k) => k % 2 == 0 ? claim.Item2 : (float)OrderParameter.Of(claim.Item1).R)];
-        var valid = new bool[claims.Length];
-        var holding = PhaseClaim.Verify(rows, coherences, valid);
-        Assert.Equal(claims.Select((claim, k) => PhaseClaim.IsValid(claim.Item1, coherences[k])), valid);
-        Assert.Equal(valid.Count(holds => holds), holding);
-    });
+    public void A_batch_gets_the_same_verdicts_as_its_claims_one_by_one() =>
+        Gen.Select(Row, Gen.Float).Array[0, 50].Seeded().Sample(claims =>
+        {
+            ushort[] rows = [.. claims.SelectMany(claim => claim.Item1)];
+            float[] coherences = [.. claims.Select((claim, k) => k % 2 == 0 ? claim.Item2 : (float)OrderParameter.Of(claim.Item1).R)];
+            var valid = new bool[claims.Length];
+            var holding = PhaseClaim.Verify(rows, coherences, valid);
+            Assert.Equal(claims.Select((claim, k) => PhaseClaim.IsValid(claim.Item1, coherences[k])), valid);
+            Assert.Equal(valid.Count(holds => holds), holding);
+        });
 
     [Fact]
     public void NaN_and_values_out_of_range_are_rejected_in_a_batch()

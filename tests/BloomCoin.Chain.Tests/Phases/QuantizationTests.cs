@@ -28,7 +28,7 @@ public sealed class QuantizationTests
         Assert.Equal(expected, Quantization.Quantize(theta));
 
     [Fact]
-    public void Quantisation_changes_a_phase_by_at_most_half_a_step() => Gen.Double[-100, 100].Sample(theta =>
+    public void Quantisation_changes_a_phase_by_at_most_half_a_step() => Gen.Double[-100, 100].Seeded().Sample(theta =>
     {
         var back = Quantization.ToRadians(Quantization.Quantize(theta));
         return Math.Abs(Math.IEEERemainder(back - theta, 2 * Math.PI)) <= Quantization.Step / 2 + 1e-12;

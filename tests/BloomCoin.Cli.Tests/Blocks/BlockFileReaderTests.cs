@@ -26,20 +26,21 @@ public sealed class BlockFileReaderTests
     // spec/chain 7.1: an incomplete block cannot be parsed.
     [Fact]
     public Task A_truncated_file_has_the_complete_blocks_and_reports_the_incomplete_one() =>
-        Files.SelectMany(blocks => Gen.Int[0, LinkedBlocks.File(blocks).Length], (blocks, cut) => (blocks, cut)).SampleAsync(async sample =>
-        {
-            var file = LinkedBlocks.File(sample.blocks)[..sample.cut];
-            var (read, reader) = await ReadAll(new MemoryStream(file));
-            Assert.Equal(sample.blocks[..read.Count], read);
-            var whole = LinkedBlocks.File(sample.blocks[..read.Count]).Length;
-            Assert.Equal(whole, reader.Position);
-            Assert.Equal(whole != sample.cut, reader.IsTorn);
-            Assert.Equal(whole == sample.cut ? null : read.Count, reader.Fault?.Height);
-        });
+        Files.SelectMany(blocks => Gen.Int[0, LinkedBlocks.File(blocks).Length], (blocks, cut) => (blocks, cut))
+            .Seeded().SampleAsync(async sample =>
+            {
+                var file = LinkedBlocks.File(sample.blocks)[..sample.cut];
+                var (read, reader) = await ReadAll(new MemoryStream(file));
+                Assert.Equal(sample.blocks[..read.Count], read);
+                var whole = LinkedBlocks.File(sample.blocks[..read.Count]).Length;
+                Assert.Equal(whole, reader.Position);
+                Assert.Equal(whole != sample.cut, reader.IsTorn);
+                Assert.Equal(whole == sample.cut ? null : read.Count, reader.Fault?.Height);
+            });
 
     [Fact]
     public Task A_stream_that_returns_partial_reads_gives_the_same_blocks() =>
-        Gen.Select(Files, Gen.Int[1, 40]).SampleAsync(async (blocks, piece) =>
+        Gen.Select(Files, Gen.Int[1, 40]).Seeded().SampleAsync(async (blocks, piece) =>
         {
             var (read, reader) = await ReadAll(new PiecesStream(LinkedBlocks.File(blocks), piece));
             Assert.Equal(blocks, read);
@@ -49,7 +50,7 @@ public sealed class BlockFileReaderTests
     // spec/chain 7.1: at most 32 MiB.
     [Fact]
     public Task A_length_over_32_MiB_is_an_invalid_block_and_not_a_truncated_file() =>
-        Gen.Select(Files, Gen.UInt[Constants.MaxBlockLength + 1u, uint.MaxValue]).SampleAsync(async (blocks, length) =>
+        Gen.Select(Files, Gen.UInt[Constants.MaxBlockLength + 1u, uint.MaxValue]).Seeded().SampleAsync(async (blocks, length) =>
         {
             byte[] file = [.. LinkedBlocks.File(blocks), .. BitConverter.GetBytes(length), .. new byte[100]];
             var (read, reader) = await ReadAll(new MemoryStream(file));
@@ -60,7 +61,7 @@ public sealed class BlockFileReaderTests
 
     [Fact]
     public Task Arbitrary_bytes_cause_no_exception() =>
-        Gen.Byte.Array[0, 500].SampleAsync(async bytes =>
+        Gen.Byte.Array[0, 500].Seeded().SampleAsync(async bytes =>
         {
             var (read, reader) = await ReadAll(new MemoryStream(bytes));
             Assert.Equal(reader.Position, LinkedBlocks.File(read).Length);

@@ -28,7 +28,7 @@ public sealed class BlockExportTests
     public Task A_truncated_file_is_continued_after_its_last_complete_block()
     {
         var whole = LinkedBlocks.File(Chain);
-        return Gen.Int[0, whole.Length].SampleAsync(async cut =>
+        return Gen.Int[0, whole.Length].Seeded().SampleAsync(async cut =>
         {
             using var file = FileWith(whole[..cut]);
             Assert.Equal(new ExportResult.Done(2600 - cut / 104), await Export(new FakeNode(Chain), file));
@@ -38,7 +38,7 @@ public sealed class BlockExportTests
 
     [Fact]
     public Task A_file_with_another_branch_is_rejected_and_not_changed() =>
-        Gen.Select(Gen.Int[0, 50], Gen.Int[1, 20]).SampleAsync(async (at, length) =>
+        Gen.Select(Gen.Int[0, 50], Gen.Int[1, 20]).Seeded().SampleAsync(async (at, length) =>
         {
             var other = LinkedBlocks.File(LinkedBlocks.Extend(Chain[..at], length, salt: 2));
             using var file = FileWith(other);

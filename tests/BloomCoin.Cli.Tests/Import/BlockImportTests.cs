@@ -25,7 +25,7 @@ public sealed class BlockImportTests
 
     [Fact]
     public Task Blocks_that_the_node_has_are_skipped() =>
-        Gen.Int[1, Chain.Length].SampleAsync(async have =>
+        Gen.Int[1, Chain.Length].Seeded().SampleAsync(async have =>
         {
             var node = new FakeNode(Chain[..have]);
             var done = Assert.IsType<ImportResult.Done>(await Import(node, LinkedBlocks.File(Chain)));
@@ -44,7 +44,7 @@ public sealed class BlockImportTests
 
     [Fact]
     public Task A_fork_is_imported_and_wins_if_it_is_longer() =>
-        Gen.Select(Gen.Int[1, 300], Gen.Int[1, 300]).SampleAsync(async (at, length) =>
+        Gen.Select(Gen.Int[1, 300], Gen.Int[1, 300]).Seeded().SampleAsync(async (at, length) =>
         {
             var node = new FakeNode(Chain[..400]);
             var fork = LinkedBlocks.Extend(Chain[..at], length, salt: 2);

@@ -11,7 +11,7 @@ public sealed class ReceiveBufferTests
         Gen.Frequency((3, Gen.Int[1, 300]), (1, Gen.Int[301, 200_000])).Array[1, 20]);
 
     [Fact]   // spec/wire-protocol 1: the result does not depend on how the stream is split
-    public void Frames_are_read_whole_and_in_order_however_their_bytes_arrive() => Traffic.Sample(traffic =>
+    public void Frames_are_read_whole_and_in_order_however_their_bytes_arrive() => Traffic.Seeded().Sample(traffic =>
     {
         using var buffer = new ReceiveBuffer();
         Drive(buffer, traffic.Frames, traffic.Pieces, _ => { });
@@ -20,7 +20,7 @@ public sealed class ReceiveBufferTests
     }, iter: 200, threads: 1);
 
     [Fact]   // spec/wire-protocol 2: an announced length alone reserves no memory
-    public void At_most_256_KiB_are_rented_beyond_the_received_bytes() => Traffic.Sample(traffic =>
+    public void At_most_256_KiB_are_rented_beyond_the_received_bytes() => Traffic.Seeded().Sample(traffic =>
     {
         using var buffer = new ReceiveBuffer();
         var most = 0;

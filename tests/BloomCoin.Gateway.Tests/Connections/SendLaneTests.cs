@@ -84,28 +84,29 @@ public sealed class SendLaneTests
     [Fact]   // frames stay whole and in order within their lane, however many bytes the socket accepts at a time
     [Trait("Needs", "Time")]
     public void Each_lane_arrives_whole_and_in_order_whatever_the_socket_accepts() =>
-        Gen.Select(Gen.Select(Gen.Int[0, 2], Gen.Int[1, 40_000]).Array[1, 60], Gen.Int[1, 70_000].Array[1, 40]).Sample((adds, takes) =>
-        {
-            var queue = new SendQueue(_time);
-            var sent = new ArrayBufferWriter<byte>();
-            var (expected, next) = (new List<byte[]>[] { [], [], [] }, 0);
-            foreach (var (lane, length) in adds)
+        Gen.Select(Gen.Select(Gen.Int[0, 2], Gen.Int[1, 40_000]).Array[1, 60], Gen.Int[1, 70_000].Array[1, 40])
+            .Seeded().Sample((adds, takes) =>
             {
-                var frame = FrameOf(lane, length, (byte)expected[lane].Count);
-                expected[lane].Add(frame);
-                Assert.True(Add(queue, lane, frame[FrameHeader.Size..]));
-                var most = takes[next++ % takes.Length];
-                if (next % 3 == 0) sent.Write(SendQueueTests.Take(queue, (int)Math.Min(queue.Queued, most)));
-            }
+                var queue = new SendQueue(_time);
+                var sent = new ArrayBufferWriter<byte>();
+                var (expected, next) = (new List<byte[]>[] { [], [], [] }, 0);
+                foreach (var (lane, length) in adds)
+                {
+                    var frame = FrameOf(lane, length, (byte)expected[lane].Count);
+                    expected[lane].Add(frame);
+                    Assert.True(Add(queue, lane, frame[FrameHeader.Size..]));
+                    var most = takes[next++ % takes.Length];
+                    if (next % 3 == 0) sent.Write(SendQueueTests.Take(queue, (int)Math.Min(queue.Queued, most)));
+                }
 
-            sent.Write(SendQueueTests.Take(queue, (int)queue.Queued));
-            var frames = Frames(sent.WrittenMemory);
-            for (var lane = 0; lane < 3; lane++)
-            {
-                // As text, because xunit compares the bytes of nested arrays one by one.
-                Assert.Equal(expected[lane].Select(Convert.ToHexString), frames.Where(frame => (int)SendLanes.Of((MessageType)frame[4]) == lane).Select(Convert.ToHexString));
-            }
-        }, iter: 100);
+                sent.Write(SendQueueTests.Take(queue, (int)queue.Queued));
+                var frames = Frames(sent.WrittenMemory);
+                for (var lane = 0; lane < 3; lane++)
+                {
+                    // As text, because xunit compares the bytes of nested arrays one by one.
+                    Assert.Equal(expected[lane].Select(Convert.ToHexString), frames.Where(frame => (int)SendLanes.Of((MessageType)frame[4]) == lane).Select(Convert.ToHexString));
+                }
+            }, iter: 100);
 
     [Fact]   // spec/wire-protocol 6: the limit applies to all lanes together
     public void All_lanes_together_hold_at_most_4_MiB()

@@ -81,7 +81,7 @@ public sealed class SendQueueTests
     }
 
     [Fact]   // spec/wire-protocol 1.3: frames are sent in the order in which they were queued
-    public void Frames_are_sent_as_they_were_queued() => Gen.ULong.Array[1, 500].Sample(nonces =>
+    public void Frames_are_sent_as_they_were_queued() => Gen.ULong.Array[1, 500].Seeded().Sample(nonces =>
     {
         var queue = new SendQueue(new FakeTimeProvider());
         foreach (var nonce in nonces) Assert.True(queue.TryAdd(new PingMessage(nonce)));
@@ -92,7 +92,7 @@ public sealed class SendQueueTests
 
     [Fact]
     [Trait("Needs", "Time")]
-    public void The_limit_holds_for_any_sequence_of_frames() => Gen.Int[1, 6 * Mebibyte].Array[1, 30].Sample(steps =>
+    public void The_limit_holds_for_any_sequence_of_frames() => Gen.Int[1, 6 * Mebibyte].Array[1, 30].Seeded().Sample(steps =>
     {
         var queue = new SendQueue(new FakeTimeProvider());
         var largest = 0;

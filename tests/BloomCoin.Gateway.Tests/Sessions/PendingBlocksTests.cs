@@ -12,7 +12,7 @@ public sealed class PendingBlocksTests
 
     [Fact]   // spec/wire-protocol 5: peers answer in the requested order, but the gateway does not rely on it
     public void Any_order_of_blocks_and_misses_completes_the_answer() => Gen.Int[1, 40].SelectMany(count =>
-        Gen.Select(Gen.Shuffle(Enumerable.Range(0, count).ToArray()), Gen.Bool.Array[count])).Sample((order, isFound) =>
+        Gen.Select(Gen.Shuffle(Enumerable.Range(0, count).ToArray()), Gen.Bool.Array[count])).Seeded().Sample((order, isFound) =>
     {
         var pending = new PendingBlocks(Request(order.Length), sent: 0);
         foreach (var number in order)

@@ -62,7 +62,7 @@ public sealed class BudgetLedgerTests
     // Gateways lease, accept messages, renew and die at random. Together they never accept more than one shared bucket allows.
     [Fact]
     public void All_gateways_together_take_no_more_than_one_bucket_whoever_of_them_dies() =>
-        Gen.Select(Gen.Int[0, 4], Gen.Int[0, 7], Gen.Int[0, 40]).Array[1, 200].Sample(steps =>
+        Gen.Select(Gen.Int[0, 4], Gen.Int[0, 7], Gen.Int[0, 40]).Array[1, 200].Seeded().Sample(steps =>
         {
             var time = new FakeTimeProvider();
             var dead = new HashSet<SiloAddress>();

@@ -20,7 +20,7 @@ public sealed class HistoryTests(PostgreSqlServer server)
         var start = root.CreateSubdirectory("start");
         await Fill(await ChainStorage.OpenSqlite(start.FullName));
         var number = 0;
-        await HistoryPlan.Any.SampleAsync(async plan =>
+        await HistoryPlan.Any.Seeded().SampleAsync(async plan =>
         {
             var directory = root.CreateSubdirectory($"{++number}");
             foreach (var file in start.EnumerateFiles()) file.CopyTo(Path.Combine(directory.FullName, file.Name));
@@ -37,7 +37,7 @@ public sealed class HistoryTests(PostgreSqlServer server)
     {
         var start = await server.CreateDatabase();
         await Fill(await ChainStorage.OpenPostgreSql(start));
-        await HistoryPlan.Any.SampleAsync(async plan =>
+        await HistoryPlan.Any.Seeded().SampleAsync(async plan =>
         {
             await using var storage = await ChainStorage.OpenPostgreSql(await server.CopyDatabase(start));
             await Check(plan, storage);

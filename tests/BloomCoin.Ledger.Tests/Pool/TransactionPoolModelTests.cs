@@ -17,7 +17,7 @@ public sealed class TransactionPoolModelTests
         Gen.Int[0, 9], Gen.UInt, Gen.ULong[0, 2000], (kind, choice, fee) => new Step(kind, choice, fee)).Array[0, 120];
 
     [Fact]
-    public void The_pool_equals_the_model() => Steps.Sample(steps =>
+    public void The_pool_equals_the_model() => Steps.Seeded().Sample(steps =>
     {
         var pool = new TransactionPool(MaxBytes);
         var model = new PoolModel(MaxBytes);
@@ -27,7 +27,7 @@ public sealed class TransactionPoolModelTests
 
     [Fact]   // parents first, within the size, and without leaving out a transaction that fits
     public void A_selection_for_a_block_has_the_highest_fee_rates_with_parents_before_children() => Gen.Select(
-        Steps, Gen.Int[0, 5000]).Sample((steps, maxBytes) =>
+        Steps, Gen.Int[0, 5000]).Seeded().Sample((steps, maxBytes) =>
     {
         var pool = new TransactionPool(MaxBytes);
         var model = new PoolModel(MaxBytes);

@@ -132,41 +132,42 @@ public sealed class PhaseContributionsTests
     // Compares with a model that keeps a list and sums in double precision.
     [Fact]
     public void Any_sequence_of_contributions_and_pauses_merges_like_the_model() =>
-        Gen.Select(Gen.ULong[0, 12], Gen.ULong[0, 1], Gen.Double[0, 6], Gen.Double[0, 5], Gen.Int[0, 12]).Array[1, 60].Sample(steps =>
-        {
-            var time = new FakeTimeProvider();
-            var held = new PhaseContributions(time);
-            var model = new Dictionary<ulong, (ulong Network, ushort[] Phases, float Coherence, TimeSpan At)>();
-            var now = TimeSpan.Zero;
-            foreach (var (peer, network, mean, spread, pause) in steps)
+        Gen.Select(Gen.ULong[0, 12], Gen.ULong[0, 1], Gen.Double[0, 6], Gen.Double[0, 5], Gen.Int[0, 12]).Array[1, 60]
+            .Seeded().Sample(steps =>
             {
-                var phases = Around(mean, spread);
-                var coherence = (float)OrderParameter.Of(phases).R;
-                held.Put(new PhaseContribution(Of(peer, phases, network, coherence)));
-                model[peer] = (network, phases, coherence, now);
-                time.Advance(TimeSpan.FromSeconds(pause));
-                now += TimeSpan.FromSeconds(pause);
-            }
+                var time = new FakeTimeProvider();
+                var held = new PhaseContributions(time);
+                var model = new Dictionary<ulong, (ulong Network, ushort[] Phases, float Coherence, TimeSpan At)>();
+                var now = TimeSpan.Zero;
+                foreach (var (peer, network, mean, spread, pause) in steps)
+                {
+                    var phases = Around(mean, spread);
+                    var coherence = (float)OrderParameter.Of(phases).R;
+                    held.Put(new PhaseContribution(Of(peer, phases, network, coherence)));
+                    model[peer] = (network, phases, coherence, now);
+                    time.Advance(TimeSpan.FromSeconds(pause));
+                    now += TimeSpan.FromSeconds(pause);
+                }
 
-            held.Expire();
-            var alive = model.Values.Where(one => now - one.At < PhaseContributions.TimeToLive).ToList();
-            Assert.Equal(alive.Count, held.Count);
-            var trusted = alive.Where(one => one.Network == 0).ToList();
-            var expected = new CircularMerge();
-            foreach (var one in trusted) expected.Add(one.Phases, one.Coherence);
-            var merged = held.Merge(1);
-            Assert.Equal(trusted.Count, merged?.Contributors ?? 0);
-            if (merged is null) return;
+                held.Expire();
+                var alive = model.Values.Where(one => now - one.At < PhaseContributions.TimeToLive).ToList();
+                Assert.Equal(alive.Count, held.Count);
+                var trusted = alive.Where(one => one.Network == 0).ToList();
+                var expected = new CircularMerge();
+                foreach (var one in trusted) expected.Add(one.Phases, one.Coherence);
+                var merged = held.Merge(1);
+                Assert.Equal(trusted.Count, merged?.Contributors ?? 0);
+                if (merged is null) return;
 
-            for (var j = 0; j < Oscillators.Count; j++)
-            {
-                // If the sum nearly cancels out, rounding decides its direction.
-                var length = Math.Sqrt((expected.Cosines[j] * expected.Cosines[j]) + (expected.Sines[j] * expected.Sines[j]));
-                if (length < 0.01 * expected.Weight) continue;
-                var angle = Math.Atan2(expected.Sines[j], expected.Cosines[j]);
-                Assert.InRange(Math.Abs(Math.IEEERemainder(angle - Quantization.ToRadians(merged.Quantized[j]), 2 * Math.PI)), 0, 0.002);
-            }
-        }, iter: 500);
+                for (var j = 0; j < Oscillators.Count; j++)
+                {
+                    // If the sum nearly cancels out, rounding decides its direction.
+                    var length = Math.Sqrt((expected.Cosines[j] * expected.Cosines[j]) + (expected.Sines[j] * expected.Sines[j]));
+                    if (length < 0.01 * expected.Weight) continue;
+                    var angle = Math.Atan2(expected.Sines[j], expected.Cosines[j]);
+                    Assert.InRange(Math.Abs(Math.IEEERemainder(angle - Quantization.ToRadians(merged.Quantized[j]), 2 * Math.PI)), 0, 0.002);
+                }
+            }, iter: 500);
 
     private void Put(ulong peer, ushort[] phases, ulong network = 0) => _held.Put(new PhaseContribution(Of(peer, phases, network)));
 

@@ -22,19 +22,20 @@ public sealed class EditDistanceTests
 
     [Fact]
     public void It_is_zero_only_for_equal_words() =>
-        Gen.Select(Words, Words).Sample((one, other) =>
+        Gen.Select(Words, Words).Seeded().Sample((one, other) =>
             (EditDistance.Between(one, other) == 0) == string.Equals(one, other, StringComparison.Ordinal));
 
     [Fact]
     public void It_is_symmetric() =>
-        Gen.Select(Words, Words).Sample((one, other) => EditDistance.Between(one, other) == EditDistance.Between(other, one));
+        Gen.Select(Words, Words).Seeded().Sample((one, other) => EditDistance.Between(one, other) == EditDistance.Between(other, one));
 
     [Fact]
-    public void The_triangle_inequality_holds() => Gen.Select(Words, Words, Words).Sample((one, between, other) =>
+    public void The_triangle_inequality_holds() => Gen.Select(Words, Words, Words).Seeded().Sample((one, between, other) =>
         EditDistance.Between(one, other) <= EditDistance.Between(one, between) + EditDistance.Between(between, other));
 
     [Fact]
-    public void It_is_between_the_difference_of_the_lengths_and_the_longer_length() => Gen.Select(Words, Words).Sample((one, other) =>
-        EditDistance.Between(one, other) <= Math.Max(one.Length, other.Length)
+    public void It_is_between_the_difference_of_the_lengths_and_the_longer_length() =>
+        Gen.Select(Words, Words).Seeded().Sample((one, other) =>
+            EditDistance.Between(one, other) <= Math.Max(one.Length, other.Length)
             && EditDistance.Between(one, other) >= Math.Abs(one.Length - other.Length));
 }

@@ -15,23 +15,25 @@ public sealed class AddressPlacementTests
     private static readonly Gen<byte[]> Secret = Gen.Byte.Array[AddressPlacement.SecretLength];
 
     [Fact]
-    public void Addresses_from_one_source_network_fill_at_most_64_new_buckets() => Gen.Select(Secret, Gen.Byte.Array[2], Gen.Byte.Array[2].Array[2000]).Sample((secret, network, hosts) =>
-    {
-        var placement = new AddressPlacement(secret);
-        var buckets = hosts.Select((host, index) => placement.OfNew(Book.Numbered(index), Source([.. network, .. host])) / AddressPlacement.BucketSize);
-        Assert.InRange(buckets.Distinct().Count(), 1, AddressPlacement.NewBucketsPerSource);
-    }, iter: 20);
+    public void Addresses_from_one_source_network_fill_at_most_64_new_buckets() =>
+        Gen.Select(Secret, Gen.Byte.Array[2], Gen.Byte.Array[2].Array[2000]).Seeded().Sample((secret, network, hosts) =>
+        {
+            var placement = new AddressPlacement(secret);
+            var buckets = hosts.Select((host, index) => placement.OfNew(Book.Numbered(index), Source([.. network, .. host])) / AddressPlacement.BucketSize);
+            Assert.InRange(buckets.Distinct().Count(), 1, AddressPlacement.NewBucketsPerSource);
+        }, iter: 20);
 
     [Fact]
-    public void Addresses_of_one_network_fill_at_most_8_tried_buckets() => Gen.Select(Secret, Gen.Byte.Array[2], Gen.Byte.Array[2].Array[500]).Sample((secret, network, hosts) =>
-    {
-        var placement = new AddressPlacement(secret);
-        var buckets = hosts.Select(host => placement.OfTried(NetworkAddress.From(new IPEndPoint(new IPAddress([9, network[0], .. host]), 8333))) / AddressPlacement.BucketSize);
-        Assert.InRange(buckets.Distinct().Count(), 1, AddressPlacement.TriedBucketsPerGroup);
-    }, iter: 20);
+    public void Addresses_of_one_network_fill_at_most_8_tried_buckets() =>
+        Gen.Select(Secret, Gen.Byte.Array[2], Gen.Byte.Array[2].Array[500]).Seeded().Sample((secret, network, hosts) =>
+        {
+            var placement = new AddressPlacement(secret);
+            var buckets = hosts.Select(host => placement.OfTried(NetworkAddress.From(new IPEndPoint(new IPAddress([9, network[0], .. host]), 8333))) / AddressPlacement.BucketSize);
+            Assert.InRange(buckets.Distinct().Count(), 1, AddressPlacement.TriedBucketsPerGroup);
+        }, iter: 20);
 
     [Fact]
-    public void Every_place_is_in_the_table() => Gen.Select(Secret, Address, Address).Sample((secret, address, source) =>
+    public void Every_place_is_in_the_table() => Gen.Select(Secret, Address, Address).Seeded().Sample((secret, address, source) =>
     {
         var placement = new AddressPlacement(secret);
         Assert.InRange(placement.OfNew(address, source.Address), 0, (AddressPlacement.NewBuckets * AddressPlacement.BucketSize) - 1);
@@ -39,11 +41,12 @@ public sealed class AddressPlacementTests
     });
 
     [Fact]
-    public void All_addresses_of_a_source_network_count_as_one_source() => Gen.Select(Secret, Address, Gen.Byte.Array[2], Gen.Byte.Array[2]).Sample((secret, address, one, other) =>
-    {
-        var placement = new AddressPlacement(secret);
-        Assert.Equal(placement.OfNew(address, Source([44, 1, .. one])), placement.OfNew(address, Source([44, 1, .. other])));
-    });
+    public void All_addresses_of_a_source_network_count_as_one_source() =>
+        Gen.Select(Secret, Address, Gen.Byte.Array[2], Gen.Byte.Array[2]).Seeded().Sample((secret, address, one, other) =>
+        {
+            var placement = new AddressPlacement(secret);
+            Assert.Equal(placement.OfNew(address, Source([44, 1, .. one])), placement.OfNew(address, Source([44, 1, .. other])));
+        });
 
     [Fact]
     public void Another_secret_gives_other_places()
@@ -62,7 +65,7 @@ public sealed class AddressPlacementTests
     }
 
     [Fact]
-    public void Both_address_types_give_the_same_network_key() => Address.Sample(address =>
+    public void Both_address_types_give_the_same_network_key() => Address.Seeded().Sample(address =>
         Assert.Equal(NetworkGroup.Of(address.ToEndPoint().Address, TrustedNetworks.None), NetworkGroup.Of(address)));
 
     private static UInt128 Source(byte[] v4) => NetworkAddress.From(new IPEndPoint(new IPAddress(v4), 0)).Address;

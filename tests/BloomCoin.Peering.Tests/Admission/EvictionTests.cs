@@ -18,20 +18,21 @@ public sealed class EvictionTests
             .ToArray());
 
     [Fact]
-    public void The_best_connection_by_any_criterion_is_never_evicted() => Gen.Select(Candidates, Gen.ULong).Sample((candidates, key) =>
-    {
-        if (Choose(candidates, key) is not { } victim) return;
-        Assert.DoesNotContain(victim, Best(8, candidates.Where(one => one.RoundTrip is not null).OrderBy(one => one.RoundTrip)));
-        Assert.DoesNotContain(victim, Best(4, candidates.Where(one => one.LastTransaction != 0).OrderByDescending(one => one.LastTransaction)));
-        Assert.DoesNotContain(victim, Best(4, candidates.Where(one => one.LastBlock != 0).OrderByDescending(one => one.LastBlock)));
+    public void The_best_connection_by_any_criterion_is_never_evicted() =>
+        Gen.Select(Candidates, Gen.ULong).Seeded().Sample((candidates, key) =>
+        {
+            if (Choose(candidates, key) is not { } victim) return;
+            Assert.DoesNotContain(victim, Best(8, candidates.Where(one => one.RoundTrip is not null).OrderBy(one => one.RoundTrip)));
+            Assert.DoesNotContain(victim, Best(4, candidates.Where(one => one.LastTransaction != 0).OrderByDescending(one => one.LastTransaction)));
+            Assert.DoesNotContain(victim, Best(4, candidates.Where(one => one.LastBlock != 0).OrderByDescending(one => one.LastBlock)));
 
-        // The oldest connection is protected as the oldest of its network or in the older half. Of up to 21 connections, it can be the only one left.
-        if (candidates.Length > 21) Assert.NotEqual(candidates[0].Number, victim);
-    });
+            // The oldest connection is protected as the oldest of its network or in the older half. Of up to 21 connections, it can be the only one left.
+            if (candidates.Length > 21) Assert.NotEqual(candidates[0].Number, victim);
+        });
 
     [Fact]
     public void The_youngest_connection_of_the_largest_unprotected_network_is_evicted() =>
-        Gen.Select(Candidates, Gen.ULong).Sample((candidates, key) =>
+        Gen.Select(Candidates, Gen.ULong).Seeded().Sample((candidates, key) =>
         {
             var victim = Choose(candidates, key);
             Assert.Contains(NaiveEviction.Choices(candidates), networks => NaiveEviction.Choose(candidates, networks) == victim);
@@ -39,7 +40,7 @@ public sealed class EvictionTests
 
     [Fact]
     public void The_order_of_the_candidates_does_not_matter() =>
-        Gen.Select(Candidates, Gen.ULong, Gen.Int).Sample((candidates, key, seed) =>
+        Gen.Select(Candidates, Gen.ULong, Gen.Int).Seeded().Sample((candidates, key, seed) =>
         {
             var shuffled = candidates.ToArray();
             new Random(seed).Shuffle(shuffled);
@@ -47,23 +48,25 @@ public sealed class EvictionTests
         });
 
     [Fact]
-    public void A_connection_is_evicted_if_there_are_more_than_can_be_protected() => Gen.Select(Candidates, Gen.ULong).Sample((candidates, key) =>
-        Assert.True(candidates.Length <= 20 || Choose(candidates, key) is not null));
+    public void A_connection_is_evicted_if_there_are_more_than_can_be_protected() =>
+        Gen.Select(Candidates, Gen.ULong).Seeded().Sample((candidates, key) =>
+            Assert.True(candidates.Length <= 20 || Choose(candidates, key) is not null));
 
     [Theory, InlineData(0), InlineData(1), InlineData(4)]
     public void Up_to_four_connections_of_different_networks_are_all_protected(int count) =>
         Assert.Null(Choose([.. Enumerable.Range(1, count).Select(number => new EvictionCandidate(number, (ulong)number, null, 0, 0))], key: 1));
 
     [Fact]   // spec/networks 4.1
-    public void A_trusted_connection_is_never_evicted() => Gen.Select(Candidates, Gen.Int[1, 100], Gen.ULong).Sample((candidates, trusted, key) =>
-    {
-        var friends = Enumerable.Range(1000, trusted).Select(number => new EvictionCandidate(number, NetworkGroup.None, null, 0, 0));
-        Assert.Equal(Choose(candidates, key), Choose([.. friends, .. candidates], key));
-    });
+    public void A_trusted_connection_is_never_evicted() =>
+        Gen.Select(Candidates, Gen.Int[1, 100], Gen.ULong).Seeded().Sample((candidates, trusted, key) =>
+        {
+            var friends = Enumerable.Range(1000, trusted).Select(number => new EvictionCandidate(number, NetworkGroup.None, null, 0, 0));
+            Assert.Equal(Choose(candidates, key), Choose([.. friends, .. candidates], key));
+        });
 
     [Fact]   // docs/scenarios 24
     public void Old_fast_and_useful_peers_survive_1000_connections_from_one_network() =>
-        Gen.Select(Gen.ULong, Gen.Int[30, 125]).Sample((key, room) =>
+        Gen.Select(Gen.ULong, Gen.Int[30, 125]).Seeded().Sample((key, room) =>
         {
             var connected = Enumerable.Range(1, 4).Select(number => new EvictionCandidate(number, 1, null, 0, 0))                        // old
                 .Concat(Enumerable.Range(5, 8).Select(number => new EvictionCandidate(number, 2, TimeSpan.FromMilliseconds(1), 0, 0)))   // fast

@@ -73,7 +73,7 @@ public sealed class NetworkSharesTests
 
     [Fact]
     public void The_excess_is_the_smallest_number_that_restores_the_limit() =>
-        Gen.Select(Gen.Int[0, 100_000], Gen.Int[0, 100_000]).Where((count, others) => count + others > 0).Sample((count, others) =>
+        Gen.Select(Gen.Int[0, 100_000], Gen.Int[0, 100_000]).Where((count, others) => count + others > 0).Seeded().Sample((count, others) =>
         {
             var excess = NetworkShares.Excess(count, count + others);
             Assert.True(Holds(count - excess, count + others - excess));
@@ -82,7 +82,7 @@ public sealed class NetworkSharesTests
 
     [Fact]
     public void Admitted_connections_never_exceed_the_share_of_a_network() =>
-        Gen.ULong[1, 6].Array[0, 300].Sample(newcomers =>
+        Gen.ULong[1, 6].Array[0, 300].Seeded().Sample(newcomers =>
         {
             var (shares, taken) = (new NetworkShares(), new List<ulong>());
             foreach (var network in newcomers.Where(network => shares.Admits(network, takesPlace: false)))
@@ -95,7 +95,7 @@ public sealed class NetworkSharesTests
 
     [Fact]   // limits the length of a gateway's report
     public void At_most_100_networks_are_reported_including_all_that_could_exceed_their_share() =>
-        Gen.ULong[1, 2000].Array[0, 3000].Sample(connections =>
+        Gen.ULong[1, 2000].Array[0, 3000].Seeded().Sample(connections =>
         {
             var shares = new NetworkShares();
             foreach (var network in connections) shares.Add(network);

@@ -37,7 +37,7 @@ public sealed class PendingHandshakesTests
 
     [Fact]
     public void No_network_ever_exceeds_eight_and_ended_handshakes_leave_no_trace() =>
-        Gen.Select(Gen.ULong[1, 5], Gen.Bool).Array[0, 200].Sample(steps =>
+        Gen.Select(Gen.ULong[1, 5], Gen.Bool).Array[0, 200].Seeded().Sample(steps =>
         {
             var (pending, begun) = (new PendingHandshakes(), new List<ulong>());
             foreach (var (network, comes) in steps)

@@ -8,7 +8,7 @@ public sealed class HeldMergeTests
 {
     [Fact]
     public void Phases_that_differ_in_one_bit_have_different_digests() =>
-        Gen.Select(Gen.Byte.Array[126], Gen.Int[0, (126 * 8) - 1]).Sample((phases, bit) =>
+        Gen.Select(Gen.Byte.Array[126], Gen.Int[0, (126 * 8) - 1]).Seeded().Sample((phases, bit) =>
         {
             var digest = HeldMerge.DigestOf(phases);
             Assert.Equal(digest, HeldMerge.DigestOf([.. phases]));

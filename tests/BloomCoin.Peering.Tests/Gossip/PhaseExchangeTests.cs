@@ -81,7 +81,7 @@ public sealed class PhaseExchangeTests
 
     [Fact]
     public void Repeated_announcements_cause_at_most_three_requests_per_minute() =>
-        Gen.Select(Gen.Float[0, 1], Gen.Double[0, 1].Array[1, 300]).Sample((coherence, pauses) =>
+        Gen.Select(Gen.Float[0, 1], Gen.Double[0, 1].Array[1, 300]).Seeded().Sample((coherence, pauses) =>
         {
             var time = new FakeTimeProvider();
             var exchange = Exchange(time);
@@ -129,7 +129,7 @@ public sealed class PhaseExchangeTests
 
     [Fact]
     public void Memory_for_a_peer_is_bounded_and_no_merge_is_sent_twice_within_half_a_minute() =>
-        Gen.Select(Gen.UInt[1, 80], Gen.Byte[0, 3], Gen.Int[0, 3], Gen.Double[0, 2]).Array[1, 300].Sample(steps =>
+        Gen.Select(Gen.UInt[1, 80], Gen.Byte[0, 3], Gen.Int[0, 3], Gen.Double[0, 2]).Array[1, 300].Seeded().Sample(steps =>
         {
             var time = new FakeTimeProvider();
             var exchange = Exchange(time);

@@ -47,7 +47,7 @@ public sealed class PhaseHistoryTests
 
     [Fact, Trait("Needs", "Time")]
     public void The_history_always_has_the_newest_merges_of_the_highest_heights() =>
-        Gen.Select(Gen.UInt[1, 150], Gen.Byte, Gen.Double[0, 3]).Array[1, 400].Sample(steps =>
+        Gen.Select(Gen.UInt[1, 150], Gen.Byte, Gen.Double[0, 3]).Array[1, 400].Seeded().Sample(steps =>
         {
             var time = new FakeTimeProvider();
             var history = new PhaseHistory(time);

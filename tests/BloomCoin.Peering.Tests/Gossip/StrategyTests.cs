@@ -10,7 +10,7 @@ public sealed class StrategyTests
 
     [Fact]
     public void Eager_pushes_to_fanout_different_peers_or_to_all_and_announces_to_none() =>
-        Gen.Select(Peers, Gen.Int[1, 32], Gen.Int, Gen.Double[0, 1]).Sample((peers, fanout, seed, coherence) =>
+        Gen.Select(Peers, Gen.Int[1, 32], Gen.Int, Gen.Double[0, 1]).Seeded().Sample((peers, fanout, seed, coherence) =>
         {
             var plan = GossipStrategies.Named("eager", fanout, nonce: 0, new Random(seed)).Plan(peers, coherence);
             Assert.Equal(Math.Min(fanout, peers.Length), plan.Push.Count);
@@ -21,7 +21,7 @@ public sealed class StrategyTests
 
     [Fact]
     public void Lazy_announces_to_every_peer_and_pushes_to_none() =>
-        Gen.Select(Peers, Gen.Double[0, 1]).Sample((peers, coherence) =>
+        Gen.Select(Peers, Gen.Double[0, 1]).Seeded().Sample((peers, coherence) =>
         {
             var plan = GossipStrategies.Named("lazy", 3, nonce: 0, new Random(1)).Plan(peers, coherence);
             Assert.Equal(peers, plan.Announce);
@@ -53,7 +53,7 @@ public sealed class StrategyTests
 
     [Fact]
     public void In_a_group_of_trusted_peers_everybody_gets_phases_from_the_same_three_others_in_every_round() =>
-        Gen.Select(Gen.ULong.HashSet[5, 50], Gen.Int).Sample((nonces, seed) =>
+        Gen.Select(Gen.ULong.HashSet[5, 50], Gen.Int).Seeded().Sample((nonces, seed) =>
         {
             var random = new Random(seed);
             var received = new Dictionary<ulong, HashSet<ulong>>();

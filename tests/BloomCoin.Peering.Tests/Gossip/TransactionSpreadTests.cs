@@ -84,7 +84,7 @@ public sealed class TransactionSpreadTests
 
     [Fact]
     public void A_backlog_arrives_whole_and_in_order_however_slow_the_receiver_is() =>
-        Gen.Select(Gen.Int[1, 20_000], Gen.Int[50, 4000].Array[1, 10]).Sample((backlog, speeds) =>
+        Gen.Select(Gen.Int[1, 20_000], Gen.Int[50, 4000].Array[1, 10]).Seeded().Sample((backlog, speeds) =>
         {
             var sender = new TransactionSpreadTests();
             var (toReceiver, toSender) = (sender.Connect(1, PeerRank.Sealer)[0], new Peer(PeerRank.Stranger, sender._time));
@@ -107,7 +107,7 @@ public sealed class TransactionSpreadTests
             }
 
             Assert.True(payments.SequenceEqual(toSender.Requested));
-        }, seed: "0N0XIzNsQ0O2", iter: 20);
+        }, iter: 20);
 
     [Fact]
     public async Task A_peer_that_never_answers_saves_up_a_bounded_number_of_late_answers()

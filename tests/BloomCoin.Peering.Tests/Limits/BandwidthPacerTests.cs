@@ -100,7 +100,7 @@ public sealed class BandwidthPacerTests : IDisposable
     [Fact]   // holds for any period of a second, control messages excepted
     public void Any_requests_stay_within_the_limit_and_are_all_served() =>
         Gen.Select(Gen.Long[1_000, 2_000_000], Gen.Select(Gen.Int[0, 20], Gen.Int[0, 2], Gen.Int[1, 65_536], Gen.Double[0, 0.2]).Array[1, 200])
-            .Sample((limit, asks) =>
+            .Seeded().Sample((limit, asks) =>
         {
             var time = new FakeTimeProvider();
             using var pacer = new BandwidthPacer(limit, time);

@@ -62,7 +62,7 @@ public sealed class MessageLimitTests
 
     [Fact]
     public void No_timing_exceeds_the_limit_and_messages_within_it_are_never_dropped() =>
-        Gen.Select(Gen.Int[1, 100], Gen.Double[0, 3].Array[1, 400]).Sample((perMinute, pauses) =>
+        Gen.Select(Gen.Int[1, 100], Gen.Double[0, 3].Array[1, 400]).Seeded().Sample((perMinute, pauses) =>
         {
             var time = new FakeTimeProvider();
             var (limit, honest, twin) = (new MessageLimit(perMinute, time), new MessageLimit(perMinute, time), new TokenBucket(perMinute, time));
@@ -79,7 +79,7 @@ public sealed class MessageLimitTests
 
     [Fact]
     public void A_violation_means_more_than_three_times_the_limit_within_a_minute() =>
-        Gen.Select(Gen.Int[1, 20], Gen.Double[0, 2].Array[1, 300]).Sample((perMinute, pauses) =>
+        Gen.Select(Gen.Int[1, 20], Gen.Double[0, 2].Array[1, 300]).Seeded().Sample((perMinute, pauses) =>
         {
             var time = new FakeTimeProvider();
             var limit = new MessageLimit(perMinute, time);

@@ -30,7 +30,7 @@ public sealed class TokenBucketTests
 
     [Fact]
     public void A_sender_that_waits_never_exceeds_the_limit_and_one_burst() =>
-        Gen.Select(Gen.Int[1, 100], Gen.Double[0, 2].Array[1, 300]).Sample((perMinute, pauses) =>
+        Gen.Select(Gen.Int[1, 100], Gen.Double[0, 2].Array[1, 300]).Seeded().Sample((perMinute, pauses) =>
         {
             var time = new FakeTimeProvider();
             var bucket = new TokenBucket(perMinute, time);
@@ -72,21 +72,22 @@ public sealed class TokenBucketTests
 
     [Fact]   // there are no fixed windows between which a burst could double the rate
     public void No_second_has_more_than_the_limit_plus_one_bucket() =>
-        Gen.Select(Gen.Int[1_000, 5_000_000], Gen.Select(Gen.Double[0, 0.2], Gen.Double[0, 1], Gen.Bool).Array[1, 300]).Sample((limit, steps) =>
-        {
-            var time = new FakeTimeProvider();
-            var bytes = Bytes(limit, time);
-            var taken = new List<(DateTimeOffset At, int Count)>();
-            foreach (var (pause, share, isOwed) in steps)
+        Gen.Select(Gen.Int[1_000, 5_000_000], Gen.Select(Gen.Double[0, 0.2], Gen.Double[0, 1], Gen.Bool).Array[1, 300])
+            .Seeded().Sample((limit, steps) =>
             {
-                time.Advance(TimeSpan.FromSeconds(pause));
-                var count = (int)(share * bytes.Size);
-                if (isOwed) bytes.Spend(count / 4, limit);
-                else if (bytes.TryTake(count)) taken.Add((time.GetUtcNow(), count));
-                var second = taken.Where(take => time.GetUtcNow() - take.At < TimeSpan.FromSeconds(1)).Sum(take => (long)take.Count);
-                Assert.InRange(second, 0, limit + bytes.Size);
-            }
-        });
+                var time = new FakeTimeProvider();
+                var bytes = Bytes(limit, time);
+                var taken = new List<(DateTimeOffset At, int Count)>();
+                foreach (var (pause, share, isOwed) in steps)
+                {
+                    time.Advance(TimeSpan.FromSeconds(pause));
+                    var count = (int)(share * bytes.Size);
+                    if (isOwed) bytes.Spend(count / 4, limit);
+                    else if (bytes.TryTake(count)) taken.Add((time.GetUtcNow(), count));
+                    var second = taken.Where(take => time.GetUtcNow() - take.At < TimeSpan.FromSeconds(1)).Sum(take => (long)take.Count);
+                    Assert.InRange(second, 0, limit + bytes.Size);
+                }
+            });
 
     private static TokenBucket Bytes(int perSecond, TimeProvider time) => new(perSecond / 10, TimeSpan.FromMilliseconds(100), time);
 }

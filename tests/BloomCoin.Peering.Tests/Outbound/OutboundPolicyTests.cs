@@ -140,7 +140,7 @@ public sealed class OutboundPolicyTests
         Assert.Equal(TimeSpan.FromMinutes(minutes), OutboundPace.For(TimeSpan.FromSeconds(blockSeconds)).StaleAfter);
 
     [Fact]   // for any events there is at most one connection above max_peers, and none is closed at max_peers or below
-    public void There_are_never_more_connections_than_allowed() => Gen.Int[0, 5].Array[300].Sample(events =>
+    public void There_are_never_more_connections_than_allowed() => Gen.Int[0, 5].Array[300].Seeded().Sample(events =>
     {
         var time = new FakeTimeProvider();
         var policy = new OutboundPolicy(3, Feeling, time, new Random(1));

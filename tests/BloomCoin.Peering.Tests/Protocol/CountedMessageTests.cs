@@ -64,7 +64,7 @@ public sealed class CountedMessageTests
 
     [Theory, MemberData(nameof(Lists))]   // all items are accepted except some values of a coherence
     public void Any_items_come_back_as_they_were(MessageType type, string prefix, int least, int most, int size) =>
-        Gen.Int[least, Math.Min(most, 40)].SelectMany(count => Gen.Byte.Array[count * size]).Sample(items =>
+        Gen.Int[least, Math.Min(most, 40)].SelectMany(count => Gen.Byte.Array[count * size]).Seeded().Sample(items =>
         {
             byte[] payload = [.. Payload(prefix, items.Length / size, 0), .. items];
             var verdict = Codec.All[type].Judge(payload);

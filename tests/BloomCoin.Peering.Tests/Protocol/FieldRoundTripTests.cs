@@ -16,7 +16,7 @@ public sealed class FieldRoundTripTests
         Gen.Select(Gen.UInt, Gen.Float[0, 1]).Select((height, coherence) => new CoherencePair(height, coherence));
 
     [Fact]   // spec/wire-protocol 2
-    public void GET_BLOCKS_and_GET_TX_keep_their_hashes() => Hashes.Sample(hashes =>
+    public void GET_BLOCKS_and_GET_TX_keep_their_hashes() => Hashes.Seeded().Sample(hashes =>
     {
         Assert.True(GetBlocksMessage.TryRead(Sent(new GetBlocksMessage(new HashList(hashes))), out var blocks, out _));
         Assert.Equal(hashes, blocks.Hashes.Bytes.ToArray());
@@ -25,7 +25,7 @@ public sealed class FieldRoundTripTests
     });
 
     [Fact]   // spec/wire-protocol 2
-    public void NOT_FOUND_keeps_its_type_and_hashes() => Gen.Select(Gen.Bool, Hashes).Sample((block, hashes) =>
+    public void NOT_FOUND_keeps_its_type_and_hashes() => Gen.Select(Gen.Bool, Hashes).Seeded().Sample((block, hashes) =>
     {
         var asked = block ? MessageType.Block : MessageType.Tx;
         Assert.True(NotFoundMessage.TryRead(Sent(new NotFoundMessage(asked, new HashList(hashes))), out var read, out _));
@@ -34,7 +34,7 @@ public sealed class FieldRoundTripTests
     });
 
     [Fact]   // spec/wire-protocol 2: a request remains a request, and an inventory an inventory
-    public void MEMPOOL_keeps_its_kind_and_txids() => Hashes.Sample(txids =>
+    public void MEMPOOL_keeps_its_kind_and_txids() => Hashes.Seeded().Sample(txids =>
     {
         Assert.True(MempoolMessage.TryRead(Sent(new MempoolMessage(new HashList(txids))), out var inventory, out _));
         Assert.True(inventory.IsInventory);
@@ -45,15 +45,16 @@ public sealed class FieldRoundTripTests
 
     [Fact]   // spec/wire-protocol 2
     public void HEADERS_keep_their_height_and_headers() =>
-        Gen.Select(Gen.UInt, Gen.Int[0, 9].SelectMany(count => Gen.Byte.Array[count * HeaderLayout.Size])).Sample((height, headers) =>
-        {
-            Assert.True(HeadersMessage.TryRead(Sent(new HeadersMessage(height, new HeaderList(headers))), out var read, out _));
-            Assert.Equal(height, read.StartHeight);
-            Assert.Equal(headers, read.Headers.Bytes.ToArray());
-        });
+        Gen.Select(Gen.UInt, Gen.Int[0, 9].SelectMany(count => Gen.Byte.Array[count * HeaderLayout.Size]))
+            .Seeded().Sample((height, headers) =>
+            {
+                Assert.True(HeadersMessage.TryRead(Sent(new HeadersMessage(height, new HeaderList(headers))), out var read, out _));
+                Assert.Equal(height, read.StartHeight);
+                Assert.Equal(headers, read.Headers.Bytes.ToArray());
+            });
 
     [Fact]   // spec/wire-protocol 2
-    public void GET_HEADERS_keeps_its_height_and_count() => Gen.Select(Gen.UInt, Gen.UInt[1, 2000]).Sample((height, count) =>
+    public void GET_HEADERS_keeps_its_height_and_count() => Gen.Select(Gen.UInt, Gen.UInt[1, 2000]).Seeded().Sample((height, count) =>
     {
         Assert.True(GetHeadersMessage.TryRead(Sent(new GetHeadersMessage(height, count)), out var read, out _));
         Assert.Equal((height, count), (read.StartHeight, read.Count));
@@ -61,7 +62,7 @@ public sealed class FieldRoundTripTests
 
     [Fact]   // spec/wire-protocol 4
     public void PHASE_keeps_its_height_coherence_and_phases() =>
-        Gen.Select(Gen.UInt, Gen.Float[0, 1], Gen.Byte.Array[PhaseMessage.PhasesLength]).Sample((height, coherence, phases) =>
+        Gen.Select(Gen.UInt, Gen.Float[0, 1], Gen.Byte.Array[PhaseMessage.PhasesLength]).Seeded().Sample((height, coherence, phases) =>
         {
             Assert.True(PhaseMessage.TryRead(Sent(new PhaseMessage(height, coherence, phases)), out var read, out _));
             Assert.Equal((height, coherence), (read.Height, read.Coherence));
@@ -69,7 +70,7 @@ public sealed class FieldRoundTripTests
         });
 
     [Fact]   // spec/wire-protocol 2
-    public void GET_PHASE_keeps_its_heights() => Gen.UInt.Array[1, 100].Sample(heights =>
+    public void GET_PHASE_keeps_its_heights() => Gen.UInt.Array[1, 100].Seeded().Sample(heights =>
     {
         var list = ItemList.Encode<uint, HeightLayout>(heights, new byte[heights.Length * HeightLayout.Size]);
         Assert.True(GetPhaseMessage.TryRead(Sent(new GetPhaseMessage(list)), out var read, out _));
@@ -77,7 +78,7 @@ public sealed class FieldRoundTripTests
     });
 
     [Fact]   // spec/wire-protocol 2
-    public void COHERENCE_keeps_its_pairs() => Pair.Array[1, 100].Sample(pairs =>
+    public void COHERENCE_keeps_its_pairs() => Pair.Array[1, 100].Seeded().Sample(pairs =>
     {
         var list = ItemList.Encode<CoherencePair, CoherencePair>(pairs, new byte[pairs.Length * CoherencePair.Size]);
         Assert.True(CoherenceMessage.TryRead(Sent(new CoherenceMessage(list)), out var read, out _));
@@ -85,7 +86,7 @@ public sealed class FieldRoundTripTests
     });
 
     [Fact]   // spec/wire-protocol 2
-    public void ADDR_keeps_its_entries() => Entry.Array[0, 30].Sample(entries =>
+    public void ADDR_keeps_its_entries() => Entry.Array[0, 30].Seeded().Sample(entries =>
     {
         var list = ItemList.Encode<AddressEntry, AddressEntry>(entries, new byte[entries.Length * AddressEntry.Size]);
         Assert.True(AddrMessage.TryRead(Sent(new AddrMessage(list)), out var read, out _));
@@ -93,7 +94,7 @@ public sealed class FieldRoundTripTests
     });
 
     [Fact]   // spec/wire-protocol 2: the protocol does not interpret these bytes
-    public void BLOCK_and_TX_keep_their_bytes() => Gen.Byte.Array[92, 500].Sample(bytes =>
+    public void BLOCK_and_TX_keep_their_bytes() => Gen.Byte.Array[92, 500].Seeded().Sample(bytes =>
     {
         Assert.True(BlockMessage.TryRead(Sent(new BlockMessage(bytes)), out var block, out _));
         Assert.Equal(bytes, block.Block.ToArray());

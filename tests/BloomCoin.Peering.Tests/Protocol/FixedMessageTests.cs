@@ -20,7 +20,7 @@ public sealed class FixedMessageTests
     }
 
     [Fact]   // spec/wire-protocol 2: the payload is the u64 nonce of the PING
-    public void A_PONG_carries_the_nonce_of_its_PING() => Gen.ULong.Sample(nonce =>
+    public void A_PONG_carries_the_nonce_of_its_PING() => Gen.ULong.Seeded().Sample(nonce =>
     {
         Span<byte> payload = stackalloc byte[8];
         new PingMessage(nonce).Write(payload);

@@ -16,12 +16,13 @@ public sealed class FrameChecksumTests
         Assert.Equal(expected, FrameChecksum.Of(Hex.Bytes(hex)));
 
     [Fact]   // the hash state that is kept between calls does not affect the result
-    public void Any_payload_has_the_checksum_of_the_plain_way() => Gen.Byte.Array[0, 300].Sample(payload =>
+    public void Any_payload_has_the_checksum_of_the_plain_way() => Gen.Byte.Array[0, 300].Seeded().Sample(payload =>
         Assert.Equal(BinaryPrimitives.ReadUInt32BigEndian(SHA256.HashData(payload)), FrameChecksum.Of(payload)));
 
     [Fact]   // machines with and without OpenSSL 3 compute the same checksum
     public void Both_ways_agree_on_either_side_of_the_length_from_which_on_there_is_one_way() =>
-        Gen.Byte.Array[OpenSslSha256.MaxLength - 200, OpenSslSha256.MaxLength + 200].Sample(payload => Assert.Equal(FrameChecksum.OfAny(payload), FrameChecksum.Of(payload)));
+        Gen.Byte.Array[OpenSslSha256.MaxLength - 200, OpenSslSha256.MaxLength + 200]
+            .Seeded().Sample(payload => Assert.Equal(FrameChecksum.OfAny(payload), FrameChecksum.Of(payload)));
 
     [Fact]   // otherwise the tests and benchmarks would not cover the code that runs in production
     public void Linux_has_the_short_way() => Assert.Equal(OperatingSystem.IsLinux(), OpenSslSha256.IsAvailable);

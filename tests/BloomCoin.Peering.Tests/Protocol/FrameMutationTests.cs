@@ -62,7 +62,7 @@ public sealed class FrameMutationTests
 
     [Fact]
     public void Garbage_has_a_verdict() =>
-        Gen.Byte.Array[0, 400].Sample(bytes =>
+        Gen.Byte.Array[0, 400].Seeded().Sample(bytes =>
         {
             Assert.True(Enum.IsDefined(FrameReader.TryRead(bytes, out _, out _)));
             foreach (var codec in Codec.All.Values)
@@ -73,7 +73,7 @@ public sealed class FrameMutationTests
 
     [Fact]   // with the correct magic, random bytes reach the later checks
     public void Garbage_behind_the_right_magic_has_a_verdict() =>
-        Gen.Byte.Array[0, 400].Sample(bytes =>
+        Gen.Byte.Array[0, 400].Seeded().Sample(bytes =>
         {
             byte[] received = [0x42, 0x4C, 0x43, 0x00, .. bytes];
             var status = FrameReader.TryRead(received, out var frame, out var violation);

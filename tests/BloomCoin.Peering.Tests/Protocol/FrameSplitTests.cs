@@ -36,7 +36,7 @@ public sealed class FrameSplitTests
         byte[] stream = [.. types.SelectMany(Samples.Frame), .. skipped, .. Samples.Frame(MessageType.Pong)];
         MessageType[] expected = [.. types, (MessageType)0x7F, MessageType.Pong];
 
-        Gen.Int[1, 300].Array[1, 200].Sample(segments => Assert.Equal(expected, Receive(stream, segments)), iter: 500);
+        Gen.Int[1, 300].Array[1, 200].Seeded().Sample(segments => Assert.Equal(expected, Receive(stream, segments)), iter: 500);
     }
 
     // A simple receive loop: segments are added at the end of a contiguous buffer, and frames are consumed from its front.

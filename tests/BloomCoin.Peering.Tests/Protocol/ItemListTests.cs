@@ -31,7 +31,7 @@ public sealed class ItemListTests
     }
 
     [Fact]
-    public void Any_heights_are_seen_as_they_were_encoded() => Gen.UInt.Array[0, 100].Sample(heights =>
+    public void Any_heights_are_seen_as_they_were_encoded() => Gen.UInt.Array[0, 100].Seeded().Sample(heights =>
     {
         var list = ItemList.Encode<uint, HeightLayout>(heights, new byte[heights.Length * HeightLayout.Size]);
         List<uint> seen = [];

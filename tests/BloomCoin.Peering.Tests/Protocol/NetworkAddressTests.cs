@@ -33,7 +33,7 @@ public sealed class NetworkAddressTests
         NetworkAddress.From(new IPEndPoint(new IPAddress(IPAddress.Parse("fe80::1").GetAddressBytes(), 3), 1)).ToEndPoint());
 
     [Fact]
-    public void Any_bytes_are_an_address_and_come_back() => Gen.Byte.Array[NetworkAddress.Size].Sample(bytes =>
+    public void Any_bytes_are_an_address_and_come_back() => Gen.Byte.Array[NetworkAddress.Size].Seeded().Sample(bytes =>
     {
         var address = NetworkAddress.Read(bytes);
         var written = new byte[NetworkAddress.Size];

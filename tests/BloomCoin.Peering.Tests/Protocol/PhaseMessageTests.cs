@@ -38,7 +38,7 @@ public sealed class PhaseMessageTests
 
     [Fact]   // spec/wire-protocol 4
     public void Any_134_bytes_are_a_phase_and_come_back() =>
-        Gen.Byte.Array[134].Sample(payload => Assert.Equal(payload, Codec.All[MessageType.Phase].Rewrite(payload)));
+        Gen.Byte.Array[134].Seeded().Sample(payload => Assert.Equal(payload, Codec.All[MessageType.Phase].Rewrite(payload)));
 
     [Theory, InlineData(0), InlineData(125), InlineData(127)]   // an invalid message of this node is a bug, so it throws
     public void A_phase_of_our_own_has_63_phases(int length) =>

@@ -107,7 +107,7 @@ public sealed class VersionMessageTests
     }
 
     [Fact]   // also for bytes that are not UTF-8
-    public void An_escaped_text_is_printable_ascii() => Gen.Byte.Array[0, 80].Sample(bytes =>
+    public void An_escaped_text_is_printable_ascii() => Gen.Byte.Array[0, 80].Seeded().Sample(bytes =>
         Assert.All(BloomCoin.Peering.Protocol.UserAgent.Escape(bytes), letter => Assert.InRange(letter, ' ', '~')));
 
     [Fact]   // spec/wire-protocol 3: the length is one byte
@@ -120,7 +120,7 @@ public sealed class VersionMessageTests
     [Fact]   // spec/wire-protocol 3
     public void Any_fields_come_back_as_they_were() =>
         Gen.Select(Gen.UInt, Gen.ULong, Gen.ULong, Gen.ULong, Gen.UShort, Gen.ULong, Gen.Char[' ', '~'].Array[0, 255], Gen.UInt)
-            .Sample((version, services, timestamp, address, port, nonce, text, height) =>
+            .Seeded().Sample((version, services, timestamp, address, port, nonce, text, height) =>
             {
                 var written = new VersionMessage
                 {

@@ -32,7 +32,7 @@ public sealed class ReputationScoreTests
 
     [Fact]
     public void The_score_stays_between_0_and_2_and_time_moves_it_towards_1() =>
-        Gen.Select(Gen.Double[-3, 3], Gen.Int[0, 100_000]).Array[1, 30].Sample(steps =>
+        Gen.Select(Gen.Double[-3, 3], Gen.Int[0, 100_000]).Array[1, 30].Seeded().Sample(steps =>
         {
             var (score, now) = (ReputationScore.New(Noon), Noon);
             foreach (var (change, seconds) in steps)

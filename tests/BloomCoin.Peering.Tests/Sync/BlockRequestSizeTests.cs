@@ -24,7 +24,7 @@ public sealed class BlockRequestSizeTests
 
     [Fact]
     public void A_request_is_always_for_1_to_500_blocks() =>
-        Gen.Select(Gen.Int[0, 500], Gen.Long[0, 500L * 32 * MiB]).Array[1, 20].Sample(answers =>
+        Gen.Select(Gen.Int[0, 500], Gen.Long[0, 500L * 32 * MiB]).Array[1, 20].Seeded().Sample(answers =>
         {
             var size = new BlockRequestSize();
             foreach (var (blocks, bytes) in answers)
@@ -35,7 +35,7 @@ public sealed class BlockRequestSizeTests
         });
 
     [Fact]
-    public void Blocks_of_one_size_fill_8_MiB_and_no_more() => Gen.Int[1, 32 * MiB].Sample(length =>
+    public void Blocks_of_one_size_fill_8_MiB_and_no_more() => Gen.Int[1, 32 * MiB].Seeded().Sample(length =>
     {
         var size = new BlockRequestSize();
         size.Delivered(10, 10L * length);

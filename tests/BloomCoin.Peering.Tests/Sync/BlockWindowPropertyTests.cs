@@ -14,14 +14,15 @@ public sealed class BlockWindowPropertyTests
 
     [Fact]
     public void Every_block_is_appended_once_and_in_order_while_one_peer_serves() =>
-        Gen.Select(Gen.Int[1, 1000], Gen.Int[1, 200], Gen.Int[0, 11], Gen.Int[0, int.MaxValue]).Sample((blocks, size, otherPeers, seed) =>
-        {
-            var run = new Run(blocks, size, otherPeers, new Random(seed));
-            var steps = 0;
-            while (!run.IsDone && steps++ < Patience / Tick) run.Step();
-            Assert.True(run.IsDone, $"{run.Appended} of {blocks} blocks after {Patience}");
-            Assert.Equal(blocks, run.Appended);
-        }, iter: 300);
+        Gen.Select(Gen.Int[1, 1000], Gen.Int[1, 200], Gen.Int[0, 11], Gen.Int[0, int.MaxValue])
+            .Seeded().Sample((blocks, size, otherPeers, seed) =>
+            {
+                var run = new Run(blocks, size, otherPeers, new Random(seed));
+                var steps = 0;
+                while (!run.IsDone && steps++ < Patience / Tick) run.Step();
+                Assert.True(run.IsDone, $"{run.Appended} of {blocks} blocks after {Patience}");
+                Assert.Equal(blocks, run.Appended);
+            }, iter: 300);
 
     /// <summary>Simulates a download. Peer 0 answers within a second, the others at random.</summary>
     private sealed class Run

@@ -32,7 +32,7 @@ public sealed class DoublingDeadlineTests
     }
 
     [Fact]
-    public void The_deadline_always_stays_between_its_bounds() => Gen.Bool.Array[0, 200].Sample(kept =>
+    public void The_deadline_always_stays_between_its_bounds() => Gen.Bool.Array[0, 200].Seeded().Sample(kept =>
     {
         var deadline = new DoublingDeadline(TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(50));
         foreach (var isKept in kept)

@@ -17,7 +17,7 @@ public sealed class StepBackTests
 
     // The longest step is 2^20, so it takes at most about two thousand requests.
     [Fact]
-    public void Every_start_leads_to_height_1() => Gen.Int[1, int.MaxValue].Sample(from =>
+    public void Every_start_leads_to_height_1() => Gen.Int[1, int.MaxValue].Seeded().Sample(from =>
     {
         var (start, step) = (from, 1);
         for (var i = 0; i < 2100; i++)
@@ -33,7 +33,7 @@ public sealed class StepBackTests
 
     // A fork of depth d is found with at most log2(d) + 2 requests.
     [Fact]
-    public void A_short_fork_takes_few_requests() => Gen.Int[1, 100_000].Sample(depth =>
+    public void A_short_fork_takes_few_requests() => Gen.Int[1, 100_000].Seeded().Sample(depth =>
     {
         var (start, step, questions) = (1_000_001, 1, 0);
         for (; start > 1_000_001 - depth; questions++) start = StepBack.From(start, ref step);

@@ -48,7 +48,7 @@ public sealed class PaymentPropertyTests
 
     [Fact]
     public void The_order_of_the_coins_changes_nothing() =>
-        Gen.Select(Purses.Coins, Purses.Orders, Gen.Int).Sample((coins, order, seed) =>
+        Gen.Select(Purses.Coins, Purses.Orders, Gen.Int).Seeded().Sample((coins, order, seed) =>
         {
             var shuffled = coins.ToArray();
             new Random(seed).Shuffle(shuffled);
@@ -61,7 +61,7 @@ public sealed class PaymentPropertyTests
 
     [Fact]   // compared with a model that tries every subset of a few coins
     public void A_payment_fails_only_if_no_selection_of_coins_can_make_it() =>
-        Gen.Select(Gen.ULong[0, 500].Array[0, 8], Gen.ULong[1, 2000], Gen.ULong[0, 3]).Sample((amounts, amount, rate) =>
+        Gen.Select(Gen.ULong[0, 500].Array[0, 8], Gen.ULong[1, 2000], Gen.ULong[0, 3]).Seeded().Sample((amounts, amount, rate) =>
         {
             var coins = amounts.Select(Purses.Coin).ToArray();
             var order = new PaymentOrder(Purses.Bob, amount, PaymentFee.PerByte(rate), Purses.Alice);
@@ -75,7 +75,7 @@ public sealed class PaymentPropertyTests
         });
 
     private static void Built(Action<SpendableCoin[], PaymentOrder, Payment> check) =>
-        Gen.Select(Purses.Coins, Purses.Orders).Sample((coins, order) =>
+        Gen.Select(Purses.Coins, Purses.Orders).Seeded().Sample((coins, order) =>
         {
             if (Payment.TryBuild(new Purse(coins), order, out var payment, out var refusal)) check(coins, order, payment);
             else Assert.Equal(PaymentFault.InsufficientFunds, refusal.Fault);

@@ -75,7 +75,7 @@ public sealed class PaymentRequestTests
 
     [Fact]
     public void Every_written_link_reads_back_and_cannot_be_paid_when_a_shell_has_cut_it() =>
-        Gen.Select(Gen.ULong[1, Constants.MaxAmount], Gen.String[Gen.Char["aZ09 &=?#%+;'\"é€"], 1, 40]).Sample(
+        Gen.Select(Gen.ULong[1, Constants.MaxAmount], Gen.String[Gen.Char["aZ09 &=?#%+;'\"é€"], 1, 40]).Seeded().Sample(
             (amount, reference) =>
             {
                 var request = new PaymentRequest(Hash256.Parse(Address)) { Amount = amount, Reference = reference, Network = "73552790" };
@@ -85,7 +85,7 @@ public sealed class PaymentRequestTests
                 foreach (var end in Enumerable.Range(0, link.Length).Where(at => link[at] == '&'))
                     Assert.False(Read(link[..end]).TryComplete(null, null, out _, out _));
             },
-            seed: "0000000000a1", iter: 300, threads: 1);
+            iter: 300, threads: 1);
 
     [Fact]
     public void The_fast_check_of_a_payee_agrees_with_that_of_the_chain()

@@ -14,11 +14,11 @@ public sealed class CoherenceKernelTests
     public static TheoryData<KernelPath> Paths => [.. Enum.GetValues<KernelPath>()];
 
     [Theory, MemberData(nameof(Paths))]
-    public void A_kernel_agrees_with_double_precision(KernelPath path) => Row.Sample(row =>
+    public void A_kernel_agrees_with_double_precision(KernelPath path) => Row.Seeded().Sample(row =>
         Assert.Equal(OrderParameter.Of(row).R, CoherenceKernel.R(path, row), CoherenceKernel.Error / 10), iter: 2_000);
 
     [Fact]
-    public void All_paths_give_the_same_bits() => Row.Sample(row => Assert.All(
+    public void All_paths_give_the_same_bits() => Row.Seeded().Sample(row => Assert.All(
         Enum.GetValues<KernelPath>(), path => Assert.Equal(CoherenceKernel.R(KernelPath.Scalar, row), CoherenceKernel.R(path, row))));
 
     [Theory, MemberData(nameof(Paths))]

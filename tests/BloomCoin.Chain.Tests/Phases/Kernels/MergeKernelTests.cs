@@ -22,13 +22,13 @@ public sealed class MergeKernelTests
         for (var contributions = 0; contributions <= 130; contributions++)   // two blocks and a part of a third
         {
             Gen.Select(Gen.UShort.Array[contributions * Oscillators.Count], Weight.Array[contributions])
-                .Sample((rows, weights) => AssertAgrees(Reference(rows, weights), Sum(path, rows, weights)), iter: 3);
+                .Seeded().Sample((rows, weights) => AssertAgrees(Reference(rows, weights), Sum(path, rows, weights)), iter: 3);
         }
     }
 
     [Fact]
     public void All_paths_give_the_same_bits() => Gen.Int[0, 200].SelectMany(contributions =>
-        Gen.Select(Gen.UShort.Array[contributions * Oscillators.Count], Weight.Array[contributions])).Sample((rows, weights) =>
+        Gen.Select(Gen.UShort.Array[contributions * Oscillators.Count], Weight.Array[contributions])).Seeded().Sample((rows, weights) =>
         {
             var scalar = Sum(KernelPath.Scalar, rows, weights);
             foreach (var path in Enum.GetValues<KernelPath>())

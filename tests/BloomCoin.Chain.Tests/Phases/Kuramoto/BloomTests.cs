@@ -32,7 +32,7 @@ public sealed class BloomTests
     public void Every_r_of_a_bloom_is_at_least_the_threshold_as_f32_and_the_last_is_that_of_the_final_phases_as_f32()
     {
         var blooms = 0;
-        Gen.Byte.Array[32].Sample(seed =>
+        Gen.Byte.Array[32].Seeded().Sample(seed =>
         {
             var oscillators = new KuramotoOscillators(seed, KuramotoProfile.Standard, 1);
             var bloom = new Bloom();

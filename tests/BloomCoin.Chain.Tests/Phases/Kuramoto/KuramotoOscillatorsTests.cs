@@ -13,7 +13,7 @@ public sealed class KuramotoOscillatorsTests
 
     [Fact]
     public void A_run_equals_the_pairwise_sum_in_double_precision() =>
-        Gen.Select(Seed, Gen.Double[0.5, 4], Gen.Double[1, 10]).Sample((seed, boost, difficulty) =>
+        Gen.Select(Seed, Gen.Double[0.5, 4], Gen.Double[1, 10]).Seeded().Sample((seed, boost, difficulty) =>
         {
             var profile = KuramotoProfile.Standard with { Boost = boost };
             var oscillators = new KuramotoOscillators(seed, profile, difficulty);
@@ -46,14 +46,14 @@ public sealed class KuramotoOscillatorsTests
 
     [Fact]
     public void The_same_seed_gives_the_same_run_and_another_seed_another() =>
-        Gen.Select(Seed, Seed).Where((a, b) => !a.AsSpan().SequenceEqual(b)).Sample((a, b) =>
+        Gen.Select(Seed, Seed).Where((a, b) => !a.AsSpan().SequenceEqual(b)).Seeded().Sample((a, b) =>
         {
             Assert.Equal(Run(a), Run(a));
             Assert.NotEqual(Run(a), Run(b));
         }, iter: 10);
 
     [Fact]
-    public void Oscillators_without_a_spread_of_frequencies_synchronise() => Seed.Sample(seed =>
+    public void Oscillators_without_a_spread_of_frequencies_synchronise() => Seed.Seeded().Sample(seed =>
     {
         var oscillators = new KuramotoOscillators(seed, KuramotoProfile.Standard with { FrequencyStd = 0 }, 1);
         for (var round = 0; round < 3_000; round++)
@@ -67,7 +67,7 @@ public sealed class KuramotoOscillatorsTests
     }, iter: 10);
 
     [Fact]
-    public void R_and_psi_are_those_of_the_phases() => Gen.Select(Seed, Gen.Int[0, 300]).Sample((seed, rounds) =>
+    public void R_and_psi_are_those_of_the_phases() => Gen.Select(Seed, Gen.Int[0, 300]).Seeded().Sample((seed, rounds) =>
     {
         var oscillators = new KuramotoOscillators(seed, KuramotoProfile.Standard, 1);
         for (var round = 0; round < rounds; round++) oscillators.Step();
@@ -76,7 +76,7 @@ public sealed class KuramotoOscillatorsTests
     }, iter: 30);
 
     [Fact]
-    public void Replaced_phases_are_returned_and_update_the_order_parameter() => Gen.Select(Seed, Phases).Sample((seed, phases) =>
+    public void Replaced_phases_are_returned_and_update_the_order_parameter() => Gen.Select(Seed, Phases).Seeded().Sample((seed, phases) =>
     {
         var oscillators = new KuramotoOscillators(seed, KuramotoProfile.Standard, 1);
         oscillators.Step();
@@ -89,7 +89,7 @@ public sealed class KuramotoOscillatorsTests
     });
 
     [Fact]
-    public void Phases_are_within_a_turn_and_quantise_to_the_nearest_step() => Seed.Sample(seed =>
+    public void Phases_are_within_a_turn_and_quantise_to_the_nearest_step() => Seed.Seeded().Sample(seed =>
     {
         var oscillators = new KuramotoOscillators(seed, KuramotoProfile.Standard, 1);
         for (var round = 0; round < 50; round++) oscillators.Step();

@@ -12,7 +12,7 @@ public abstract partial class ChainStoreRules
         Gen.Select(Gen.Int[0, 2], Gen.Int[0, 1000], Gen.Int[1, 12], Gen.Bool, Gen.Int[0, 3].Select(one => one == 0)).Array[5, 40];
 
     [Fact, Trait("Needs", "Time")]
-    public Task Any_sequence_of_writes_leaves_the_same_state_as_a_model_in_memory() => Steps.SampleAsync(async steps =>
+    public Task Any_sequence_of_writes_leaves_the_same_state_as_a_model_in_memory() => Steps.Seeded().SampleAsync(async steps =>
     {
         await CreateEmpty();
         await Reopen();
