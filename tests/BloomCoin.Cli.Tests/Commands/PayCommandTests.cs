@@ -153,7 +153,8 @@ public sealed class PayCommandTests : IDisposable
         foreach (var reason in (string[])["2 of 3 sealers must run", "", "a peer is missing for 30 s", "a peer is missing for 31 s", "the database does not answer\nthe clock is late"])
         {
             _app.Reasons = reason;
-            await AdvancePolls(8);
+            var thrice = _app.HealthChecks + 3;   // the last check may already see the next reason
+            await Advance(_app, () => _app.HealthChecks >= thrice);
         }
 
         _node.Add(TestBlocks.On(Chain[^1], 1, Assert.Single(_node.Waiting)).Bytes.ToArray());

@@ -19,6 +19,7 @@ internal sealed class TestApp(IBloomClient? node) : IDisposable
     private readonly LineSignal _output = new();
     private readonly LineSignal _error = new();
     private NodeServer? _server;
+    private int _healthChecks;
 
     /// <summary>The clock.</summary>
     public CommandTime Time { get; } = new();
@@ -31,6 +32,9 @@ internal sealed class TestApp(IBloomClient? node) : IDisposable
 
     /// <summary>Why the node is degraded, one reason per line; empty while it is healthy.</summary>
     public string Reasons { get; set; } = "";
+
+    /// <summary>How often the node has been asked for its health.</summary>
+    public int HealthChecks => Volatile.Read(ref _healthChecks);
 
     /// <summary>The node's network; null for the devnet.</summary>
     public ChainParameters? Network { get; set; }
@@ -47,7 +51,7 @@ internal sealed class TestApp(IBloomClient? node) : IDisposable
     /// <summary>Runs a command until it ends or is cancelled.</summary>
     public async Task<int> Run(CancellationToken stop, params string[] arguments)
     {
-        if (node is not null) _server ??= await NodeServer.Start(node, reasons: () => Reasons, network: Network);
+        if (node is not null) _server ??= await NodeServer.Start(node, reasons: CheckHealth, network: Network);
         Variables.TryAdd(NodeAddress.Variable, _server?.Address ?? Nowhere);
         var context = new CommandContext(new LineView(_output, TimeProvider.System), _output, _error) { Time = Time, Input = Input, Variable = name => Variables.GetValueOrDefault(name) };
         return await new BloomApp(context).Run(arguments, stop);
@@ -87,5 +91,11 @@ internal sealed class TestApp(IBloomClient? node) : IDisposable
     {
         _server?.Dispose();
         _folder.Delete(recursive: true);
+    }
+
+    private string CheckHealth()
+    {
+        Interlocked.Increment(ref _healthChecks);
+        return Reasons;
     }
 }
