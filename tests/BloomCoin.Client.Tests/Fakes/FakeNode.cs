@@ -185,6 +185,12 @@ internal sealed partial class FakeNode
             : new(-1, 4, "its parent is not known", RefusalKind.Orphan, BlockHeader.HashOf(block.Span));
     }
 
+    /// <summary>Changes the node between two calls, for a test whose subject may be calling it meanwhile.</summary>
+    public void Change(Action change)
+    {
+        lock (_turn) change();
+    }
+
     /// <summary>Answers a call whose result no test examines.</summary>
     public Task<T> Reply<T>(T value) => Answer(() => value, CancellationToken.None);
 

@@ -55,7 +55,7 @@ public sealed class PaymentFollowerTests
         await using var news = Follow(after: null);
         _chain.Node.Waiting.Add(PaidChain.Pay(1, (Shop, 500, "INV-1")));
         Assert.Equal("Pending 500 INV-1", await Next(news));
-        _chain.Node.Waiting.Clear();
+        _chain.Node.Change(_chain.Node.Waiting.Clear);
         Assert.Equal("Undone 500 INV-1", await Next(news));
     }
 
@@ -383,9 +383,14 @@ internal sealed class PaidChain
     {
         var block = TestBlocks.On(_blocks[^1], _nonce++, [Transaction.CreateCoinbase(_blocks.Count, 685_410_196, TestBlocks.Alice), .. transactions]);
         _blocks.Add(block);
-        Node.Waiting.RemoveAll(transactions.Contains);
-        Describe();
-        Node.Add(block.Bytes.ToArray());
+
+        // A follower's reader of news reviews the node in the background, and must not find it half changed.
+        Node.Change(() =>
+        {
+            Node.Waiting.RemoveAll(transactions.Contains);
+            Describe();
+            Node.Add(block.Bytes.ToArray());
+        });
     }
 
     public OutPoint RewardAt(int height) => new(_blocks[height].Transactions[0].Id, 0);
