@@ -127,8 +127,7 @@ public sealed class PayCommandTests : IDisposable
         _node.Confirm = _ => new Confirmations(confirmed, 3);
         var paying = Start("1", "--wait");
         await _app.WaitForLines(9);
-        _node.Add(TestBlocks.On(Chain[^1], 1, Assert.Single(_node.Waiting)).Bytes.ToArray());
-        _node.Waiting.Clear();
+        Mine(Assert.Single(_node.Waiting));
         await Poll(3);
         Assert.False(paying.IsCompleted);   // one of three sealers could undo it
 
@@ -157,8 +156,7 @@ public sealed class PayCommandTests : IDisposable
             await Advance(_app, () => _app.HealthChecks >= thrice);
         }
 
-        _node.Add(TestBlocks.On(Chain[^1], 1, Assert.Single(_node.Waiting)).Bytes.ToArray());
-        _node.Waiting.Clear();
+        Mine(Assert.Single(_node.Waiting));
         await Advance(_app, () => paying.IsCompleted);
         Assert.Equal(0, await paying);
         Assert.Equal(
@@ -183,8 +181,7 @@ public sealed class PayCommandTests : IDisposable
         var sent = Assert.Single(_node.Waiting);
         AssertError($"another payment spends the same coins as {sent.Id}: waiting until a block decides");
 
-        _node.Add(TestBlocks.On(Chain[^1], 1, sent).Bytes.ToArray());
-        _node.Waiting.Clear();
+        Mine(sent);
         await AdvancePolls(5);
         Assert.Equal((false, ""), (paying.IsCompleted, _app.Output));   // one of three sealers could undo it
 
@@ -213,8 +210,7 @@ public sealed class PayCommandTests : IDisposable
         await Advance(_app, () => _node.Waiting.Count > 0);
         var paid = Assert.Single(_node.Waiting);
         Assert.Equal(other, Assert.Single(paid.Inputs).Spends);
-        _node.Add(TestBlocks.On(Chain[^1], 1, paid).Bytes.ToArray());
-        _node.Waiting.Clear();
+        Mine(paid);
         await Advance(_app, () => paying.IsCompleted);
         Assert.Equal(0, await paying);
         Assert.Contains($"bloom: block 9 has another payment of the same coins instead of {lost.Id}: paying again", _app.Error, StringComparison.Ordinal);
@@ -257,8 +253,7 @@ public sealed class PayCommandTests : IDisposable
         await AdvancePolls(5);
         Assert.False(paying.IsCompleted);
 
-        _node.Add(TestBlocks.On(Chain[^1], 1, _node.Waiting[0]).Bytes.ToArray());
-        _node.Waiting.Clear();
+        Mine(_node.Waiting[0]);
         await Advance(_app, () => paying.IsCompleted);
         Assert.Equal((0, "in block 10", "yes"), (await paying, _app.Fact("state"), _app.Fact("final")));
     }
@@ -403,6 +398,13 @@ public sealed class PayCommandTests : IDisposable
     }
 
     private Task<int> Start(string amount, params string[] options) => _app.Run(["pay", KeyPath, TestBlocks.Bob.ToString(), amount, .. options]);
+
+    /// <summary>Moves a payment from the mempool into a block in one step, because the command may be reading both.</summary>
+    private void Mine(Transaction payment) => _node.Change(() =>
+    {
+        _node.Add(TestBlocks.On(Chain[^1], 1, payment).Bytes.ToArray());
+        _node.Waiting.Clear();
+    });
 
     /// <summary>Lets the command ask the node a number of times.</summary>
     private Task AdvancePolls(int polls)
