@@ -204,11 +204,12 @@ public sealed class PayCommandTests : IDisposable
         _node.Owned[_key.Address].RemoveAll(one => one.Output == coin);
         var other = _node.Own(_key.Address, 4 * Bloom);
         await AdvancePolls(10);
-        Assert.Equal((false, lost.Id), (paying.IsCompleted, Assert.Single(_node.Submitted.Select(sent => sent.Id).Distinct())));
+        var submitted = _node.Inspect(() => _node.Submitted.ConvertAll(sent => sent.Id));   // the command keeps submitting
+        Assert.Equal((false, lost.Id), (paying.IsCompleted, Assert.Single(submitted.Distinct())));
 
         confirmed = 2;
         await Advance(_app, () => _node.Waiting.Count > 0);
-        var paid = Assert.Single(_node.Waiting);
+        var paid = _node.Inspect(() => Assert.Single(_node.Waiting));   // a list counts an item before it has stored it
         Assert.Equal(other, Assert.Single(paid.Inputs).Spends);
         Mine(paid);
         await Advance(_app, () => paying.IsCompleted);

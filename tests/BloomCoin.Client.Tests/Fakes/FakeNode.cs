@@ -191,6 +191,12 @@ internal sealed partial class FakeNode
         lock (_turn) change();
     }
 
+    /// <summary>Reads the node between two calls, which may be changing it.</summary>
+    public T Inspect<T>(Func<T> read)
+    {
+        lock (_turn) return read();
+    }
+
     /// <summary>Answers a call whose result no test examines.</summary>
     public Task<T> Reply<T>(T value) => Answer(() => value, CancellationToken.None);
 
