@@ -239,7 +239,11 @@ public sealed class PayCommandTests : IDisposable
         _node.Own(_key.Address, 5 * Bloom);
         var paying = Start("1");
         await Advance(_app, () => _node.Waiting.Count > 0);
-        for (var i = 0; i < 1000; i++) _node.Failures.Enqueue(new TimeoutException("late"));
+        lock (_node.Failures)   // as the node does, which the command is still asking
+        {
+            for (var i = 0; i < 1000; i++) _node.Failures.Enqueue(new TimeoutException("late"));
+        }
+
         await Advance(_app, () => paying.IsCompleted);
         Assert.Equal(2, await paying);
         Assert.EndsWith($"which may have accepted transaction {_node.Waiting[0].Id}: check it with bloom tx before you pay again", _app.Error.TrimEnd(), StringComparison.Ordinal);
