@@ -4,6 +4,7 @@ using System.Text;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Tests.Fakes;
 using BloomCoin.Testing;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Cli.Tests.Http;
 
@@ -161,7 +162,7 @@ public sealed class NodeApiTests : IDisposable
     [Fact]
     public async Task Events_continue_after_a_lost_connection()
     {
-        var server = await NodeServer.Start(_node);
+        var server = await NodeServer.Start(_node, port: ReservedPorts.Take());   // no other test gets it while the server is down
         var port = new Uri(server.Address).Port;
         using var node = new NodeApi(new Uri(server.Address), token: null, TimeProvider.System);
         _node.Events.Add(new Abstractions.AddressUnbanned("203.0.113.1") { Position = new(Guid.Empty, 1), At = DateTimeOffset.UnixEpoch });

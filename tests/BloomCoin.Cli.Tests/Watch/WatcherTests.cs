@@ -3,6 +3,7 @@ using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Tests.Fakes;
 using BloomCoin.Cli.Watch;
 using BloomCoin.Testing;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Cli.Tests.Watch;
 
@@ -59,7 +60,7 @@ public sealed class WatcherTests : IDisposable
     [Fact]
     public async Task A_watch_continues_when_its_node_is_back()
     {
-        var server = await NodeServer.Start(_node);
+        var server = await NodeServer.Start(_node, port: ReservedPorts.Take());   // no other test gets it while the server is down
         var address = new Uri(server.Address);
         using var node = new NodeApi(address, token: null, TimeProvider.System);
         using var stop = new CancellationTokenSource(Eventually.Limit);
