@@ -41,8 +41,11 @@ internal sealed class TestSilo : IAsyncDisposable
         return new(host, gatewayPort);
     }
 
-    /// <summary>Connects a client.</summary>
-    public Task<ConnectedClient> Connect() => ConnectedClient.To($"127.0.0.1:{ClientPort}");
+    /// <summary>Connects a client. It is patient, so that on a slow machine it neither gives up nor repeats a call.</summary>
+    public Task<ConnectedClient> Connect() => ConnectedClient.With(
+        ("Bloom:Client:Gateways:0", $"127.0.0.1:{ClientPort}"),
+        ("Bloom:Client:ConnectTimeout", $"{Testing.Eventually.Limit}"),
+        ("Bloom:Client:ResponseTimeout", $"{Testing.Eventually.Limit}"));
 
     public async ValueTask DisposeAsync()
     {
