@@ -56,6 +56,7 @@ public sealed class TellingTests : IAsyncLifetime
         _gateway.Mempool.Hold(fetched);
         await _first.Peer.Send(Wire.Inventory(announced.Id()), Wire.Tx(sent), Wire.GetTx(fetched.Id()));
         await _first.Peer.Expect(MessageType.Tx);
+        await _first.Peer.ExpectAnswerToPing();   // the gateway notes that the peer knows a transaction only after it has sent it
         Hear(null, told);
         _gateway.Relay.Announcer.Announce();
         await _first.Peer.Expect(MessageType.Mempool);
