@@ -123,9 +123,14 @@ public sealed class ServingTests : IAsyncLifetime
     {
         var held = Enumerable.Range(0, 300).Select(number => TestTransactions.Make(number % 20, outputs: 2400)).ToList();
         _gateway.Mempool.Hold(held.Take(20));
+
+        // After ten reads of 1 MiB the mempool waits. Otherwise half of the transactions could pass while the headers have no thread.
+        var (reads, overtaken) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        _gateway.Mempool.BeforeFind = () => Interlocked.Increment(ref reads) <= 10 ? Task.CompletedTask : overtaken.Task;
         await _pair.Peer.Send(Wire.GetTx(TestTransactions.Ids(held)), Wire.GetHeaders(5000, 1));
         var before = 0;
         while ((await _pair.Peer.Next()).Type != MessageType.Headers) before++;
+        overtaken.SetResult();
         Assert.InRange(before, 0, 150);
     }
 
