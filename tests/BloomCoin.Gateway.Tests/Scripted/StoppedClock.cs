@@ -83,9 +83,11 @@ internal sealed class StoppedClock(DateTimeOffset start) : FakeTimeProvider(star
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
-        var (end, timer) = (GetUtcNow() + dueTime, base.CreateTimer(callback, state, dueTime, period));
+        var timer = base.CreateTimer(callback, state, dueTime, period);
         if (dueTime <= TimeSpan.Zero || period > TimeSpan.Zero) return timer;
-        var delay = new Delay(this, timer, dueTime, end);
+
+        // The test may advance the clock meanwhile. An end that is read before the timer exists could then hide a delay that still runs.
+        var delay = new Delay(this, timer, dueTime, GetUtcNow() + dueTime);
         _delays[delay] = 0;
         return delay;
     }
