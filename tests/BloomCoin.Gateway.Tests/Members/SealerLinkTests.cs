@@ -1,4 +1,5 @@
 using BloomCoin.Gateway.Tests.Cluster;
+using BloomCoin.Gateway.Tests.Scripted;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing;
@@ -35,15 +36,20 @@ public sealed class SealerLinkTests : IAsyncLifetime
     [Fact]
     public async Task Three_connections_of_one_key_have_one_voice_about_the_clock()
     {
+        var peers = new List<ScriptedPeer>();
         foreach (var key in new[] { Sealers[1], Sealers[1], Sealers[1], Sealers[2] })
         {
-            await Complete(await _network.Greet(_node, Wire.Version(
+            peers.Add(await Complete(await _network.Greet(_node, Wire.Version(
                 services: NodeServices.Tls, genesisHash: GenesisHash.ToArray(), credential: TestCertificate.Certify(key, GenesisHash),
-                time: _network.Time.GetUtcNow().AddMinutes(-1))));
+                time: _network.Time.GetUtcNow().AddMinutes(-1)))));
         }
 
-        _network.Time.Advance(TimeSpan.FromSeconds(1));   // one beat; after more, the silent peers would be given up
-        await Eventually.Passes(() =>
-            Assert.Contains("ahead of 2 of 2 peers", ConditionOf(_node, ConditionKind.ClockDiffers), StringComparison.Ordinal));
+        // The gateway accepts peers before its timer exists, so one step may bring no beat. Silent peers would be given up meanwhile.
+        await Eventually.Passes(async () =>
+        {
+            foreach (var peer in peers) await peer.ExpectAnswerAmongOthers();
+            _network.Time.Advance(TimeSpan.FromSeconds(1));
+            Assert.Contains("ahead of 2 of 2 peers", ConditionOf(_node, ConditionKind.ClockDiffers), StringComparison.Ordinal);
+        });
     }
 }
