@@ -16,7 +16,7 @@ public class FailingStore : DispatchProxy
     /// <summary>Makes writes fail after their commit, as when the connection is lost before the acknowledgement.</summary>
     public bool LosesAnswers { get; set; }
 
-    /// <summary>Writes begin when this task has completed.</summary>
+    /// <summary>Writes begin when this task has completed. If it fails, they fail too, however late they arrive.</summary>
     public Task Held { get; set; } = Task.CompletedTask;
 
     /// <summary>The stores that have taken over after a failover; none before it.</summary>
@@ -48,7 +48,7 @@ public class FailingStore : DispatchProxy
         if (_switch.Before.TryRemove(targetMethod.Name, out var before)) return After(before, targetMethod, args);
         var isWrite = targetMethod.Name is nameof(IChainStore.Append) or nameof(IChainStore.StoreBranch) or nameof(IChainStore.Reorganise);
         if (isWrite && _switch.IsBroken) throw WentAway();
-        if (targetMethod.Name == nameof(IChainStore.Append) && !_switch.Held.IsCompleted) return Hold(targetMethod, args);
+        if (targetMethod.Name == nameof(IChainStore.Append) && !_switch.Held.IsCompletedSuccessfully) return Hold(targetMethod, args);
         var result = targetMethod.Invoke(StoreOf(targetMethod), args);
         return !isWrite || !_switch.LosesAnswers ? result : result switch
         {
