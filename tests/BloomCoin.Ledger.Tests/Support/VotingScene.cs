@@ -251,6 +251,9 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        // The clock may have started a step of a round, whose reads would create SQLite's log files while the folder is deleted.
+        // This call waits for that step. It fails if the test has broken the store.
+        if (_replica is not null) await Writer.Settle().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _replica?.Dispose();
         foreach (var storage in _opened) await storage.DisposeAsync();
         foreach (var key in _keys) key.Dispose();
