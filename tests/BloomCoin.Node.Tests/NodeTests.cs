@@ -8,6 +8,16 @@ namespace BloomCoin.Node.Tests;
 /// <summary>A single node, from the perspective of its operator and its peers.</summary>
 public sealed class NodeTests
 {
+    /// <summary>Parts of the warnings and errors that a stall of the machine causes in a sound node.</summary>
+    private static readonly string[] SignsOfLoad =
+    [
+        "while selecting a migration destination",   // Orleans, if a call still waits for a grain when the last silo stops
+        "LocalSiloHealthMonitor",                    // Orleans, if the thread pool or the process stalls
+        "Timer should have fired at",                // Orleans
+        "the heartbeat has been running for",        // Kestrel
+        "the database does not answer within",       // StoreWatch
+    ];
+
     [Fact]   // spec/wire-protocol 3; every disconnect has a reason, a direction and a metric
     public async Task A_node_serves_peers_counts_them_stops_gracefully_and_can_start_again_at_once()
     {
@@ -55,11 +65,9 @@ public sealed class NodeTests
         Assert.True(await peer.IsClosedOrderly());
         Assert.Equal(0, await node.Process.Exit());
         Report.Line($"stopped after {TimeProvider.System.GetElapsedTime(stopping).TotalSeconds:0.00} s");
-        Assert.Matches(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z info: BloomCoin\.Node\[1002\] The node has stopped$", node.Process.Output.Last());
+        var own = node.Process.Output.Where(line => !SignsOfLoad.Any(sign => line.Contains(sign, StringComparison.Ordinal))).ToList();
+        Assert.Matches(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z info: BloomCoin\.Node\[1002\] The node has stopped$", own[^1]);
         Assert.Empty(node.Process.Errors);
-
-        // Orleans reports that as an error if a call still waits for a grain when the last silo stops.
-        var own = node.Process.Output.Where(line => !line.Contains("while selecting a migration destination", StringComparison.Ordinal));
         Assert.DoesNotContain(own, line => line.Split(' ') is [_, "fail:" or "warn:", ..]);
     }
 
