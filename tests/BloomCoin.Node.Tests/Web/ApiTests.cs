@@ -79,8 +79,17 @@ public sealed class ApiTests(ApiNode api)
         using var store = NodeStore.Sqlite();
         await using var node = await HostedNode.Start(new NodeSettings(store) { More = ["--Bloom:Http:RequestsPerSecond=1"] });
         var answers = new List<HttpResponseMessage>();
-        for (var i = 0; i < 20; i++) answers.Add(await Http.GetAsync(Browser.At(node, "/api/v1/mempool"), TestContext.Current.CancellationToken));
-        Assert.InRange(answers.Count(answer => answer.StatusCode == HttpStatusCode.OK), 5, 15);
+        var start = TimeProvider.System.GetTimestamp();
+        await Eventually.True("a request is refused", async () =>
+        {
+            for (var i = 0; i < 20; i++)
+                answers.Add(await Http.GetAsync(Browser.At(node, "/api/v1/mempool"), TestContext.Current.CancellationToken));
+            return answers.Exists(answer => answer.StatusCode != HttpStatusCode.OK);
+        });
+
+        // Five requests are saved, and each second allows one more, so a slow machine gets more of them through.
+        var seconds = (int)Math.Ceiling(TimeProvider.System.GetElapsedTime(start).TotalSeconds);
+        Assert.InRange(answers.Count(answer => answer.StatusCode == HttpStatusCode.OK), 5, 5 + seconds);
         var refused = answers.First(answer => answer.StatusCode != HttpStatusCode.OK);
         Assert.Equal(HttpStatusCode.TooManyRequests, refused.StatusCode);
         Assert.Equal("application/problem+json", refused.Content.Headers.ContentType?.MediaType);
