@@ -94,7 +94,14 @@ public sealed class ApiTests(ApiNode api)
         Assert.Equal(HttpStatusCode.TooManyRequests, refused.StatusCode);
         Assert.Equal("application/problem+json", refused.Content.Headers.ContentType?.MediaType);
         Assert.Equal(TimeSpan.FromSeconds(1), refused.Headers.RetryAfter?.Delta);
-        Assert.Equal(HttpStatusCode.OK, (await Http.GetAsync(Browser.At(node, "/health/ready"), TestContext.Current.CancellationToken)).StatusCode);
+
+        // The check says "not ready" when the chain takes over two seconds to answer, but it is never limited.
+        await Eventually.True("the node is ready", async () =>
+        {
+            var status = await node.Health("ready");
+            Assert.False(status == HttpStatusCode.TooManyRequests, "the health check is limited");
+            return status == HttpStatusCode.OK;
+        });
     }
 
     private async Task<JsonNode> Json(string path, string? token = null)
