@@ -45,6 +45,6 @@ public sealed partial class AlertTests
     private static IEnumerable<string> AnchorsOf(string page) =>
         Anchor().Matches(File.ReadAllText(RepositoryFile.Path([.. page.Split('/')]))).Select(match => match.Groups["id"].Value);
 
-    [GeneratedRegex("""^\| <a id="(?<id>[a-z]+)"></a>""", RegexOptions.ExplicitCapture | RegexOptions.Multiline, 1000)]
+    [GeneratedRegex("""^\| <a id="(?<id>[a-z]+)"></a>""", RegexOptions.ExplicitCapture | RegexOptions.Multiline, Timeout.Infinite)]
     private static partial Regex Anchor();
 }

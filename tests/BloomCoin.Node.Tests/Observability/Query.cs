@@ -32,7 +32,8 @@ internal sealed partial class Query
     private static partial Regex Grouping();
 
     /// <summary>Matches a name that is neither a function, which is followed by a bracket, nor a unit of time after a number.</summary>
-    [GeneratedRegex(@"(?<![\w$:.\[])(?<name>[a-zA-Z_:][a-zA-Z0-9_:]*)\b(?!\s*\()\s*(\{(?<matchers>[^}]*)\})?", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?<![\w$:.\[])(?<name>[a-zA-Z_:][a-zA-Z0-9_:]*)\b(?!\s*\()\s*(\{(?<matchers>[^}]*)\})?",
+        RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Metric();
 
     [GeneratedRegex("(?<label>[a-zA-Z_][a-zA-Z0-9_]*)\\s*(=~|!~|!=|=)", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
