@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Json;
+using System.Net.Sockets;
 using System.Text.Json.Serialization.Metadata;
 using BloomCoin.Api;
 using BloomCoin.Node.Tests.Processes;
@@ -25,6 +26,7 @@ internal sealed class FinalityJudge : IAsyncDisposable
     public int FinalBlocks => _final.Count;
 
     /// <summary>Returns an answer of a node's API; null if it gives none, or none with status 200.</summary>
+    /// <remarks>HttpClient throws a SocketException if a node that stops resets the connection right after it was opened.</remarks>
     public static async Task<T?> Ask<T>(TestNode node, string path, JsonTypeInfo<T> type)
         where T : class
     {
@@ -33,7 +35,7 @@ internal sealed class FinalityJudge : IAsyncDisposable
             using var answer = await Http.GetAsync(new Uri($"http://{node.Ports.HttpEndpoint}/api/v1/{path}"));
             return answer.IsSuccessStatusCode ? await answer.Content.ReadFromJsonAsync(type) : null;
         }
-        catch (Exception exception) when (exception is HttpRequestException or TaskCanceledException or IOException)
+        catch (Exception exception) when (exception is HttpRequestException or TaskCanceledException or IOException or SocketException)
         {
             return null;
         }
