@@ -24,6 +24,8 @@ internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(se
 
     public override bool IsCongested => session.Connection.IsCongested;
 
+    public override Hash256? Key => session.Trust.Key;
+
     public override IReadOnlySet<Hash256>? Links => session.Links;
 
     public override RelayPace Pace

@@ -105,7 +105,7 @@ internal sealed class TransactionRelay : IPeerFeature
         peer.Known.Add(txid);
         var isRequested = mayBeRequested && Requests.Deliver(peer, txid);
         if (mayBeRequested && !isRequested && !AdmitsUnexpected(peer, message.Length)) return;
-        if (session.Links is not null) Announcer.Spread.NoteSender(transaction.Id, session.Trust.Key!.Value);
+        if (!Announcer.Spread.NoteSender(transaction.Id, peer) && !isRequested) return;
         if (!Inbox.TryAdd(session, transaction, isRequested) && isRequested) Requests.Postpone(txid);
     }
 

@@ -49,6 +49,9 @@ public abstract class TransactionPeer(SendLimits limits, TimeProvider time)
     /// <summary>True while announcements would only wait in the peer's send queue.</summary>
     public virtual bool IsCongested => false;
 
+    /// <inheritdoc cref="Relay.RelayPeer.Key"/>
+    public virtual Hash256? Key => null;
+
     /// <inheritdoc cref="Relay.RelayPeer.Links"/>
     public virtual IReadOnlySet<Hash256>? Links => null;
 
@@ -132,6 +135,9 @@ public abstract class TransactionPeer(SendLimits limits, TimeProvider time)
         if (pace.Txids is { } rate) limits.Reserve(MessageType.Tx, rate, txids.Length / HashLayout.Size);
         SendInventory(txids);
     }
+
+    /// <summary>Returns whether the peer has a sealer's transactions without this node: as one of its gateways, or over a link.</summary>
+    internal bool IsOrHears(Hash256 sealer) => Links is { } links && (Key == sealer || links.Contains(sealer));
 
     /// <summary>Pushes a transaction if the peer accepts that now.</summary>
     internal bool TryPush(ReadOnlyMemory<byte> transaction)

@@ -37,7 +37,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     private readonly RecentSet<Hash256> _newest = new(TransactionPeer.MaxKnown);
     private long _end, _dropped;
 
-    /// <summary>The sealers that have delivered the newest transactions. Peers that are connected to them get no announcement.</summary>
+    /// <summary>The sealers that have delivered the newest transactions. They and their linked peers get no announcement.</summary>
     private readonly RecentMap<Hash256, Hash256> _senders = new(TransactionPeer.Window);
 
     /// <summary>The transactions that the next round may push, and those of the current round.</summary>
@@ -88,10 +88,15 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
         }
     }
 
-    /// <summary>Notes that a sealer has delivered a transaction, before the mempool judges it.</summary>
-    public void NoteSender(Hash256 txid, Hash256 sealer)
+    /// <summary>Notes that a peer has delivered a transaction, before the mempool judges it.</summary>
+    /// <returns>False for a further copy from the same sealer. A sealer that is a cluster pushes a copy from each gateway.</returns>
+    public bool NoteSender(Hash256 txid, TransactionPeer peer)
     {
-        lock (_lock) _senders.Set(txid, sealer);
+        if (peer is not { Links: not null, Key: { } sealer }) return true;
+        using var locked = _lock.EnterScope();
+        if (_senders.TryGetValue(txid, out var earlier) && earlier == sealer) return false;
+        _senders.Set(txid, sealer);
+        return true;
     }
 
     /// <summary>Begins to announce to a peer. It gets later transactions only, and can request an inventory of the earlier ones.</summary>
@@ -199,7 +204,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
             for (; index < _list.Count && _inventory.Count < most && !(isProbed && sentNew == ProbeLength); index++)
             {
                 var (_, id, batch, sender) = _list[index];
-                if (batch.Source == connection || (sender is { } sealer && peer.Links?.Contains(sealer) == true)) continue;
+                if (batch.Source == connection || (sender is { } sealer && peer.IsOrHears(sealer))) continue;
                 if (!batch.Again && peer.Known.Contains(id)) continue;
 
                 // A push would overtake the announced transactions, among which its parent can be.

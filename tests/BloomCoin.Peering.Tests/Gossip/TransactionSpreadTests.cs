@@ -174,6 +174,43 @@ public sealed class TransactionSpreadTests
         Assert.Contains(Pay(1)[0], node.Heard);
     }
 
+    [Fact]
+    public void A_payment_of_a_sealer_goes_neither_to_its_other_gateways_nor_to_its_links()
+    {
+        var (cluster, txid) = (DoubleSha256.Of("cluster"u8), DoubleSha256.Of("payment"u8));
+        Peer gateway = ConnectSealer(cluster, links: []), otherGateway = ConnectSealer(cluster, links: []),
+            linked = ConnectSealer(DoubleSha256.Of("linked"u8), [cluster]), cutOff = ConnectSealer(DoubleSha256.Of("cut off"u8), links: []);
+
+        _spread.NoteSender(txid, gateway);
+        _spread.Add(txid.ToArray(), gateway.Connection, again: false);
+        _spread.Announce();
+        Assert.All([gateway, otherGateway, linked], peer => Assert.Empty(peer.Heard));
+        Assert.Equal([txid], cutOff.Heard);
+
+        _spread.Add(txid.ToArray(), source: null, again: true);
+        _spread.Announce();
+        Assert.All([gateway, otherGateway, linked], peer => Assert.Equal([txid], peer.Heard));
+    }
+
+    [Fact]
+    public void Only_a_further_copy_from_the_same_sealer_is_needless()
+    {
+        var (cluster, txid) = (DoubleSha256.Of("cluster"u8), DoubleSha256.Of("payment"u8));
+        var stranger = Connect(1, PeerRank.Stranger)[0];
+        Assert.True(_spread.NoteSender(txid, stranger));
+        Assert.True(_spread.NoteSender(txid, stranger));
+        Assert.True(_spread.NoteSender(txid, ConnectSealer(cluster, links: [])));
+        Assert.False(_spread.NoteSender(txid, ConnectSealer(cluster, links: [])));
+        Assert.True(_spread.NoteSender(txid, ConnectSealer(DoubleSha256.Of("other"u8), links: [])));
+    }
+
+    private Peer ConnectSealer(Hash256 key, HashSet<Hash256> links)
+    {
+        var peer = new Peer(PeerRank.Sealer, _time) { Sealer = (key, links) };
+        _spread.Begin(peer);
+        return peer;
+    }
+
     private List<Peer> Connect(int count, PeerRank rank)
     {
         List<Peer> peers = [.. Enumerable.Range(0, count).Select(_ => new Peer(rank, _time))];
@@ -202,6 +239,12 @@ public sealed class TransactionSpreadTests
         public RelayPace Agreed { get; set; } = RelayPace.BetweenSealers;
 
         public bool Congested { get; set; }
+
+        public (Hash256 Key, HashSet<Hash256> Links)? Sealer { get; init; }
+
+        public override Hash256? Key => Sealer?.Key;
+
+        public override IReadOnlySet<Hash256>? Links => Sealer?.Links;
 
         public override Guid Connection { get; } = Guid.NewGuid();
 

@@ -295,6 +295,8 @@ internal sealed class PaymentLink(Connection connection, Gateway gateway) : Tran
 
     public override RelayPace Pace => gateway.Network.MinBlockTime is null ? RelayPace.WithWindow(Rank) : RelayPace.WithFastBlocks(Rank);
 
+    public override Hash256? Key => connection.Key;
+
     public override IReadOnlySet<Hash256>? Links => connection.Links;
 
     private PaymentRelay Relay => gateway.Payments;
@@ -334,8 +336,8 @@ internal sealed class PaymentLink(Connection connection, Gateway gateway) : Tran
 
     private async Task OnTransaction(byte[] txid, ReadOnlyMemory<byte> transaction)
     {
-        Relay.Requests.Deliver(this, txid);
-        if (Links is not null) Relay.Spread.NoteSender(new Hash256(txid), connection.Key!.Value);
+        var isRequested = Relay.Requests.Deliver(this, txid);
+        if (!Relay.Spread.NoteSender(new Hash256(txid), this) && !isRequested) return;
         var isJudged = await gateway.Silo.Try(async () =>
         {
             var outcome = (await gateway.Silo.Pool.Submit(TransactionBatch.Of([transaction]), Connection)).Verdicts[0].Outcome;
