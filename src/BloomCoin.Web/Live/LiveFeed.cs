@@ -35,9 +35,7 @@ internal sealed class LiveFeed(Func<LiveReader> newReader, TimeProvider time) : 
         {
             for (LiveFrame? seen = null; ;)
             {
-                var next = _next.Task;
-                if (_latest is var latest && ReferenceEquals(latest, seen)) latest = await next.WaitAsync(cancellation);
-                yield return seen = latest;
+                yield return seen = await GetFrameAfter(seen).WaitAsync(cancellation);
             }
         }
         finally
@@ -66,8 +64,14 @@ internal sealed class LiveFeed(Func<LiveReader> newReader, TimeProvider time) : 
         }
     }
 
+    private Task<LiveFrame> GetFrameAfter(LiveFrame? seen)
+    {
+        lock (_lock) return ReferenceEquals(_latest, seen) ? _next.Task : Task.FromResult(_latest);
+    }
+
     private void Publish(LiveFrame frame)
     {
+        using var locked = _lock.EnterScope();
         var shown = _next;
         _latest = frame;
         _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
