@@ -43,7 +43,7 @@ internal sealed class SchemaMigration
     /// <summary>Gets a line that names the session for which the migration waits, whenever that changes.</summary>
     public Action<string>? OnWait { get; init; }
 
-    /// <summary>Applies the scripts that the database does not have yet. Waits for other sessions as long as they have locks.</summary>
+    /// <summary>Applies the scripts that the database lacks. On PostgreSQL, waits for other sessions as long as they have locks.</summary>
     /// <exception cref="SchemaException">
     /// The database is newer than this program, an applied script was edited, or a script failed.
     /// </exception>
