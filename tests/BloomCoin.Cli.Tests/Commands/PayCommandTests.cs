@@ -7,6 +7,7 @@ using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Tests.Commands;
 
+[Trait("Needs", "Time")]
 public sealed class PayCommandTests : IDisposable
 {
     private const ulong Bloom = 100_000_000;

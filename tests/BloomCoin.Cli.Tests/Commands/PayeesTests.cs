@@ -6,6 +6,7 @@ using BloomCoin.Keys;
 namespace BloomCoin.Cli.Tests.Commands;
 
 /// <summary>bloom pay KEY --file PAYEES</summary>
+[Trait("Needs", "Time")]
 public sealed class PayeesTests : IDisposable
 {
     private const ulong Bloom = 100_000_000;

@@ -6,6 +6,7 @@ using BloomCoin.Keys;
 namespace BloomCoin.Cli.Tests.Commands;
 
 /// <summary>References and payment links (spec/payments 2 and 3), from the request to the history.</summary>
+[Trait("Needs", "Time")]
 public sealed class ReferenceTests : IDisposable
 {
     private const ulong Bloom = 100_000_000;

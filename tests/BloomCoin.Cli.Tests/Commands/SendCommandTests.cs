@@ -5,6 +5,7 @@ using BloomCoin.Cli.Tests.Fakes;
 
 namespace BloomCoin.Cli.Tests.Commands;
 
+[Trait("Needs", "Time")]
 public sealed class SendCommandTests : IDisposable
 {
     private static readonly Transaction Payment = TestBlocks.Spend(TestBlocks.Somewhere(1), 5, TestBlocks.Alice);

@@ -7,6 +7,7 @@ using CsCheck;
 
 namespace BloomCoin.Cli.Tests.Import;
 
+[Trait("Needs", "Time")]
 public sealed class BlockImportTests
 {
     private static readonly byte[][] Chain = LinkedBlocks.Build(2600);
