@@ -115,6 +115,10 @@ public sealed record ChainEnd(
     /// <summary>The sealers whose nodes are connected to this sealer's node; null if that is not known.</summary>
     [Id(15)]
     internal Hash256[]? Connected { get; init; }
+
+    /// <summary>Whether this node's sealer waits for nodes that may have later final blocks.</summary>
+    [Id(16)]
+    internal bool MayLackBlocks { get; init; }
 }
 
 /// <summary>Whether a sealed chain goes on as it should.</summary>

@@ -42,7 +42,20 @@ public interface IFinalityGrain : IGrainWithIntegerKey
     /// <returns>Whether the sealer was waiting.</returns>
     [Alias("resume"), Needs(Right.Operate)]
     Task<bool> Resume();
+
+    /// <summary>
+    /// Lets a sealer that may have forgotten votes stop waiting for one node. Final payments that exist only on that node can be reverted.
+    /// </summary>
+    /// <param name="node">The name or address with which the sealer's condition lists the node.</param>
+    [Alias("lost"), Needs(Right.Operate)]
+    Task<LostReport> DeclareLost(string node) => throw new NotSupportedException("this node cannot declare another one lost");
 }
+
+/// <summary>The result of <see cref="IFinalityGrain.DeclareLost"/>.</summary>
+/// <param name="IsLost">Whether the node counts as lost. False if the sealer does not wait for a node of that name.</param>
+/// <param name="Awaited">The nodes for which the sealer still waits.</param>
+[GenerateSerializer, Immutable, Alias("finality.lost.v1")]
+public sealed record LostReport([property: Id(0)] bool IsLost, [property: Id(1)] string[] Awaited);
 
 /// <summary>Where a node stands in finality.</summary>
 /// <param name="Scope">Decides which votes count.</param>

@@ -54,7 +54,17 @@ public sealed record GatewayPeers([property: Id(0)] SiloAddress Gateway, [proper
     /// <summary>Whether all configured peers are connected, so that only seeds can be missing.</summary>
     [Id(7)]
     public bool HasConfiguredPeers { get; init; }
+
+    /// <summary>Its configured peers and seeds; null from a gateway that stops, or one before version 0.8.0.</summary>
+    [Id(8)]
+    internal DialledPeer[]? Dialled { get; init; }
 }
+
+/// <summary>A configured peer or a seed.</summary>
+/// <param name="Address">Its host and port, as configured.</param>
+/// <param name="Name">Its <see cref="SyncPeer.Name"/>; null while it is not connected.</param>
+[GenerateSerializer, Immutable, Alias("sync.dialled.v1")]
+internal sealed record DialledPeer([property: Id(0)] string Address, [property: Id(1)] string? Name);
 
 /// <summary>A peer to sync from.</summary>
 /// <param name="Key">The key of its <see cref="IPeerGrain"/>.</param>
@@ -150,6 +160,14 @@ public sealed record SyncStatus(
     [Id(21)]
     public SyncDoubt Doubt { get; init; }
 
+    /// <summary>The configured peers and seeds; null while no gateway reports. Only the chain's writer gets them.</summary>
+    [Id(22)]
+    internal DialledPeer[]? Dialled { get; init; }
+
+    /// <summary>The names of the trusted and dialled peers that have not shown all their headers. Only the chain's writer gets them.</summary>
+    [Id(23)]
+    internal string[]? Unexamined { get; init; }
+
     /// <summary>Returns why the node's answers may be out of date, as a clause for people; null if the node is current.</summary>
     /// <remarks>A single missing block does not count: every node lacks a block while it travels.</remarks>
     public string? WhyNotCurrent() => MissingBlocks > 1
@@ -160,6 +178,7 @@ public sealed record SyncStatus(
             SyncDoubt.NoContact => "the node is not in contact with its network",
             SyncDoubt.Stalled => "the node's chain stands still",
             SyncDoubt.StoreFails => "the node cannot store new blocks",
+            SyncDoubt.SealerWaits => "the node's sealer waits for other nodes, which may have later blocks",
             _ => "the node may lack blocks",
         };
 }
@@ -179,4 +198,7 @@ public enum SyncDoubt
 
     /// <summary>The store does not accept the blocks of peers, for example because its disk is full.</summary>
     StoreFails = 3,
+
+    /// <summary>The node's sealer waits for other nodes, for example after a restore. They may have later final blocks.</summary>
+    SealerWaits = 4,
 }

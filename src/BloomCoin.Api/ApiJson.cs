@@ -43,6 +43,7 @@ namespace BloomCoin.Api;
 [JsonSerializable(typeof(ConnectedFacts))]
 [JsonSerializable(typeof(DisconnectedFacts))]
 [JsonSerializable(typeof(ResumedFacts))]
+[JsonSerializable(typeof(LostFacts))]
 [JsonSerializable(typeof(ScoresFacts))]
 [JsonSerializable(typeof(BansFacts))]
 [JsonSerializable(typeof(AddressToBan))]

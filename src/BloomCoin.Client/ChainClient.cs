@@ -78,6 +78,12 @@ public interface IChainClient
     Task<bool> Resume(CancellationToken cancellation = default) => throw new NotSupportedException("this client cannot resume a sealer");
 
     /// <summary>
+    /// Lets such a sealer stop waiting for one node, which its condition names. Final blocks that exist only on that node can be undone.
+    /// </summary>
+    Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default) =>
+        throw new NotSupportedException("this client cannot declare a node lost");
+
+    /// <summary>
     /// Submits consecutive blocks, oldest first. Blocks that the node already has count as accepted, so submitting them again is harmless.
     /// </summary>
     Task<AppendReport> Append(BlockBatch blocks, CancellationToken cancellation = default);
@@ -166,6 +172,9 @@ internal sealed class ChainClient(IGrainFactory grains, NodeCalls calls) : IChai
 
     public Task<bool> Resume(CancellationToken cancellation = default) =>
         calls.Retry(() => grains.GetGrain<IFinalityGrain>(0).Resume(), cancellation);
+
+    public Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default) =>
+        calls.Retry(() => grains.GetGrain<IFinalityGrain>(0).DeclareLost(node), cancellation);
 
     public Task<AppendReport> Append(BlockBatch blocks, CancellationToken cancellation = default) => calls.RetryLong(() => Chain.Append(blocks), cancellation);
 }

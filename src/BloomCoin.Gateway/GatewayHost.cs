@@ -41,7 +41,7 @@ internal sealed class GatewayHost(
 
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
-        context.Reach = conditions.GetReach;
+        (context.Reach, context.ListDialled) = (conditions.GetReach, conditions.ListDialled);
         await TryOpen();
         await base.StartAsync(cancellationToken);
     }

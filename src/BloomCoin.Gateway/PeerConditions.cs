@@ -1,4 +1,5 @@
 using System.Net;
+using BloomCoin.Abstractions;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Connections;
@@ -40,11 +41,26 @@ internal sealed class PeerConditions(
     public (bool IsDialling, bool MissesPeers, bool MissesSeeds) GetReach()
     {
         var seeds = outbound.Seeds.Others.ToList();
-        var connected = Math.Max(sessions.Nodes.Take(seeds.Count).Count(), admission.Others);
         var hasFailedOnce = outbound.Seeds.Missing.Any(seed => !seed.IsRepeated);
         var awaitsSeeds = seeds.Count > sessions.KnownNodes.Count(session => session.Rank.IsChosen())
             && context.Time.GetElapsedTime(_started) < (hasFailedOnce ? Patience : Dialer.Timeout + Margin);
-        return (configured.IsDialling || awaitsSeeds, configured.Missing.Any(), connected < seeds.Count);
+        return (configured.IsDialling || awaitsSeeds, configured.Missing.Any(), CountMissing(seeds) > 0);
+    }
+
+    /// <inheritdoc cref="GatewayPeers.Dialled"/>
+    /// <remarks>
+    /// A seed for which another node stands is left out. While the seeds whose dials have failed explain what is missing, so are the others.
+    /// </remarks>
+    public DialledPeer[] ListDialled()
+    {
+        var seeds = outbound.Seeds.Others.ToList();
+        var found = seeds.ConvertAll(seed => (Seed: seed, Session: sessions.KnownEstablished.FirstOrDefault(session =>
+            session.Outbound && outbound.Seeds.ResolvesTo(seed, session.Connection.Remote))));
+        var (absent, missing) = (found.Where(one => one.Session is null).Select(one => one.Seed).ToList(), CountMissing(seeds));
+        var failed = absent.Intersect(outbound.Seeds.Missing.Select(seed => seed.Name)).ToList();
+        var named = missing == 0 ? [] : failed.Count >= missing ? failed : absent;
+        var ofSeeds = found.Where(one => one.Session is not null || named.Contains(one.Seed)).Select(one => (Target: one.Seed, one.Session?.Name));
+        return [.. configured.Peers.Concat(ofSeeds).Select(peer => new DialledPeer(NameOf(peer.Target), peer.Name))];
     }
 
     /// <summary>Updates the conditions. Called once a second.</summary>
@@ -58,6 +74,9 @@ internal sealed class PeerConditions(
         conditions.Report(ConditionKind.DefinitionOutdated, DescribeDefinition() ?? DescribeLists());
         conditions.Report(ConditionKind.PeerUnreachable, DescribeMissing());
     }
+
+    private int CountMissing(List<DnsEndPoint> seeds) =>
+        Math.Max(0, seeds.Count - Math.Max(sessions.Nodes.Take(seeds.Count).Count(), admission.Others));
 
     /// <summary>Only trusted peers count, because the answer keeps the sealer from sealing.</summary>
     private bool IsClockAhead() => ClockDifference.StopsSealer(

@@ -85,6 +85,9 @@ internal static partial class GrainsLog
     [LoggerMessage(2106, LogLevel.Warning, "An operator has ended the sealer's wait")]
     public static partial void SealerResumed(this ILogger log);
 
+    [LoggerMessage(2110, LogLevel.Warning, "An operator has declared the node {Node} lost; the sealer does not wait for its chain")]
+    public static partial void NodeDeclaredLost(this ILogger log, string node);
+
     [LoggerMessage(2108, LogLevel.Information, "The sealer has approved the amendment {Id}")]
     public static partial void AmendmentApproved(this ILogger log, Hash256 id);
 

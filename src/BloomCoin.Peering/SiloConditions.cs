@@ -194,7 +194,7 @@ public enum ConditionKind
     /// a duplicate key.
     /// </summary>
     /// <remarks>
-    /// After a restore, usually just wait. Before you run <c>bloom resume</c>, read about
+    /// After a restore, usually just wait. Before you run <c>bloom lost</c> or <c>bloom resume</c>, read about
     /// <see href="docs/recovery.md#when-a-sealer-is-restored">restored sealers</see>,
     /// <see href="docs/recovery.md#an-empty-store">empty stores</see> or <see href="docs/recovery.md#one-key-one-node">duplicate
     /// keys</see>.

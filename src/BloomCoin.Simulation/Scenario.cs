@@ -36,6 +36,9 @@ public sealed record ScenarioInput(int Runs, int Seed, TextWriter? Csv, IProgres
     /// <summary>The schedules to run, such as <c>clocks</c>, or the one to tell, such as <c>clocks:17</c>; null to run all.</summary>
     public string? Schedule { get; init; }
 
+    /// <summary>The number of steps up to which all procedures are run; null for the default.</summary>
+    public int? Length { get; init; }
+
     /// <summary>Runs each setting as often as the user wants, on all cores, and returns the runs of each.</summary>
     /// <param name="settings">The settings.</param>
     /// <param name="run">Runs a setting with a seed.</param>

@@ -4,6 +4,7 @@ using System.Globalization;
 using BloomCoin.Simulation.Attacks;
 using BloomCoin.Simulation.Cooperation;
 using BloomCoin.Simulation.Finality;
+using BloomCoin.Simulation.Finality.Procedures;
 using BloomCoin.Simulation.Mining;
 using BloomCoin.Simulation.Propagation;
 using BloomCoin.Simulation.Sealing;
@@ -26,7 +27,7 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
     private static readonly IScenario[] Scenarios =
     [
         new GossipScenario(), new CooperationScenario(), new MiningScenario(), new SealingScenario(), new FinalityScenario(),
-        new PropagationScenario(), new AttackScenario(),
+        new ProceduresScenario(), new PropagationScenario(), new AttackScenario(),
     ];
 
     public async Task<int> Run(IReadOnlyList<string> arguments, CancellationToken cancellation = default)
@@ -35,7 +36,7 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
         var root = new RootCommand(Description) { seed };
         root.SetAction((parsed, stop) => Task.Run(() =>
             Scenarios.Select(scenario =>
-                    Simulate(scenario, scenario.DefaultRuns, parsed.GetValue(seed), csv: null, chart: null, schedule: null, stop))
+                    Simulate(scenario, scenario.DefaultRuns, parsed.GetValue(seed), csv: null, chart: null, choice: default, stop))
                 .FirstOrDefault(code => code != Done)));
         foreach (var scenario in Scenarios) root.Add(NewCommand(scenario, seed));
 
@@ -57,18 +58,21 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
         var csv = new Option<string?>("--csv") { Description = "Also writes the single results to this file.", HelpName = "FILE" };
         var chart = new Option<string?>("--chart") { Description = "Also draws the results into this SVG image.", HelpName = "FILE" };
         var command = new Command(scenario.Name, scenario.Description) { runs, seed, csv };
-        var schedule = NewSchedule();
+        var schedule = scenario is ProceduresScenario ? NewProcedure() : NewSchedule();
+        var length = NewNumber("--length", "Runs all sequences of up to so many steps.", ProceduresScenario.DefaultLength, 0, 4);
         if (scenario.HasChart) command.Add(chart);
-        if (scenario is FinalityScenario) command.Add(schedule);
+        if (scenario is FinalityScenario or ProceduresScenario) command.Add(schedule);
+        if (scenario is ProceduresScenario) command.Add(length);
         command.SetAction((parsed, stop) => Task.Run(() =>   // Ctrl+C is handled only while the action runs in the background
             Simulate(
                 scenario, parsed.GetValue(runs), parsed.GetValue(seed), parsed.GetValue(csv),
-                scenario.HasChart ? parsed.GetValue(chart) : null, parsed.GetValue(schedule), stop)));
+                scenario.HasChart ? parsed.GetValue(chart) : null, (parsed.GetValue(schedule), parsed.GetValue(length)), stop)));
         return command;
     }
 
     private int Simulate(
-        IScenario scenario, int runs, int seed, string? csv, string? chart, string? schedule, CancellationToken cancellation)
+        IScenario scenario, int runs, int seed, string? csv, string? chart, (string? Schedule, int? Length) choice,
+        CancellationToken cancellation)
     {
         try
         {
@@ -79,7 +83,8 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
             using (var progress = new ProgressLine(scenario.Name, terminal, TimeProvider.System))
             {
                 progress.Report(0);
-                results = scenario.Run(new ScenarioInput(runs, seed, values, progress, image) { Schedule = schedule }, cancellation);
+                var input = new ScenarioInput(runs, seed, values, progress, image) { Schedule = choice.Schedule, Length = choice.Length };
+                results = scenario.Run(input, cancellation);
             }
 
             foreach (var result in results) console.Write(result);
@@ -109,6 +114,22 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
         {
             if (result.Tokens is [{ Value: var name }] && FinalityScenario.Parse(name) is null)
                 result.AddError($"{name} is no schedule such as clocks or clocks:17; the faults are {faults}");
+        });
+        return option;
+    }
+
+    private static Option<string?> NewProcedure()
+    {
+        var steps = string.Join(", ", Enum.GetNames<Step>());
+        var option = new Option<string?>("--schedule")
+        {
+            Description = $"Runs one sequence, such as 3-private:Switch,HandOver, and tells its story. The steps are {steps}.",
+            HelpName = "NETWORK:STEPS[:SEED]",
+        };
+        option.Validators.Add(result =>
+        {
+            if (result.Tokens is [{ Value: var name }] && Procedure.Parse(name) is null)
+                result.AddError($"{name} is no sequence such as 1-open:Switch or 3-private:Switch,HandOver; the steps are {steps}");
         });
         return option;
     }

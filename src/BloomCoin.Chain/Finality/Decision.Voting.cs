@@ -3,7 +3,9 @@ namespace BloomCoin.Chain.Finality;
 // The sealer's own votes: the two rules of spec/finality 2.2, and within them the choices of its round.
 internal sealed partial class Decision
 {
-    private bool MayVote() => signer is not null && _state.Wait is null && !IsHalted;
+    /// <summary>A step that finds a forgotten vote, or begins a new list, can begin a wait. So only the next step votes.</summary>
+    private bool MayVote(Circumstances circumstances) =>
+        signer is not null && circumstances.MayVote && !IsHalted && !_hasFoundOwnVote && _staysFinal is null;
 
     /// <summary>Rule 1: prepares a block that is higher than the final block and than every block that the sealer has prepared.</summary>
     private async Task<bool> Prepare(Circumstances circumstances)

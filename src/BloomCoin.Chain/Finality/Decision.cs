@@ -1,9 +1,8 @@
 using BloomCoin.Chain.Amendments;
-using BloomCoin.Chain.Rules;
 
 namespace BloomCoin.Chain.Finality;
 
-/// <summary>Applies the rules of spec/finality 2, 4 and 5 to what a node knows, until none of them changes anything. Used once.</summary>
+/// <summary>Applies the rules of spec/finality 2 and 5 to what a node knows, until none of them changes anything. Used once.</summary>
 /// <remarks>
 /// Why no two final blocks disagree: a quorum that commits B at height h shares an honest sealer with every quorum that prepares a block
 /// at h or above. That sealer prepared one block at h (<see cref="Prepare"/>), and nothing higher before it committed
@@ -24,22 +23,19 @@ internal sealed partial class Decision(
     private int? _staysFinal;
     private IReadOnlyList<TreeBlock> _early = [];
     private AmendmentProof? _adopted;
+    private bool _hasFoundOwnVote;
 
     /// <summary>The lowest height whose committed block has yet to arrive; null if there is none.</summary>
     private int? _firstMissing;
 
     private VoteScope Scope => _state.ScopeAt(_tip);
 
-    /// <summary>The list that has committed the final block. The state lacks it after an amendment.</summary>
-    private SealerList? FinalList => _state.FinalList ?? _schedule.At(_state.Final.Height);
-
     private bool IsHalted => _state.Contradiction is { IsInCharge: true };
 
-    /// <param name="circumstances">The time, and what ends or begins a wait.</param>
+    /// <param name="circumstances">The time, and whether the sealer may vote.</param>
     /// <param name="mustChooseChain">Whether the definition may have changed since the best chain was chosen.</param>
     public async Task<FinalityStep> Make(Circumstances circumstances, bool mustChooseChain)
     {
-        BeginWait(circumstances);
         if (_state.FindNewParent(network) is { } parent)
         {
             if (!await tree.Has(parent)) _wanted = parent;
@@ -48,7 +44,7 @@ internal sealed partial class Decision(
 
         if (_wanted is null && _state.FindFault(network) is null)
         {
-            AdoptOwnVotes(circumstances.Now);
+            AdoptOwnVotes();
             await FindMisfit();
             mustChooseChain |= _staysFinal is not null || await IsTipEarly(circumstances.Now);
             do
@@ -59,10 +55,9 @@ internal sealed partial class Decision(
                 await RaiseAnchor();
                 if (mustChooseChain || anchor != _state.Anchor) await ChooseChain(mustChooseChain, circumstances.Now);
                 mustChooseChain = false;
-                await EndWait(circumstances);
                 _round = circumstances.Uptime is { } uptime ? Round.Find(_round, network, Scope, votes, uptime) : null;
             }
-            while (MayVote() && (Commit(circumstances) || await Prepare(circumstances)));
+            while (MayVote(circumstances) && (Commit(circumstances) || await Prepare(circumstances)));
 
             var stop = await FindStop(_state.Anchor) is { Height: var height } ? new TermId(height, _schedule.At(height)!.Hash) : null;
             if (stop != _state.Stop) _state = _state with { Stop = stop };
@@ -71,6 +66,7 @@ internal sealed partial class Decision(
         return new FinalityStep(_state, _tip, _cast, _quorums)
         {
             Wanted = _wanted,
+            HasFoundOwnVote = _hasFoundOwnVote,
             Round = _round,
             Recommended = _recommended,
             Dropped = _dropped,
@@ -103,7 +99,6 @@ internal sealed partial class Decision(
         _state = new FinalityState(parent, parent)
         {
             Key = _state.Key,
-            Wait = _state.Wait ?? _state.SuspendedWait,
             Used = [TermId.Of(_schedule.Restarts[^1])],
             Restarts = [.. _state.Restarts.Union(_schedule.Restarts.Select(TermId.Of))],
         };
@@ -154,7 +149,7 @@ internal sealed partial class Decision(
             else if (!IsHalted)
             {
                 MarkUsed(block.Height);
-                _state = _state with { Final = block, Commits = commits, FinalList = list, SuspendedWait = null };
+                _state = _state with { Final = block, Commits = commits, FinalList = list };
                 _quorums.Add(commits);
                 if (_state.Anchor.Height <= block.Height || !await tree.Descends(_state.Anchor, block))
                     _state = _state with { Anchor = block, Prepares = [] };
@@ -231,86 +226,21 @@ internal sealed partial class Decision(
     private Task<bool> Competes(TreeBlock block) => stops?.Allows(network, _state.Final, block) ?? Task.FromResult(true);
 
     /// <summary>Counts votes of the own key that the state lacks as the sealer's own (section 4).</summary>
-    private void AdoptOwnVotes(DateTimeOffset now)
+    private void AdoptOwnVotes()
     {
         Predicate<Vote> isOwn = vote => vote.Key == signer?.Key;
         foreach (var (ballot, all) in votes)
         {
             if (Array.FindIndex(all, isOwn) is not (>= 0 and var own)) continue;
-            if (_state.Wait?.Cause == WaitCause.NewKey) _state = _state with { Wait = new SealerWait(WaitCause.UsedKey, now) };
             var highest = ballot.Kind == VoteKind.Prepare ? _state.OwnPrepare : _state.OwnCommit;
             if (ballot.Height <= Math.Max(_state.Final.Height, HeightOf(highest)) || !Fits(ballot)) continue;
 
             var vote = new VoteSet(ballot, all[own]);
             _state = ballot.Kind == VoteKind.Prepare ? _state with { OwnPrepare = vote } : _state with { OwnCommit = vote };
             MarkUsed(ballot.Height);
+            _hasFoundOwnVote = true;
         }
     }
-
-    private void BeginWait(Circumstances circumstances)
-    {
-        var isKeyNew = signer is not null && signer.Key != _state.Key;
-        if (isKeyNew)
-        {
-            // A node that has followed a network without votes has nothing to forget.
-            var isSafe = _schedule.FirstHeight is null && _tip.Height > 0 && _state.Wait is null;
-            var earlier = _state.Wait?.Cause == WaitCause.SharedKey ? null : _state.Wait?.Cause;   // that was about the former key
-            var wait = isSafe ? null : new SealerWait(earlier ?? WaitCause.NewKey, circumstances.Now) { IsKeyNew = true };
-            _state = _state with { Key = signer!.Key, OwnPrepare = null, OwnCommit = null, Wait = wait };
-        }
-
-        if (circumstances.Doubt is { } cause && _state.Key is not null && _state.Wait?.Cause != WaitCause.SharedKey)
-            _state = _state with { Wait = new SealerWait(cause, circumstances.Now) { IsKeyNew = isKeyNew } };
-    }
-
-    private async Task EndWait(Circumstances circumstances)
-    {
-        if (signer is null || _state.Wait is not { } wait) return;
-        if (circumstances is { AwaitsChain: true, IsResumed: false }) return;
-        if (wait.Cause == WaitCause.NewKey && circumstances.Peers != PeerContact.Trying && await WasKeyUsed(signer.Key))
-            _state = _state with { Wait = wait = wait with { Cause = WaitCause.UsedKey } };
-
-        var isLong = circumstances.Now - wait.Since >= SealerWait.LongestWithoutVotes;
-        var lists = Scope.InCharge(network, _tip.Height + 1);
-        var goal = wait.GetGoal(signer.Key, lists);
-        var isOver = circumstances.IsResumed || goal switch
-        {
-            WaitGoal.PeersTried => circumstances.Peers != PeerContact.Trying || (_schedule.FirstHeight is null && isLong),
-            WaitGoal.FinalBlock => await IsFinalWithout(signer.Key, wait.NewAfter),
-            WaitGoal.Chains => circumstances.Peers == PeerContact.Complete,
-            WaitGoal.Operator => false,
-            _ => circumstances.Peers == PeerContact.Complete || isLong,
-        };
-        var joins = wait.IsKeyNew && goal is WaitGoal.FinalBlock or WaitGoal.Chains && circumstances.HasChainsOfPeers;
-        if (!isOver && !(joins && await IsFirstTerm(signer.Key, lists))) return;
-
-        // The chains of others end at a stop block for now. A new key that votes from here on could not be told from a used one later.
-        var isPartial = !isOver || goal == WaitGoal.Chains
-            || (goal == WaitGoal.PeersTried && !lists.Any(list => list.Contains(signer.Key)));
-        var isSuspended = isPartial && !circumstances.IsResumed && await FindStop(_tip) is not null;
-        _state = _state with { Wait = null, SuspendedWait = isSuspended ? wait : null };
-    }
-
-    /// <summary>
-    /// Looks for the key in the stored votes and in the blocks. Votes for blocks far below the final one bind nobody any more.
-    /// </summary>
-    private async Task<bool> WasKeyUsed(Hash256 key) =>
-        _state.Prepares.Append(_state.Commits).Any(stored => stored?.Keys.Contains(key) == true)
-        || (_schedule.FirstHeight is { } first && await tree.HasBlockOf(key, Math.Max(first, _state.Final.Height - SealerHistory.Length)));
-
-    /// <summary>
-    /// Returns whether a key has just become a sealer, and has signed nothing. The next final block may need the key, whose store is
-    /// no worse than an empty one.
-    /// </summary>
-    private async Task<bool> IsFirstTerm(Hash256 key, IReadOnlyList<SealerList> lists) =>
-        lists.Any(list => list.Contains(key)) && FinalList?.Contains(key) != true
-        && _state is { OwnPrepare: null, OwnCommit: null } && !await WasKeyUsed(key);
-
-    /// <remarks>A stop block has its commits in the amendment's proof.</remarks>
-    private async Task<bool> IsFinalWithout(Hash256 key, DateTimeOffset datedAfter) =>
-        (_state.Commits ?? network.Amendments.LastOrDefault(proof => proof.Block == _state.Final.Hash)?.Commits) is { } commits
-        && FinalList!.IsQuorum(commits.Keys.Where(other => other != key))
-        && DateTimeOffset.FromUnixTimeSeconds((await tree.Find(_state.Final.Hash))!.Timestamp) > datedAfter;
 
     /// <summary>Returns the block of the sealer's own commit, if that is above the anchor.</summary>
     private BlockId? FindOwnLock() => HeightOf(_state.OwnCommit) > _state.Anchor.Height ? BlockId.Of(_state.OwnCommit!.Ballot) : null;

@@ -52,7 +52,7 @@ internal sealed record FinalityState(BlockId Final, BlockId Anchor)
     /// <summary>Where the store lived when this state was written; null if that is not recorded, as by version 0.3.0.</summary>
     public string? Place { get; init; }
 
-    /// <summary>The nodes whose chains this sealer needs after a restore; null if there are none.</summary>
+    /// <summary>The nodes that a sealer on this store asks after a start, and waits for after a restore; null if there are none.</summary>
     public IReadOnlyList<KnownNode>? KnownNodes { get; init; }
 
     /// <summary>The height and the list of the stop block that the anchor is or descends from; null if there is none.</summary>

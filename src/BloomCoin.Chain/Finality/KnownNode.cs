@@ -1,8 +1,8 @@
 namespace BloomCoin.Chain.Finality;
 
 /// <summary>
-/// A node that has been connected to a sealer without which there is no quorum. After a restore it may be the only one that has the later
-/// blocks (spec/finality 4). The address book does not have it if it only dials.
+/// A node that has been connected. It may be the only one that has later blocks or votes of the sealer's key (spec/finality 4). The address
+/// book does not have it if it only dials.
 /// </summary>
 /// <param name="Name">The key that it has proved, or else its address.</param>
 /// <param name="Seen">When it was last connected, to a day.</param>
@@ -16,16 +16,21 @@ internal sealed record KnownNode(string Name, DateTimeOffset Seen)
 
     private static readonly TimeSpan Precision = TimeSpan.FromDays(1);
 
+    /// <summary>The configured peer or seed as which it was dialled, and by which it is recognised with another key; null if none.</summary>
+    public string? Address { get; init; }
+
     /// <summary>Returns the list with the nodes that are connected now; the same instance if nothing has changed.</summary>
-    public static IReadOnlyList<KnownNode>? Update(IReadOnlyList<KnownNode>? known, IReadOnlyList<string> connected, DateTimeOffset now)
+    public static IReadOnlyList<KnownNode>? Update(IReadOnlyList<KnownNode>? known, IReadOnlyList<KnownNode> connected)
     {
-        if (connected.Count == 0) return known;   // a sealer that is cut off, or has just started, learns nothing about who is gone
+        if (connected is not [{ Seen: var now }, ..]) return known;   // a node that is cut off learns nothing about who is gone
         var before = known ?? [];
         var after = before
-            .Select(node => now - node.Seen >= Precision && connected.Contains(node.Name) ? node with { Seen = now } : node)
+            .Select(node => connected.FirstOrDefault(one => one.Name == node.Name) is { } present ? node.Renew(present) : node)
             .Where(node => now - node.Seen < Lifetime)
-            .Concat(connected.Except(before.Select(node => node.Name)).Select(name => new KnownNode(name, now)))
-            .Take(Limit).ToList();
+            .UnionBy(connected, node => node.Name).Take(Limit).ToList();
         return after.SequenceEqual(before) ? known : after;
     }
+
+    private KnownNode Renew(KnownNode present) =>
+        this with { Seen = present.Seen - Seen >= Precision ? present.Seen : Seen, Address = present.Address ?? Address };
 }

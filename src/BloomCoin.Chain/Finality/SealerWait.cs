@@ -1,8 +1,8 @@
 namespace BloomCoin.Chain.Finality;
 
-/// <summary>The wait of a sealer that may have forgotten votes or blocks of its own (spec/finality 4).</summary>
-/// <param name="Cause">Why it may have forgotten.</param>
-/// <param name="Since">When it noticed that. It has neither sealed nor voted since.</param>
+/// <summary>The stored record that a store may lack votes or blocks of its key. <see cref="VoteMemory"/> begins and ends it.</summary>
+/// <param name="Cause">Why the store may lack them.</param>
+/// <param name="Since">The time since which the key has signed nothing, here or elsewhere.</param>
 internal sealed record SealerWait(WaitCause Cause, DateTimeOffset Since)
 {
     /// <summary>The longest wait on a network without votes.</summary>
@@ -11,7 +11,7 @@ internal sealed record SealerWait(WaitCause Cause, DateTimeOffset Since)
     /// <summary>How far ahead of its clock a node accepts a block (spec/networks 2, rule 5).</summary>
     public static readonly TimeSpan ClockMargin = TimeSpan.FromSeconds(15);
 
-    /// <summary>Whether the key came to the store when the wait began, as to the backup of another node.</summary>
+    /// <summary>Whether the key has never voted with this store, as with the backup of another node.</summary>
     public bool IsKeyNew { get; init; }
 
     /// <summary>
@@ -20,29 +20,22 @@ internal sealed record SealerWait(WaitCause Cause, DateTimeOffset Since)
     /// </summary>
     internal DateTimeOffset NewAfter => Since + ClockMargin;
 
-    /// <summary>Returns what ends the wait.</summary>
+    /// <summary>Returns what ends the wait of a key.</summary>
     /// <param name="key">The sealer's key.</param>
     /// <param name="inCharge">The lists in charge of the next block; none at heights without votes.</param>
-    public WaitGoal GetGoal(Hash256 key, IReadOnlyList<SealerList> inCharge) =>
-        Cause == WaitCause.NewKey ? WaitGoal.PeersTried
-        : Cause == WaitCause.SharedKey ? WaitGoal.Operator
-        : GetGoalAfterRestore(key, inCharge);
-
-    /// <summary>Returns what would end the wait of a sealer that is restored.</summary>
-    /// <inheritdoc cref="GetGoal"/>
-    public static WaitGoal GetGoalAfterRestore(Hash256 key, IReadOnlyList<SealerList> inCharge) =>
+    public static WaitGoal GetGoal(Hash256 key, IReadOnlyList<SealerList> inCharge) =>
         inCharge.Count == 0 ? WaitGoal.ChainsOrTimeout
         : inCharge.Any(list => list.Contains(key) && list.MayFail == 0) ? WaitGoal.Chains
         : WaitGoal.FinalBlock;
 }
 
-/// <summary>Why a sealer waits.</summary>
+/// <summary>Why a sealer waits. Released silos read these names from the store, so none may be added.</summary>
 internal enum WaitCause
 {
-    /// <summary>The store has no record of its key, and it is not known yet whether the key was in use.</summary>
+    /// <summary>The store has no record of the key, and nothing shows yet that the key was in use.</summary>
     NewKey,
 
-    /// <summary>The network has votes or blocks of its key of which the store has no record.</summary>
+    /// <summary>The key may have been in use with another store.</summary>
     UsedKey,
 
     /// <summary>The store was restored from a backup.</summary>
@@ -58,23 +51,17 @@ internal enum WaitCause
     SharedKey,
 }
 
-/// <summary>What ends the wait of a sealer.</summary>
+/// <summary>What ends <see cref="Standing.Waits"/>.</summary>
 internal enum WaitGoal
 {
-    /// <summary>It has tried its configured peers and seeds, and they show no use of its key.</summary>
-    PeersTried,
-
-    /// <summary>A new block becomes final without it.</summary>
+    /// <summary>A new block becomes final without the sealer.</summary>
     FinalBlock,
 
-    /// <summary>It has the chain of the other nodes that it knows. The other sealers are no quorum without it.</summary>
+    /// <summary>The sealer has the chain of the other nodes that it knows. The other sealers are no quorum without it.</summary>
     Chains,
 
     /// <summary>The same on a network without votes, or a minute has passed.</summary>
     ChainsOrTimeout,
-
-    /// <summary>The operator ends it. A node cannot tell whether another one has stopped, or is only cut off.</summary>
-    Operator,
 }
 
 /// <summary>How far a node has come with the other nodes that it knows.</summary>

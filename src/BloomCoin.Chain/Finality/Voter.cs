@@ -67,10 +67,14 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
     }
 
     /// <summary>Decides the next step. Nothing of it takes effect before <see cref="Apply"/>.</summary>
-    public async Task<FinalityStep> Decide(NetworkDefinition network, IBlockTree tree, Circumstances circumstances)
+    /// <param name="network">The definition.</param>
+    /// <param name="tree">The stored blocks.</param>
+    /// <param name="before">The stored state, with the key and the wait that hold for this step.</param>
+    /// <param name="circumstances">The time, and whether the sealer may vote.</param>
+    public async Task<FinalityStep> Decide(NetworkDefinition network, IBlockTree tree, FinalityState before, Circumstances circumstances)
     {
         var votes = _pool.Sweep(network, _state.ScopeAt(tree.Tip));
-        var decision = new Decision(network, tree, _state, votes, signer, Stops, _round);
+        var decision = new Decision(network, tree, before, votes, signer, Stops, _round);
         return await decision.Make(circumstances, mustChooseChain: !ReferenceEquals(_chosenUnder, network));
     }
 
@@ -108,10 +112,9 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
     /// <summary>Returns whether the votes need a block, or another key than its sealer has voted for it.</summary>
     public bool Names(BlockId block, Hash256 sealer) => Wanted == block || _pool.HasVoteFor(block, except: sealer);
 
-    /// <summary>Returns whether the node may seal the next block, as far as finality decides that.</summary>
-    public bool MaySeal(NetworkDefinition network) =>
-        _state is var current && (signer is null || (current.Key == signer.Key && current.Wait is null))
-        && current.FindNewParent(network) is null && current.FindFault(network) is null;
+    /// <summary>Returns whether the node follows a definition: it has the block that its <c>parent</c> names, and finds no fault.</summary>
+    public bool Follows(NetworkDefinition network) =>
+        _state is var current && current.FindNewParent(network) is null && current.FindFault(network) is null;
 
     /// <summary>Returns the votes for a new connection, which are repeated while the tip is not final.</summary>
     public IReadOnlyList<VoteSet> GetGreeting()
@@ -128,23 +131,11 @@ internal sealed record VoteSigner(Hash256 Key, Func<Ballot, Vote> Sign);
 
 /// <summary>What a node knows beside its blocks and votes when it decides.</summary>
 /// <param name="Now">The time of its clock.</param>
-/// <param name="Peers">How far it has come with other nodes. It matters only while the sealer waits.</param>
-internal sealed record Circumstances(DateTimeOffset Now, PeerContact Peers)
+/// <param name="MayVote">Whether the sealer's <see cref="VoteMemory"/> lets it vote.</param>
+internal sealed record Circumstances(DateTimeOffset Now, bool MayVote)
 {
     /// <summary>The time of a clock that never jumps; null for a node without rounds, as those up to version 0.5.0.</summary>
     public TimeSpan? Uptime { get; init; }
-
-    /// <summary>Why the sealer may have forgotten something since the last step; null if there is no reason.</summary>
-    public WaitCause? Doubt { get; init; }
-
-    /// <summary>Whether the node has peers, and the chains of all that it dials. Those that its store records do not matter.</summary>
-    public bool HasChainsOfPeers { get; init; }
-
-    /// <summary>Whether the operator has ended the wait.</summary>
-    public bool IsResumed { get; init; }
-
-    /// <summary>Whether the store is empty although the network may have a chain. Only the operator can end a wait then.</summary>
-    public bool AwaitsChain { get; init; }
 }
 
 /// <summary>The result of counting a message.</summary>
@@ -162,6 +153,9 @@ internal sealed record FinalityStep(FinalityState State, BlockId Tip, IReadOnlyL
 {
     /// <inheritdoc cref="Voter.Wanted"/>
     public BlockId? Wanted { get; init; }
+
+    /// <summary>Whether the step has adopted a vote of the sealer's key that the store lacked.</summary>
+    public bool HasFoundOwnVote { get; init; }
 
     /// <inheritdoc cref="Finality.Round.Find"/>
     public Round? Round { get; init; }

@@ -28,11 +28,13 @@ internal sealed class SyncHeartbeat(
             try
             {
                 var (isDialling, missesPeers, missesSeeds) = context.Reach();   // first, so that a peer that it counts is in the list
+                var dialled = context.ListDialled();
                 var peers = new GatewayPeers(context.Silo, [.. Candidates()])
                 {
                     IsDialling = isDialling,
                     MissesPeers = missesPeers || missesSeeds,
                     HasConfiguredPeers = !missesPeers,
+                    Dialled = dialled,
                     IsKeyShared = context.IsKeyShared,
                     IsClockAhead = context.IsClockAhead,
                     IsBlockRequested = context.IsBlockRequested(),
@@ -114,7 +116,7 @@ internal sealed class SyncHeartbeat(
         return new SyncPeer(session.Key, session.Connection.Id, height, announced, session.Rank.IsTrusted())
         {
             Node = session.IsIdentified ? session.Node : null,
-            Name = session.Trust.Key?.ToString() ?? session.Account,
+            Name = session.Name,
             IsChosen = session.Rank.IsChosen(),
             OffersFastSync = session.OffersFastSync,
         };

@@ -12,8 +12,8 @@ internal sealed class CredentialRenewal(GatewayContext context, IClusterMembersh
     /// <summary>The time between two renewals.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromHours(1);
 
-    /// <summary>The time after which a node without a key is asked again. Its compute silos may have been restarted with one.</summary>
-    private static readonly TimeSpan WithoutKey = TimeSpan.FromSeconds(30);
+    /// <summary>The same for a node that proves no sealer's key. It may have got one, or its key may have become a sealer's.</summary>
+    private static readonly TimeSpan WithoutSealerKey = TimeSpan.FromSeconds(30);
 
     /// <summary>The time after which a failed call is repeated.</summary>
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(1);
@@ -24,7 +24,7 @@ internal sealed class CredentialRenewal(GatewayContext context, IClusterMembersh
     /// <summary>The time of the last answer; null before the first, and after a failure.</summary>
     private DateTimeOffset? _answered;
 
-    /// <summary>The version of the cluster at the last call. A node's key changes only when a compute silo replaces another.</summary>
+    /// <summary>The version of the cluster at the last call. A node's key can change when a compute silo replaces another.</summary>
     private MembershipVersion _askedAt;
 
     /// <summary>True once a compute silo has said whether the node has a key.</summary>
@@ -43,7 +43,7 @@ internal sealed class CredentialRenewal(GatewayContext context, IClusterMembersh
         while (!stopping.IsCancellationRequested)
         {
             await Task.Delay(Retry, context.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            var period = context.Membership.Credential is null ? WithoutKey : Period;
+            var period = context.Membership.Keys.RoleOf(context.Membership.Credential?.Key) == KeyRole.Sealer ? Period : WithoutSealerKey;
             var isDue = _answered is not { } answered || (context.Time.GetUtcNow() - answered).Duration() >= period
                 || silos.CurrentSnapshot.Version != _askedAt;
             if (isDue && !stopping.IsCancellationRequested) await Renew();

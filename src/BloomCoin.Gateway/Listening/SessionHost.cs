@@ -71,7 +71,8 @@ internal sealed class SessionHost(GatewayContext context, SessionRegistry sessio
             context.Log.Disconnected(session.Key, SessionMetrics.DirectionOf(slot.Outbound), cause.Reason, cause.Detail);
             if (cause.Fault is { } fault) context.Log.SessionFailed(fault);
             var wantsTls = cause.Reason == DisconnectReason.Reconnecting && session.WantsTls;
-            if (session.EstablishedAt is not { } established) return new HeldSession(null, default, cause) { WantsTls = wantsTls };
+            if (session.EstablishedAt is not { } established)
+                return new HeldSession(null, session.Peer?.Services ?? default, cause) { WantsTls = wantsTls };
 
             var held = new HeldSession(context.Time.GetElapsedTime(established), session.Peer!.Services, cause) { WantsTls = wantsTls };
             await reported;

@@ -54,10 +54,14 @@ internal sealed class ManualConnections(GatewayContext context, SessionHost host
 }
 
 /// <summary>Maintains a connection to each peer in <see cref="GatewayOptions.Connect"/>.</summary>
-internal sealed class ConfiguredPeers(GatewayContext context, SessionHost host, IOptions<GatewayOptions> options)
+internal sealed class ConfiguredPeers(GatewayContext context, SessionRegistry sessions, SessionHost host, IOptions<GatewayOptions> options)
 {
     private readonly OutboundConnector[] _connectors =
-        [.. options.Value.Connect.Select(target => new OutboundConnector(HostAndPortAttribute.Parse(target), host, context))];
+        [.. options.Value.Connect.Select(target => new OutboundConnector(HostAndPortAttribute.Parse(target), sessions, host, context))];
+
+    /// <summary>The peers that are not this node itself, each with its <see cref="PeerSession.Name"/> while it is connected.</summary>
+    public IEnumerable<(DnsEndPoint Target, string? Name)> Peers =>
+        _connectors.Where(connector => !connector.IsOwn).Select(connector => (connector.Target, connector.Name));
 
     /// <summary>The peers that are not connected, although they were dialled.</summary>
     public IEnumerable<MissingPeer> Missing => _connectors.Select(connector => connector.Missing).OfType<MissingPeer>();
@@ -69,16 +73,29 @@ internal sealed class ConfiguredPeers(GatewayContext context, SessionHost host, 
 }
 
 /// <summary>Maintains the connection to one configured peer: dials it, runs the session, waits, and dials again.</summary>
-internal sealed class OutboundConnector(DnsEndPoint target, SessionHost host, GatewayContext context)
+internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sessions, SessionHost host, GatewayContext context)
 {
+    private readonly OncePerMinute _logFailure = new(context.Time);
     private volatile MissingPeer? _missing;
     private volatile RedialPolicy? _policy;
+    private volatile string? _name;
+    private volatile bool _isOwn;
+
+    public DnsEndPoint Target => target;
+
+    /// <summary>The name of the connected peer; null while there is none.</summary>
+    public string? Name => _name;
+
+    /// <summary>Whether the target has turned out to be this node itself.</summary>
+    public bool IsOwn => _isOwn;
 
     /// <summary>Why the peer is not connected; null while it is, and before the first attempt has failed.</summary>
     public MissingPeer? Missing => _missing;
 
     /// <inheritdoc cref="RedialPolicy.WasTried"/>
     public bool WasTried => _policy?.WasTried == true;
+
+    private bool HasVotes => context.Network.Definition?.HasVotes == true;
 
     public async Task Run(CancellationToken stopping)
     {
@@ -88,14 +105,14 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionHost host, Ga
             while (true)
             {
                 var redefined = context.Network.Redefined;
-                if (await DialAndHold(stopping) is not { } established)
+                if (await DialAndHold(stopping) is not { } wait)
                 {
-                    NoteReached();
+                    _isOwn = true;
+                    NoteReached(name: null);
                     context.Log.DialsItself(target.Host, target.Port);
                     return;
                 }
 
-                var wait = _policy.EndAttempt(established);
                 context.Log.DialAgain(target.Host, target.Port, wait);
                 await redefined.WaitAsync(wait, context.Time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 stopping.ThrowIfCancellationRequested();
@@ -108,37 +125,45 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionHost host, Ga
         }
     }
 
-    /// <returns>How long the connection was established; zero if it never was; null if the target is this node itself.</returns>
+    /// <returns>The pause before the next attempt; null if the target is this node itself.</returns>
     private async Task<TimeSpan?> DialAndHold(CancellationToken stopping)
     {
         var begun = context.Time.GetTimestamp();
         try
         {
             if (await Dial(stopping) is not { } socket) return null;
-            var held = await host.HoldOutbound(socket, onEstablished: _ => NoteReached(), stopping: stopping);
+            var held = await host.HoldOutbound(socket, onEstablished: session => NoteReached(session.Name), stopping: stopping);
             Miss(held.Established is null ? begun : context.Time.GetTimestamp(), held.Cause);
-            return held.Established ?? TimeSpan.Zero;
+
+            // A proxy in front of a node that is down accepts the connection, and closes it without a word.
+            return HasVotes && held is { Established: null, Services: 0, Reason: DisconnectReason.RemoteClosed }
+                ? _policy!.EndUnansweredAttempt()
+                : _policy!.EndAttempt(held.Established ?? TimeSpan.Zero);
         }
         catch (SocketException exception)
         {
+            var isFirst = _missing is null;
             Miss(begun, new CloseCause(DisconnectReason.RemoteClosed, exception.Message));
-            context.Log.DialFailed(target.Host, target.Port, exception.Message);
+            if (_logFailure.TryTake() || isFirst || !HasVotes) context.Log.DialFailed(target.Host, target.Port, exception.Message);
+            if (HasVotes) return _policy!.EndUnansweredAttempt();
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
         {
+            _name = null;
             context.Log.SessionFailed(exception);
         }
 
-        return TimeSpan.Zero;
+        return _policy!.EndAttempt(TimeSpan.Zero);
     }
 
-    private void NoteReached()
+    private void NoteReached(string? name)
     {
-        _missing = null;
+        (_missing, _name) = (null, name);
         _policy!.NoteReached();
+        sessions.SignalChange();   // a sealer that has just started waits for this news
     }
 
-    private void Miss(long since, CloseCause cause) => _missing = new MissingPeer(target, _missing?.Since ?? since, cause);
+    private void Miss(long since, CloseCause cause) => (_missing, _name) = (new MissingPeer(target, _missing?.Since ?? since, cause), null);
 
     /// <summary>Connects to the first address of the target that answers; returns null if all of them are this node's own.</summary>
     private async Task<Socket?> Dial(CancellationToken stopping)

@@ -60,6 +60,9 @@ internal sealed class GatewayContext : IDisposable
     /// </summary>
     public Func<(bool IsDialling, bool MissesPeers, bool MissesSeeds)> Reach { get; set; } = () => (true, true, true);
 
+    /// <inheritdoc cref="Abstractions.GatewayPeers.Dialled"/>
+    public Func<Abstractions.DialledPeer[]?> ListDialled { get; set; } = () => null;
+
     /// <inheritdoc cref="Abstractions.GatewayPeers.IsKeyShared"/>
     public bool IsKeyShared { get; set; }
 

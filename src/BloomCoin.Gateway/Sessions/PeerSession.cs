@@ -98,6 +98,9 @@ internal sealed class PeerSession : IFrameSink
     /// <summary>The address that budgets, scores and bans apply to: an IPv4 address, or the /64 of an IPv6 address.</summary>
     public string Account { get; }
 
+    /// <inheritdoc cref="SyncPeer.Name"/>
+    public string Name => Trust.Key?.ToString() ?? Account;
+
     /// <summary>The content of the peer's VERSION; null before it arrives.</summary>
     public PeerVersion? Peer { get; private set; }
 

@@ -12,6 +12,7 @@ namespace BloomCoin.Gateway.Votes;
 internal sealed class FinalityFeature : IPeerFeature
 {
     private readonly RelayHost _host;
+    private readonly SessionRegistry _sessions;
     private readonly PeerState<RelayPeer> _peers;
 
     /// <summary>Ends the wait for the next heartbeat.</summary>
@@ -19,6 +20,7 @@ internal sealed class FinalityFeature : IPeerFeature
 
     public FinalityFeature(GatewayContext context, SessionRegistry sessions, SeenVotes seen)
     {
+        _sessions = sessions;
         _peers = new(session => new SessionPeer(session, _host!));
         _host = new RelayHost(context, sessions, _peers, seen, _wake.Set);
         Relay = new FinalityRelay(_host);
@@ -49,6 +51,7 @@ internal sealed class FinalityFeature : IPeerFeature
     {
         Relay.Votes.OnNews(news.Scope, news.Votes, news.Final, news.Source);
         if (news.Approved is { } approved) Relay.Approvals.OnNews(approved, news.Source);
+        else if (news is { Votes: [], Final: null }) _sessions.SignalChange();   // a sealer that has just started waits for the heartbeat
     }
 
     public void OnEstablished(PeerSession peer)

@@ -117,6 +117,13 @@ internal sealed class ChainGrain
         return wasWaiting;
     }
 
+    public async Task<LostReport> DeclareLost(string node)
+    {
+        var report = Voting is null ? new LostReport(IsLost: false, []) : await Voting.DeclareLost(node);
+        if (report.IsLost) _log.NodeDeclaredLost(node);
+        return report;
+    }
+
     public Task Ignore(Hash256 descendant, Hash256 refused) => _replica.Ignore(descendant, refused);
 
     public Task<AmendmentView> GetAmendments() =>

@@ -1,3 +1,4 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Abstractions.Gateways;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Hosting;
@@ -16,7 +17,7 @@ internal sealed class CredentialGrain(
 {
     public async Task<byte[]?> Issue(SiloAddress gateway, Guid secret)
     {
-        if (node?.Key is not { } key || NetworkKeys.IsPublic(key.Address)) return null;
+        if (await ChooseKey() is not { } key || NetworkKeys.IsPublic(key.Address)) return null;
 
         // The call goes only to a member of the cluster, never to an address that a client application has made up.
         var isGateway = silos.GetApproximateSiloStatus(gateway) == SiloStatus.Active && metadata.HasRole(gateway, SiloRoles.Gateway);
@@ -26,8 +27,21 @@ internal sealed class CredentialGrain(
         var end = (ulong)(time.GetUtcNow() + PeerCredential.Lifetime).ToUnixTimeSeconds();
         return key.Certify(certificate, end, network.GenesisHash).ToArray();
     }
+
+    /// <summary>Peers can notice one key on two nodes only if both prove it. Before and after its term, the key may not be admitted.</summary>
+    private async Task<PrivateKey?> ChooseKey()
+    {
+        if (node is not { Sealer: { } sealer } || sealer.Address == node.Key?.Address) return node?.Key;
+        var end = await GrainFactory.GetGrain<IChainGrain>(0).GetEnd();
+        var keys = new NetworkKeys(network.Definition, NetworkKeys.FinalHeightOf(network.Definition, end.Tip.Height, end.FinalHeight));
+        return keys.RoleOf(sealer.Address) == KeyRole.Sealer ? sealer : node.Key;
+    }
 }
 
 /// <summary>The key with which a node proves to its peers who it is (spec/members 1). Register it on every compute silo.</summary>
 /// <param name="Key">The key; null if the node has none.</param>
-public sealed record NodeKey(PrivateKey? Key);
+public sealed record NodeKey(PrivateKey? Key)
+{
+    /// <summary>The key with which the node seals, which it proves instead while that key is a sealer's; null if it does not seal.</summary>
+    public PrivateKey? Sealer { get; init; }
+}

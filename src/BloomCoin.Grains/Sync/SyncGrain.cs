@@ -71,7 +71,7 @@ internal sealed class SyncGrain : Grain, ISyncGrain, ISyncFeed, IDisposable
         return _coordinator.Status(!_run.IsCompleted, end, ServiceProvider.GetService<MinerSettings>()?.Key?.Address, _writes.Fault);
     }
 
-    public Task<SyncStatus> GetNews() => Task.FromResult(_coordinator.Status(!_run.IsCompleted));
+    public Task<SyncStatus> GetNews() => Task.FromResult(_coordinator.News(!_run.IsCompleted));
 
     public override async Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
     {

@@ -73,7 +73,7 @@ internal sealed class ChainReplica : IChainLink, IDisposable
         Repeat(CheckPeriod, () => CheckPeriod, Writer.CheckTip, _log.TipUncertain);
         Repeat(TimeSpan.Zero, () => TickPeriod, Tick, Voting is null ? _log.TipUncertain : LogDelay);
         Repeat(TimeSpan.Zero, () => ChainWatch.Period, ReportConditions, _setup.WatchLog.ChainNotWatched);
-        if (Voting is not { Votes.Key: not null }) return;
+        if (Voting is null) return;
         var peers = new PeerSurvey(Voting, _host, _setup.Time);
         Repeat(TimeSpan.Zero, () => peers.Pause, peers.Run, LogDelay);
 
@@ -170,7 +170,8 @@ internal sealed class ChainReplica : IChainLink, IDisposable
     {
         var (before, after) = (change.Before, change.After);
         if (after.Final != before.Final) _log.BlockFinal(after.Final.Height, after.Final.Hash);
-        if (after.Wait is { Cause: not WaitCause.NewKey } wait && wait != before.Wait) _log.SealerWaits(wait.Cause);
+        var isSealer = Voting!.Votes.Key is not null;
+        if (isSealer && after.Wait is { Cause: not WaitCause.NewKey } wait && wait != before.Wait) _log.SealerWaits(wait.Cause);
         if (after.Wait is null && before.Wait is { Cause: not WaitCause.NewKey }) _log.SealerGoesOn();
         if (after.Contradiction is { Theirs.Ballot: var theirs } seen && theirs != before.Contradiction?.Theirs.Ballot)
             _log.FinalContradicted(theirs.Height, theirs.Block, string.Join(", ", seen.FindCommonKeys()));

@@ -86,7 +86,7 @@ internal sealed class ChainWatch(
         conditions.Report(ConditionKind.SealerKeyTwice, report.DescribeEvidence(votes.Evidence.Recent) ?? Keys.Describe());
         var jump = Own is null ? null : votes.Gate.FindClockJump(chain.Stored.Best.Timestamp);
         conditions.Report(ConditionKind.ClockDiffers, SealerClock.Describe(jump));
-        conditions.Report(ConditionKind.SealerWaits, report.DescribeWait(now));
+        conditions.Report(ConditionKind.SealerWaits, report.DescribeWait(votes.Recovery.Status, votes.Uptime));
         conditions.Report(ConditionKind.SealerNotVoting, report.DescribeAbsent(votes.Turnout));
         conditions.Report(ConditionKind.SealerLate, report.DescribeLate(votes.Turnout));
         conditions.Report(ConditionKind.DiskSlow, Own is null ? null : votes.Writes.Describe());

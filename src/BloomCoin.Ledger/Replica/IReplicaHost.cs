@@ -31,6 +31,9 @@ internal interface IReplicaHost
     /// <summary>Lets the sync examine the chains of all peers again.</summary>
     void ExaminePeers();
 
+    /// <summary>Lets the gateways report their peers to the sync now, instead of within two seconds.</summary>
+    void RequestReports();
+
     /// <summary>Returns what the sync knows of the peers.</summary>
     Task<SyncStatus> ReadSync();
 

@@ -4,30 +4,42 @@ using BloomCoin.Ledger.Votes;
 
 namespace BloomCoin.Ledger.Replica;
 
-/// <summary>Tells a sealer's votes what the sync knows of the peers. No step waits for that: the sync's silo may have failed.</summary>
+/// <summary>Tells the votes what the sync knows of the peers. No step waits for that: the sync's silo may have failed.</summary>
 internal sealed class PeerSurvey(Voting voting, IReplicaHost host, TimeProvider time)
 {
+    private readonly long _started = time.GetTimestamp();
     private PeerNews _news = PeerNews.None;
 
-    /// <summary>The time until the next run. Gateways report every two seconds, but a wait delays blocks, most of all the first.</summary>
-    public TimeSpan Pause => TimeSpan.FromSeconds(voting.Votes.State.Wait switch
-    {
-        null => 2,
-        { Cause: WaitCause.NewKey } wait when time.GetUtcNow() - wait.Since < SealerWait.ClockMargin => 0.1,
-        _ => 1,
-    });
+    /// <summary>The timestamp since which a gateway reports, so that other nodes can connect; null before that.</summary>
+    private long? _listensSince;
+
+    /// <summary>The time until the next run. Gateways report every two seconds, but a start and a wait delay blocks.</summary>
+    public TimeSpan Pause => TimeSpan.FromSeconds(
+        !IsHeld ? 2 : voting.Votes.Recovery.Status.Standing == Standing.Tries && IsStarting ? 0.05 : 1);
+
+    private bool IsHeld => voting.Votes.Key is not null && voting.Votes.Recovery.Status.Standing != Standing.Votes;
+
+    private bool IsStarting => time.GetElapsedTime(_started) < SealerWait.ClockMargin;
 
     public async Task Run()
     {
-        var (network, wait) = (voting.Network, voting.Votes.State.Wait);
+        var (network, wait, isHeld, scope) = (voting.Network, voting.Votes.State.Wait, IsHeld, voting.Scope);
+
+        // A node without a key records its peers only where it would need them as a standby.
+        if (voting.Votes.Key is null && !SealerRecovery.IsEveryNodeAWitness(scope.InCharge(network, scope.TipHeight + 1))) return;
         try
         {
             var sync = await host.ReadSync();
+            if (sync.Dialled is not null || sync.HasTriedPeers) _listensSince ??= time.GetTimestamp();
+            if (isHeld && _listensSince is null) host.RequestReports();
             _news = new PeerNews
             {
-                Contact = wait is null ? PeerContact.Trying : await JudgeContact(sync),
+                Contact = isHeld ? await JudgeContact(sync) : PeerContact.Trying,
                 AskedUnder = (network, wait),
+                HasTriedLongEnough = _listensSince is { } since && time.GetElapsedTime(since) >= VoteMemory.LongestTry,
                 Examined = sync.Examined ?? [],
+                Dialled = sync.Dialled ?? [],
+                Unexamined = sync.Unexamined ?? [],
                 HasConfiguredPeers = sync.HasConfiguredPeers,
                 IsBehind = sync.IsBehind,
                 IsClockAhead = sync.IsClockAhead,
@@ -35,7 +47,7 @@ internal sealed class PeerSurvey(Voting voting, IReplicaHost host, TimeProvider 
                 IsBlockRequested = sync.IsBlockRequested,
             };
         }
-        catch (Exception) when (wait is null)
+        catch (Exception) when (wait is null || !isHeld)
         {
             // The sync logs its own failures. Without it nothing is downloaded, and the next run asks again.
             _news = new PeerNews { Examined = _news.Examined, IsKeyShared = _news.IsKeyShared };

@@ -76,6 +76,16 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
         _candidates.Values.Where(one => one.IsExamined).Select(one => one.Peer.Name).OfType<string>().Distinct().ToArray()
             is { Length: > 0 } names ? names : null;
 
+    /// <inheritdoc cref="SyncStatus.Unexamined"/>
+    public string[] FindUnexamined() =>
+        [.. _candidates.Values.Where(one => one.Peer.IsChosen && !one.IsExamined).Select(one => one.Peer.Name ?? one.Peer.Key).Distinct()];
+
+    /// <inheritdoc cref="SyncStatus.Dialled"/>
+    /// <remarks>One gateway's connection is enough to get a peer's chain.</remarks>
+    public DialledPeer[]? ListDialled() => Reports.Select(report => report.Dialled).OfType<DialledPeer[]>().ToList() is { Count: > 0 } all
+        ? [.. all.SelectMany(peers => peers).OrderBy(peer => peer.Name is null).DistinctBy(peer => peer.Address)]
+        : null;
+
     /// <summary>Lets all peers be asked for their headers again, whatever they have announced.</summary>
     public void Reconsider()
     {

@@ -97,6 +97,7 @@ internal sealed class SyncCoordinator
         var doubt = end.Pace?.State == PaceState.Stalled ? SyncDoubt.Stalled
             : needsPeers && storeFault is not null ? SyncDoubt.StoreFails
             : needsPeers && !_candidates.HasContact ? SyncDoubt.NoContact
+            : end.MayLackBlocks ? SyncDoubt.SealerWaits
             : SyncDoubt.None;
         return Status(isRunning) with { StoreFault = storeFault, Doubt = doubt };
     }
@@ -122,6 +123,10 @@ internal sealed class SyncCoordinator
         IsKeyShared = _candidates.Reports.Any(report => report.IsKeyShared),
         IsBlockRequested = _candidates.Reports.Any(report => report.IsBlockRequested),
     };
+
+    /// <summary>Returns the status with the names of the peers that a sealer may wait for.</summary>
+    public SyncStatus News(bool isRunning) =>
+        Status(isRunning) with { Dialled = _candidates.ListDialled(), Unexamined = _candidates.FindUnexamined() };
 
     /// <summary>Takes over a gateway's report of its peers.</summary>
     public void Update(GatewayPeers peers)

@@ -23,7 +23,6 @@ internal sealed class ChainVotes : IFinality
     private readonly ChainParameters _parameters;
     private readonly TimeProvider _time;
     private readonly VoteFence _fence;
-    private readonly DateTimeOffset _started;
     private readonly long _created;
 
     /// <summary>The news of peers for the next step.</summary>
@@ -31,9 +30,6 @@ internal sealed class ChainVotes : IFinality
 
     /// <summary>The uptime for which the host was last asked for a step; null if the round needs none.</summary>
     private TimeSpan? _nextStepAt;
-
-    private WaitCause? _doubt;
-    private bool _isResumed;
 
     /// <summary>The state that the rest of the node knows.</summary>
     private FinalityState _published;
@@ -51,7 +47,7 @@ internal sealed class ChainVotes : IFinality
         IChainStore chain, IVoteStore store, ChainParameters parameters, PrivateKey? key, TimeProvider time, bool knowsAmendments = true)
     {
         var genesis = parameters.GenesisHash;
-        (_store, _parameters, _time, _started, _created) = (store, parameters, time, time.GetUtcNow(), time.GetTimestamp());
+        (_store, _parameters, _time, _created) = (store, parameters, time, time.GetTimestamp());
         (_published, Key) = (FinalityState.Initial(genesis), key?.Address);
         Voter = new(_published, key is null ? null : new VoteSigner(key.Address, ballot => key.Vote(ballot, genesis)))
         {
@@ -61,7 +57,8 @@ internal sealed class ChainVotes : IFinality
         (Turnout, Splits, Writes) = (new(parameters.Heights(seconds: 1)), new(chain, time), new(parameters, time));
         _fence = new VoteFence(chain, store, Voter);
         Branches = new BranchJudge(chain, store, parameters, Voter, Amendments, Evidence);
-        Gate = new SealGate(this, Voter, parameters, time);
+        Recovery = new SealerRecovery(Key, Voter, time);
+        Gate = new SealGate(this, Key, Voter, Recovery, parameters, time);
     }
 
     /// <summary>The rules. Its state and its counting of votes may be used on any thread.</summary>
@@ -74,6 +71,8 @@ internal sealed class ChainVotes : IFinality
     IBranchJudge IFinality.Branches => Branches;
 
     public SealGate Gate { get; }
+
+    public SealerRecovery Recovery { get; }
 
     public ChainAmendments Amendments { get; }
 
@@ -107,7 +106,8 @@ internal sealed class ChainVotes : IFinality
 
     public bool IsUnsettled => !ReferenceEquals(_settledUnder, Network);
 
-    private TimeSpan Uptime => _time.GetElapsedTime(_created);
+    /// <summary>The time since this writer has started. Thread-safe.</summary>
+    public TimeSpan Uptime => _time.GetElapsedTime(_created);
 
     private NetworkDefinition Network => _parameters.Definition!;
 
@@ -122,18 +122,22 @@ internal sealed class ChainVotes : IFinality
     }
 
     /// <summary>Gives the next steps the latest news of peers.</summary>
-    public void ReportPeers(PeerNews news) => _reported = news;
+    public void ReportPeers(PeerNews news)
+    {
+        // Only the beginning counts, so that the operator can end the pause before the news have followed the other node's stop.
+        if (news.IsKeyShared && !_reported.IsKeyShared && Key is not null && Network.HasVotes) Recovery.Suspect(WaitCause.SharedKey);
+        _reported = news;
+    }
 
-    /// <inheritdoc cref="Circumstances.AwaitsChain"/>
+    /// <inheritdoc cref="Findings.AwaitsChain"/>
     public bool AwaitsChain(int tipHeight) =>
         Miner is { GuardsEmptyStore: true } && Miner.MayHaveLostChain(Network, tipHeight, _time.GetUtcNow());
 
-    /// <summary>Lets the next step end the sealer's wait.</summary>
-    public void Resume() => _isResumed = true;
-
     public async Task<bool> Load()
     {
-        Voter.Reset(_published = Parse(await _store.ReadState()));
+        var stored = await _store.ReadState();
+        Voter.Reset(_published = Parse(stored));
+        Recovery.Load(stored);
         await Evidence.Load();
         await Amendments.Load();
         return true;
@@ -151,22 +155,16 @@ internal sealed class ChainVotes : IFinality
         var state = _fence.IsUnsaved ? State : Parse(stored);
 
         // No call may fail before the doubt is noted, because the next comparison is not the first.
-        if (isFirst && stored.HasLeft(state.Place) && stored.PromotedFrom != state.Place) _doubt = WaitCause.Moved;
-        if (stored.IsRestored) _doubt = WaitCause.Restored;
+        if (isFirst && stored.HasLeft(state.Place) && stored.PromotedFrom != state.Place) Recovery.Suspect(WaitCause.Moved);
+        if (stored.IsRestored) Recovery.Suspect(WaitCause.Restored);
         await Amendments.Load();
         Voter.Reset(state);
     }
 
-    /// <remarks>Old blocks of the own key that came from elsewhere show that the sealer has forgotten them.</remarks>
     public void NoteStored(IReadOnlyList<StoredBlock> blocks, bool isSealedHere)
     {
         Voter.Stops?.Note([.. blocks.Select(block => block.Block)]);
-        foreach (var block in blocks.Where(block => !isSealedHere && block.Block.Sealer == Key))
-        {
-            var isOld = DateTimeOffset.FromUnixTimeSeconds(block.Block.Header.Timestamp) <= _started + SealerWait.ClockMargin;
-            if (State.Wait is { } wait ? wait.Cause == WaitCause.NewKey : isOld && SealerList.At(Network, block.Height) is not null)
-                _doubt ??= WaitCause.UsedKey;
-        }
+        foreach (var block in blocks.Where(block => !isSealedHere && block.Block.Sealer == Key)) Recovery.NoteOwnBlock(Network, block);
     }
 
     /// <remarks>
@@ -175,7 +173,7 @@ internal sealed class ChainVotes : IFinality
     /// </remarks>
     public async Task NoteLostBlocks(StoredTip tip)
     {
-        _doubt ??= WaitCause.LostWrites;
+        Recovery.Suspect(WaitCause.LostWrites);
         var tree = Branches.TreeOf(tip);
         if (await tree.Has(State.Anchor)) return;
         var (known, stored) = (State, Parse(await _store.ReadState()));
@@ -186,44 +184,41 @@ internal sealed class ChainVotes : IFinality
 
     public async Task<IPendingStep?> Decide(StoredTip tip)
     {
-        var (network, news, now, uptime, tree) = (Network, _reported, _time.GetUtcNow(), Uptime, Branches.TreeOf(tip));
-        news = news.Under(network, State.Wait);
+        var (network, news, uptime, tree) = (Network, _reported, Uptime, Branches.TreeOf(tip));
         Branches.Follow(network);
         await Amendments.LoadApprovals(network);
-        var witnesses = State.Wait is null || tree.Tip.Height < Amendments.RefusedHeight ? null : new Witnesses(network, State);
-        var hasDialled = witnesses?.HaveDialledAnswered(news) == true;
-        var contact = hasDialled && witnesses!.HaveKnownAnswered(news) ? PeerContact.Complete
-            : news.Contact == PeerContact.Trying ? PeerContact.Trying : PeerContact.Partial;
-
-        // Only the beginning counts, so that the operator can end the wait before the news have followed the other node's stop.
-        var isShared = news.IsKeyShared && !Gate.News.IsKeyShared && network.HasVotes;
-        var circumstances = new Circumstances(now, contact)
-        {
-            Uptime = KnowsRounds && Key is not null ? uptime : null,
-            Doubt = isShared ? WaitCause.SharedKey : _doubt,
-            IsResumed = _isResumed,
-            AwaitsChain = AwaitsChain(tree.Tip.Height),
-            HasChainsOfPeers = hasDialled && news.Examined.Count > 0,
-        };
+        if (tree.Tip.Height < Amendments.RefusedHeight) news = news with { HasRefusedBlocks = true };
         var adopted = await Amendments.FindOffered(network, State, tree);
-        var step = adopted is null ? await Voter.Decide(network, tree, circumstances) : null;
-        adopted ??= step!.Adopts;
+        var (assessment, step) = adopted is null ? await Decide(network, tree, news, uptime) : default;
+        adopted ??= step.Adopts;
         if (adopted is not null)
         {
             network = AmendmentRules.Apply(network, adopted)!;
-            step = await Voter.Decide(network, tree, circumstances with { Peers = PeerContact.Trying, HasChainsOfPeers = false });
+            (assessment, step) = await Decide(network, tree, news, uptime);
         }
 
-        step = step! with { State = Annotate(step.State, network, step.Tip, news, now) };
+        assessment = Recovery.Conclude(network, assessment, step, news);
+        step = step with { State = Annotate(assessment.State, network) };
         StepInvariants.Assert(State, step);
         var proofs = Amendments.Unsaved.Append(adopted).OfType<AmendmentProof>().ToList();
         var isChange = !ReferenceEquals(step.State, State) || step.Tip != tree.Tip || step.Quorums.Count + proofs.Count > 0;
-        return new PendingStep(this, tip, network, news, step, MustSave: isChange || _fence.IsUnsaved || _doubt == WaitCause.Restored)
+        return new PendingStep(this, tip, network, news, step, MustSave: isChange || _fence.IsUnsaved || Recovery.NotesRestore)
         {
             Proofs = proofs,
             Adopted = adopted,
+            Assessment = assessment,
             NextStepAt = step.Round?.FindNextTime(uptime),
         };
+    }
+
+    private async Task<(Assessment, FinalityStep)> Decide(NetworkDefinition network, IBlockTree tree, PeerNews news, TimeSpan uptime)
+    {
+        var assessment = await Recovery.Assess(network, tree, news, AwaitsChain(tree.Tip.Height));
+        var circumstances = new Circumstances(_time.GetUtcNow(), assessment.MayVote)
+        {
+            Uptime = KnowsRounds && Key is not null ? uptime : null,
+        };
+        return (assessment, await Voter.Decide(network, tree, assessment.State, circumstances));
     }
 
     private Task<int?> Save(PendingStep pending)
@@ -235,7 +230,7 @@ internal sealed class ChainVotes : IFinality
         {
             StaysFinal = step.StaysFinal,
             Amendments = pending.Proofs,
-            NotesRestore = _doubt == WaitCause.Restored,
+            NotesRestore = Recovery.NotesRestore,
         };
         return Writes.Measure(() => _fence.Save(pending.Stored.Best.Hash, write));
     }
@@ -249,7 +244,8 @@ internal sealed class ChainVotes : IFinality
         var next = Amendments.FindNext(network, step, tip.Best.Timestamp, _time.GetUtcNow());
         next = next with { Round = FindContestedRound(step), RoundNumber = step.Round?.Number };
         Gate.Follow(pending.News, next, network.SealersAt(step.Tip.Height + 1));
-        (_published, _settledUnder, _doubt, _isResumed, Amendments.Offered) = (step.State, network, null, false, null);
+        Recovery.Apply(network, pending.Assessment, pending.News, AwaitsChain(step.Tip.Height));
+        (_published, _settledUnder, Amendments.Offered) = (step.State, network, null);
         var isNewTime = pending.NextStepAt != _nextStepAt || pending.NextStepAt - Uptime < TimerError;
         _nextStepAt = pending.NextStepAt;
 
@@ -294,17 +290,12 @@ internal sealed class ChainVotes : IFinality
         && !(step.State.Anchor == step.Tip && round == step.Tip.Height + 1 && step.Tip.Height == step.State.Final.Height + 1)
             ? round : null;
 
-    /// <summary>Adds what a later writer needs to notice that it may have forgotten, and to know whom to wait for.</summary>
-    private FinalityState Annotate(FinalityState state, NetworkDefinition network, BlockId tip, PeerNews news, DateTimeOffset now)
+    /// <summary>Adds what a later writer needs to notice that the store has moved, or that the file's members were edited.</summary>
+    private FinalityState Annotate(FinalityState state, NetworkDefinition network)
     {
-        var needsChains = Key is { } own && network.MaySeal(own)
-            && SealerWait.GetGoalAfterRestore(own, state.ScopeAt(tip).InCharge(network, tip.Height + 1)) != WaitGoal.FinalBlock;
-        var known = state.Wait is not null ? State.KnownNodes : needsChains ? KnownNode.Update(State.KnownNodes, news.Examined, now) : null;
         var place = _fence.Place ?? State.Place;
         var members = State.FileMembers ?? DefinitionCheck.NoteMembers(network, _parameters.FileDefinition!);
-        return state.Place == place && ReferenceEquals(state.KnownNodes, known) && state.FileMembers == members
-            ? state
-            : state with { Place = place, KnownNodes = known, FileMembers = members };
+        return state.Place == place && state.FileMembers == members ? state : state with { Place = place, FileMembers = members };
     }
 
     private FinalityState Parse(StoredFinality stored) => FinalityJson.Read(stored.State, _parameters.GenesisHash);
@@ -317,6 +308,8 @@ internal sealed class ChainVotes : IFinality
         public required IReadOnlyList<AmendmentProof> Proofs { get; init; }
 
         public required AmendmentProof? Adopted { get; init; }
+
+        public required Assessment Assessment { get; init; }
 
         public required TimeSpan? NextStepAt { get; init; }
 

@@ -24,7 +24,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     /// <inheritdoc cref="ChainParameters.Proofs"/>
     public IReadOnlyList<AmendmentProof> Proofs { get; init; } = [];
 
-    /// <inheritdoc cref="Circumstances.AwaitsChain"/>
+    /// <inheritdoc cref="Findings.AwaitsChain"/>
     public bool AwaitsChain { get; init; }
 
     /// <summary>Returns whether a sealer is known to run.</summary>
@@ -33,28 +33,33 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     private IReadOnlyList<SealerList> InCharge(int height) => state.ScopeAt(tip).InCharge(network, height);
 
     /// <summary>Says why the sealer neither seals nor votes, and what ends that.</summary>
-    public string? DescribeWait(DateTimeOffset now)
+    /// <param name="recovery">Where the sealer stands.</param>
+    /// <param name="uptime">The time since the chain's writer has started.</param>
+    public string? DescribeWait(RecoveryStatus recovery, TimeSpan uptime)
     {
-        if (own is not { } key || state.Wait is not { } wait || !state.IsSealer(network, key)) return null;
-        var goal = wait.GetGoal(key, InCharge(tip.Height + 1));
-        if (AwaitsChain && goal != WaitGoal.Operator)
+        if (own is not { } key || recovery.Standing == Standing.Votes || !state.IsSealer(network, key)) return null;
+        var sealer = $"The sealer {Stall.Short(key)}";
+        if (recovery.Standing == Standing.Paused)
         {
-            return $"The sealer {Stall.Short(key)} does not begin a new chain, because its database has no block and {network.Name} is "
-                + "over a day old. Check the setting of the database, restore a backup, or connect the node to one that has the chain, "
-                + "with that node's file (bloom network export). Only if the network has never had a block, run bloom resume";
+            return $"{sealer} neither seals nor votes, because a node that had started earlier was connected with the same key. Stop this "
+                + "node. To keep this node instead, stop the other node permanently, and then run bloom resume here";
         }
 
-        if (goal == WaitGoal.PeersTried)
+        if (AwaitsChain && state.Wait is not null)
         {
-            return now - wait.Since < SealerWait.ClockMargin ? null   // every first start passes through this
-                : $"The sealer {Stall.Short(key)} is new to this database, and waits until the node has tried its peers and seeds and has "
-                    + "their blocks. Check that a gateway runs";
+            return $"{sealer} does not begin a new chain, because its database has no block and {network.Name} is over a day old. Check "
+                + "the setting of the database, restore a backup, or connect the node to one that has the chain, with that node's file "
+                + "(bloom network export). Only if the network has never had a block, run bloom resume";
         }
 
-        if (goal == WaitGoal.Operator)
+        if (recovery.IsKeyConnected)
+            return $"{sealer} neither seals nor votes while another node is connected with the same key. Stop one of the two nodes";
+
+        if (recovery.Standing == Standing.Tries || state.Wait is not { } wait)
         {
-            return $"The sealer {Stall.Short(key)} neither seals nor votes, because a node that had started earlier was connected with the "
-                + "same key. Stop this node. To keep this node instead, stop the other node permanently, and then run bloom resume here";
+            return uptime < SealerWait.ClockMargin ? null   // every start passes through this
+                : $"{sealer} {(state.Wait is null ? "has started" : "is new to this database")}, and waits until the node has tried its "
+                    + "peers and seeds and has their blocks. Check that a gateway runs";
         }
 
         var cause = wait.Cause switch
@@ -62,18 +67,10 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
             WaitCause.Restored => "its database was restored from a backup",
             WaitCause.LostWrites => "its database has lost writes",
             WaitCause.Moved => "its database is a copy, or has failed over while the node did not run",
-            _ => "the network has blocks or votes of its key that its database does not record",
+            _ => "its key may have signed blocks or votes that its database does not record",
         };
-        var others = goal == WaitGoal.FinalBlock ? "the other sealers" : "these nodes, and connect this node to them";
-        var until = goal switch
-        {
-            WaitGoal.FinalBlock => $"a block that is dated after {Stall.Format(wait.NewAfter)} has become final without it",
-            WaitGoal.Chains => $"it has the chain of all other nodes that it knows{NameKnownNodes()}",
-            _ => "it has the chain of all other nodes that it knows, for at most a minute",
-        };
-        return $"The sealer {Stall.Short(key)} may have forgotten what it has signed, because {cause}. It neither seals nor votes, and "
-            + $"waits until {until}. Start {others}. If they are lost, or were restored too, run bloom resume, which can revert final "
-            + "payments that exist only on unreachable nodes";
+        return $"{sealer} may have forgotten what it has signed, because {cause}. It neither seals nor votes, and waits until "
+            + DescribeGoal(key, wait, recovery.Awaited);
     }
 
     /// <summary>Names the sealers without which blocks become final, and of which there is no sign of life.</summary>
@@ -189,9 +186,26 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         ? $"Running, but late: {Name([.. keys])}. Run bloom status there, which names a slow disk, a wrong clock or a pause"
         : $"No sign of life: {Name([.. keys])}. A sealer must run with this definition, and reach the others"));
 
-    private string NameKnownNodes() => new Witnesses(network, state).Known is not { Count: > 0 } known ? ""
-        : $" (connected before: {string.Join(", ", known.Take(MostNamed).Select(node => node.Name))}"
-            + (known.Count > MostNamed ? $" and {known.Count - MostNamed} more)" : ")");
+    private string DescribeGoal(Hash256 key, SealerWait wait, IReadOnlyList<string> awaited)
+    {
+        const string Risk = "can revert final payments that exist only on";
+        var lists = InCharge(tip.Height + 1);
+        var goal = SealerWait.GetGoal(key, lists);
+        if (goal == WaitGoal.FinalBlock)
+        {
+            var absent = lists.SelectMany(list => list.Sealers).Distinct().Where(other => !IsRunning(other)).ToList();
+            return $"a block that is dated after {Stall.Format(wait.NewAfter)} has become final without it. "
+                + (absent.Count > 0 ? $"Start the other sealers, and connect this node to them: {Name(absent, most: absent.Count)}. " : "")
+                + $"If too many of the other sealers are lost, or were restored too, run bloom resume, which {Risk} unreachable nodes";
+        }
+
+        var until = $"it has the chain of all other nodes that it knows{(goal == WaitGoal.Chains ? "" : ", for at most a minute")}. ";
+        return until + (awaited.Count > 0
+            ? $"It waits for: {string.Join(", ", awaited)}. Start these nodes, and connect this node to them. If one is lost for good, "
+                + $"name it with bloom lost, which {Risk} that node"
+            : $"Start the other nodes, and connect this node to them. If this lasts although all of them run, or they are lost, run "
+                + $"bloom resume, which {Risk} unreachable nodes");
+    }
 
     private IReadOnlyList<Hash256> FindAbsent(Turnout turnout, SealerList list) =>
         turnout.FindAbsent(list, Math.Max(state.Final.Height + 1, tip.Height - 1 - Round.CountLiars(list)));

@@ -9,10 +9,13 @@ namespace BloomCoin.Ledger.Votes;
 
 /// <summary>What finality demands of this node's next block, and why the node may seal none. May be read on any thread.</summary>
 /// <param name="finality">The final block, and whether the last step still holds.</param>
+/// <param name="key">The key with which the chain's writer votes; null if it has none.</param>
 /// <param name="voter">The rules of finality.</param>
+/// <param name="recovery">Whether the store may use that key.</param>
 /// <param name="parameters">The network, whose definition can change.</param>
 /// <param name="time">The clock.</param>
-internal sealed class SealGate(IFinality finality, Voter voter, ChainParameters parameters, TimeProvider time)
+internal sealed class SealGate(
+    IFinality finality, Hash256? key, Voter voter, SealerRecovery recovery, ChainParameters parameters, TimeProvider time)
 {
     private readonly SealerClock _clock = new(time);
     private volatile PeerNews _news = PeerNews.None;
@@ -56,22 +59,29 @@ internal sealed class SealGate(IFinality finality, Voter voter, ChainParameters 
             Round = next.Round,
             RoundNumber = next.RoundNumber,
             Connected = _connected,
+            MayLackBlocks = recovery.Status.MayLackBlocks,
         };
     }
 
     /// <summary>Returns whether a block of this node's miner may follow the tip. Called under the writer's lock.</summary>
-    /// <remarks>It must not be the twin of a block that its sealer has left because of its date.</remarks>
+    /// <remarks>
+    /// During a rollout, the miner's silo can have another key than the writer's, whose store knows nothing of that key's blocks. And the
+    /// block must not be the twin of one that its sealer has left because of its date.
+    /// </remarks>
     public bool MaySeal(StoredTip tip, Block block) =>
-        FindHold(tip.Best.Timestamp) is null
+        FindHold(tip.Best.Timestamp) is null && (block.Sealer == key || !parameters.Definition!.HasVotes)
         && (Stop is not { } stop || AmendmentRules.IsAttempt(block, tip.Best.Height + 1, stop, parameters.Definition!))
         && !voter.Early.Any(early => early.Parent == block.Header.PrevHash && early.Sealer == block.Sealer
             && BestChain.AreTwins(early.Timestamp, block.Header.Timestamp));
+
+    /// <summary>Without votes, a writer that has never had a key has nothing to forget, and takes the blocks of any silo's miner.</summary>
+    private bool MayUseKey() => recovery.Status.Standing == Standing.Votes && (key is not null || !parameters.Definition!.HasVotes);
 
     private SealWait? FindHold(uint tipTimestamp) => FindClockJump(tipTimestamp) is null ? FindHold() : SealWait.Clock;
 
     private SealWait? FindHold() =>
         finality.IsUnsettled ? SealWait.Store
-        : !voter.MaySeal(parameters.Definition!) ? SealWait.Recovery
+        : !MayUseKey() || !voter.Follows(parameters.Definition!) ? SealWait.Recovery
         : _news.IsClockAhead ? SealWait.Clock
         : _news.IsBehind ? SealWait.Sync
         : !_next.HasRoom ? SealWait.Amendment

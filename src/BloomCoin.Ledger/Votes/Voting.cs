@@ -53,8 +53,8 @@ internal sealed class Voting(
     public FinalityView GetView()
     {
         var scope = Scope;
-        var needsBlock = votes is { Key: { } own, State.Wait: { } wait } && votes.State.IsSealer(Network, own)
-            && wait.GetGoal(own, scope.InCharge(Network, scope.TipHeight + 1)) == WaitGoal.FinalBlock
+        var needsBlock = votes is { Key: { } own, State.Wait: { } wait, Recovery.Status.Standing: Standing.Waits }
+            && votes.State.IsSealer(Network, own) && SealerWait.GetGoal(own, scope.InCharge(Network, scope.TipHeight + 1)) == WaitGoal.FinalBlock
             && time.GetUtcNow() > wait.NewAfter + TimeSpan.FromSeconds(1);   // blocks are dated in whole seconds
         return new(scope, [.. votes.Voter.GetGreeting()], DueBlocks.CountOpen(Network, scope.FinalHeight, scope.TipHeight) == 0)
         {
@@ -89,9 +89,18 @@ internal sealed class Voting(
         await writer.Settle(() =>
         {
             wasWaiting = votes is { Key: not null, State.Wait: not null };
-            votes.Resume();
+            votes.Recovery.Resume();
         });
         return wasWaiting;
+    }
+
+    /// <inheritdoc cref="IFinalityGrain.DeclareLost"/>
+    public async Task<LostReport> DeclareLost(string node)
+    {
+        var isLost = false;
+        await writer.Settle(() => isLost = votes.Recovery.DeclareLost(node));
+        var status = votes.Recovery.Status;
+        return new LostReport(isLost, status.Standing == Standing.Waits ? [.. status.Awaited] : []);
     }
 
     /// <inheritdoc cref="ChainVotes.ReportPeers"/>

@@ -35,8 +35,8 @@ public sealed class NodeOptions
     public string DataDirectory { get; init; } = "./data";
 
     /// <summary>
-    /// The key with which the node <see href="docs/security.md#peers-that-prove-their-key">proves who it is</see>. Every compute silo of a
-    /// cluster needs the same key. Gateway silos do not read it.
+    /// The key with which the node <see href="docs/security.md#peers-that-prove-their-key">proves who it is</see>. A sealer proves its
+    /// sealer's key instead. Every compute silo of a cluster needs the same key. Gateway silos do not read it.
     /// </summary>
     /// <value>By default <c>Bloom:Mining:KeyFile</c>.</value>
     [MinLength(1), Description("the path of a key file, as bloom keygen writes it")]

@@ -20,7 +20,7 @@ internal static class KeyFiles
     {
         if (!node.Roles.HasFlag(SiloRoles.Compute)) return new NodeKey(null);
         if (node.NodeKeyFile is { } path)
-            return new NodeKey(Read($"{NodeOptions.Section}:{nameof(NodeOptions.NodeKeyFile)}", path, mining.PasswordFile));
+            return new NodeKey(Read($"{NodeOptions.Section}:{nameof(NodeOptions.NodeKeyFile)}", path, mining.PasswordFile)) { Sealer = sealer };
         try
         {
             return new NodeKey(sealer ?? ReadSealerKey(mining));

@@ -115,7 +115,7 @@ internal static class NodeStorage
     private static string DescribeWait(ChainParameters network, int height) =>
         network.Definition?.QuorumAt(height + 1) is { } quorum && quorum == network.Definition.SealersAt(height + 1).Count
             ? ". A sealer on it waits until it has the chain of all nodes that it knows, also of those that only dial it, because they may "
-                + "have later final blocks. bloom status names them. If one is gone for good, bloom resume ends the wait"
+                + "have later final blocks. bloom status names them. If one is gone for good, name it with bloom lost"
             : "";
 
     private static bool HasDefaultFolder(NodeOptions node) => node.DataDirectory == new NodeOptions().DataDirectory;

@@ -28,6 +28,17 @@ public sealed class RedialPolicy(Random random, TimeProvider time)
         return (_backoff ??= new ReconnectBackoff(random, ReconnectBackoff.LongestForConfigured)).Next(connected);
     }
 
+    /// <summary>Counts an attempt that has found nobody listening, and returns a pause of at most a second.</summary>
+    /// <remarks>
+    /// For networks with votes. A sealer that starts waits only for seconds, and this node may have the later votes of its key
+    /// (spec/finality 4). Such an attempt costs the peer nothing.
+    /// </remarks>
+    public TimeSpan EndUnansweredAttempt()
+    {
+        _backoff = null;
+        return EndAttempt(TimeSpan.Zero);
+    }
+
     /// <summary>Returns to short pauses. A new definition ends connections whose role it changes, and may admit either side.</summary>
     public void OnRedefined() => _backoff = null;
 }

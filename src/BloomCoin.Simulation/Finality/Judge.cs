@@ -13,6 +13,9 @@ namespace BloomCoin.Simulation.Finality;
 /// <summary>Checks every write of every database, and every vote, against all that has happened before.</summary>
 internal sealed class Judge
 {
+    /// <summary>The end of the fault that two final blocks conflict.</summary>
+    public const string Conflict = "is final on another branch";
+
     private readonly FinalitySetting _setting;
     private readonly World _world;
     private readonly List<Machine> _nodes;
@@ -164,7 +167,7 @@ internal sealed class Judge
         var known = _finals.GetValueOrDefault(isRestarted, final.Chain[0]);
         var (lower, higher) = final.Height <= known.Height ? (final, known) : (known, final);
         if (!higher.Contains(lower))
-            _world.Fail($"{who} calls block {final.Height} final, but {known.Height}, {known.Hash}, is final on another branch");
+            _world.Fail($"{who} calls block {final.Height} final, but {known.Height}, {known.Hash}, {Conflict}");
         else if (higher != known) CheckCoins(higher);
         _finals[isRestarted] = higher;
     }

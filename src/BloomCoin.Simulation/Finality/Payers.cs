@@ -38,6 +38,13 @@ internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
     /// <summary>Pays with a new coin.</summary>
     public Transaction PayNew(Machine node) => Submit(node, Create(NextCoin()));
 
+    /// <summary>Gives each node another payment of one new coin.</summary>
+    public List<Transaction> PayRivals(List<Machine> nodes)
+    {
+        var coin = NextCoin();
+        return nodes.ConvertAll(node => Submit(node, Create(coin)));
+    }
+
     /// <summary>Makes a payment that no node is given, with one of the last coins, which others do not use.</summary>
     public Transaction CreateSecret() =>
         Create(new OutPoint(genesis.Id, (uint)(genesis.Outputs.Count - world.Random.Next(1, 4))));

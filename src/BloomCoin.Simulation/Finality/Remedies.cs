@@ -1,5 +1,4 @@
 using BloomCoin.Chain.Finality;
-using BloomCoin.Ledger.Votes;
 using BloomCoin.Peering;
 using BloomCoin.Simulation.Finality.Nodes;
 
@@ -57,8 +56,8 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
         else if (_calm >= ResumeAfter)
         {
             // The backup of another node names the neighbours of that node.
-            var awaited = new Witnesses(silo.Parameters.Definition!, silo.Votes.State).Known;
-            Connect(silo, other => awaited.Any(known => known.Name == other.Name || known.Name == $"{other.NodeKey}"));
+            var awaited = silo.Votes.Recovery.Status.Awaited;
+            Connect(silo, other => awaited.Contains(other.Name) || awaited.Contains($"{other.NodeKey}"));
         }
     }
 

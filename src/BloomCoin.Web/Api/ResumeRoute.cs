@@ -1,15 +1,35 @@
+using System.ComponentModel;
 using BloomCoin.Client;
 
 namespace BloomCoin.Web.Api;
 
-/// <summary>POST /resume</summary>
+/// <summary>POST /resume and POST /lost/{node}</summary>
 internal static class ResumeRoute
 {
-    public static void Map(IEndpointRouteBuilder api) => api.MapPost("/resume", Resume).Requires(Right.Operate)
-        .WithName("resumeSealer").WithSummary("Ends the wait of a sealer that may have forgotten its votes").WithTags("Chain")
-        .WithDescription("If the sealer has forgotten votes, final blocks can be undone. "
-            + "Use this route only when all sealers were restored, or the others are lost.");
+    public static void Map(IEndpointRouteBuilder api)
+    {
+        api.MapPost("/resume", Resume).Requires(Right.Operate)
+            .WithName("resumeSealer").WithSummary("Ends the wait of a sealer that may have forgotten its votes").WithTags("Chain")
+            .WithDescription("If the sealer has forgotten votes, final blocks can be undone. "
+                + "Use this route only when all sealers were restored, or the others are lost.");
+        api.MapPost("/lost/{**node}", DeclareLost).Requires(Right.Operate)
+            .WithName("declareLost").WithSummary("Lets a waiting sealer stop waiting for one node").WithTags("Chain")
+            .WithDescription("Final blocks that exist only on that node can be undone.")
+            .ProducesProblem(StatusCodes.Status404NotFound);
+    }
 
     private static async Task<ResumedFacts> Resume(IBloomClient node, CancellationToken cancellation) =>
         new(await node.Chain.Resume(cancellation));
+
+    private static async Task<Results<Ok<LostFacts>, ProblemHttpResult>> DeclareLost(
+        IBloomClient client, [Description("The node's address or key, as the status shows it.")] string node,
+        CancellationToken cancellation)
+    {
+        var name = Uri.UnescapeDataString(node);   // routing leaves an escaped slash as it is
+        var report = await client.Chain.DeclareLost(name, cancellation);
+        return report.IsLost ? TypedResults.Ok(new LostFacts(name, report.Awaited))
+            : Problem.Missing(report.Awaited.Length == 0
+                ? "the node has no sealer that waits for another node"
+                : $"the sealer waits for no node of that name, but for {string.Join(", ", report.Awaited)}");
+    }
 }

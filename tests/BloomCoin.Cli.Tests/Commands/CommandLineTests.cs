@@ -141,7 +141,7 @@ public sealed class CommandLineTests : IDisposable
         "status", "tip", "blocks", "block", "header", "tx", "mempool", "phases", "addresses", "watch", "top", "events",
         "peers", "peer", "connect", "disconnect",
         "bans", "scores", "ban",
-        "unban", "keygen", "balance", "history", "pay", "request", "send", "import", "export", "network", "resume",
+        "unban", "keygen", "balance", "history", "pay", "request", "send", "import", "export", "network", "resume", "lost",
     ];
 
     [Theory, MemberData(nameof(Verbs))]

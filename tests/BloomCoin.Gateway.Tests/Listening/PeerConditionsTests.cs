@@ -190,7 +190,7 @@ public sealed class PeerConditionsTests : IAsyncDisposable
     {
         var settings = Options.Create(options ?? new GatewayOptions());
         var host = new SessionHost(_gateway.Context, _gateway.Sessions, _gateway.Messages, _gateway.Admission);
-        _configured = new ConfiguredPeers(_gateway.Context, host, settings);
+        _configured = new ConfiguredPeers(_gateway.Context, _gateway.Sessions, host, settings);
         _outbound = new OutboundPeers(
             _gateway.Context, _gateway.Sessions, host, _gateway.Admission, _gateway.Bans, _gateway.Addresses, settings, ChainParameters.Devnet, new OutboundSettings());
         if (options is not null) _dialling = Task.WhenAll(_configured.Run(_stopping.Token), _outbound.Run(_stopping.Token));

@@ -169,8 +169,8 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
 
     public Task<bool> Commit(Block block, string keys) => Voting.AddVotes(Sign(VoteKind.Commit, block, keys), Guid.NewGuid());
 
-    public Task Meet(PeerContact peers, PeerNews? news = null) =>
-        Voting.ReportPeers((news ?? PeerNews.None) with { Contact = peers, AskedUnder = (Network.Definition, State.Wait) });
+    public Task Meet(PeerContact peers, PeerNews? news = null) => Voting.ReportPeers(
+        (news ?? PeerNews.None) with { Contact = peers, AskedUnder = (Network.Definition, State.Wait), HasTriedLongEnough = true });
 
     public Task Redefine(params SealerChange[] changes)
     {
@@ -179,9 +179,11 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
     }
 
     /// <summary>Starts another activation on the same database, and returns the one before it.</summary>
-    public async Task<Voting> Restart(char key = 'a')
+    /// <param name="key">Its key; null for none.</param>
+    /// <param name="triesNodes">Whether the time passes in which a start tries the known nodes.</param>
+    public async Task<Voting> Restart(char? key = 'a', bool triesNodes = true)
     {
-        var (before, own) = (Voting, _keys[key - 'a']);
+        var (before, own) = (Voting, key is { } letter ? _keys[letter - 'a'] : null);
         _conditions = new SiloConditions(Time);
         var miner = new MinerSettings(own, KuramotoProfile.Standard, 0, TimeSpan.FromSeconds(1));
         var (log, metrics) = (NullLogger<ChainWatch>.Instance, new ChainMetrics(new TestMeters(), Time));
@@ -189,6 +191,7 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
         _replica = new ChainReplica(setup with { Cores = Cores }, this, log);
         await _replica.Start(CancellationToken.None);
         await Writer.Settle();
+        if (triesNodes) await Meet(PeerContact.Trying);
         return before;
     }
 
@@ -277,6 +280,8 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
     void IReplicaHost.FetchFromSealers(Hash256 block) => Fetched.Add(block);
 
     void IReplicaHost.ExaminePeers() { }
+
+    void IReplicaHost.RequestReports() { }
 
     void IReplicaHost.Repeat(TimeSpan delay, Func<CancellationToken, Task<TimeSpan>> call) { }
 

@@ -90,6 +90,80 @@ public sealed class ForgettingTests
         Assert.Equal((waits, waits), (node.Writer.End.IsSealingHeld, !node.OwnVotes.Any()));
     }
 
+    [Fact]
+    public async Task A_start_tries_the_known_nodes_first_and_is_not_current_meanwhile()
+    {
+        await using var node = await VotingScene.Start("a", quorum: 1);
+        await Hear(node, new PeerNews { Examined = ["standby"] });
+        await node.Restart(triesNodes: false);
+        await node.Voting.ReportPeers(new PeerNews { Contact = PeerContact.Complete, AskedUnder = (node.Network.Definition, null) });
+        Assert.Equal((true, true), (node.Writer.End.IsSealingHeld, node.Writer.End.MayLackBlocks));
+        Assert.False(await node.Voting.Resume());
+
+        await node.Voting.ReportPeers(
+            new PeerNews { Contact = PeerContact.Complete, AskedUnder = (node.Network.Definition, null), Examined = ["standby"] });
+        Assert.Equal((false, false), (node.Writer.End.IsSealingHeld, node.Writer.End.MayLackBlocks));
+    }
+
+    [Fact]
+    public async Task A_vote_of_its_key_that_it_lacks_makes_a_sealer_wait()
+    {
+        await using var node = await VotingScene.Start();
+        var blocks = node.Make(node.Genesis, "bc");
+        await node.Prepare(blocks[0], "a");
+        await node.Append(blocks);
+
+        Assert.Empty(node.OwnVotes);
+        Assert.Contains("that its database does not record", await node.Read(ConditionKind.SealerWaits));
+    }
+
+    [Fact]
+    public async Task Without_the_key_a_writer_takes_no_block_of_a_miner_and_the_key_returns_to_a_fresh_wait()
+    {
+        await using var node = await VotingScene.Start();
+        await node.Restart(key: null);
+        Assert.Equal(0, (await node.Seal(node.Make(node.Genesis, "a")[0])).Accepted);
+        await node.Prepare((await node.Add(node.Genesis, "b"))[0], "ab");
+        node.Time.Advance(TimeSpan.FromMinutes(5));
+        var blocks = await node.Add(node.Genesis, "cb");
+        await node.Commit(blocks[0], "bc");   // the key may have voted on top of it, at another node
+
+        await node.Restart();
+        await Hear(node, new PeerNews { Examined = ["hub"] });
+        Assert.Empty(node.OwnVotes);
+        Assert.True(node.Writer.End.MayLackBlocks);
+    }
+
+    [Fact]
+    public async Task A_writer_takes_no_block_of_a_miner_with_another_key()
+    {
+        await using var node = await VotingScene.Start();
+        Assert.Equal(0, (await node.Seal(node.Make(node.Genesis, "b")[0])).Accepted);
+        Assert.Equal(1, (await node.Seal(node.Make(node.Genesis, "a")[0])).Accepted);
+    }
+
+    [Fact]
+    public async Task A_standby_names_each_node_that_it_waits_for_and_only_those_can_be_declared_lost_until_its_next_start()
+    {
+        await using var node = await VotingScene.Start("b", quorum: 1);
+        await node.Restart(key: null);
+        await node.Commit((await node.Add(node.Genesis, "b"))[0], "b");
+        await Hear(node, new PeerNews { Examined = ["10.0.0.1", "shop"], Dialled = [new("sealer:8333", "10.0.0.1")] });
+        var alone = new PeerNews { Dialled = [new("sealer:8333", null)] };
+        await node.Restart('b');
+        await node.Meet(PeerContact.Partial, alone);
+        Assert.Contains("It waits for: sealer:8333, shop. ", await node.Read(ConditionKind.SealerWaits));
+        Assert.False((await node.Voting.DeclareLost("bank")).IsLost);
+        Assert.Equal(["shop"], (await node.Voting.DeclareLost("sealer:8333")).Awaited);
+
+        await node.Restart('b');
+        await node.Meet(PeerContact.Partial, alone with { Examined = ["shop"] });
+        Assert.True(node.Writer.End.IsSealingHeld);
+        Assert.True((await node.Voting.DeclareLost("sealer:8333")).IsLost);
+        Assert.False(node.Writer.End.IsSealingHeld);
+        Assert.Equal(["shop"], node.State.KnownNodes!.Select(known => known.Name));
+    }
+
     [Theory]
     [InlineData('b', true)]
     [InlineData('d', false)]

@@ -152,7 +152,8 @@ public sealed class VotingTests
         foreach (var sealer in "bababab")
         {
             Assert.Null(await node.Read(ConditionKind.SealerNotVoting));
-            await node.Seal(tip = node.Make(tip, $"{sealer}")[0]);
+            tip = node.Make(tip, $"{sealer}")[0];
+            await (sealer == 'a' ? node.Seal(tip) : node.Append(tip));
             await node.Prepare(tip, "b");
             await node.Commit(tip, "b");
         }

@@ -92,10 +92,10 @@ public sealed class OldStoreTests
         await network.Stop(Shop);
         await network.Stop(Sealer);
         var (_, line) = await ChildProcess.Run("BloomCoin.Node", ["--restore", backup, .. network.SettingsOf(Sealer, store).Arguments]);
-        Assert.Contains("bloom resume ends the wait", line, StringComparison.Ordinal);
+        Assert.Contains("name it with bloom lost", line, StringComparison.Ordinal);
         await network.Start(Sealer);
         await Eventually.True("it accepts the rival", () => network.Submit(Sealer, y));
-        await network.AwaitReason(Sealer, $"connected before: {network.Files.Keys[Shop].Address}");
+        await network.AwaitReason(Sealer, $"It waits for: {network.Files.Keys[Shop].Address}");
 
         await network.Start(Shop);
         await network.AwaitFinal(network.All, x);

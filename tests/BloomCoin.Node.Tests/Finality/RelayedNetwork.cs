@@ -1,9 +1,12 @@
 using System.Net.Http.Json;
 using System.Runtime.Versioning;
+using System.Text.Json.Nodes;
+using BloomCoin.Abstractions;
 using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Health;
 using BloomCoin.Keys;
+using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Peering;
 using Microsoft.Extensions.DependencyInjection;
@@ -87,6 +90,8 @@ internal sealed class RelayedNetwork : IAsyncDisposable
     {
         foreach (var number in numbers) this[number] = await HostedNode.Start(SettingsOf(number));
     }
+
+    public bool IsRunning(int number) => _nodes[number] is not null;
 
     public async Task Stop(int number)
     {
@@ -201,6 +206,17 @@ internal sealed class RelayedNetwork : IAsyncDisposable
     /// <summary>Returns the conditions that a node inside the test process knows.</summary>
     public IEnumerable<ConditionKind> ConditionsOf(int node) =>
         ((HostedNode)this[node]).Services.GetRequiredService<NodeConditions>().Active.Select(condition => condition.Kind);
+
+    /// <summary>Returns whether the sealer of a node inside the test process must not seal.</summary>
+    public async Task<bool> IsSealingHeld(int node) =>
+        (await ((HostedNode)this[node]).Services.GetRequiredService<IGrainFactory>().GetGrain<IChainGrain>(0).GetEnd()).IsSealingHeld;
+
+    /// <summary>Returns how many other nodes the database of a node inside the test process records.</summary>
+    public async Task<int> CountKnownNodes(int node)
+    {
+        var stored = await ((HostedNode)this[node]).Services.GetRequiredService<IVoteStore>().ReadState();
+        return JsonNode.Parse(stored.State ?? "{}")!["KnownNodes"]?.AsArray().Count ?? 0;
+    }
 
     /// <summary>Mends all links. Finality must return, and every node must have everything that any node has called final.</summary>
     public async Task HealAndVerify()

@@ -121,6 +121,7 @@ public sealed class EveryVerbTests
             new("pay", [key, Address, "1", "--dry-run"], 1), new("send", ["00"], 1),
             new("receipt", [reward], 0, 1) { HasJson = true }, new("verify", [key, "devnet"], 2),
             new("export", [blocks]), new("import", [blocks]), new("backup", [blocks + ".backup"], 1) { IsRestricted = true },
+            new("lost", [Stranger, "--yes"], 1) { IsRestricted = true },
             new("resume", ["--yes"]) { IsRestricted = true }, new("completion", ["bash"]), new("network", ["show"]) { HasJson = true },
         ];
         Assert.Equal(Verbs().Order(StringComparer.Ordinal), steps.Select(step => step.Verb).Order(StringComparer.Ordinal));   // every command is covered

@@ -8,7 +8,7 @@ internal static class ResumeCommand
 {
     private const string Description = """
         Ends the wait of a sealer that may have forgotten its votes, for example after a restore. bloom status says what it
-        waits for. Use it only when all sealers were restored, or the others are lost.
+        waits for. Use it only when all sealers were restored, or the others are lost. If it names a node, bloom lost is safer.
         """;
 
     private const string Risk = """

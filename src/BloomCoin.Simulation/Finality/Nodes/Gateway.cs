@@ -44,6 +44,9 @@ internal sealed class Links
     /// <summary>Sees every new tip of a node.</summary>
     public Action<Silo>? OnTip { get; set; }
 
+    /// <summary>Sees every node that has stored a block of its own miner.</summary>
+    public Action<Silo>? OnSealed { get; set; }
+
     public Guid NewConnectionId() => new(++_connections, 0, 0, new byte[8]);
 }
 
@@ -186,6 +189,7 @@ internal sealed class Gateway : IRelayHost
             IsDialling = Diallers.Exists(dialler => !dialler.Policy.WasTried),
             MissesPeers = missesPeers,
             HasConfiguredPeers = !missesPeers,
+            Dialled = [.. Diallers.Select(dialler => dialler.Describe())],
             IsKeyShared = DuplicateKey.Find(sealers, Node.NodeKey, Silo.Nonce, Time.GetUtcNow()).Any(key => key.MustYield),
             IsClockAhead = ClockDifference.StopsSealer(
                 leads, Network.Rules.MaxSecondsAhead * Second, SealerList.At(Network.Definition!, TipHeight + 1)),
@@ -218,6 +222,8 @@ internal sealed class Dialler(Gateway gateway, Machine peer)
 
     private World World => gateway.Silo.Process.World;
 
+    private bool IsListening => peer.Running is not null && peer.Links.Delay(gateway.Silo.Machine.Number, peer.Number, null) is not null;
+
     public void DialIfDue()
     {
         if (IsConnected) return;
@@ -226,8 +232,11 @@ internal sealed class Dialler(Gateway gateway, Machine peer)
         if (isDue && FindConnection() is null) Dial();
         _held = FindConnection();
         if (_held is not null) Policy.NoteReached();
+        else if (isDue && !IsListening) _due = World.Time.Elapsed + Policy.EndUnansweredAttempt();
         else if (isDue) Pause(connected: TimeSpan.Zero);
     }
+
+    public DialledPeer Describe() => new(peer.Address, IsConnected ? _held!.ToSyncPeer().Name : null);
 
     public void OnRedefined()
     {

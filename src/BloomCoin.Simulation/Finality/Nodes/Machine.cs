@@ -25,6 +25,8 @@ internal sealed class Machine
 
     public string Name => ((char)('A' + Number)).ToString();
 
+    public string Address => $"{Name}:8333";
+
     public PrivateKey Key { get; }
 
     /// <summary>The key that it shows to its peers; null if it has none.</summary>
@@ -32,6 +34,9 @@ internal sealed class Machine
 
     /// <summary>Whether it has its key for sealing too.</summary>
     public bool Seals { get; set; } = true;
+
+    /// <summary>Whether its miner has the key and its chain does not, as while the key reaches a cluster's silos one by one.</summary>
+    public bool OnlyMines { get; set; }
 
     public Links Links { get; }
 
@@ -82,6 +87,9 @@ internal sealed class Machine
     /// <summary>Whether it is down for good.</summary>
     public bool IsGone => _downUntil == TimeSpan.MaxValue;
 
+    /// <summary>Whether it is down until <see cref="Start"/>.</summary>
+    public bool IsStopped { get; private set; }
+
     /// <summary>Its newest silo; null while that does not run.</summary>
     public Silo? Running => Newest is { IsUp: true } ? Newest : null;
 
@@ -103,6 +111,14 @@ internal sealed class Machine
         foreach (var silo in Links.Silos.Where(silo => silo.Machine == this)) silo.Process.Kill();
         _downUntil = down == TimeSpan.MaxValue ? down : _world.Time.Elapsed + down;
     }
+
+    public void Stop()
+    {
+        if (!IsStopped) Crash(TimeSpan.Zero);
+        IsStopped = true;
+    }
+
+    public void Start() => IsStopped = false;
 
     /// <summary>Pauses its silo. If the cluster declares it dead, another one starts, and both run for up to five seconds.</summary>
     public void Pause(TimeSpan duration, bool isDeclaredDead)
@@ -126,7 +142,7 @@ internal sealed class Machine
     {
         if (IsGone) return;
         _world.Time.Schedule(_world.Between(0.2, 1), Supervise);
-        if (Newest?.Process.IsAlive == true || _world.Time.Elapsed < _downUntil) return;
+        if (IsStopped || Newest?.Process.IsAlive == true || _world.Time.Elapsed < _downUntil) return;
         var process = new VirtualProcess(_world, $"{Name}{++_starts}", () => ClockError);
         Links.Silos.RemoveAll(silo => !silo.Process.IsAlive);
         Links.Silos.Add(Newest = new Silo(process, this));

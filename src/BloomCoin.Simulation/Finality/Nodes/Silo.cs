@@ -112,10 +112,11 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         Every(TimeSpan.FromSeconds(1), FollowFile);
         Every(new MempoolLimits().Upkeep, Pool.Upkeep);
         Every(Parameters.BlockTime, Pool.Retry);
-        if (!Machine.Seals) return;
+        if (!Machine.Seals && !Machine.OnlyMines) return;
         while (!Parameters.Definition!.MaySeal(_key.Address)) await Task.Delay(TimeSpan.FromSeconds(1), Time);
         var rules = (SealedRules)Parameters.Rules;
-        await new MinerLoop("its miner", _miner, this, end => new BlockTemplate(end, rules, _key), new MinerFigures(), Time, _log)
+        var settings = _miner with { Key = _key };
+        await new MinerLoop("its miner", settings, this, end => new BlockTemplate(end, rules, _key), new MinerFigures(), Time, _log)
         {
             FirstAttempt = Process.World.Random.Next(100),
         }.Run(CancellationToken.None);
@@ -197,7 +198,12 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
 
     Task<BlockSelection> IMinerHost.SelectForBlock(int maxBytes) => Pool.SelectForBlock(maxBytes);
 
-    Task<AppendReport> IMinerHost.Append(BlockBatch blocks) => Writer.Append(blocks);
+    async Task<AppendReport> IMinerHost.Append(BlockBatch blocks)
+    {
+        var report = await Writer.Append(blocks);
+        if (report.New > 0) Machine.Links.OnSealed?.Invoke(this);
+        return report;
+    }
 
     Task<MergedPhases> IMinerHost.Contribute(int height, string miner, float coherence, byte[] phases) =>
         Task.FromResult(Machine.Links.HasFalsePhases
@@ -248,10 +254,12 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         StartSync();
     });
 
+    void IReplicaHost.RequestReports() => Push(gateway => gateway.ReportSoon());
+
     async Task<SyncStatus> IReplicaHost.ReadSync()
     {
         await Process.Delay(TimeSpan.Zero);
-        return _sync.Status(isRunning: !_syncing.IsCompleted);
+        return _sync.News(isRunning: !_syncing.IsCompleted);
     }
 
     Task<bool> IReplicaHost.HasAddresses() => Task.FromResult(false);

@@ -42,6 +42,14 @@ internal sealed class Database
     /// <summary>Fills this empty database from a backup of another one.</summary>
     public void FillFrom(Database other) => (_history[0], Place) = (other.State with { IsRestored = true }, other.Place + 1);
 
+    /// <summary>Becomes another database, with other contents and in another place.</summary>
+    public void Replace(StoreState state)
+    {
+        _history.Clear();
+        _history.Add(state);
+        (Place, Setbacks) = (Place + 1, Setbacks + 1);
+    }
+
     /// <summary>Loses the last writes.</summary>
     /// <param name="writes">Their number.</param>
     /// <param name="isMarked">Whether the database says that it was restored, as after <c>--restore</c>.</param>

@@ -1,0 +1,160 @@
+namespace BloomCoin.Chain.Finality;
+
+/// <summary>
+/// Decides whether a store may seal and vote with a key (spec/finality 4). A sealer that contradicts a vote that it has forgotten does the
+/// same harm as a liar. So a store votes only while it has reason to know all votes of its key, and everything else waits.
+/// </summary>
+/// <remarks>
+/// A pure state machine. Each writer begins with <see cref="HasTriedNodes"/> false, and only <see cref="Learn"/> and <see cref="Resume"/>
+/// lead to <see cref="Standing.Votes"/>.
+/// </remarks>
+/// <param name="Wait">The stored wait; null if the store has none.</param>
+/// <param name="Suspended">The stored <see cref="FinalityState.SuspendedWait"/>.</param>
+/// <param name="HasTriedNodes">Whether this writer has tried the nodes that it knows. It is never stored.</param>
+internal sealed record VoteMemory(SealerWait? Wait, SealerWait? Suspended, bool HasTriedNodes)
+{
+    /// <summary>How long a start waits for known nodes that do not answer. Nodes dial a silent peer about once a second.</summary>
+    public static readonly TimeSpan LongestTry = TimeSpan.FromSeconds(5);
+
+    public Standing Standing => Wait?.Cause switch
+    {
+        null => HasTriedNodes ? Standing.Votes : Standing.Tries,
+        WaitCause.NewKey => Standing.Tries,
+        WaitCause.SharedKey => Standing.Paused,
+        _ => Standing.Waits,
+    };
+
+    /// <summary>Handles a start with the key that the store records.</summary>
+    /// <remarks>The key may have voted elsewhere while this node was down. A wait that counted from before would miss those votes.</remarks>
+    public VoteMemory StartWithSameKey(DateTimeOffset now) => new(
+        Wait is null ? null : Wait with { Since = now }, Suspended is null ? null : Suspended with { Since = now }, HasTriedNodes: false);
+
+    /// <summary>Handles a start without the key that the store records.</summary>
+    /// <remarks>The key may vote elsewhere, and come back. So the store's record of its votes is no longer complete.</remarks>
+    /// <param name="hasVoted">Whether the store records a vote of the key.</param>
+    /// <param name="now">The time.</param>
+    public VoteMemory StartWithoutKey(bool hasVoted, DateTimeOffset now) =>
+        Begin(Standing == Standing.Waits ? Wait! : new SealerWait(WaitCause.UsedKey, now) { IsKeyNew = !hasVoted });
+
+    /// <summary>Handles a start with a key that the store does not record.</summary>
+    /// <remarks>
+    /// A standby can lack all of the key's recent votes, so finding none proves nothing. Only a key that was no sealer of the store's final
+    /// block may be unused. If such a key waited too, no new network or list could ever cast its first votes.
+    /// </remarks>
+    /// <param name="wasSealer">Whether the key is in the list that has committed the store's final block.</param>
+    /// <param name="now">The time.</param>
+    public VoteMemory StartWithNewKey(bool wasSealer, DateTimeOffset now) => Begin(
+        new SealerWait(Standing == Standing.Waits ? Wait!.Cause : wasSealer ? WaitCause.UsedKey : WaitCause.NewKey, now) { IsKeyNew = true });
+
+    /// <summary>Handles a store that has lost writes or has moved, and a key that another node has too.</summary>
+    /// <remarks>A node cannot tell whether its twin has stopped or is only cut off, so no other cause replaces that pause.</remarks>
+    /// <param name="cause">What has happened.</param>
+    /// <param name="isKeyNew">Whether the key has come to the store at the same time.</param>
+    /// <param name="now">The time.</param>
+    public VoteMemory Suspect(WaitCause cause, bool isKeyNew, DateTimeOffset now) =>
+        Standing == Standing.Paused ? this : Begin(new SealerWait(cause, now) { IsKeyNew = isKeyNew });
+
+    /// <summary>Handles a vote or block of the key that the store does not record.</summary>
+    /// <remarks>There can be more of them than this one. A sealer that waits expects them, and its wait goes on unchanged.</remarks>
+    public VoteMemory SeeOwnSignature(DateTimeOffset now) =>
+        Standing is Standing.Waits or Standing.Paused ? this : Begin(new SealerWait(WaitCause.UsedKey, now));
+
+    /// <summary>Ends a wait or a try if the node has found out enough.</summary>
+    public VoteMemory Learn(Findings found, DateTimeOffset now)
+    {
+        // Two nodes with one key would each take the other's chain, and then both vote.
+        if (found.IsKeyConnected || Standing is Standing.Votes or Standing.Paused) return this;
+
+        // The key may have voted at a standby while this node was down, and the store cannot know that.
+        if (Wait is not { } wait) return this with { HasTriedNodes = found.Contact == PeerContact.Complete || found.HasTriedLongEnough };
+
+        // A sealer that has lost its disk would begin a second chain.
+        if (found.AwaitsChain) return this;
+
+        var isLong = found.Goal == WaitGoal.ChainsOrTimeout && now - wait.Since >= SealerWait.LongestWithoutVotes;
+        if (Standing == Standing.Tries)
+        {
+            if (found.Contact == PeerContact.Trying && !isLong) return this;
+            if (!found.WasKeyUsed) return End(found, isPartial: !found.IsInCharge);
+            return (this with { Wait = wait with { Cause = WaitCause.UsedKey } }).Learn(found, now);
+        }
+
+        // A backup does not know the nodes that came later. They get the time to dial this one.
+        var hasChains = found is { Contact: PeerContact.Complete, HasTriedLongEnough: true };
+        if (found.Goal == WaitGoal.FinalBlock ? found.FinalWithoutKey > wait.NewAfter : hasChains || isLong)
+            return End(found, isPartial: found.Goal == WaitGoal.Chains);
+
+        // The next final block may need a key that has just become a sealer, and its store is no worse than an empty one.
+        var isFirstTerm = wait.IsKeyNew && found is { IsInCharge: true, WasSealer: false, WasKeyUsed: false, HasChainsOfPeers: true };
+        return isFirstTerm ? End(found, isPartial: true) : this;
+    }
+
+    /// <summary>Handles the operator's order to go on. It does not shorten the try after an ordinary start, which ends by itself.</summary>
+    public VoteMemory Resume() => Wait is null ? this : new(null, null, HasTriedNodes: true);
+
+    /// <summary>Handles a new final block.</summary>
+    /// <remarks>
+    /// The key may have voted under the list that an amendment or a <c>parent</c> begins, and the node could not fetch those votes before.
+    /// So a wait that has ended at the stop block goes on.
+    /// </remarks>
+    /// <param name="beginsList">Whether the votes start anew from that block.</param>
+    public VoteMemory SeeFinal(bool beginsList) => beginsList ? new(Wait ?? Suspended, null, HasTriedNodes: false) : this with { Suspended = null };
+
+    private static VoteMemory Begin(SealerWait wait) => new(wait, null, HasTriedNodes: false);
+
+    /// <param name="found">What has ended the wait.</param>
+    /// <param name="isPartial">Whether that relies on the chains of others, which the node cannot follow beyond a stop block yet.</param>
+    private VoteMemory End(Findings found, bool isPartial) => new(null, isPartial && found.HasStopBlock ? Wait : null, HasTriedNodes: true);
+}
+
+/// <summary>The states of <see cref="VoteMemory"/>. The sealer seals and votes only in the first.</summary>
+internal enum Standing
+{
+    /// <summary>The store has reason to know all votes of its key.</summary>
+    Votes,
+
+    /// <summary>Nothing speaks against that, but the sealer has just started, and asks the nodes that it knows.</summary>
+    Tries,
+
+    /// <summary>The store may lack votes, and the sealer waits for its <see cref="WaitGoal"/>.</summary>
+    Waits,
+
+    /// <summary>Another node has had the key at the same time. Only the operator ends this.</summary>
+    Paused,
+}
+
+/// <summary>What a sealer that does not vote has found out. The defaults end nothing.</summary>
+internal sealed record Findings
+{
+    public WaitGoal Goal { get; init; }
+
+    /// <summary>How far the node has come with all nodes that it knows and that the operator has not declared lost.</summary>
+    public PeerContact Contact { get; init; }
+
+    /// <summary>Whether the node has peers, and the chains of all that it dials. Those that its store records do not matter.</summary>
+    public bool HasChainsOfPeers { get; init; }
+
+    /// <summary>Whether a gateway has run for <see cref="VoteMemory.LongestTry"/>.</summary>
+    public bool HasTriedLongEnough { get; init; }
+
+    /// <summary>Whether another node answers that proves this sealer's key.</summary>
+    public bool IsKeyConnected { get; init; }
+
+    /// <summary>Whether the store is empty although the network may have a chain.</summary>
+    public bool AwaitsChain { get; init; }
+
+    /// <summary>Whether the key is in a list in charge of the next block.</summary>
+    public bool IsInCharge { get; init; }
+
+    /// <summary>Whether the key is in the list that has committed the final block.</summary>
+    public bool WasSealer { get; init; }
+
+    /// <summary>Whether the store has a vote or a recent block of the key.</summary>
+    public bool WasKeyUsed { get; init; }
+
+    /// <summary>The date of the final block, if the commits of the other sealers are a quorum; otherwise null.</summary>
+    public DateTimeOffset? FinalWithoutKey { get; init; }
+
+    /// <summary>Whether the best chain has a stop block that is not final.</summary>
+    public bool HasStopBlock { get; init; }
+}

@@ -1,0 +1,212 @@
+using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
+using BloomCoin.Chain.Finality;
+using BloomCoin.Chain.Rules;
+using BloomCoin.Ledger.Storage;
+
+namespace BloomCoin.Ledger.Votes;
+
+/// <summary>
+/// Runs one writer's <see cref="VoteMemory"/>: gathers its inputs from the store, the peers and the operator before each step, and adds its
+/// result to the step's state. Called under the writer's lock, except for <see cref="Status"/>.
+/// </summary>
+/// <param name="key">The sealer's key; null if the node has none.</param>
+/// <param name="voter">The rules of finality, with the stored state.</param>
+/// <param name="time">The clock.</param>
+internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider time)
+{
+    private readonly DateTimeOffset _started = time.GetUtcNow();
+
+    /// <summary>The nodes that the operator has declared lost. A start forgets them, because one may have had the key meanwhile.</summary>
+    private readonly HashSet<string> _lost = [];
+
+    private volatile RecoveryStatus _status = new(Standing.Tries, [], MayLackBlocks: false);
+
+    private WaitCause? _doubt;
+    private bool _hasStarted, _hasTriedNodes, _hasSeenOwnBlock, _isResumed;
+
+    /// <summary>The result of the last stored step. May be read on any thread.</summary>
+    public RecoveryStatus Status => _status;
+
+    /// <summary>Whether the next step records a restore, and so must clear the store's mark.</summary>
+    public bool NotesRestore => _doubt == WaitCause.Restored;
+
+    /// <summary>Notes the store as it is read before the first step, because the node answers queries from then on.</summary>
+    public void Load(StoredFinality stored) => _status = _status with
+    {
+        MayLackBlocks = key is not null && (stored.IsRestored || voter.State is { Wait: not null } or { KnownNodes.Count: > 0 }),
+    };
+
+    /// <summary>Lets the next step begin a wait. A restore replaces any other cause, because its mark must be cleared.</summary>
+    public void Suspect(WaitCause cause) => _doubt = cause == WaitCause.Restored ? cause : _doubt ?? cause;
+
+    /// <summary>Notes a block of the own key that came from another node.</summary>
+    /// <remarks>A newer block is that of a twin, which the guard against one key on two nodes handles.</remarks>
+    public void NoteOwnBlock(NetworkDefinition network, StoredBlock block) => _hasSeenOwnBlock |= voter.State.Wait is not null
+        || (DateTimeOffset.FromUnixTimeSeconds(block.Block.Header.Timestamp) <= _started + SealerWait.ClockMargin
+            && SealerList.At(network, block.Height) is not null);
+
+    /// <summary>Lets the next step end the sealer's wait.</summary>
+    public void Resume() => _isResumed = true;
+
+    /// <summary>Stops waiting for one node, and returns false if the sealer neither waits for it nor has stopped that already.</summary>
+    public bool DeclareLost(string node)
+    {
+        if (Status.Standing == Standing.Waits && Status.Awaited.Contains(node)) _lost.Add(node);
+        return _lost.Contains(node);
+    }
+
+    /// <summary>Returns the state from which the next step is decided, and whether the sealer may vote in that step.</summary>
+    /// <param name="network">The definition of the step.</param>
+    /// <param name="tree">The stored blocks.</param>
+    /// <param name="news">The news of peers.</param>
+    /// <param name="awaitsChain">See <see cref="Findings.AwaitsChain"/>.</param>
+    public async Task<Assessment> Assess(NetworkDefinition network, IBlockTree tree, PeerNews news, bool awaitsChain)
+    {
+        var (state, now) = (voter.State, time.GetUtcNow());
+        var memory = new VoteMemory(state.Wait, state.SuspendedWait, _hasTriedNodes);
+        var isKeyNew = key is not null && key != state.Key;
+        if (isKeyNew)
+        {
+            // A node that has followed a network without votes has nothing to forget.
+            var isSafe = !network.HasVotes && tree.Tip.Height > 0 && state.Wait is null;
+            if (!isSafe) memory = memory.StartWithNewKey(WasSealer(network, state), now);
+            state = state with { Key = key, OwnPrepare = null, OwnCommit = null };
+        }
+        else if (!_hasStarted && state.Key is not null)
+        {
+            memory = key is null ? memory.StartWithoutKey(HasVoted(state), now) : memory.StartWithSameKey(now);
+        }
+
+        if (_doubt is { } cause && state.Key is not null) memory = memory.Suspect(cause, isKeyNew, now);
+        if (_hasSeenOwnBlock) memory = memory.SeeOwnSignature(now);
+        if (_isResumed && key is not null) memory = memory.Resume();
+        if (!network.HasVotes) memory = memory with { HasTriedNodes = true };
+        if (key is not null && memory.Standing != Standing.Votes)
+        {
+            var found = await Examine(network, state with { Wait = memory.Wait }, tree, news.Under(network, memory.Wait));
+            memory = memory.Learn(found with { AwaitsChain = awaitsChain }, now);
+        }
+
+        return new Assessment(With(state, memory), memory, MayVote: key is not null && memory.Standing == Standing.Votes);
+    }
+
+    /// <summary>Adds to a decided step what it means for the wait, and whom a later writer must ask.</summary>
+    public Assessment Conclude(NetworkDefinition network, Assessment before, FinalityStep step, PeerNews news)
+    {
+        var (state, memory, now) = (step.State, before.Memory, time.GetUtcNow());
+        if (step.StaysFinal is not null || state.Final != before.State.Final) memory = memory.SeeFinal(step.StaysFinal is not null);
+        if (step.HasFoundOwnVote) memory = memory.SeeOwnSignature(now);
+
+        // A sealer that does not vote must not forget the nodes that it waits for, and strangers must not add to them.
+        var known = key is not null && memory.Standing != Standing.Votes ? voter.State.KnownNodes : Record(network, step, news, now);
+        state = With(state, memory);
+        return before with { State = ReferenceEquals(state.KnownNodes, known) ? state : state with { KnownNodes = known }, Memory = memory };
+    }
+
+    /// <summary>Takes over a step that is stored.</summary>
+    public void Apply(NetworkDefinition network, Assessment step, PeerNews news, bool awaitsChain)
+    {
+        var (state, standing) = (step.State, step.Memory.Standing);
+        (_hasStarted, _hasTriedNodes, _doubt, _hasSeenOwnBlock, _isResumed) = (true, step.Memory.HasTriedNodes, null, false, false);
+        if (standing == Standing.Votes && state.SuspendedWait is null) _lost.Clear();
+        var isHeld = key is { } own && standing is Standing.Tries or Standing.Waits && state.IsSealer(network, own);
+        var awaited = isHeld ? new Witnesses(network, state, news, _lost).ListAwaited() : [];
+        var mayLackBlocks = isHeld && (standing == Standing.Waits || awaited.Count > 0 || (awaitsChain && state.Wait is not null));
+        _status = new RecoveryStatus(standing, awaited, mayLackBlocks)
+        {
+            IsKeyConnected = isHeld && network.HasVotes && news.IsConnected(key!.Value),
+        };
+    }
+
+    /// <summary>Returns whether some sealer is needed for every quorum, so that any node can be the only one with a final block.</summary>
+    public static bool IsEveryNodeAWitness(IReadOnlyList<SealerList> inCharge) => inCharge.Any(list => list.MayFail == 0);
+
+    private static FinalityState With(FinalityState state, VoteMemory memory) =>
+        (state.Wait, state.SuspendedWait) == (memory.Wait, memory.Suspended)
+            ? state
+            : state with { Wait = memory.Wait, SuspendedWait = memory.Suspended };
+
+    private static bool HasVoted(FinalityState state) => state is not { OwnPrepare: null, OwnCommit: null };
+
+    /// <summary>Returns the list that has committed the final block. The state lacks it after an amendment.</summary>
+    private static SealerList? FinalListOf(NetworkDefinition network, FinalityState state) =>
+        state.FinalList ?? (state.Final.Height == 0 ? null : SealerList.At(network, state.Final.Height));
+
+    private bool WasSealer(NetworkDefinition network, FinalityState state) => FinalListOf(network, state)?.Contains(key!.Value) == true;
+
+    private async Task<Findings> Examine(NetworkDefinition network, FinalityState state, IBlockTree tree, PeerNews news)
+    {
+        var (own, lists) = (key!.Value, state.ScopeAt(tree.Tip).InCharge(network, tree.Tip.Height + 1));
+        var witnesses = new Witnesses(network, state, news, _lost);
+
+        // A block with a quorum that the node lacks is in a chain that it has not got, whoever has answered.
+        var hasDialled = witnesses.HaveDialledAnswered && voter.Wanted is null && !news.HasRefusedBlocks;
+        var found = new Findings
+        {
+            Goal = SealerWait.GetGoal(own, lists),
+            Contact = hasDialled && witnesses.HaveKnownAnswered ? PeerContact.Complete
+                : news.Contact == PeerContact.Trying ? PeerContact.Trying : PeerContact.Partial,
+            HasChainsOfPeers = hasDialled && news.Examined.Count > 0,
+            HasTriedLongEnough = news.HasTriedLongEnough,
+            IsKeyConnected = network.HasVotes && news.IsConnected(own),
+            IsInCharge = lists.Any(list => list.Contains(own)),
+            WasSealer = WasSealer(network, state),
+        };
+        if (state.Wait is not { } wait) return found;
+        return found with
+        {
+            WasKeyUsed = (wait.IsKeyNew || wait.Cause == WaitCause.NewKey) && found.Contact != PeerContact.Trying
+                && await WasKeyUsed(network, state, tree),
+            FinalWithoutKey = await FindFinalWithoutKey(network, state, tree),
+            HasStopBlock = voter.Stops is { } stops && await stops.Find(network, state.Final, tree.Tip) is not null,
+        };
+    }
+
+    /// <summary>Looks for the key in the stored votes and blocks. Votes for blocks far below the final one bind nobody any more.</summary>
+    private async Task<bool> WasKeyUsed(NetworkDefinition network, FinalityState state, IBlockTree tree) =>
+        HasVoted(state) || state.Prepares.Append(state.Commits).Any(stored => stored?.Keys.Contains(key!.Value) == true)
+        || (SealerSchedule.Of(network).FirstHeight is { } first
+            && await tree.HasBlockOf(key!.Value, Math.Max(first, state.Final.Height - SealerHistory.Length)));
+
+    /// <remarks>A stop block has its commits in the amendment's proof.</remarks>
+    private async Task<DateTimeOffset?> FindFinalWithoutKey(NetworkDefinition network, FinalityState state, IBlockTree tree) =>
+        (state.Commits ?? network.Amendments.LastOrDefault(proof => proof.Block == state.Final.Hash)?.Commits) is { } commits
+        && FinalListOf(network, state)?.IsQuorum(commits.Keys.Where(other => other != key)) == true
+        && await tree.Find(state.Final.Hash) is { } final
+            ? DateTimeOffset.FromUnixTimeSeconds(final.Timestamp)
+            : null;
+
+    /// <summary>Returns the known nodes after a step. Where the other sealers are a quorum, only they matter, and only to a sealer.</summary>
+    private IReadOnlyList<KnownNode>? Record(NetworkDefinition network, FinalityStep step, PeerNews news, DateTimeOffset now)
+    {
+        var lists = step.State.ScopeAt(step.Tip).InCharge(network, step.Tip.Height + 1);
+        var isSealer = key is { } own && network.MaySeal(own);
+        var recordsAll = IsEveryNodeAWitness(lists) || (isSealer && lists.Count == 0);
+        if (!recordsAll && !isSealer) return null;
+        var known = voter.State.KnownNodes;
+        if (_lost.Count > 0 && new Witnesses(network, step.State, news, _lost) is var witnesses && known?.Any(witnesses.IsLost) == true)
+            known = [.. known.Where(node => !witnesses.IsLost(node))];
+        if (!recordsAll && known?.All(node => IsSealer(node.Name)) == false) known = [.. known.Where(node => IsSealer(node.Name))];
+        var connected = news.Examined.Where(name => (recordsAll || IsSealer(name)) && !_lost.Contains(name));
+        return KnownNode.Update(known, [.. connected.Select(name => new KnownNode(name, now) { Address = news.FindAddress(name) })]);
+
+        bool IsSealer(string name) => Hash256.TryParse(name, out var other) && network.MaySeal(other);
+    }
+}
+
+/// <summary>A state of finality with its <see cref="VoteMemory"/>.</summary>
+/// <param name="State">The state, whose wait is that of the memory.</param>
+/// <param name="Memory">The memory.</param>
+/// <param name="MayVote">Whether the sealer may vote in the step.</param>
+internal sealed record Assessment(FinalityState State, VoteMemory Memory, bool MayVote);
+
+/// <summary>Where a sealer stands, for its miner and its operator.</summary>
+/// <param name="Standing">The state of its <see cref="VoteMemory"/>.</param>
+/// <param name="Awaited">The nodes whose chains it lacks while it tries or waits.</param>
+/// <param name="MayLackBlocks">Whether the node knows that others may have later final blocks.</param>
+internal sealed record RecoveryStatus(Standing Standing, IReadOnlyList<string> Awaited, bool MayLackBlocks)
+{
+    /// <inheritdoc cref="Findings.IsKeyConnected"/>
+    public bool IsKeyConnected { get; init; }
+}
