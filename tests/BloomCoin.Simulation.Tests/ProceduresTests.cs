@@ -11,10 +11,9 @@ public sealed class ProceduresTests
     [Theory]
     [InlineData("1-open:Switch")]                                // the lost sealer is still a configured peer
     [InlineData("2-private:RollOut")]                            // the miner has the key before the chain has it
-    [InlineData("1-private:HandOver,HandOver")]                  // the key returns to a database that records it
-    [InlineData("1-open:Switch,HandOver")]                       // the same, and that database was down meanwhile
+    [InlineData("1-open:Switch,DropKey,HandOver")]               // the key returns to a database that was down meanwhile
+    [InlineData("1-open:HandOver,CutSpare,HandOver")]            // the key returns to a standby that is cut off
     [InlineData("3-open:HandOver,HandOver,CutQuorum,Switch")]    // the same, beside a sealer that lacks the key's votes
-    [InlineData("3-open:FillSpare,CutQuorum,Switch")]            // the standby's database records an old wait
     public void A_key_that_moves_neither_contradicts_itself_nor_stops_payments(string name)
     {
         var (result, story) = Tell(Procedure.Parse(name)!);

@@ -132,8 +132,8 @@ internal sealed class Rehearsal : IDisposable
 
     private void MoveKey(Step step)
     {
-        if (step == Step.HandOver) StartStandby(_holder);
-        else Stop(_holder);
+        if (step != Step.HandOver) Stop(_holder);
+        else if (_holder.Node is { Seals: true } or { IsStopped: true }) StartStandby(_holder);
         (_holder, _spare) = (_spare, _holder);
         foreach (var node in _sealers.Append(_shop).Where(node => !node.Dials.Contains(_holder.Node))) node.Dials.Add(_holder.Node);
         if (step == Step.RollOut)
