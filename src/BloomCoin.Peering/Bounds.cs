@@ -47,13 +47,17 @@ public static class Bounds
     // Further requests are dropped. Tests: AnswerTests.
     public const int RequestsPerPeer = 32;
 
-    /// <summary>The transactions that are requested from one peer. A trusted peer may be the only one that has a burst.</summary>
-    // Tests: FetchingTests.
+    /// <summary>The transactions that are requested from one peer or key. A trusted one may be the only one that has a burst.</summary>
+    // Tests: FetchingTests, TransactionSpreadTests.
     public const int WantedPerPeer = Inventory, WantedPerTrusted = 4 * Inventory;
 
     /// <summary>The requested transactions from which on announcements of strangers are ignored. Other peers may double them.</summary>
     // Memory: 20 MB of a gateway. Tests: FetchingTests.
     public const int Wanted = 10 * Inventory;
+
+    /// <summary>The transactions that are requested from a key of the network, however many other peers have announced.</summary>
+    // Memory: 200 KB of a gateway for each connected key. Tests: TransactionSpreadTests.
+    public const int WantedReservedPerKey = Inventory / 5;
 
     /// <summary>The transactions at which a line for the mempool is full. Those that were requested before still join it.</summary>
     public const int InboxOfStrangers = 2 * Inventory / 5, InboxOfOthers = WantedPerTrusted;

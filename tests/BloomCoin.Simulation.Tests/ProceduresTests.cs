@@ -33,7 +33,7 @@ public sealed class ProceduresTests
     [Theory, Trait("Needs", "Time")]
     [InlineData("1-open:CutQuorum,Switch", FaultModel.Lost)]
     [InlineData("1-private:LoseDisk", FaultModel.Empty)]
-    [InlineData("3-open:Switch,CutQuorum,Switch", FaultModel.Unmarked)]
+    [InlineData("1-open:Switch,CutQuorum,Switch", FaultModel.Unmarked)]
     public void The_cases_of_the_fault_model_do_revert_payments(string name, string named)
     {
         var (result, story) = Tell(Procedure.Parse(name)!);

@@ -64,9 +64,6 @@ public abstract class TransactionPeer(SendLimits limits, TimeProvider time)
     /// </summary>
     public int Wanted { get; internal set; }
 
-    /// <summary>Whether <see cref="Wanted"/> is below its limit. Further announcements are ignored.</summary>
-    internal bool MayWantMore => Wanted < (Rank.IsTrusted() ? Bounds.WantedPerTrusted : Bounds.WantedPerPeer);
-
     /// <summary>When the peer last delivered a requested transaction. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
     internal long LastDelivery { get; set; }
 

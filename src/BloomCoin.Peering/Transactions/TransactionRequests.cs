@@ -31,6 +31,9 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     private readonly Lock _lock = new();
     private readonly Dictionary<Hash256, WantedTransaction> _wanted = [];
 
+    /// <summary>The sum of <see cref="TransactionPeer.Wanted"/> over the connections of each key, while that is not 0.</summary>
+    private readonly Dictionary<Hash256, int> _wantedOfKey = [];
+
     /// <summary>The transactions to request from each peer, in the order of its announcements, so that parents come first.</summary>
     private readonly OrderedDictionary<TransactionPeer, LinkedList<WantedTransaction>> _unasked = [];
 
@@ -52,11 +55,10 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     {
         lock (_lock)
         {
-            var most = peer.Rank == PeerRank.Stranger ? Bounds.Wanted : 2 * Bounds.Wanted;
             foreach (var id in Hash256.Split(peer.IsIgnored ? [] : txids))
             {
                 if (_wanted.TryGetValue(id, out var wanted)) AddAnnouncer(wanted, peer);
-                else if (peer.MayWantMore && _wanted.Count < most) Want(new WantedTransaction(id, peer));
+                else if (MayWantMore(peer) && HasRoomInTable(peer)) Want(new WantedTransaction(id, peer));
             }
 
             Acknowledge(peer, txids.Length / Hash256.Length);
@@ -133,7 +135,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
         lock (_lock)
         {
             if (FindDelivered(txid) is not { } wanted) return;
-            wanted.From.Wanted--;
+            CountWanted(wanted.From, -1);
             wanted.Repeat();
             Want(wanted);
         }
@@ -248,7 +250,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     {
         var first = wanted.From;
         wanted.AddAnnouncer(peer);
-        if (wanted.Place.List is not { } queue || first.Rank.IsChosen() || !peer.Rank.IsChosen() || !peer.MayWantMore) return;
+        if (wanted.Place.List is not { } queue || first.Rank.IsChosen() || !peer.Rank.IsChosen() || !MayWantMore(peer)) return;
         queue.Remove(wanted.Place);
         if (queue.Count == 0) _unasked.Remove(first);
         Remove(wanted);
@@ -256,10 +258,26 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
         Want(wanted);
     }
 
+    /// <summary>A key could multiply a bound for each connection by opening more of them, so all its connections share one.</summary>
+    private bool MayWantMore(TransactionPeer peer) => WantedOf(peer) < (peer.Rank.IsTrusted() ? Bounds.WantedPerTrusted : Bounds.WantedPerPeer);
+
+    /// <summary>Other peers could fill the table with invented txids, so each key of the network has a part that nobody can take.</summary>
+    private bool HasRoomInTable(TransactionPeer peer) =>
+        _wanted.Count < (peer.Rank == PeerRank.Stranger ? Bounds.Wanted : 2 * Bounds.Wanted)
+        || (peer.Key is not null && peer.Rank.IsTrusted() && WantedOf(peer) < Bounds.WantedReservedPerKey);
+
+    private int WantedOf(TransactionPeer peer) => peer.Key is { } key ? _wantedOfKey.GetValueOrDefault(key) : peer.Wanted;
+
+    private void CountWanted(TransactionPeer peer, int change)
+    {
+        peer.Wanted += change;
+        if (peer.Key is { } key && (_wantedOfKey[key] = _wantedOfKey.GetValueOrDefault(key) + change) == 0) _wantedOfKey.Remove(key);
+    }
+
     private void Want(WantedTransaction wanted)
     {
         _wanted[wanted.Id] = wanted;
-        wanted.From.Wanted++;
+        CountWanted(wanted.From, 1);
         if (!_unasked.TryGetValue(wanted.From, out var queue)) _unasked.Add(wanted.From, queue = new());
         queue.AddLast(wanted.Place);
     }
@@ -273,7 +291,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     private void Remove(WantedTransaction wanted)
     {
         _wanted.Remove(wanted.Id);
-        wanted.From.Wanted--;
+        CountWanted(wanted.From, -1);
         Acknowledge(wanted.From, 0);
     }
 }
@@ -303,9 +321,11 @@ internal sealed class WantedTransaction(Hash256 id, TransactionPeer from)
     public bool HasOthers => _others is { Count: > 0 };
 
     /// <summary>Records another peer that announced the transaction, in the order of ranks.</summary>
+    /// <remarks>One key could take all places with its connections, and then never deliver. So it has one place beside the request.</remarks>
     public void AddAnnouncer(TransactionPeer peer)
     {
-        if (peer == From || _others?.Contains(peer) == true) return;
+        if (peer == From || _others?.Exists(other => other == peer || (other.IsOpen && peer.Key is { } key && other.Key == key)) == true)
+            return;
         _others ??= [];
         _others.Insert(_others.FindLastIndex(other => other.Rank <= peer.Rank) + 1, peer);
         if (_others.Count > MaxOthers) _others.RemoveAt(MaxOthers);

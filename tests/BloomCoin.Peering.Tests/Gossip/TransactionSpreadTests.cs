@@ -204,6 +204,43 @@ public sealed class TransactionSpreadTests
         Assert.True(_spread.NoteSender(txid, ConnectSealer(DoubleSha256.Of("other"u8), links: [])));
     }
 
+    [Theory, InlineData(1), InlineData(8)]
+    public async Task Keys_that_announce_invented_txids_on_many_connections_leave_another_key_its_part(int keys)
+    {
+        var requests = new TransactionRequests(txids => Task.FromResult<byte[]?>(txids), _time);
+        foreach (var key in Invent(keys))
+        {
+            for (var connection = 0; connection < 7; connection++) requests.Announced(ConnectSealer(key, []), Hash256.Join(Invent(5_000)));
+        }
+
+        Assert.Equal(Math.Min(keys * Bounds.WantedPerTrusted, 2 * Bounds.Wanted) + (Math.Max(0, keys - 5) * Bounds.WantedReservedPerKey),
+            requests.Count);
+        var (honest, payments) = (ConnectSealer(Invent(1)[0], []), Invent(10));
+        requests.Announced(honest, Hash256.Join(payments));
+        await requests.AskForNew();
+        Assert.Equal(payments, honest.Requested);
+    }
+
+    [Fact]
+    public async Task A_key_that_announces_a_payment_first_on_many_connections_cannot_hide_another_announcer()
+    {
+        var requests = new TransactionRequests(txids => Task.FromResult<byte[]?>(txids), _time);
+        var (liar, honest, payment) = (Invent(1)[0], ConnectSealer(Invent(1)[0], []), Invent(1)[0]);
+        for (var connection = 0; connection < 32; connection++) requests.Announced(ConnectSealer(liar, []), payment.ToArray());
+        requests.Announced(honest, payment.ToArray());
+
+        for (var request = 0; request < 3; request++)
+        {
+            await requests.AskForNew();
+            _time.Advance(TransactionRequests.PatienceWithOthers);
+            requests.Expire();
+        }
+
+        Assert.Equal([payment], honest.Requested);
+    }
+
+    private Hash256[] Invent(int count) => [.. Enumerable.Range(0, count).Select(_ => DoubleSha256.Of(BitConverter.GetBytes(_made++)))];
+
     private Peer ConnectSealer(Hash256 key, HashSet<Hash256> links)
     {
         var peer = new Peer(PeerRank.Sealer, _time) { Sealer = (key, links) };
@@ -221,7 +258,7 @@ public sealed class TransactionSpreadTests
     /// <summary>Runs the next round with new transactions.</summary>
     private Hash256[] Pay(int count)
     {
-        Hash256[] txids = [.. Enumerable.Range(0, count).Select(_ => DoubleSha256.Of(BitConverter.GetBytes(_made++)))];
+        var txids = Invent(count);
         _time.Advance(BatchPace.Interval);
         _spread.Add(Hash256.Join(txids), source: null, again: false);
         _spread.Announce();
