@@ -8,8 +8,9 @@ public sealed class ReleasedLinksTests
 {
     public static TheoryData<string> Pages =>
     [
-        "deploy/azure/README.md", "deploy/kubernetes/README.md", "docs/bloom.md", "docs/configuration.md", "docs/getting-started.md",
-        "docs/install.md", "docs/operations.md", "docs/own-network.md", "docs/platforms.md", "docs/security.md", "docs/upgrading.md",
+        "deploy/azure/README.md", "deploy/kubernetes/README.md", "docs/bloom.md", "docs/conditions.md", "docs/configuration.md",
+        "docs/getting-started.md", "docs/install.md", "docs/operations.md", "docs/own-network.md", "docs/platforms.md", "docs/recovery.md",
+        "docs/security.md", "docs/upgrading.md",
     ];
 
     /// <summary>The sections that released alerts, messages and scripts name.</summary>
@@ -26,7 +27,7 @@ public sealed class ReleasedLinksTests
         { "docs/operations.md", "run-a-silo-as-a-service" },
     };
 
-    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.6.0.</summary>
+    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.7.0.</summary>
     public static TheoryData<string> Runbooks =>
     [
         "bloomcallsslow", "bloomdeepreorganisation", "bloomfilesnearlimit", "bloominternalerrors", "bloommanybans", "bloommanyviolations",
