@@ -2,6 +2,8 @@ using System.Text.RegularExpressions;
 using BloomCoin.Testing;
 using BloomCoin.Testing.Processes;
 
+[assembly: Trait("Part", "Shipping")]
+
 namespace BloomCoin.Benchmarks.Tests;
 
 /// <summary>Starts the program of <c>./dev bench</c>. The tests are in one class, so that only one benchmark runs at a time.</summary>
@@ -46,7 +48,7 @@ public sealed partial class BenchmarkTests
 
     [Theory]
     [InlineData("no-such-benchmark")]
-    [InlineData("join", Smoke)]   // its full size takes hours
+    [InlineData("disk", Smoke)]   // it has only its full size
     public async Task A_name_that_cannot_run_is_rejected(params string[] arguments)
     {
         await using var bench = ChildProcess.StartCommand("bench", ["dotnet", Program, List, .. arguments]);

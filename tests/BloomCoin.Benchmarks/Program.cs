@@ -50,37 +50,37 @@ Benchmark[] benchmarks =
         await kernels.MeasureShort<ClaimBenchmark>();
         await kernels.MeasureShort<KuramotoBenchmark>();
     }, Smoke.Alone),
-    new("costly-blocks", CostlyBlockBenchmark.Run),
+    new("costly-blocks", CostlyBlockBenchmark.Run, Smoke.Alone),
     new("phase-path", async () =>
     {
         await kernels.MeasureShort<HeightBenchmark>();
         await PhasePathBenchmark.Run();
     }, Smoke.WithPostgreSql),
-    new("acknowledgement", AcknowledgementBenchmark.Run),
+    new("acknowledgement", AcknowledgementBenchmark.Run, Smoke.WithPostgreSql),
     new("sync", SyncBenchmark.Run, Smoke.WithPostgreSql),
-    new("long-sync", LongSyncBenchmark.Run),
-    new("history", HistoryBenchmark.Run),
+    new("long-sync", LongSyncBenchmark.Run, Smoke.Alone),
+    new("history", HistoryBenchmark.Run, Smoke.WithPostgreSql),
     new("disk", DiskBenchmark.Run),
     new("aged", AgedBenchmark.Run, Smoke.WithPostgreSql),
-    new("questions", QuestionsBenchmark.Run),
-    new("startup", StartupBenchmark.Run),
-    new("bloom", BloomBenchmark.Run),
-    new("tip", TipBenchmark.Run),
-    new("serving", ServingBenchmark.Run),
-    new("cold-serving", ColdServingBenchmark.Run),
+    new("questions", QuestionsBenchmark.Run, Smoke.WithPostgreSql),
+    new("startup", StartupBenchmark.Run, Smoke.WithPostgreSql),
+    new("bloom", BloomBenchmark.Run, Smoke.Alone),
+    new("tip", TipBenchmark.Run, Smoke.Alone),
+    new("serving", ServingBenchmark.Run, Smoke.Alone),
+    new("cold-serving", ColdServingBenchmark.Run, Smoke.WithPostgreSql),
     new("receive", () => ReceiveBenchmark.Run(isQuick)),
-    new("idle", IdleBenchmark.Run),
+    new("idle", IdleBenchmark.Run, Smoke.Alone),
     new("accept", AcceptBenchmark.Run),
-    new("cluster", ClusterBenchmark.Run),
+    new("cluster", ClusterBenchmark.Run, Smoke.WithPostgreSql),
     new("scale", ScaleBenchmark.Run, Smoke.WithPostgreSql),
-    new("balance", BalanceBenchmark.Run),
-    new("relay", RelayBenchmark.Run),
+    new("balance", BalanceBenchmark.Run, Smoke.WithPostgreSql),
+    new("relay", RelayBenchmark.Run, Smoke.WithPostgreSql),
     new("latency", LatencyBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["finality", "lasting"] },
     new("burst", () => ThroughputBenchmark.RunBurst(Environment.GetEnvironmentVariable("BLOOM_BENCH_SEALERS")), Smoke.Alone),
     new("busy", BusyBenchmark.Run),
     new("payments", () => ThroughputBenchmark.RunStores(Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE")), Smoke.WithPostgreSql),
-    new("join", JoinBenchmark.Run),
-    new("wallet", WalletBenchmark.Run),
+    new("join", JoinBenchmark.Run, Smoke.Alone),
+    new("wallet", WalletBenchmark.Run, Smoke.Alone),
 ];
 
 var offered = Array.FindAll(benchmarks, benchmark => !Sizes.IsSmoke || benchmark.Smoke != Smoke.None);

@@ -40,5 +40,9 @@ internal static class Sizes
     /// <summary>Limits cases that run the same code to the last one.</summary>
     public static T[] Cases<T>(params T[] cases) => IsSmoke ? cases[^1..] : cases;
 
-    private static int Limit(int size, int limit) => IsSmoke ? Math.Min(size, limit) : size;
+    /// <summary>Limits a rising series of sizes to the smallest one.</summary>
+    public static int[] Series(params int[] sizes) => IsSmoke ? sizes[..1] : sizes;
+
+    /// <summary>Limits a size of no other kind.</summary>
+    public static int Limit(int size, int limit) => IsSmoke ? Math.Min(size, limit) : size;
 }

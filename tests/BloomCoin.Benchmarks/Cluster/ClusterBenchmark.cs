@@ -21,7 +21,7 @@ internal static class ClusterBenchmark
 
     private const string Phases = "PHASE", Headers = "GET_HEADERS, 100 each";
 
-    private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(4), Measured = TimeSpan.FromSeconds(8);
+    private static readonly TimeSpan Warmup = Sizes.Seconds(4), Measured = Sizes.Seconds(8);
 
     private static readonly HttpClient Http = new();
 
@@ -31,7 +31,7 @@ internal static class ClusterBenchmark
         Console.WriteLine("|---|---|---|---|---|---|");
         await using var server = PostgreSqlServer.Durable();
         var baselines = new Dictionary<string, double>(StringComparer.Ordinal);
-        foreach (var count in new[] { 1, 2, 4 })
+        foreach (var count in Sizes.Series(1, 2, 4))
         {
             using var run = await BenchSilos.Start(
                 server, count, "--Bloom:Gateway:RateLimits:PHASE=0", "--Bloom:Gateway:RateLimits:GET_HEADERS=0");

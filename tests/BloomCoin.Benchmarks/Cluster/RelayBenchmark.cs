@@ -17,7 +17,9 @@ internal static class RelayBenchmark
     /// <summary>The target: the 99th percentile in milliseconds.</summary>
     private const int Mark = 20;
 
-    private const int PeersOfEach = 8, Warmup = 500, Measured = 1_000;
+    private const int PeersOfEach = 8;
+
+    private static readonly int Warmup = Sizes.Runs(500), Measured = Sizes.Runs(1_000);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20), Patience = TimeSpan.FromSeconds(30);
 
@@ -30,7 +32,8 @@ internal static class RelayBenchmark
         await Store("store alone, SQLite", chain, null);
         Print("one silo on SQLite, its other peers", await Relay(chain, null, 1));
         await Store("store alone, PostgreSQL", chain, server);
-        foreach (var gateways in new[] { 2, 4 }) Print($"{gateways} gateways and PostgreSQL, the peers of the other gateways", await Relay(chain, server, gateways));
+        foreach (var gateways in Sizes.Series(2, 4))
+            Print($"{gateways} gateways and PostgreSQL, the peers of the other gateways", await Relay(chain, server, gateways));
     }
 
     private static async Task Store(string way, BenchChain chain, PostgreSqlServer? server)

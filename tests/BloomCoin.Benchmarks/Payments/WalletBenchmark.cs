@@ -10,8 +10,9 @@ namespace BloomCoin.Benchmarks.Payments;
 /// <remarks>The baseline of joining is an order with a fixed fee, for which the wallet joins 999 coins at a time, as 0.5.0 did.</remarks>
 internal static class WalletBenchmark
 {
-    private const int Orders = 200, SmallCoins = 60_000;
     private const ulong Coin = Constants.UnitsPerBloom;
+
+    private static readonly int Orders = Sizes.Limit(200, 2), Payees = Sizes.Payments(2000), SmallCoins = Sizes.Coins(60_000);
 
     public static async Task Run()
     {
@@ -20,14 +21,16 @@ internal static class WalletBenchmark
         using var supplier = PrivateKey.Generate();
         var small = new Payee(supplier.Address, 1000);
         var single = Enumerable.Repeat(new WalletOrder(small), Orders).ToList();
-        Console.WriteLine($"{Orders} orders, 1 coin: {Orders / await Time(coins: 1, single):0} payees a second");
-        Console.WriteLine($"{Orders} orders, {Orders} coins: {Orders / await Time(Orders, single):0} payees a second");
-        Console.WriteLine($"1 order for 2000: {2000 / await Time(coins: 1, [new(Enumerable.Repeat(small, 2000))]):0} payees a second");
+        Console.WriteLine("| load | result |\n|---|---|");
+        foreach (var coins in Sizes.Cases(1, Orders))
+            Console.WriteLine($"| {Orders} orders, coins: {coins} | {Orders / await Time(coins, single):0} payees a second |");
+        var forMany = await Time(coins: 1, [new(Enumerable.Repeat(small, Payees))]);
+        Console.WriteLine($"| 1 order for {Payees} | {Payees / forMany:0} payees a second |");
 
-        var large = new WalletOrder(small with { Amount = (SmallCoins - 100) * Coin });
+        var large = new WalletOrder(small with { Amount = (ulong)(SmallCoins - 100) * Coin });
         var parallel = await Time(SmallCoins, [large]);
         var chained = await Time(SmallCoins, [large with { Fee = PaymentFee.Fixed(Payment.MaxLength) }]);
-        Console.WriteLine($"{SmallCoins} coins: {parallel:0.0} s; with large joins {chained:0.0} s; ratio {chained / parallel:0.0}");
+        Console.WriteLine($"| {SmallCoins} coins | {parallel:0.0} s; with large joins {chained:0.0} s; ratio {chained / parallel:0.0} |");
 
         // Returns the seconds in which a new key with some coins pays all orders at once.
         async Task<double> Time(int coins, List<WalletOrder> orders)

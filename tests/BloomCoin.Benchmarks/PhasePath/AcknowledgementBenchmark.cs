@@ -16,9 +16,13 @@ namespace BloomCoin.Benchmarks.PhasePath;
 /// </summary>
 internal static class AcknowledgementBenchmark
 {
-    private const int BatchSize = PhaseBatch.MaxCount, Rounds = 400, WarmupRounds = 200, ManyPeers = 1_000, SparseRate = 500;
+    private const int BatchSize = PhaseBatch.MaxCount, SparseRate = 500, MaxConnections = 2_000;
 
-    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20), Warmup = TimeSpan.FromSeconds(4), Measured = TimeSpan.FromSeconds(5), Patience = TimeSpan.FromSeconds(30);
+    private static readonly int Rounds = Sizes.Runs(400), WarmupRounds = Sizes.Runs(200), ManyPeers = Sizes.Peers(1_000);
+
+    private static readonly TimeSpan Warmup = Sizes.Seconds(4), Measured = Sizes.Seconds(5);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(20), Patience = TimeSpan.FromSeconds(30);
 
     public static async Task Run()
     {
@@ -31,13 +35,16 @@ internal static class AcknowledgementBenchmark
             baseline = await ShowFlatOut("bare server", bare.Port, null, null);
         }
 
-        using (var silo = await Start(null)) await Show("one silo", silo, baseline);
-        await using var server = PostgreSqlServer.Durable();
-        using (var silos = await Start(server)) await Show("a gateway and a compute silo", silos, baseline);
+        await using var postgreSql = PostgreSqlServer.Durable();
+        foreach (var server in Sizes.Cases(null, postgreSql))
+        {
+            using var silos = await Start(server);
+            await Show(server is null ? "one silo" : "a gateway and a compute silo", silos, baseline);
+        }
     }
 
     private static Task<BenchSilos> Start(PostgreSqlServer? server) =>
-        BenchSilos.Start(server, 1, "--Bloom:Gateway:RateLimits:PHASE=0", $"--Bloom:Gateway:MaxConnections={2 * ManyPeers}");
+        BenchSilos.Start(server, 1, "--Bloom:Gateway:RateLimits:PHASE=0", $"--Bloom:Gateway:MaxConnections={MaxConnections}");
 
     private static CoherenceMessage Answer() => new(ItemList.Encode<CoherencePair, CoherencePair>([new CoherencePair(1, 0.5f)], new byte[CoherencePair.Size]));
 

@@ -11,10 +11,12 @@ namespace BloomCoin.Benchmarks.Rules;
 /// <summary>Measures how long a node on SQLite takes for the costliest valid blocks, and how long honest blocks wait meanwhile.</summary>
 internal static class CostlyBlockBenchmark
 {
-    private const int Coinbases = 340, MostOutputs = 2497;
+    private const int MostOutputs = 2497;
 
     /// <summary>The number of keys. Inputs of one transaction with the same owner share a signature, so each input gets its own owner.</summary>
     private const int Owners = 998;
+
+    private static readonly int Coinbases = Sizes.Limit(340, 1);
 
     private static readonly PrivateKey[] Keys = [.. Enumerable.Range(0, Owners).Select(number => PrivateKey.FromSeed(SHA256.HashData(BitConverter.GetBytes(number))))];
 
@@ -22,8 +24,8 @@ internal static class CostlyBlockBenchmark
     {
         Console.WriteLine("| block | MiB | signatures | signed MiB | outputs | validated and stored, s | s of a core | database, MB | slowest honest block meanwhile, ms |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|");
-        await Measure("most signatures", 124, splits => Gather(splits, inputs: 4, Constants.MaxBlockLength));
-        await Measure("most signed bytes", 1, splits => Gather(splits, inputs: 950, Constants.MaxBlockLength));
+        foreach (var (name, count, inputs) in Sizes.Cases(("most signatures", 124, 4), ("most signed bytes", 1, 950)))
+            await Measure(name, count, splits => Gather(splits, inputs, Constants.MaxBlockLength));
         await Measure("most outputs", 0, coinbases => [.. coinbases.Take(335).Select((coinbase, number) => Split(coinbase, MostOutputs, number))]);
     }
 

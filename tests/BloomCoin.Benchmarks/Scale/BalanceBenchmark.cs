@@ -10,9 +10,9 @@ namespace BloomCoin.Benchmarks.Scale;
 /// </summary>
 internal static class BalanceBenchmark
 {
-    private const int Peers = 3000;
+    private static readonly int Peers = Sizes.Peers(3000);
 
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Longest = Sizes.Seconds(600);
 
     public static async Task Run()
     {
@@ -26,12 +26,12 @@ internal static class BalanceBenchmark
         Console.WriteLine("| s after the second gateway was added | peers of each gateway |");
         Console.WriteLine("|---|---|");
         var start = Stopwatch.GetTimestamp();
-        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(30));
-        while (Stopwatch.GetElapsedTime(start) < Longest && await timer.WaitForNextTickAsync())
+        using var timer = new PeriodicTimer(Sizes.Seconds(30));
+        while (await timer.WaitForNextTickAsync())
         {
             int[] counts = [.. cluster.Gateways.Select(gateway => peers.Count(peer => peer.Port == gateway.PeerPort))];
             Console.WriteLine($"| {Stopwatch.GetElapsedTime(start).TotalSeconds:0} | {string.Join(", ", counts)} |");
-            if (counts.Max() <= 1.2 * counts.Min()) break;
+            if (counts.Max() <= 1.2 * counts.Min() || Stopwatch.GetElapsedTime(start) >= Longest) break;
         }
 
         await end.CancelAsync();

@@ -14,7 +14,8 @@ namespace BloomCoin.Benchmarks.Serving;
 internal static class ColdServingBenchmark
 {
     /// <summary>The height of the chain, the heights that only warm up the code and are not counted, and the number of peers that read from the caches.</summary>
-    private const int Height = 60_000, Compiled = 10_000, ManyPeers = 16;
+    private static readonly int Height = Sizes.Limit(60_000, 1 + (2 * HeadersMessage.MaxCount)),
+        Compiled = Sizes.Limit(10_000, 1 + HeadersMessage.MaxCount), ManyPeers = Sizes.Limit(16, 2);
 
     public static async Task Run()
     {
@@ -22,7 +23,8 @@ internal static class ColdServingBenchmark
         Console.WriteLine("|---|---|---|---|---|---|---|");
         var chain = BenchChain.Generate(Height);
         await using var server = PostgreSqlServer.Durable();
-        foreach (var store in new[] { "SQLite", "PostgreSQL" }) await Run(chain, store, store == "SQLite" ? null : await server.CreateDatabase());
+        foreach (var store in Sizes.Cases("SQLite", "PostgreSQL"))
+            await Run(chain, store, store == "SQLite" ? null : await server.CreateDatabase());
     }
 
     private static async Task Run(BenchChain chain, string store, string? database)

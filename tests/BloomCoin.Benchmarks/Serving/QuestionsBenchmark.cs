@@ -17,12 +17,14 @@ namespace BloomCoin.Benchmarks.Serving;
 /// <remarks>BLOOM_BENCH_PAYMENTS sets the number of payments, and BLOOM_BENCH_STORE selects SQLite or PostgreSQL.</remarks>
 internal static class QuestionsBenchmark
 {
-    private const int Coins = 100_000, PerBlock = 10_000, BlockTime = 2, Asked = 15;
+    private const int BlockTime = 2;
 
     private const string Token = "the token of the benchmark";
 
+    private static readonly int Coins = Sizes.Coins(100_000), PerBlock = Sizes.Payments(10_000), Asked = Sizes.Runs(15);
+
     private static readonly int Count =
-        int.Parse(Environment.GetEnvironmentVariable("BLOOM_BENCH_PAYMENTS") ?? "1000000", CultureInfo.InvariantCulture);
+        Sizes.Payments(int.Parse(Environment.GetEnvironmentVariable("BLOOM_BENCH_PAYMENTS") ?? "1000000", CultureInfo.InvariantCulture));
 
     public static async Task Run()
     {

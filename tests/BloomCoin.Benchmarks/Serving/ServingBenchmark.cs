@@ -15,7 +15,7 @@ internal static class ServingBenchmark
     /// <summary>The targets: headers a second to each peer, and to all peers.</summary>
     private const int MarkEach = 100_000, MarkAll = 5_000_000;
 
-    private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(3), Measured = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan Warmup = Sizes.Seconds(3), Measured = Sizes.Seconds(5);
 
     public static async Task Run()
     {
@@ -24,7 +24,7 @@ internal static class ServingBenchmark
         await BenchChain.Reference().Give(silos.Node);
         Console.WriteLine($"| peers | server | headers/s to each (target {MarkEach:n0}) | headers/s in all (target {MarkAll:n0}) | us of a core per 2 000 headers | relative to the baseline |");
         Console.WriteLine("|---|---|---|---|---|---|");
-        foreach (var peers in new[] { 1, 16, 64 })
+        foreach (var peers in Sizes.Series(1, 16, 64))
         {
             var answer = new byte[FrameHeader.Size + HeadersMessage.MaxLength];
             new FrameHeader(MessageType.Headers, (uint)(answer.Length - FrameHeader.Size), FrameChecksum.Of(answer.AsSpan(FrameHeader.Size))).Write(answer);

@@ -7,19 +7,19 @@ internal static class TipBenchmark
 {
     private const string Token = "the token of the benchmark";
 
-    private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(20), Measured = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Warmup = Sizes.Seconds(20), Measured = Sizes.Seconds(3);
 
     public static async Task Run()
     {
         Console.WriteLine("| dashboard | clients | connections | tips/s | baseline/s | ratio |\n|---|---|---|---|---|---|");
-        foreach (var hasDashboard in new[] { true, false })
+        foreach (var hasDashboard in Sizes.Cases(true, false))
         {
             var folder = Directory.CreateTempSubdirectory("bloom-bench-");
             using (var node = await NodeUnderTest.Ready([$"--Bloom:DataDirectory={folder}", $"--Bloom:Http:Token={Token}", $"--Bloom:Http:Dashboard={hasDashboard}"]))
             {
                 Uri tip = node.Api("tip"), live = new(tip, "/health/live");
                 await Task.WhenAll(Rate(tip, 1, isKept: true, Warmup), Rate(live, 1, isKept: false, Warmup));
-                foreach (var (clients, isKept) in new[] { (1, true), (16, true), (1, false) })
+                foreach (var (clients, isKept) in Sizes.Cases((1, true), (16, true), (1, false)))
                 {
                     var (tips, baseline) = (await Rate(tip, clients, isKept, Measured), await Rate(live, clients, isKept, Measured));
                     Console.WriteLine($"| {hasDashboard} | {clients} | {(isKept ? "kept" : "new")} | {tips:n0} | {baseline:n0} | {tips / baseline:p0} |");

@@ -16,10 +16,10 @@ internal static class IdleBenchmark
     /// <summary>The target: the total memory of an idle plain connection, in bytes.</summary>
     private const int Mark = 6 * 1024;
 
-    private const int Warmup = 100, Connections = 10_000;
+    private static readonly int Warmup = Sizes.Limit(100, 1), Connections = Sizes.Peers(10_000);
 
     /// <summary>Fewer, because their handshakes must be over before the first peers miss a PING, which they do not answer.</summary>
-    private const int EncryptedConnections = 2_000;
+    private static readonly int EncryptedConnections = Sizes.Limit(2_000, 10);
 
     public static async Task Run()
     {
@@ -68,7 +68,7 @@ internal static class IdleBenchmark
     /// </summary>
     private static async Task<long> Settled(NodeUnderTest node)
     {
-        await Task.Delay(TimeSpan.FromSeconds(10), TimeProvider.System);
+        await Task.Delay(Sizes.Seconds(10), TimeProvider.System);
         var line = File.ReadLines($"/proc/{node.ProcessId}/status").First(line => line.StartsWith("RssAnon:", StringComparison.Ordinal));
         return 1024 * long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[^2], CultureInfo.InvariantCulture);
     }

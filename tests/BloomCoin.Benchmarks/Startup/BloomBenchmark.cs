@@ -7,20 +7,24 @@ namespace BloomCoin.Benchmarks.Startup;
 /// <summary>Measures the time and the peak memory of <c>bloom tip</c>. The baseline is the same program without native compilation.</summary>
 internal static class BloomBenchmark
 {
-    private const int Runs = 21;
+    private static readonly int Runs = Sizes.Runs(21);
 
     public static async Task Run()
     {
         var folder = Directory.CreateTempSubdirectory("bloom-bench-");
-        using (var install = Process.Start(new ProcessStartInfo("bash", [RepositoryFile.Path("dev"), "install", folder.FullName]))!)
-        {
-            await install.WaitForExitAsync();
-            if (install.ExitCode != 0) throw new InvalidOperationException("bloom could not be compiled");
-        }
 
+        // The compilation takes minutes, so a smoke run takes the launcher of the managed program for the native file.
+        var native = Sizes.IsSmoke ? Path.Combine(AppContext.BaseDirectory, "cli", "bloom") : await Compile(folder.FullName);
         using (var node = await NodeUnderTest.Ready([$"--Bloom:DataDirectory={folder.FullName}/data", "--Bloom:Gateway:MaxPeers=0", "--Bloom:Http:RequestsPerSecond=1000"]))
-            Compare(Path.Combine(folder.FullName, "bloom"), node);
+            Compare(native, node);
         folder.Delete(recursive: true);
+    }
+
+    private static async Task<string> Compile(string folder)
+    {
+        using var install = Process.Start(new ProcessStartInfo("bash", [RepositoryFile.Path("dev"), "install", folder]))!;
+        await install.WaitForExitAsync();
+        return install.ExitCode == 0 ? Path.Combine(folder, "bloom") : throw new InvalidOperationException("bloom could not be compiled");
     }
 
     private static void Compare(string program, NodeUnderTest node)

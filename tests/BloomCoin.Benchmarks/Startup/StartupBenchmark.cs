@@ -9,16 +9,16 @@ namespace BloomCoin.Benchmarks.Startup;
 /// </summary>
 internal static class StartupBenchmark
 {
-    private const int Runs = 5;
+    private static readonly int Runs = Sizes.Runs(5);
 
-    private static readonly int[] Lengths = [0, 10_000, 100_000];
+    private static readonly int[] Lengths = Sizes.Cases(0, 10_000, Sizes.Blocks(100_000));
 
     public static async Task Run()
     {
         await using var server = PostgreSqlServer.Durable();
         Console.WriteLine($"| blocks | store | ready after, s, median of {Runs} | s of a core | relative to an empty store | stop, s | resident memory, MB |");
         Console.WriteLine("|---|---|---|---|---|---|---|");
-        foreach (var store in new[] { "SQLite", "PostgreSQL" })
+        foreach (var store in Sizes.Cases("SQLite", "PostgreSQL"))
         {
             var empty = 0.0;
             foreach (var length in Lengths)

@@ -15,7 +15,9 @@ namespace BloomCoin.Benchmarks.Sync;
 /// </summary>
 internal static class HistoryBenchmark
 {
-    private const int Height = 100_000, Addresses = 10_000, PaymentsPerBlock = 2;
+    private const int Addresses = 10_000, PaymentsPerBlock = 2;
+
+    private static readonly int Height = Sizes.Blocks(100_000);
 
     private static readonly Certificate Certificate = Certificate.Create(0, new float[7], new float[7], new float[7]);
 

@@ -17,11 +17,14 @@ namespace BloomCoin.Benchmarks.Sync;
 /// </summary>
 internal static class JoinBenchmark
 {
-    private const int Peers = 3, PaymentsEach = 5, BlockTime = 5;
+    private const int PaymentsEach = 5, BlockTime = 5;
 
     private const string Token = "the token of the benchmark";
 
-    private static readonly int Blocks = int.Parse(Environment.GetEnvironmentVariable("BLOOM_BENCH_BLOCKS") ?? "2000000", CultureInfo.InvariantCulture);
+    private static readonly int Peers = Sizes.Nodes(3);
+
+    private static readonly int Blocks =
+        Sizes.Blocks(int.Parse(Environment.GetEnvironmentVariable("BLOOM_BENCH_BLOCKS") ?? "2000000", CultureInfo.InvariantCulture));
 
     public static async Task Run()
     {
@@ -67,7 +70,7 @@ internal static class JoinBenchmark
         await using var storage = await ChainWriter.Open(folder, null);
         await GenesisBlock.Plant(storage.Chain, payers.Network, CancellationToken.None);
         var clock = new Stopwatch();
-        var blocks = payers.Pay((Blocks - 1) * PaymentsEach).Chunk(PaymentsEach).Prepend(payers.Divide(PaymentsEach * 1000));
+        var blocks = payers.Pay((Blocks - 1) * PaymentsEach).Chunk(PaymentsEach).Prepend(payers.Divide(Sizes.Coins(PaymentsEach * 1000)));
         foreach (var step in payers.Seal(sealer, blocks).Chunk(ChainWriter.Step))
         {
             var tip = await storage.Chain.ReadTip();

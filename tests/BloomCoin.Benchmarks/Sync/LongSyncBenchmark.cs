@@ -15,18 +15,18 @@ namespace BloomCoin.Benchmarks.Sync;
 internal static class LongSyncBenchmark
 {
     /// <summary>The number of peers. The limits on requests (spec/wire-protocol 6) allow 10 000 blocks from each peer before they slow a sync down.</summary>
-    private const int Peers = 30;
+    private static readonly int Peers = Sizes.Nodes(30);
 
     private static readonly ChainParameters Network = ChainParameters.Devnet;
 
-    private const int Looks = 50;
+    private static readonly int Looks = Sizes.Runs(50);
 
-    private static readonly int[] Heights = [10_000, 100_000, 200_000, 500_000, 1_000_000];
+    private static readonly int[] Heights = Sizes.Series(Sizes.Limit(10_000, 2 * ChainWriter.Step), 100_000, 200_000, 500_000, 1_000_000);
 
     /// <summary>The numbers of blocks that a node already has when its sync at full speed starts.</summary>
-    private static readonly int[] Starts = [10_000, 100_000, 500_000, 900_000];
+    private static readonly int[] Starts = Sizes.Series(Sizes.Blocks(10_000), 100_000, 500_000, 900_000);
 
-    private const int Compiled = 10_000, Measured = 60_000;
+    private static readonly int Compiled = Sizes.Blocks(10_000), Measured = Sizes.Blocks(60_000);
 
     public static async Task Run()
     {
