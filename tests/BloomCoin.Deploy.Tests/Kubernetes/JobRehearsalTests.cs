@@ -71,6 +71,30 @@ public sealed class JobRehearsalTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_restore_ends_the_silent_sessions_of_silos_and_no_others()
+    {
+        await Succeed("backup");
+        await using var vanished = new NpgsqlConnection($"{_database};Pooling=false;Application Name=bloomcoin");
+        await vanished.OpenAsync();
+        await using var hold = new NpgsqlCommand("BEGIN; LOCK TABLE tip", vanished);
+        await hold.ExecuteNonQueryAsync();
+        Assert.Contains("If their silos are gone, run this job again in ", await Fail("restore"));
+
+        _pod.Replace("scripts/job", "\nsilence=70\n", "\nsilence=0\n");
+        await using (var person = new NpgsqlConnection($"{_database};Pooling=false"))
+        {
+            await person.OpenAsync();
+            Assert.Contains("with pg_terminate_backend", await Fail("restore"));
+        }
+
+        await Eventually.True("only the silo's session is left", async () =>
+            await Sql("SELECT string_agg(application_name, ' ') FROM pg_stat_activity WHERE usename = 'silo'", _maintenance) is "bloomcoin");
+        var (code, lines) = await Run("restore");
+
+        Assert.True(code == 0 && lines.Contains("job: ending 1 sessions of silos", StringComparison.Ordinal), lines);
+    }
+
+    [Fact]
     public async Task On_a_nearly_full_disk_old_backups_give_way_except_the_newest_two()
     {
         for (var day = 1; day <= 4; day++) _pod.Write($"backups/2020010{day}T000000Z.dump", "an earlier backup");

@@ -28,7 +28,8 @@ spec:
         - name: postgres
           image: postgres:17
           # Each silo opens up to 30 connections (Maximum Pool Size). During an upgrade there are up to 3 compute silos and 11 gateways.
-          args: [-c, max_connections=450]
+          # The keep-alives end the sessions of pods that have vanished.
+          args: [-c, max_connections=450, -c, tcp_keepalives_idle=30, -c, tcp_keepalives_interval=10, -c, tcp_keepalives_count=3]
           env:
             - name: POSTGRES_USER
               value: bloomcoin
