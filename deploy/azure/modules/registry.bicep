@@ -14,6 +14,8 @@ resource registry 'Microsoft.ContainerRegistry/registries@2025-11-01' = {
   properties: {
     adminUserEnabled: false
     anonymousPullEnabled: false
+    // Azure has announced the other mode as its default. That one ignores the role AcrPull, and gives az acr build no right to push.
+    roleAssignmentMode: 'LegacyRegistryPermissions'
   }
 }
 

@@ -228,6 +228,29 @@ public sealed class UpAndDownTests : IDisposable
     }
 
     [Fact]
+    public async Task A_weak_password_is_replaced_only_until_the_first_deployment_has_succeeded()
+    {
+        const string Weak = "0123456789abcdef";
+        _cloud["no-capacity"] = "";
+        Assert.Equal(1, (await _cloud.Run("up --yes")).Code);
+        File.Delete(_cloud.PathOf("no-capacity"));
+        _cloud[Kept("postgres-password")] = Weak;
+
+        await _cloud.Succeed("up --yes");
+
+        _cloud[Kept("postgres-password")] = Weak;
+        Assert.Contains("too weak", (await _cloud.Run("up --yes")).Lines, StringComparison.Ordinal);
+        Assert.Equal(Weak, _cloud[Kept("postgres-password")]);
+    }
+
+    [Fact]
+    public async Task A_build_that_runs_out_of_memory_is_repeated_with_docker()
+    {
+        _cloud["no-memory"] = "";
+        Assert.Contains("memory to build the image, so docker builds it", await _cloud.Succeed("up --yes"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_build_that_fails_for_its_sources_is_not_repeated_with_docker()
     {
         _cloud["broken-sources"] = "";
