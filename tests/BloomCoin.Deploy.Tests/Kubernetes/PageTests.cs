@@ -32,6 +32,14 @@ public sealed class PageTests
     {
         switch (command.Replace(" exec -it ", " exec ", StringComparison.Ordinal).Split(' '))
         {
+            case ["./dev", "bloom", "pay", var key, .. var arguments]:
+                using (var copy = Overlay.CopyWithNetworks())
+                {
+                    Assert.True(File.Exists(copy.Path(key)), "the page has not created this key");
+                    Assert.Empty(Parse(["pay", copy.Path(key), .. arguments]));
+                }
+
+                break;
             case ["./dev", "bloom", .. var arguments]:
                 using (var folder = new RepositoryCopy())
                 {
@@ -57,6 +65,17 @@ public sealed class PageTests
                 break;
             case ["kubectl", "--namespace", _, "wait" or "logs" or "exec", ['j', 'o', 'b', '/', .. var job], ..]:
                 AssertCreated(job);   // JobRehearsalTests runs what follows exec
+                break;
+            case ["kubectl", "--namespace", _, "wait", ['p', 'o', 'd', '/', .. var pod], ..]:
+                Assert.Contains($"\n  name: {pod}\n", File.ReadAllText(RepositoryFile.Path("deploy/kubernetes/client/pod.yaml")));
+                break;
+            case ["pod=\"$(kubectl", "--namespace", _, "get", "pods", "--selector", var selector, ..]:
+                AssertCreated(selector["job-name=".Length..]);
+                break;
+            case ["kubectl", "--namespace", _, "cp", _, var target]:
+                Assert.Contains(
+                    Local.Jobs.Single(job => job.Name == "console").Pod.Containers.Single().VolumeMounts,
+                    mount => target.StartsWith($"\"$pod:{mount.MountPath}/", StringComparison.Ordinal));
                 break;
             case ["kubectl", "--namespace", _, "delete", "job", var name]:
                 AssertCreated(name);
@@ -119,6 +138,22 @@ public sealed class PageTests
 
         Assert.Empty(MistakeTests.Findings(rendered));
         Assert.DoesNotMatch("[-/]sealer|sealer[-.]key|name: sealer|Bloom__Mining", rendered);
+    }
+
+    [Fact]
+    public void The_steps_for_production_let_clients_only_read()
+    {
+        const string Component = "- ../../components/reading-clients";
+        Assert.Contains($"add `{Component}` to the `components`", GuidePage.Azure.Text);
+        using var copy = Overlay.CopyWithNetworks();
+        copy.Replace($"{Aks}/kustomization.yaml", "components:\n", $"components:\n  {Component}\n");
+
+        var rendered = Overlay.Render(copy.Path($"{Aks}-production"));
+
+        Assert.Empty(MistakeTests.Findings(rendered));
+        Assert.Equal(
+            ["read", "read"],
+            new Manifests(rendered).Silos.Select(silo => silo.Silo.Env.Single(one => one.Name == "Bloom__Cluster__ClientRights").Value));
     }
 
     private static void AssertCreated(string job) => Assert.Contains($" create job {job} --from ", GuidePage.Kubernetes.Text);
