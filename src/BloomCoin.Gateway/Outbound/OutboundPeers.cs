@@ -12,6 +12,7 @@ using BloomCoin.Peering.Addresses;
 using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Outbound;
 using BloomCoin.Peering.Protocol;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway.Outbound;
@@ -24,7 +25,7 @@ namespace BloomCoin.Gateway.Outbound;
 /// After a start, anchors are dialled first, so that an attacker who fills the address book while the node is down does not choose its peers.
 /// At most one connection goes to a network, and none to an address that is connected, banned, or this node's own.
 /// </remarks>
-internal sealed class OutboundPeers
+internal sealed partial class OutboundPeers
 {
     /// <summary>The maximum number of dials that one beat begins.</summary>
     private const int MaxStepsPerBeat = 16;
@@ -55,6 +56,9 @@ internal sealed class OutboundPeers
 
     /// <summary>The addresses at which a sealer has answered.</summary>
     private readonly RecentSet<NetworkAddress> _sealers = new(DialBackoffs.Limit);
+
+    /// <summary>The addresses of seeds that the log has already called unusable.</summary>
+    private readonly RecentSet<NetworkAddress> _unusableSeeds = new(DialBackoffs.Limit);
 
     private Queue<IPEndPoint>? _anchors;
     private NetworkDefinition? _definition;
@@ -211,10 +215,21 @@ internal sealed class OutboundPeers
     {
         if (_alone is not { } since || _context.Time.GetElapsedTime(since) < _settings.SeedsAfter) return false;
         var seeds = await Seeds.Resolve(stopping);
+        foreach (var seed in seeds.Where(seed => !Routability.IsUsable(seed, _allowsPrivate) && !_unusableSeeds.Contains(seed)))
+        {
+            _unusableSeeds.Add(seed);
+            SeedUnusable(_context.Log, seed.ToEndPoint(), Routability.IsUsable(seed, allowPrivate: true)
+                ? "it is private, and Bloom:Gateway:AllowPrivateAddresses is false"
+                : "it is reserved, as for examples in documentation");
+        }
+
         return !seeds.Any(_dials.ContainsKey) && seeds.Where(seed => Routability.IsUsable(seed, _allowsPrivate))
             .Select(seed => seed.ToEndPoint()).Except(Query(isKept: false).Excluded)
             .Any(seed => MayChoose(seed) && Begin(seed, OutboundKind.Chosen, stopping));
     }
+
+    [LoggerMessage(3065, LogLevel.Warning, "The seed at {Address} is never dialled: {Reason}")]
+    private static partial void SeedUnusable(ILogger log, IPEndPoint address, string reason);
 
     /// <summary>
     /// Selects two addresses, the one with the better record first. Both are random selections of the address book, so a good record helps a peer but
