@@ -16,8 +16,12 @@ concurrency:
 
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [core, nodes, shipping]
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v5
         with:
@@ -26,11 +30,17 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
+      - name: Keep the builds of earlier versions
+        if: matrix.part == 'shipping'
+        uses: actions/cache@v4
+        with:
+          path: ${{ runner.temp }}/cache/bloomcoin/releases
+          key: releases-${{ hashFiles('dev', 'tests/build-release') }}
       # The tests of partitions, of the image and of the Debian package need root.
       - name: Run .ci/run
         run: |
           sudo git config --system --add safe.directory "$PWD"
-          sudo env CI=true "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" bash .ci/run
+          sudo env CI=true "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" "XDG_CACHE_HOME=$RUNNER_TEMP/cache" bash .ci/run ${{ matrix.part }}
 
   portable:
     strategy:

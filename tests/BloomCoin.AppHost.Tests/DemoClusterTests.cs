@@ -11,6 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
 [assembly: CaptureConsole]
+[assembly: Trait("Part", "Shipping")]
 
 namespace BloomCoin.AppHost.Tests;
 

@@ -6,7 +6,7 @@ using BloomCoin.Testing;
 namespace BloomCoin.Cli.Tests;
 
 /// <summary>Installs bloom as a native file and runs it.</summary>
-[Trait("Needs", "Time"), Trait("Needs", "Linker")]
+[Trait("Needs", "Time"), Trait("Needs", "Linker"), Trait("Part", "Shipping")]
 [NeedsLinux("./dev install")]
 public sealed class NativeFileTests : IDisposable
 {

@@ -8,7 +8,7 @@ namespace BloomCoin.Client.Tests.Packages;
 /// Packs the libraries and uses them outside of this repository: in the example of the README with the other files of the sample, and in the sample as
 /// version 0.1.0 had it. The node and bloom are installed as .NET tools.
 /// </summary>
-[Trait("Needs", "Time")]
+[Trait("Needs", "Time"), Trait("Part", "Shipping")]
 [NeedsLinux("the tools that it installs and starts")]
 public sealed class PackageTests : IDisposable
 {

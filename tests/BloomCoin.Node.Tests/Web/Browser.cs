@@ -118,8 +118,9 @@ internal sealed class Browser : IAsyncDisposable
 
     private static async Task<IBrowser> Launch()
     {
+        var chromium = await Find();
         var playwright = await Playwright.CreateAsync();
-        var (program, more) = OperatingSystem.IsLinux() && NetworkLab.Missing is null ? await HideLabs(Find()) : (Find(), []);
+        var (program, more) = OperatingSystem.IsLinux() && NetworkLab.Missing is null ? await HideLabs(chromium) : (chromium, []);
         return await playwright.Chromium.LaunchAsync(new()
         {
             ExecutablePath = program,
@@ -144,8 +145,17 @@ internal sealed class Browser : IAsyncDisposable
         return (script, [$"--utility-cmd-prefix=nsenter --net=/proc/{Environment.ProcessId}/ns/net"]);
     }
 
-    private static string Find() =>
-        Environment.GetEnvironmentVariable(PathVariable) is { Length: > 0 } named ? named
-        : Places.FirstOrDefault(File.Exists)
-        ?? throw new InvalidOperationException($"these tests need Chromium; install the package chromium, or set {PathVariable} to the path of the program");
+    private static async Task<string> Find()
+    {
+        if (Environment.GetEnvironmentVariable(PathVariable) is { Length: > 0 } named) return named;
+        foreach (var place in Places.Where(File.Exists))
+        {
+            // Ubuntu's package has only a script that asks for a snap.
+            await using var probe = ChildProcess.StartCommand("chromium", [place, "--version"]);
+            if (await probe.Exit() == 0) return place;
+        }
+
+        throw Xunit.Sdk.SkipException.ForSkip(
+            MissingTool.SkipReason($"no Chromium starts here; install Chromium or Chrome, or set {PathVariable} to the path of one"));
+    }
 }
