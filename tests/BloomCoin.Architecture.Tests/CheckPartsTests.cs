@@ -61,7 +61,8 @@ public sealed partial class CheckPartsTests : IDisposable
 
         Assert.Equal((0, totals), (code, lines[^1]));
         Assert.Equal(steps.Split('|'), lines.Where(line => line.StartsWith("ran ", StringComparison.Ordinal)).Select(line => line[4..]));
-        Assert.Equal(steps.Split('|').Length, lines.Count(line => line.StartsWith("ci: ", StringComparison.Ordinal) && line.Contains(" s  ")));
+        Assert.Equal(
+            steps.Split('|').Length, lines.Count(line => line.StartsWith("ci: ", StringComparison.Ordinal) && line.Contains(" s  ")));
     }
 
     [Theory]

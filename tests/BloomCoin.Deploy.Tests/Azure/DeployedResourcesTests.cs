@@ -19,7 +19,8 @@ public sealed class DeployedResourcesTests
 
     [Fact]
     public void The_registry_names_the_mode_in_which_its_roles_count() => Assert.Equal(
-        "\"LegacyRegistryPermissions\"", Snapshot.Of("Microsoft.ContainerRegistry/registries").Single().At("properties.roleAssignmentMode"));
+        "\"LegacyRegistryPermissions\"",
+        Snapshot.Of("Microsoft.ContainerRegistry/registries").Single().At("properties.roleAssignmentMode"));
 
     [Fact]   // its scanner takes the second word of FROM for the image, and its builder sets no variables for platforms
     public void The_dockerfile_needs_nothing_that_az_acr_build_lacks() => Assert.All(

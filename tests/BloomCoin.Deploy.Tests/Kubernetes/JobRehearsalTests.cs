@@ -88,7 +88,8 @@ public sealed class JobRehearsalTests : IAsyncLifetime
         }
 
         await Eventually.True("only the silo's session is left", async () =>
-            await Sql("SELECT string_agg(application_name, ' ') FROM pg_stat_activity WHERE usename = 'silo'", _maintenance) is "bloomcoin");
+            await Sql("SELECT string_agg(application_name, ' ') FROM pg_stat_activity WHERE usename = 'silo'", _maintenance)
+                is "bloomcoin");
         var (code, lines) = await Run("restore");
 
         Assert.True(code == 0 && lines.Contains("job: ending 1 sessions of silos", StringComparison.Ordinal), lines);

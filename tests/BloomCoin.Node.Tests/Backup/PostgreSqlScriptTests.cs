@@ -30,7 +30,8 @@ public sealed class PostgreSqlScriptTests(PostgreSqlServer server) : IDisposable
         var backup = await BackupTests.Run("backup", Pooled(database), $"{Dump}.2");
         var restore = await BackupTests.Run("restore", Pooled(empty), Dump);
 
-        Assert.All([backup, restore], run => Assert.True(run.Code == 1 && run.Lines.EndsWith(Refusal, StringComparison.Ordinal), run.Lines));
+        Assert.All(
+            [backup, restore], run => Assert.True(run.Code == 1 && run.Lines.EndsWith(Refusal, StringComparison.Ordinal), run.Lines));
         Assert.Empty(_folder.GetFiles("*.2*"));
         Assert.Equal(0, await CountChangedSettings(Pooled(database), sessions));
         Assert.Equal((0, Done), await BackupTests.Run("restore", empty, Dump));
