@@ -291,6 +291,13 @@ public enum ConditionKind
     SiloSettingsDiffer = 45,
 
     /// <summary>
+    /// A setting is <see href="docs/configuration.md#settings-in-a-wrong-place">in a wrong place</see>, so the silo runs without it.
+    /// </summary>
+    /// <remarks>Move the setting to the place that the message names, or delete it. Then restart the silo.</remarks>
+    // Tests: MisplacedSettingsTests.
+    SiloSettingMisplaced = 46,
+
+    /// <summary>
     /// PostgreSQL can lose final payments, or will stop working: see <see href="docs/conditions.md#database-at-risk">what the silos
     /// check</see>.
     /// </summary>
