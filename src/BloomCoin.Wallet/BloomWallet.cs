@@ -131,6 +131,7 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
         var record = await Open(id, order, cancellation);
         if (!_isJournalChecked && OnNote is not null && journal.IsNew && await node.HasPaid(key.Address, cancellation))
             OnNote($"the journal {journal} is new, but this key has paid before: ids in a journal that was lost or moved are paid again");
+        if (!_isJournalChecked && journal.Warning is { } warning) OnNote?.Invoke(warning);
         _isJournalChecked = true;
         return new(node, key, order, record, _signing, Time, OnNote);
     }

@@ -4,11 +4,15 @@ namespace BloomCoin.Wallet;
 /// <remarks>
 /// In a database, use a table with the columns id, number and entry, whose primary key is (id, number). Any number of programs can then
 /// share it, also for the same id at the same time. A journal has no secrets, but an id whose entries are lost is paid again.
+/// Give the ids a binary collation: an index in the operating system's order of text can lose them when that order changes.
 /// </remarks>
 public interface IPaymentJournal
 {
     /// <summary>Whether the journal does not exist yet. It may be lost, so a wallet says so if its key has paid before.</summary>
     bool IsNew => false;
+
+    /// <summary>What the journal's operator should mend, as the first call has found it; null if nothing. A wallet says it once.</summary>
+    string? Warning => null;
 
     /// <summary>Returns all entries of an id in the order of their numbers; none for a new id.</summary>
     /// <remarks>They must be durable, also if the call that added one has failed: the wallet submits their transactions.</remarks>

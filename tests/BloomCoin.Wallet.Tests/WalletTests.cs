@@ -300,6 +300,29 @@ public sealed class WalletTests : IDisposable
         Assert.Equal(expectedWaits, waits);
     }
 
+    [Fact]
+    public async Task A_wait_that_a_stopping_node_ends_is_repeated()
+    {
+        _chain.Fund(_key.Address, 50 * Coin);
+        var waits = 0;
+        _node.Seals = false;
+        _node.Wait = () => ++waits < 3
+            ? throw new NodeException("the node is stopping") { Status = System.Net.HttpStatusCode.ServiceUnavailable }
+            : _node.Seals = true;
+        Assert.True((await _wallet.Pay("repeated", new Payee(TestBlocks.Bob, Coin))).IsFinal);
+        Assert.Equal(3, waits);
+    }
+
+    [Fact]
+    public async Task The_warning_of_a_journal_is_said_once()
+    {
+        _chain.Fund(_key.Address, 50 * Coin);
+        var notes = new List<string>();
+        using var wallet = new BloomWallet(_node, _key, new SlowJournal(_journal)) { Time = new SkippingTime(), OnNote = notes.Add };
+        foreach (var id in (string[])["a", "b"]) await wallet.Pay(id, new Payee(TestBlocks.Bob, Coin));
+        Assert.Single(notes, "it is slow");
+    }
+
     private BloomWallet Open(ModelNode node, IPaymentJournal journal) => new(node, _key, journal) { Time = new SkippingTime() };
 
     /// <summary>Spends the key's first coin in a final block.</summary>
@@ -307,5 +330,15 @@ public sealed class WalletTests : IDisposable
     {
         using var wallet = Open(_node, new MemoryJournal());
         await wallet.Pay("rival", new Payee(TestBlocks.Alice, Coin));
+    }
+
+    private sealed class SlowJournal(IPaymentJournal inner) : IPaymentJournal
+    {
+        public string Warning => "it is slow";
+
+        public Task<IReadOnlyList<string>> Read(string id, CancellationToken cancellation) => inner.Read(id, cancellation);
+
+        public Task<bool> TryAppend(string id, int number, string entry, CancellationToken cancellation) =>
+            inner.TryAppend(id, number, entry, cancellation);
     }
 }

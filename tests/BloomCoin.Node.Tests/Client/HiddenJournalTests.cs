@@ -28,6 +28,10 @@ public sealed class HiddenJournalTests(PostgreSqlServer server)
         Assert.Matches($"in the schema {shop},.*Search Path", refusal.Message);
         await Assert.ThrowsAsync<InvalidOperationException>(() => journal.TryAppend("a", 0, "again", default));
 
+        // A schema on the path that the login may not use is no wish for a separate journal.
+        await using var forbidden = NpgsqlDataSource.Create($"{database};Options=-c role=second_{shop};Search Path=public,{shop}");
+        if (!isMember) await Assert.ThrowsAsync<InvalidOperationException>(() => new PostgreSqlJournal(forbidden).Read("a", default));
+
         await Run(admin, $"GRANT {shop} TO second_{shop}");
         await using var mended = NpgsqlDataSource.Create($"{database};Options=-c role=second_{shop};Search Path=public,{shop}");
         Assert.Equal(["one"], await new PostgreSqlJournal(mended).Read("a", default));
@@ -39,10 +43,11 @@ public sealed class HiddenJournalTests(PostgreSqlServer server)
     {
         var database = await server.CreateDatabase();
         await using var admin = NpgsqlDataSource.Create(database);
-        await Run(admin, "CREATE SCHEMA a; CREATE SCHEMA b");
-        if (isSerializable) database += ";Options=-c default_transaction_isolation=serializable";
-        await using var a = NpgsqlDataSource.Create($"{database};Search Path=a");
-        await using var b = NpgsqlDataSource.Create($"{database};Search Path=b");
+        var (shop, level) = ($"shop_{Guid.NewGuid():N}", isSerializable ? "-c default_transaction_isolation=serializable" : "");
+        foreach (var login in (string[])[$"a_{shop}", $"b_{shop}"])
+            await Run(admin, $"CREATE ROLE {login}; CREATE SCHEMA AUTHORIZATION {login}");
+        await using var a = NpgsqlDataSource.Create($"{database};Options=-c role=a_{shop} {level}");
+        await using var b = NpgsqlDataSource.Create($"{database};Options=-c role=b_{shop} {level}");
 
         // Both have begun before either can create the table.
         await using var gate = await admin.OpenConnectionAsync();
@@ -57,6 +62,23 @@ public sealed class HiddenJournalTests(PostgreSqlServer server)
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => Task.WhenAll(uses));
         Assert.True(await Assert.Single(uses, use => use.IsCompletedSuccessfully));
+    }
+
+    [Theory]
+    [InlineData("Search Path=tenant", true), InlineData("Search Path=Tenant, public", true), InlineData("Search Path=public", true)]
+    [InlineData("Search Path='\"My Shop\"'", true), InlineData("Options=-c search_path=tenant", true)]
+    [InlineData("Search Path=mistyped,public", false), InlineData("Search Path='tenant,\"$user\"'", false), InlineData("", false)]
+    public async Task A_connection_string_that_names_a_schema_of_its_own_gets_a_separate_journal(string path, bool isSeparate)
+    {
+        var database = await server.CreateDatabase();
+        await Sql.Run(database, $"""
+            CREATE SCHEMA tenant; CREATE SCHEMA "My Shop"; CREATE SCHEMA first; CREATE TABLE first.payment_journal {Columns};
+            INSERT INTO first.payment_journal VALUES ('a', 0, 'one')
+            """);
+        await using var source = NpgsqlDataSource.Create($"{database};{path}");
+        var journal = new PostgreSqlJournal(source);
+        if (isSeparate) Assert.Equal((true, true), (await journal.TryAppend("a", 0, "other", default), journal.IsNew));
+        else await Assert.ThrowsAsync<InvalidOperationException>(() => journal.Read("a", default));
     }
 
     [Fact]
