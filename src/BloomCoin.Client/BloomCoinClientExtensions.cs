@@ -1,4 +1,3 @@
-using System.Net;
 using BloomCoin.Client.Connection;
 using BloomCoin.Client.Tls;
 using Microsoft.Extensions.Configuration;
@@ -34,15 +33,15 @@ public static class BloomCoinClientExtensions
     /// no node answers within <see cref="BloomClientOptions.ConnectTimeout"/>.
     /// </summary>
     /// <remarks>
-    /// Call it after the application has added a silo or an Orleans client of its own. A client that names one of the node's gateways is
-    /// shared, and gets the settings of this one.
+    /// Call it after the application has added a silo or an Orleans client of its own. A client that names one of the node's gateways gets
+    /// the settings of this one.
     /// </remarks>
     public static IServiceCollection AddBloomCoinClient(this IServiceCollection services, IConfiguration configuration)
     {
         services.AddClientOptions(configuration);
         if (services.Has<SeparateConnection>() || services.Has<OpenConnections>()) return services;
-        if (services.Has<ILocalSiloDetails>() || (services.Has<IGatewayListProvider>() && !services.NamesNode(configuration)))
-            return services.AddSeparateClient(configuration, waitsForNode: false);
+        if (services.Has<ILocalSiloDetails>()) return services.AddSeparateClient(configuration, waitsForNode: false);
+        if (services.Has<IGatewayListProvider>()) return OwnClient.AddTo(services.AddSeparateClient(configuration, waitsForNode: false));
 
         services.Configure<LoggerFilterOptions>(logging => LogOnlyErrors(logging, prefix: ""));
         return services.AddConnection(configuration).AddBloomClient(RetriesOf, TimeoutOf);
@@ -74,21 +73,6 @@ public static class BloomCoinClientExtensions
     }
 
     private static bool Has<T>(this IServiceCollection services) => services.Any(service => service.ServiceType == typeof(T));
-
-    /// <summary>Returns whether the application's own Orleans client has a gateway of the node, and so belongs to its cluster.</summary>
-    private static bool NamesNode(this IServiceCollection services, IConfiguration configuration)
-    {
-        var (own, node) = (new StaticGatewayListProviderOptions(), new BloomClientOptions());
-        var settings = services.Where(service => !service.IsKeyedService).Select(service => service.ImplementationInstance);
-        foreach (var setting in settings.OfType<IConfigureOptions<StaticGatewayListProviderOptions>>()) setting.Configure(own);
-        var section = configuration.GetSection(BloomClientOptions.Section);
-        foreach (var gateway in section.GetSection(nameof(node.Gateways)).GetChildren()) node.Gateways.Add(gateway.Value ?? "");
-        return section[nameof(node.ConnectionString)] is null && node.Addresses().Any(gateway => own.Gateways.Exists(uri =>
-            uri.Port == gateway.Port && Normalize(uri.DnsSafeHost) == Normalize(gateway.Host)));
-
-        static string Normalize(string host) =>
-            host.Equals("localhost", StringComparison.OrdinalIgnoreCase) ? IPAddress.Loopback.ToString() : host.ToUpperInvariant();
-    }
 
     private static IServiceCollection AddClientOptions(this IServiceCollection services, IConfiguration configuration)
     {

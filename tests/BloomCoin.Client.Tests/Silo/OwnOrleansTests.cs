@@ -50,6 +50,51 @@ public sealed class OwnOrleansTests
         await host.StopAsync();
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task Code_that_names_another_node_than_the_configuration_keeps_the_clusters_apart(bool isNamedFirst)
+    {
+        await using var node = await TestSilo.Start(new FakeNode(LinkedBlocks.Build(5)));
+        await using var shop = await TestSilo.Start(new FakeNode(LinkedBlocks.Build(2)), cluster: "shop");
+
+        // This stands for the default gateway, which is also that of UseLocalhostClustering().
+        var builder = Host.CreateEmptyApplicationBuilder(new() { Args = [$"--Bloom:Client:Gateways:0=127.0.0.1:{shop.ClientPort}"] });
+        builder.UseOrleansClient(orleans => orleans.UseLocalhostClustering(shop.ClientPort, "bloomcoin", "shop"));
+        if (isNamedFirst) builder.Services.PostConfigure<BloomClientOptions>(NameNode);
+        builder.Services.AddBloomCoinClient(builder.Configuration);
+        if (!isNamedFirst) builder.Services.Configure<BloomClientOptions>(NameNode);
+        using var host = builder.Build();
+        await host.StartAsync().WaitAsync(Testing.Eventually.Limit);
+
+        var own = await host.Services.GetRequiredService<IGrainFactory>().GetGrain<IChainGrain>(0).GetTip();
+        Assert.Equal(own.Height + 3, (await host.Services.GetRequiredService<IBloomClient>().Chain.GetTip()).Height);
+        await host.StopAsync();
+
+        void NameNode(BloomClientOptions options) => options.Gateways[0] = $"127.0.0.1:{node.ClientPort}";
+    }
+
+    [Fact]
+    public async Task A_client_of_the_application_that_names_the_node_gets_its_other_gateways_and_its_deadline()
+    {
+        var (dead, alive) = (ReservedPorts.Take(), ReservedPorts.Take());
+        using (var early = Build("00:00:01"))
+            await Assert.ThrowsAsync<Client.Connection.NodeUnreachableException>(() => early.StartAsync());
+
+        await using var node = await TestSilo.Start(new FakeNode(LinkedBlocks.Build(5)), clientPort: alive);
+        using var host = Build("00:01:00");
+        await host.StartAsync().WaitAsync(Testing.Eventually.Limit);
+        await host.StopAsync();
+
+        IHost Build(string deadline)
+        {
+            var builder = Host.CreateEmptyApplicationBuilder(new() { Args = [$"--Bloom:Client:ConnectTimeout={deadline}"] });
+            (builder.Configuration["Bloom:Client:Gateways:0"], builder.Configuration["Bloom:Client:Gateways:1"]) =
+                ($"127.0.0.1:{dead}", $"127.0.0.1:{alive}");
+            builder.UseOrleansClient(orleans => orleans.UseLocalhostClustering(dead));
+            builder.Services.AddBloomCoinClient(builder.Configuration);
+            return builder.Build();
+        }
+    }
+
     [Fact]
     public async Task A_host_whose_node_has_never_answered_stops()
     {
