@@ -41,6 +41,10 @@ public sealed class BehindTests
                     ? ("Degraded", HttpStatusCode.ServiceUnavailable, HttpStatusCode.ServiceUnavailable, true)
                     : current;
                 await Eventually.True($"the node answers {expected}", async () => await Observe() == expected);
+
+                // A script must not take the address for an empty one.
+                var (code, lines) = await Bloom.Run(node, "balance", new string('7', 64));
+                Assert.Equal((isTrusted ? 2 : 0, true), (code, lines.Contains("total", StringComparison.Ordinal)));
             }
             finally
             {

@@ -29,7 +29,12 @@ public static class BalanceCommand
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
             var facts = await Read(context, api, parsed.GetValue(address), parsed.GetValue(unspent), cancellation);
-            return context.Show(facts, ApiJson.Indented.BalanceFacts, parsed.GetValue(json), BalanceText.WriteTo);
+            var code = context.Show(facts, ApiJson.Indented.BalanceFacts, parsed.GetValue(json), BalanceText.WriteTo);
+
+            // A script must not take a paid address for an empty one.
+            return code == ExitCode.Done && facts.Available is null
+                ? context.End(ExitCode.Unusable, "the node is catching up, and cannot tell what is available; repeat the command later")
+                : code;
         }, cancellation));
         return command;
     }
