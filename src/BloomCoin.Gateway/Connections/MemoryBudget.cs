@@ -41,18 +41,24 @@ internal sealed class MemoryBudget(long limit) : IThreadPoolWorkItem
     }
 
     /// <summary>Evicts holders now if the bound is exceeded.</summary>
+    /// <remarks>
+    /// The holders and the excess are those of one moment. Memory that arrives later is left to the next pass, which knows its holders;
+    /// otherwise a stranger's new backlog would evict peers of a higher rank.
+    /// </remarks>
     public void Trim()
     {
         using var trimming = _trimming.EnterScope();
         if (Bytes <= limit) return;
-        ILookup<bool, MemoryAccount> hasHolder;
-        lock (_lock) hasHolder = _accounts.ToLookup(account => account.Holder is not null);
-        var target = limit / 4 * 3;
-        var share = Math.Max(0, target - hasHolder[false].Sum(account => account.Bytes)) / Math.Max(1, hasHolder[true].Count());
-        var largest = hasHolder[true].Where(account => account.Bytes > share)
-            .OrderByDescending(account => (account.Holder!.Rank, account.Bytes));
-        foreach (var account in largest.TakeWhile(_ => Bytes > target))
+        List<(MemoryAccount Account, long Bytes)> all;
+        lock (_lock) all = [.. _accounts.Select(account => (account, account.Bytes))];
+        var holders = all.FindAll(held => held.Account.Holder is not null);
+        var (target, total) = (limit / 4 * 3, all.Sum(held => held.Bytes));
+        var share = Math.Max(0, target - (total - holders.Sum(held => held.Bytes))) / Math.Max(1, holders.Count);
+        var largest = holders.Where(held => held.Bytes > share).OrderByDescending(held => (held.Account.Holder!.Rank, held.Bytes));
+        foreach (var (account, bytes) in largest.TakeWhile(_ => Math.Min(total, Bytes) > target))
         {
+            total -= bytes;
+            if (account.Bytes <= share) continue;   // it has released its backlog meanwhile
             Interlocked.Increment(ref _evicted);
             account.Holder!.Evict(account);
             account.Close();
