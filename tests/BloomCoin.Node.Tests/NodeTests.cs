@@ -15,7 +15,6 @@ public sealed class NodeTests
         "LocalSiloHealthMonitor",                    // Orleans, if the thread pool or the process stalls
         "Timer should have fired at",                // Orleans
         "the heartbeat has been running for",        // Kestrel
-        "the database does not answer within",       // StoreWatch
     ];
 
     [Fact]   // spec/wire-protocol 3; every disconnect has a reason, a direction and a metric

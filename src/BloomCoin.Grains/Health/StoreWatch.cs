@@ -21,6 +21,9 @@ public sealed class StoreWatch(IChainStore store, SiloConditions conditions, Tim
     /// </summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
 
+    /// <summary>The wait is counted in this many steps, so that a pause of the process uses up only one.</summary>
+    private const int Steps = 12;
+
     private static readonly ConditionKind[] Reported =
         [ConditionKind.DatabaseDeleted, ConditionKind.DatabaseUnavailable, ConditionKind.DatabaseReadOnly, ConditionKind.TipHeld];
 
@@ -45,17 +48,21 @@ public sealed class StoreWatch(IChainStore store, SiloConditions conditions, Tim
 
     private async Task Check(CancellationToken stopping)
     {
+        var began = time.GetTimestamp();
         try
         {
             // The store does not get the token: cancelling a call to a database that hangs blocks until it answers.
-            var server = await store.ProbeWrite(CancellationToken.None).WaitAsync(Patience, time, stopping);
+            var probe = store.ProbeWrite(CancellationToken.None);
+            if (!await Ends(probe, stopping))
+            {
+                Report(ConditionKind.DatabaseUnavailable, $"the database does not answer within {Patience.TotalSeconds:0} s");
+                return;
+            }
+
+            var server = await probe;
             if (_server is not null && server != _server) log.DatabaseMoved(_server, server);
             _server = server;
             Report(null, null);
-        }
-        catch (TimeoutException)
-        {
-            Report(ConditionKind.DatabaseUnavailable, $"the database does not answer within {Patience.TotalSeconds:0} s");
         }
         catch (ChainStoreException exception) when (exception is { IsTransient: true, Condition: null })
         {
@@ -63,8 +70,23 @@ public sealed class StoreWatch(IChainStore store, SiloConditions conditions, Tim
         }
         catch (Exception exception) when (exception is not SchemaException && !stopping.IsCancellationRequested)
         {
-            Report((exception as ChainStoreException)?.Condition ?? ConditionKind.DatabaseReadOnly, exception.Message);
+            // Only a pause makes a check this long, and lets the driver's own timeouts expire. The next check decides.
+            if (time.GetElapsedTime(began) > 2 * Patience) return;
+            var usual = exception is TimeoutException ? ConditionKind.DatabaseUnavailable : ConditionKind.DatabaseReadOnly;
+            Report((exception as ChainStoreException)?.Condition ?? usual, exception.Message);
         }
+    }
+
+    /// <summary>Returns whether a probe ends before the process has run for <see cref="Patience"/>.</summary>
+    private async Task<bool> Ends(Task probe, CancellationToken stopping)
+    {
+        for (var step = 0; step < Steps && !probe.IsCompleted; step++)
+        {
+            await probe.WaitAsync(Patience / Steps, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            stopping.ThrowIfCancellationRequested();
+        }
+
+        return probe.IsCompleted;
     }
 
     private void Report(ConditionKind? condition, string? fault)

@@ -55,6 +55,27 @@ public sealed class StoreWatchTests : IAsyncDisposable
         await Check(() => Task.FromResult<string?>(null), null, null);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_pause_of_the_process_is_no_fault_of_the_store(bool driverGivesUp)
+    {
+        var (paused, checks) = (new TaskCompletionSource<string?>(), 0);
+        _chain.Probe = () => Interlocked.Increment(ref checks) == 1 ? paused.Task : new TaskCompletionSource<string?>().Task;
+        var time = new WaitCountingTime();
+        using var watch = new StoreWatch(_chain, _conditions, time, NullLogger<StoreWatch>.Instance);
+        await watch.StartAsync(TestContext.Current.CancellationToken);
+        await Eventually.True("the watch has its period", () => time.Timers == 1);
+        time.Advance(StoreWatch.Period);
+        await Eventually.True("the watch waits for the store", () => time.Timers == 2);
+
+        time.Advance(TimeSpan.FromMinutes(1));
+        await Eventually.True("the watch waits again", () => time.Timers == 3);
+        if (driverGivesUp) paused.SetException(new TimeoutException());
+        else paused.SetResult(null);
+        await Eventually.True("the next check has begun", () => Volatile.Read(ref checks) == 2);
+        Assert.Equal((null, 0), (watch.Fault, _conditions.Active.Count));
+        await watch.StopAsync(CancellationToken.None);
+    }
+
     /// <summary>Lets the time pass until the store is checked with this result, and then until the conditions of the silo are the expected ones.</summary>
     private async Task Check(Func<Task<string?>> result, ConditionKind? kind, string? text)
     {
@@ -66,9 +87,24 @@ public sealed class StoreWatchTests : IAsyncDisposable
         };
         await Eventually.True($"the condition is {kind}: {text}", () =>
         {
-            if (checks > 1) return _conditions.Active.Select(condition => ((ConditionKind?)condition.Kind, condition.Text)).SequenceEqual(kind is null ? [] : [(kind, text!)]);
+            var active = _conditions.Active.Select(condition => ((ConditionKind?)condition.Kind, condition.Text));
+            if (checks > 1 && active.SequenceEqual(kind is null ? [] : [(kind, text!)])) return true;
             _time.Advance(StoreWatch.Patience);
             return false;
         });
+    }
+
+    private sealed class WaitCountingTime : FakeTimeProvider
+    {
+        private int _timers;
+
+        public int Timers => Volatile.Read(ref _timers);
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            var timer = base.CreateTimer(callback, state, dueTime, period);
+            Interlocked.Increment(ref _timers);
+            return timer;
+        }
     }
 }
