@@ -73,12 +73,14 @@ internal sealed partial class AmountColumn
         + @"|(?<whole>[0-9]{1,3}(?<group>[.,])[0-9]{3}(\k<group>[0-9]{3})+)"
         + @"|(?<whole>[0-9]{1,3}(?<group>[.,])[0-9]{3}(\k<group>[0-9]{3})*)(?!\k<group>)(?<mark>[.,])(?<fraction>[0-9]+)"
         + @"|(?<whole>[0-9]+)((?<mark>[.,])(?<fraction>[0-9]+))?)$",
-        RegexOptions.ExplicitCapture, 1000)]
+        RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Number();
 
-    [GeneratedRegex(@"^[0-9]+([.,][0-9]+)?[eE][+-]?[0-9]+$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^[0-9]+([.,][0-9]+)?[eE][+-]?[0-9]+$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Scientific();
 
-    [GeneratedRegex(@"^([\p{L}\p{Sc}]+\s*[0-9][0-9.,'\s]*|[0-9][0-9.,'\s]*[\p{L}\p{Sc}]+)$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(
+        @"^([\p{L}\p{Sc}]+\s*[0-9][0-9.,'\s]*|[0-9][0-9.,'\s]*[\p{L}\p{Sc}]+)$",
+        RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex WithCurrency();
 }

@@ -86,11 +86,11 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
 
     private static string? Say(TableRow? row, Func<TableRow, string> cause) => row is null ? null : $"line {row.Line}: {cause(row)}";
 
-    [GeneratedRegex(@"\p{Lu}+[0-9]*(?!\p{Ll})|\p{L}\p{Ll}*[0-9]*|\p{Sc}", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\p{Lu}+[0-9]*(?!\p{Ll})|\p{L}\p{Ll}*[0-9]*|\p{Sc}", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Word();
 
     /// <summary>Matches a number, with or without a currency.</summary>
-    [GeneratedRegex(@"^-?([A-Z]{0,8}\p{Sc}?\s?)-?[0-9][0-9.,'’\s]*[\p{L}\p{Sc}]{0,8}$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^-?([A-Z]{0,8}\p{Sc}?\s?)-?[0-9][0-9.,'’\s]*[\p{L}\p{Sc}]{0,8}$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Number();
 
     /// <summary>Matches an address or a link, mistyped or not.</summary>
@@ -99,18 +99,21 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
 
     /// <summary>Matches the names of columns whose 64 digits are the payer's address, a token or a hash.</summary>
     [GeneratedRegex(
-        @"\b(from|sender|source|payer|token|hash|sha256|checksum|txid|transaction|(order|invoice|tx) id)\b|^id$", Options, 1000)]
+        @"\b(from|sender|source|payer|token|hash|sha256|checksum|txid|transaction|(order|invoice|tx) id)\b|^id$",
+        Options, Timeout.Infinite)]
     private static partial Regex NoPayeeName();
 
     [GeneratedRegex(
         @"\b(amounts?|amt)\b|^((net|gross|total|grand|final) )?(value|total|subtotal|sum|net|gross|payout|payment|due|owed)( pay)?$",
-        Options, 1000)]
+        Options, Timeout.Infinite)]
     private static partial Regex AmountName();
 
-    [GeneratedRegex(@"\b(rate|price|fee)\b", Options, 1000)]
+    [GeneratedRegex(@"\b(rate|price|fee)\b", Options, Timeout.Infinite)]
     private static partial Regex RateName();
 
-    [GeneratedRegex(@"\b(currency|ccy|token|ticker|denom|contract address)\b|\b(coin|asset)( (type|name|code|symbol|id))?$", Options, 1000)]
+    [GeneratedRegex(
+        @"\b(currency|ccy|token|ticker|denom|contract address)\b|\b(coin|asset)( (type|name|code|symbol|id))?$",
+        Options, Timeout.Infinite)]
     private static partial Regex CurrencyName();
 
     /// <summary>Matches the names of columns in which an entry excludes a row.</summary>
@@ -118,31 +121,35 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
         @"^((is|was|already|date|amount|payment) )?(paid|sent|settled|done|processed|completed?|cancell?ed|void(ed)?|blocked|skip(ped)?"
         + @"|(on )?hold|excluded?|ignored?|do not pay|not payable)( (at|on|out|date|amount|already|y n|yes no))?$"
         + @"|^(payment |payout )?(tx ?(id|hash)|transaction hash)$",
-        Options, 1000)]
+        Options, Timeout.Infinite)]
     private static partial Regex PaidName();
 
     /// <summary>Matches the names of columns in which a row needs an entry.</summary>
     [GeneratedRegex(
-        @"^((is|to|should) )?(payable|pay|unpaid|approved|included?|eligible|enabled|active)( (now|y n|yes no))?$", Options, 1000)]
+        @"^((is|to|should) )?(payable|pay|unpaid|approved|included?|eligible|enabled|active)( (now|y n|yes no))?$",
+        Options, Timeout.Infinite)]
     private static partial Regex PayableName();
 
-    [GeneratedRegex("^((payment|payout|pay|paid|invoice|approval|tx|transaction) )?status$|^(payment|payout) state$", Options, 1000)]
+    [GeneratedRegex(
+        "^((payment|payout|pay|paid|invoice|approval|tx|transaction) )?status$|^(payment|payout) state$",
+        Options, Timeout.Infinite)]
     private static partial Regex StatusName();
 
-    [GeneratedRegex("^(1|y|yes|true|x|ok|ja|oui|wahr|✓|✔)$", Options, 1000)]
+    [GeneratedRegex("^(1|y|yes|true|x|ok|ja|oui|wahr|✓|✔)$", Options, Timeout.Infinite)]
     private static partial Regex Yes();
 
-    [GeneratedRegex("^(0+([.,]0+)?|n|no|false|-|n/a|none|null|nein|non|falsch)$", Options, 1000)]
+    [GeneratedRegex("^(0+([.,]0+)?|n|no|false|-|n/a|none|null|nein|non|falsch)$", Options, Timeout.Infinite)]
     private static partial Regex No();
 
     [GeneratedRegex(
-        "^(open|unpaid|not paid|due|overdue|outstanding|pending|new|ready|approved|active|payable|to ?do|to pay)$", Options, 1000)]
+        "^(open|unpaid|not paid|due|overdue|outstanding|pending|new|ready|approved|active|payable|to ?do|to pay)$",
+        Options, Timeout.Infinite)]
     private static partial Regex Open();
 
     /// <summary>Matches what excludes a row in a column of any name.</summary>
     [GeneratedRegex(
         @"^((already )?paid( (on|already|out)\b.*| [0-9].*)?|sent|settled|cancell?ed|void|rejected|on hold|skip|(do not|don't) pay"
         + "|not payable|bezahlt|payé|pagado)[.!]?$",
-        Options, 1000)]
+        Options, Timeout.Infinite)]
     private static partial Regex Closed();
 }

@@ -91,9 +91,9 @@ internal sealed partial record PayeeColumns(TableRow? Names, int Address, int Am
     /// <summary>Returns the currency in the name of a column of amounts, which is empty for "amount"; null for another column.</summary>
     private static string? UnitOf(string name) => AmountName().Match(name) is { Success: true } match ? match.Groups["unit"].Value : null;
 
-    [GeneratedRegex(@"^amount( ?[(\[](in )?(?<unit>[^)\]]+)[)\]]| (in )?(?<unit>\S+))?$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^amount( ?[(\[](in )?(?<unit>[^)\]]+)[)\]]| (in )?(?<unit>\S+))?$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex AmountName();
 
-    [GeneratedRegex(@"[\s_]+", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"[\s_]+", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Blanks();
 }

@@ -170,6 +170,6 @@ internal sealed partial class PayeeTableReader
     [GeneratedRegex("^[^,;\t]*[0-9a-fA-F]{30}[^,;\t]*$", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex OnlyPayee();
 
-    [GeneratedRegex(@"^([A-Z]{3,5}|\p{Sc})$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^([A-Z]{3,5}|\p{Sc})$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex LikeCurrency();
 }

@@ -148,6 +148,6 @@ public sealed partial record PaymentRequest(Hash256 Address)
     private static bool IsUtf8(string text) => Escaped().Matches(text)
         .All(bytes => Utf8.IsValid(Convert.FromHexString(bytes.Value.Replace("%", "", StringComparison.Ordinal))));
 
-    [GeneratedRegex("(%[0-9A-Fa-f]{2})+", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("(%[0-9A-Fa-f]{2})+", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Escaped();
 }

@@ -103,6 +103,6 @@ public sealed partial class TableJournal : IPaymentJournal, IDisposable
     }
 
     /// <summary>Matches the start of a line as it is written, and the zeros with which a file system can fill up the rest.</summary>
-    [GeneratedRegex(@"\A([a-z]+( [0-9a-f]*){0,2}|[0-9]+( ([0-9]+( [0-9a-f]*)?)?)?)?\0*\z", RegexOptions.ExplicitCapture, 10_000)]
+    [GeneratedRegex(@"\A([a-z]+( [0-9a-f]*){0,2}|[0-9]+( ([0-9]+( [0-9a-f]*)?)?)?)?\0*\z", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex StartOfLine();
 }

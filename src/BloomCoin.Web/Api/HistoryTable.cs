@@ -149,7 +149,9 @@ internal static partial class HistoryTable
     /// <summary>
     /// Matches the place before a character that begins a formula, at the start of a text and after a separator of cells.
     /// </summary>
-    [GeneratedRegex("""(?<=(^|[,;\t|])["'\s]*)(?=[=+\-@＝＋－＠])""", RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant, 1000)]
+    [GeneratedRegex(
+        """(?=[=+\-@＝＋－＠])(?<=(^|[,;\t|])["'\s]*)""",
+        RegexOptions.ExplicitCapture | RegexOptions.CultureInvariant, Timeout.Infinite)]
     private static partial Regex FormulaStart();
 
     /// <summary>A form of the table: the end of its file name, its columns, and the lines of a transaction.</summary>
