@@ -50,7 +50,7 @@ public interface IEventLogGrain : IGrainWithStringKey
 /// <param name="Events">
 /// The events in their order. The first one is <see cref="EventsMissed"/> if earlier events are no longer available.
 /// </param>
-/// <param name="IsCrowded">True if too many readers are waiting. The caller should pause before the next call.</param>
+/// <param name="IsCrowded">True if too many readers are waiting, or the silo stops. The caller should pause before the next call.</param>
 [GenerateSerializer, Immutable, Alias("event.page.v1")]
 public sealed record EventPage([property: Id(0)] EventPosition End, [property: Id(1)] NodeEvent[] Events, [property: Id(2)] bool IsCrowded);
 

@@ -47,7 +47,7 @@ public static class WebExtensions
             Timeout = RequestTimeout,
             WriteTimeoutResponse = _ => throw new TimeoutException($"no answer within {RequestTimeout.TotalSeconds} s"),   // lets NodeProblems log and explain it
         });
-        services.AddSingleton<ApiRate>();
+        services.AddSingleton<ApiRate>().AddSingleton<StoppingNode>();
         services.AddProblemDetails(problems => problems.CustomizeProblemDetails = NodeProblems.AddDetail);
         services.AddExceptionHandler<NodeProblems>();
         services.AddValidation();
@@ -89,6 +89,7 @@ public static class WebExtensions
 
         application.UseExceptionHandler();
         application.UseStatusCodePages();
+        application.UseMiddleware<StoppingNode>();
         application.Use(NodeProblems.RefuseForeignCharset);
         application.UseRouting();   // after the method of HEAD was changed
         // The API page has a script of over 1 MB, which takes longer than the time limit on a slow link or a busy machine.

@@ -13,6 +13,9 @@ internal sealed class EventLog(Guid epoch, TimeProvider time, int capacity = IEv
 
     private int _waiting;
 
+    /// <summary>Ends all waits, because a silo that stops waits for its open calls.</summary>
+    public CancellationToken Stopping { get; init; }
+
     /// <inheritdoc cref="IEventLogGrain.Publish"/>
     public void Publish(NodeEvent[] events)
     {
@@ -32,7 +35,8 @@ internal sealed class EventLog(Guid epoch, TimeProvider time, int capacity = IEv
             if (after is not { } position) return new EventPage(_ring.End, [], IsCrowded: false);
             if (!_ring.HasNewsAfter(position))
             {
-                if (_waiting >= IEventLogGrain.MaxWaiting) return new EventPage(position, [], IsCrowded: true);
+                if (_waiting >= IEventLogGrain.MaxWaiting || Stopping.IsCancellationRequested)
+                    return new EventPage(position, [], IsCrowded: true);
                 (news, _waiting) = (_news.Task, _waiting + 1);
             }
         }
@@ -43,7 +47,7 @@ internal sealed class EventLog(Guid epoch, TimeProvider time, int capacity = IEv
 
     private async Task WaitFor(Task news)
     {
-        await news.WaitAsync(IEventLogGrain.LongestWait, time)
+        await news.WaitAsync(IEventLogGrain.LongestWait, time, Stopping)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         lock (_lock) _waiting--;
     }

@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Hosting;
+using Microsoft.Extensions.Hosting;
 using Orleans.Concurrency;
 using Orleans.Dashboard;
 
@@ -8,10 +9,12 @@ namespace BloomCoin.Grains.Events;
 
 /// <inheritdoc cref="IEventLogGrain"/>
 [OnCompute, KeepAlive, Reentrant]
-internal sealed class EventLogGrain(ChainParameters network, EventPublisher publisher, TimeProvider time)
+internal sealed class EventLogGrain(ChainParameters network, EventPublisher publisher, IHostApplicationLifetime silo, TimeProvider time)
     : Grain, IEventLogGrain, IDisposable
 {
-    private readonly EventLog _log = new(Guid.NewGuid(), time, network.Heights(IEventLogGrain.Capacity));
+    private readonly EventLog _log =
+        new(Guid.NewGuid(), time, network.Heights(IEventLogGrain.Capacity)) { Stopping = silo.ApplicationStopping };
+
     private IDisposable? _shared;
 
     public override Task OnActivateAsync(CancellationToken cancellationToken)

@@ -1,12 +1,13 @@
 using BloomCoin.Chain;
 using BloomCoin.Client;
+using Microsoft.Extensions.Hosting;
 
 namespace BloomCoin.Web.Api;
 
 /// <summary>
 /// The requests that wait until a transaction is final. Each costs a query for each final block, so their number is limited.
 /// </summary>
-internal sealed class FinalityWaits(IBloomClient node, TimeProvider time)
+internal sealed class FinalityWaits(IBloomClient node, IHostApplicationLifetime lifetime, TimeProvider time)
 {
     /// <summary>The longest wait, which leaves time for the answer within the limit of a request.</summary>
     public const int MaxSeconds = 8;
@@ -17,8 +18,10 @@ internal sealed class FinalityWaits(IBloomClient node, TimeProvider time)
     private readonly OpenStreams _open = new(Limit, LimitPerAddress);
 
     /// <summary>Returns when the transaction is final or the time is over, and at once if too many requests wait.</summary>
+    /// <exception cref="OperationCanceledException">The node stops, and <see cref="StoppingNode"/> answers.</exception>
     public async Task Wait(HttpContext request, Hash256 txid, TimeSpan longest, CancellationToken cancellation)
     {
-        if (_open.Enter(request) is null) await FinalityWait.Of(node, time).Wait(txid, longest, cancellation);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lifetime.ApplicationStopping);
+        if (_open.Enter(request) is null) await FinalityWait.Of(node, time).Wait(txid, longest, end.Token);
     }
 }

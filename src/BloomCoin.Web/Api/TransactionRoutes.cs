@@ -22,7 +22,7 @@ internal static class TransactionRoutes
     {
         api.MapGet("/transactions/{txid}", Get).WithName("getTransaction").WithSummary("Returns a transaction that is pending or in a block").WithTags("Transactions")
             .WithDescription("Finds pending transactions and those on the best chain, but not those on a side branch. "
-                + "A node at which too many requests wait answers at once.")
+                + "`wait` also waits for one that this node has not seen yet. A node at which too many requests wait answers at once.")
             .ProducesProblem(StatusCodes.Status404NotFound);
         api.MapGet("/transactions/{txid}/raw", GetBytes).WithName("getTransactionBytes").WithSummary("Returns a transaction in its serialized form").WithTags("Transactions")
             .Produces(StatusCodes.Status200OK, contentType: BlockTransfer.Binary).ProducesProblem(StatusCodes.Status404NotFound);
@@ -52,7 +52,7 @@ internal static class TransactionRoutes
     {
         if (!Hash256.TryParse(txid, out var id)) return Problem.Malformed($"{txid} is not a transaction id of 64 hexadecimal digits");
         var known = await Find(node, id, cancellation);
-        if (wait > 0 && known is { Found: null or { Confirmations.IsFinal: false } })
+        if (wait > 0 && known is null or { Found: null or { Confirmations.IsFinal: false } })
         {
             await waits.Wait(http, id, TimeSpan.FromSeconds(wait.Value), cancellation);
             known = await Find(node, id, cancellation);

@@ -35,6 +35,21 @@ public sealed class EventLogTests
     }
 
     [Fact]
+    public async Task A_silo_that_stops_answers_its_readers_at_once_and_makes_them_pause()
+    {
+        using var stop = new CancellationTokenSource();
+        var log = new EventLog(Guid.NewGuid(), _time) { Stopping = stop.Token };
+        var start = (await log.Read(null, 1)).End;
+        var reader = log.Read(start, 10);
+        await stop.CancelAsync();
+        Assert.Equal(start, (await reader.WaitAsync(Testing.Eventually.Limit)).End);
+        Assert.True((await log.Read(start, 10).WaitAsync(Testing.Eventually.Limit)).IsCrowded);
+
+        log.Publish([new AddressUnbanned("a")]);
+        Assert.Single((await log.Read(start, 10)).Events);
+    }
+
+    [Fact]
     public async Task At_most_1000_readers_wait_and_further_ones_get_their_position_back_at_once()
     {
         var start = (await _log.Read(null, 1)).End;

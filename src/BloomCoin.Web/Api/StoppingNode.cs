@@ -1,0 +1,59 @@
+using Microsoft.Extensions.Hosting;
+
+namespace BloomCoin.Web.Api;
+
+/// <summary>
+/// Ends the open requests of a node that stops, because the host waits for them. The answer is 503, which makes the caller repeat the
+/// request. An answer that has begun loses its connection instead.
+/// </summary>
+/// <remarks>A route that only waits ends at once, with <see cref="IHostApplicationLifetime.ApplicationStopping"/>.</remarks>
+internal sealed class StoppingNode : IMiddleware, IDisposable
+{
+    /// <summary>How long requests can still finish. A healthy node needs much less for an answer.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
+
+    private readonly CancellationTokenSource _overdue;
+    private readonly CancellationToken _stopping;
+    private readonly CancellationTokenRegistration _onStop;
+
+    public StoppingNode(IHostApplicationLifetime lifetime, TimeProvider time)
+    {
+        (_overdue, _stopping) = (new CancellationTokenSource(Timeout.InfiniteTimeSpan, time), lifetime.ApplicationStopping);
+        _onStop = _stopping.Register(() => _overdue.CancelAfter(Grace));
+    }
+
+    public async Task InvokeAsync(HttpContext context, RequestDelegate next)
+    {
+        var aborted = context.RequestAborted;
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(aborted, _overdue.Token);
+        await using var abort = _overdue.Token.Register(AbortIfBegun, context);
+        context.RequestAborted = end.Token;
+        try
+        {
+            await next(context);
+        }
+        catch (OperationCanceledException) when (_stopping.IsCancellationRequested && !context.Response.HasStarted)
+        {
+            context.RequestAborted = aborted;   // or the answer would be cancelled too
+            context.Response.Clear();
+            context.Response.Headers.RetryAfter = NodeProblems.RetryAfter;
+            await TypedResults.Problem("the node is stopping; repeat the request", statusCode: StatusCodes.Status503ServiceUnavailable)
+                .ExecuteAsync(context);
+        }
+        finally
+        {
+            context.RequestAborted = aborted;
+        }
+    }
+
+    public void Dispose()
+    {
+        _onStop.Dispose();
+        _overdue.Dispose();
+    }
+
+    private static void AbortIfBegun(object? request)
+    {
+        if (request is HttpContext { Response.HasStarted: true } context) context.Abort();
+    }
+}
