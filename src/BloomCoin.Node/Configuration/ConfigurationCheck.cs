@@ -44,15 +44,15 @@ internal sealed class ConfigurationCheck(IConfiguration configuration)
             var property = options.GetProperties().FirstOrDefault(property => property.Name.Equals(child.Key, StringComparison.OrdinalIgnoreCase));
             if (OptionSections.All.TryGetValue(child.Path, out var nested)) CheckSection(child, nested);
             else if (property is not null) CheckKey(child, property);
-            else if (!FormerSettings.Contain(child)) _errors.Add($"{child.Path}: unknown key{Suggest(child.Key, section.Path, options)}");
+            else if (!FormerSettings.Contain(child)) _errors.Add($"{child.Path}: unknown key{Suggest(child, section.Path, options)}");
         }
     }
 
     private void CheckKey(IConfigurationSection key, PropertyInfo property)
     {
-        if (property.PropertyType is { IsEnum: false, IsGenericType: false } type && type.Namespace!.StartsWith(nameof(BloomCoin), StringComparison.Ordinal))
+        if (OptionSections.IsNested(property.PropertyType))
         {
-            CheckSection(key, type);
+            CheckSection(key, property.PropertyType);
             return;
         }
 
@@ -174,11 +174,15 @@ internal sealed class ConfigurationCheck(IConfiguration configuration)
 
     private static string Accepted(PropertyInfo property) => property.GetCustomAttribute<DescriptionAttribute>()!.Description;
 
-    /// <summary>Suggests the most similar key, unless it is very different.</summary>
-    private static string Suggest(string key, string section, Type options)
+    /// <summary>Names the right place of a key, or else the most similar key of its section, unless that is very different.</summary>
+    private static string Suggest(IConfigurationSection key, string section, Type options)
     {
-        var nearest = options.GetProperties().Select(property => property.Name).MinBy(name => EditDistance.Between(name, key));
-        return nearest is not null && EditDistance.Between(nearest, key) <= 3 ? $"; did you mean {section}:{nearest}?" : "";
+        var nearest = options.GetProperties().Select(property => property.Name).MinBy(name => EditDistance.Between(name, key.Key));
+        var distance = nearest is null ? int.MaxValue : EditDistance.Between(nearest, key.Key);
+        var place = key.Key.Equals("LogLevel", StringComparison.OrdinalIgnoreCase) ? "Logging:LogLevel"
+            : SettingPlaces.Of(key.Path)
+                ?? key.AsEnumerable().Select(below => SettingPlaces.OfPath(below.Key)?.Key).Min(StringComparer.Ordinal);
+        return place is not null && distance > 1 ? $"; its place is {place}" : distance <= 3 ? $"; did you mean {section}:{nearest}?" : "";
     }
 }
 
@@ -197,6 +201,10 @@ internal static class OptionSections
         [LoggingOptions.Section] = typeof(LoggingOptions),
         [TelemetryOptions.Section] = typeof(TelemetryOptions),
     };
+
+    /// <summary>Returns whether the type of an option has options of its own.</summary>
+    public static bool IsNested(Type type) =>
+        type is { IsEnum: false, IsGenericType: false } && type.Namespace!.StartsWith(nameof(BloomCoin), StringComparison.Ordinal);
 }
 
 /// <summary>The number of characters to insert, delete or replace to turn one word into another (Levenshtein distance), ignoring case.</summary>

@@ -3,7 +3,7 @@ using BloomCoin.Grains;
 
 namespace BloomCoin.Node.Configuration;
 
-/// <summary>Finds settings that another one overrules. Each can be intended, so they cause a warning and no error.</summary>
+/// <summary>Finds the settings to warn of: ignored ones, and those that another one overrules, which can be intended.</summary>
 internal static class IneffectiveSettings
 {
     private const string Provider = $"{StorageOptions.Section}:{nameof(StorageOptions.Provider)}";
@@ -15,6 +15,7 @@ internal static class IneffectiveSettings
     /// <summary>Returns each such key, and the rest of a sentence about it that says why.</summary>
     public static IEnumerable<(string Setting, string Consequence)> In(IConfiguration configuration, ChainParameters network)
     {
+        foreach (var ignored in IgnoredSettings.In(configuration)) yield return (ignored.Setting, ignored.Consequence);
         var storage = configuration.Bind<StorageOptions>(StorageOptions.Section);
         if (storage.Provider == StorageProvider.Sqlite && !string.IsNullOrEmpty(storage.ConnectionString))
             yield return (ConnectionString, $"is not used: the data is in SQLite unless {Provider} is PostgreSql, {AsInCluster}");

@@ -40,7 +40,9 @@ internal static class NodeConfiguration
     public static void IgnoreEnvironment()
     {
         var settings = System.Environment.GetEnvironmentVariables().Keys.Cast<string>().Where(name =>
-            name.Replace("__", ":", StringComparison.Ordinal).StartsWith($"{NodeOptions.Section}:", StringComparison.OrdinalIgnoreCase));
+            name.Replace("__", ":", StringComparison.Ordinal) is var key
+            && (key.StartsWith($"{NodeOptions.Section}:", StringComparison.OrdinalIgnoreCase)
+                || IgnoredSettings.PlaceOfVariable(key) is not null));
         foreach (var name in settings.Concat([EnvironmentVariable, SettingsVariable, DefaultTokenVariable, DefaultGuardVariable]))
             System.Environment.SetEnvironmentVariable(name, null);
     }
@@ -54,7 +56,7 @@ internal static class NodeConfiguration
     /// <inheritdoc cref="ReadChecked(string[], out ChainParameters)"/>
     internal static IConfigurationRoot ReadChecked(string[] args, string environment, out ChainParameters network)
     {
-        var mistakes = UnknownArguments(args).Select(argument => $"{argument}: unknown argument; set keys in this form: --Bloom:Network=mainnet").ToList();
+        var mistakes = UnknownArguments(args).Select(Refuse).ToList();
         if (FileOf(environment) is null && !environment.Equals(Environments.Production, StringComparison.OrdinalIgnoreCase))
             mistakes.Add($"{EnvironmentVariable} = \"{environment}\"; accepted: {string.Join(", ", Names().Order(StringComparer.Ordinal))}");
 
@@ -86,7 +88,8 @@ internal static class NodeConfiguration
         try
         {
             sources.Add(new NodeVariables()).AddCommandLine([.. args.Where(argument => !IsShort(argument))]);
-            return WrittenSettings.Normalize(sources.Build());
+            var written = sources.Build();
+            return new ReadSettings(WrittenSettings.Normalize(written), IgnoredSettings.Find(written));
         }
         catch (Exception exception) when (exception is InvalidDataException or IOException or UnauthorizedAccessException)
         {
@@ -114,6 +117,14 @@ internal static class NodeConfiguration
             if (!isKey || !takesNext) yield return args[index].Split('=')[0];
             if (takesNext || (!hasValue && index + 1 < args.Length && !args[index + 1].StartsWith('-'))) index++;   // skip its value
         }
+    }
+
+    private static string Refuse(string argument)
+    {
+        var key = argument.TrimStart('-', '/');
+        return SettingPlaces.Of(key) is { } place && !key.StartsWith(place, StringComparison.OrdinalIgnoreCase)
+            ? $"{argument}: unknown argument; its place is {place}"
+            : $"{argument}: unknown argument; set keys in this form: --Bloom:Network=mainnet";
     }
 
     /// <summary>Returns whether an argument begins with a single dash, which the framework does not accept before a key.</summary>

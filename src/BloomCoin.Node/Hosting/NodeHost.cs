@@ -12,6 +12,7 @@ using BloomCoin.Grains.Peers;
 using BloomCoin.Ledger.Restore;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Configuration;
+using BloomCoin.Peering;
 using BloomCoin.Web;
 using BloomCoin.Web.Api;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
@@ -115,6 +116,12 @@ internal sealed class NodeHost : IAsyncDisposable
             foreach (var (setting, change) in FormerSettings.In(configuration)) application.Logger.FormerSetting(setting, change);
             foreach (var (setting, consequence) in IneffectiveSettings.In(configuration, parameters))
                 application.Logger.SettingWithoutEffect(setting, consequence);
+            if (IgnoredSettings.Misplaced(configuration) is [_, ..] misplaced)
+            {
+                application.Services.GetRequiredService<SiloConditions>()
+                    .Report(ConditionKind.SiloSettingMisplaced, string.Join("; ", misplaced));
+            }
+
             foreach (var shortage in limits.FindShortages(node.Roles, gateway, http)) application.Logger.LimitTooLow(shortage);
             if (!mining.GuardEmptyStore && parameters.Definition is { } network
                 && plan.Settings.MayHaveLostChain(network, (await storage.Chain.ReadTip())!.Height, TimeProvider.System.GetUtcNow()))

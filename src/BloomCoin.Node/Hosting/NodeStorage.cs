@@ -21,11 +21,18 @@ internal static class NodeStorage
         var node = configuration.Bind<NodeOptions>(NodeOptions.Section);
         var options = configuration.Bind<StorageOptions>(StorageOptions.Section);
         ChainStorage? storage = null;
+        var hasChain = false;
         try
         {
             storage = options.Provider == StorageProvider.Sqlite
-                ? await ChainStorage.OpenSqlite(await FolderOf(parameters, node, cancellation), Check, cancellation)
+                ? await ChainStorage.OpenSqlite(await FolderOf(parameters, configuration, cancellation), Check, cancellation)
                 : await ChainStorage.OpenPostgreSql(options.ConnectionString!, Check, Console.Error.WriteLine, compaction, cancellation);
+            if (!hasChain && IgnoredSettings.Misplaced(configuration).Count > 0)
+            {
+                await storage.DisposeAsync();   // without a genesis block, so the next start is a first one again
+                IgnoredSettings.CheckFirstStart(configuration);
+            }
+
             if (options.SynchronousFailover) storage.DeclareSynchronousFailover();
             await GenesisBlock.Plant(storage.Chain, parameters, cancellation);
             if (storage.DataDirectory is { } folder && HasDefaultFolder(node)) DefaultFolder.RecordName(folder, parameters);
@@ -42,7 +49,11 @@ internal static class NodeStorage
             throw new StartupException(reason, exception);
         }
 
-        void Check(Hash256 stored) => GenesisBlock.Check(stored, parameters);
+        void Check(Hash256 stored)
+        {
+            GenesisBlock.Check(stored, parameters);
+            hasChain = true;
+        }
     }
 
     /// <summary>Checks a restored chain as far as the start must wait for that. Returns the check if it goes on; otherwise null.</summary>
@@ -74,7 +85,7 @@ internal static class NodeStorage
                 ? new FileStream(new SafeFileHandle(0, ownsHandle: false), FileAccess.Read)   // Console's stream cannot seek
                 : File.OpenRead(path);
             if (!backup.CanSeek) throw new InvalidDataException("it is a pipe; save it as a file first");
-            var (folder, height) = (await FolderOf(network, configuration.Bind<NodeOptions>(NodeOptions.Section), CancellationToken.None), 0);
+            var (folder, height) = (await FolderOf(network, configuration, CancellationToken.None), 0);
             var former = await SqliteBackup.Restore(folder, async database =>
             {
                 (var genesis, height) = await BackupLabel.Read(backup, database);
@@ -120,8 +131,14 @@ internal static class NodeStorage
 
     private static bool HasDefaultFolder(NodeOptions node) => node.DataDirectory == new NodeOptions().DataDirectory;
 
-    private static async Task<string> FolderOf(ChainParameters network, NodeOptions node, CancellationToken cancellation) =>
-        HasDefaultFolder(node) ? await FolderOf(network, node.DataDirectory, cancellation) : node.DataDirectory;
+    /// <exception cref="StartupException">The folder has no chain yet, and a setting is in a wrong place.</exception>
+    private static async Task<string> FolderOf(ChainParameters network, IConfiguration configuration, CancellationToken cancellation)
+    {
+        var node = configuration.Bind<NodeOptions>(NodeOptions.Section);
+        var folder = HasDefaultFolder(node) ? await FolderOf(network, node.DataDirectory, cancellation) : node.DataDirectory;
+        if (!ChainStorage.HasChainFile(folder)) IgnoredSettings.CheckFirstStart(configuration);
+        return folder;
+    }
 
     /// <summary>Returns the folder of a network while none is configured.</summary>
     /// <exception cref="StorageException">The default folder has another network of the same name.</exception>

@@ -34,7 +34,7 @@ public sealed class StartupErrorTests
     [Theory]
     [InlineData("--verbose")]
     [InlineData("mainnet")]
-    [InlineData("--Network=mainnet")]
+    [InlineData("-Bloom:Network=mainnet")]
     public async Task An_unknown_argument_is_reported(string argument) => Assert.Equal(
         [$"{argument.Split('=')[0]}: unknown argument; set keys in this form: --Bloom:Network=mainnet"], await Fail(argument));
 

@@ -128,6 +128,7 @@ public sealed class TemporaryNodeTests : IDisposable
     /// <summary>Starts the node among variables of which each would stop another one.</summary>
     private ChildProcess Start(params string[] settings) => ChildProcess.Start("BloomCoin.Node", ["--temporary", .. settings], environment:
     [
+        ("Storage__ConnectionString", "the database of the application under test"),
         ("TMPDIR", _temp.FullName), ("BLOOM_SETTINGS", $"{_temp}/missing.json"), ("BLOOM_DEFAULT_TOKEN", "short"),
         ("DOTNET_ENVIRONMENT", "Cluster"), ("Bloom__Roles", "Gateway"),
     ]);
