@@ -18,7 +18,7 @@ namespace BloomCoin.Client;
 public static class BloomCoinClientExtensions
 {
     /// <summary>The key of the Orleans cluster id, which must be the same as the node's.</summary>
-    public const string ClusterIdKey = "Bloom:Cluster:Id";
+    public const string ClusterIdKey = ConnectDiagnostics.ClusterIdKey;
 
     /// <summary>The key of the Orleans service id, which must be the same as the node's.</summary>
     public const string ServiceIdKey = "Bloom:Cluster:ServiceId";

@@ -7,6 +7,8 @@ namespace BloomCoin.Client.Connection;
 /// <summary>Records how far connection attempts came, because Orleans reports only that there is no connection.</summary>
 internal sealed class ConnectDiagnostics(IOptions<BloomClientOptions> options)
 {
+    public const string ClusterIdKey = "Bloom:Cluster:Id";
+
     private const string AuthorityKey = $"{BloomClientOptions.TlsSection}:{nameof(TlsFiles.Authority)}";
     private const string CertificateKey = $"{BloomClientOptions.TlsSection}:{nameof(TlsFiles.Certificate)}";
 
@@ -27,7 +29,7 @@ internal sealed class ConnectDiagnostics(IOptions<BloomClientOptions> options)
         var cause = options.Value.Tls.Certificate is null
             ? $"it may use TLS ({CertificateKey} is not set)"
             : $"it may not use TLS, may not trust the CA of {CertificateKey},";
-        return $"; the node accepted the connection and closed it: {cause} or may have another {BloomCoinClientExtensions.ClusterIdKey}";
+        return $"; the node accepted the connection and closed it: {cause} or may have another {ClusterIdKey}";
     }
 }
 

@@ -3,7 +3,6 @@ using System.ComponentModel.DataAnnotations;
 using System.Reflection;
 using BloomCoin.Chain;
 using BloomCoin.Client;
-using BloomCoin.Gateway;
 using BloomCoin.Grains;
 
 namespace BloomCoin.Node.Configuration;
@@ -184,27 +183,6 @@ internal sealed class ConfigurationCheck(IConfiguration configuration)
                 ?? key.AsEnumerable().Select(below => SettingPlaces.OfPath(below.Key)?.Key).Min(StringComparer.Ordinal);
         return place is not null && distance > 1 ? $"; its place is {place}" : distance <= 3 ? $"; did you mean {section}:{nearest}?" : "";
     }
-}
-
-/// <summary>All sections of the configuration with their options classes.</summary>
-internal static class OptionSections
-{
-    public static readonly IReadOnlyDictionary<string, Type> All = new Dictionary<string, Type>(StringComparer.OrdinalIgnoreCase)
-    {
-        [NodeOptions.Section] = typeof(NodeOptions),
-        [StorageOptions.Section] = typeof(StorageOptions),
-        [ClusterOptions.Section] = typeof(ClusterOptions),
-        [GatewayOptions.Section] = typeof(GatewayOptions),
-        [GossipOptions.Section] = typeof(GossipOptions),
-        [MiningOptions.Section] = typeof(MiningOptions),
-        [HttpOptions.Section] = typeof(HttpOptions),
-        [LoggingOptions.Section] = typeof(LoggingOptions),
-        [TelemetryOptions.Section] = typeof(TelemetryOptions),
-    };
-
-    /// <summary>Returns whether the type of an option has options of its own.</summary>
-    public static bool IsNested(Type type) =>
-        type is { IsEnum: false, IsGenericType: false } && type.Namespace!.StartsWith(nameof(BloomCoin), StringComparison.Ordinal);
 }
 
 /// <summary>The number of characters to insert, delete or replace to turn one word into another (Levenshtein distance), ignoring case.</summary>

@@ -1,5 +1,6 @@
 using BloomCoin.Client;
 using BloomCoin.Node.Hosting;
+using Microsoft.Extensions.Configuration.EnvironmentVariables;
 
 namespace BloomCoin.Node.Configuration;
 
@@ -36,7 +37,7 @@ internal static class IgnoredSettings
     [
         .. written.Providers.SelectMany(source => KeysOf(source, parent: null).Where(IsOutside).Select(key => source switch
         {
-            NodeVariables => JudgeVariable(key, source, written),
+            EnvironmentVariablesConfigurationProvider => JudgeVariable(key, source, written),
             FileConfigurationProvider file => Judge(key, $"in {Path.GetFileName(file.Source.Path)}"),
             _ => Judge(key, "on the command line"),
         })).OfType<IgnoredSetting>().Distinct(),
