@@ -12,7 +12,7 @@ jobs:
   # The tests repeat fixed seeds. A failure here prints its story, and the --schedule that repeats it.
   finality:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 180
     steps:
       - uses: actions/checkout@v5
         with:
@@ -25,3 +25,4 @@ jobs:
           seed=$(date +%s)
           ./dev simulate finality --schedule combined --runs 5000 --seed "$seed"
           ./dev simulate finality --seed "$seed"
+          ./dev simulate procedures --runs 200 --seed "$seed"

@@ -34,7 +34,7 @@ public sealed class SyncLag(IGrainFactory grains, TimeProvider time) : IHealthCh
 
     /// <remarks>A stalled chain and a failing store are conditions, which name their cause and remedy in the health already.</remarks>
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        await Read() is { Reason: { } reason, Status: { MissingBlocks: > 1 } or { Doubt: SyncDoubt.NoContact } }
+        await Read() is { Reason: { } reason, Status: { MissingBlocks: > 1 } or { Doubt: SyncDoubt.NoContact or SyncDoubt.SealerWaits } }
             ? HealthCheckResult.Degraded(reason)
             : HealthCheckResult.Healthy();
 
