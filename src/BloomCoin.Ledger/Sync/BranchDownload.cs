@@ -158,11 +158,14 @@ internal sealed class BranchDownload(
 
         try
         {
-            return await chain.AppendGathered(new BlockBatch(blob));
-        }
-        finally
-        {
+            var report = await chain.AppendGathered(new BlockBatch(blob));
             appendSize.Record(length, time.GetElapsedTime(started));
+            return report;
+        }
+        catch
+        {
+            appendSize.RecordFailure(length);
+            throw;
         }
     }
 

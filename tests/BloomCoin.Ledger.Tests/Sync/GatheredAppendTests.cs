@@ -76,8 +76,24 @@ public sealed class GatheredAppendTests
 
         Assert.InRange(small.Bytes, 1 << 20, 3 << 20);
         Assert.Equal(AppendSize.MaxBytes, large.Bytes);
-        large.Record(large.Bytes, TimeSpan.FromSeconds(240));
+        large.Record(large.Bytes, TimeSpan.FromSeconds(80));
         Assert.Equal(AppendSize.MaxBytes / 4, large.Bytes);
+    }
+
+    [Theory, InlineData(0.1), InlineData(0.5), InlineData(2), InlineData(50)]
+    public void No_append_on_a_slow_disk_reaches_the_limit_of_the_store_twice(double mibPerSecond)
+    {
+        var (size, limit, failures) = (new AppendSize(heap: 8L << 30), TimeSpan.FromSeconds(30), 0);
+        for (var (i, bytes) = (0, size.Bytes); i < 20; i++, bytes = size.Bytes)
+        {
+            var inStore = TimeSpan.FromSeconds(bytes / (mibPerSecond * (1 << 20)));
+            if (inStore < limit) size.Record(bytes, 2 * inStore);
+            else size.RecordFailure(bytes);
+            if (inStore >= limit) failures++;
+        }
+
+        Assert.InRange(failures, 0, 1);
+        Assert.InRange(size.Bytes / (mibPerSecond * (1 << 20)), 0.9, 10.1);
     }
 
     private ScenePeer Connect(ScriptedPeer script) => _scene.Connect(script, Height);
