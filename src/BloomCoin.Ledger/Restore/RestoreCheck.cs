@@ -1,6 +1,7 @@
 using System.Text.Json;
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Ledger.Votes;
 
 namespace BloomCoin.Ledger.Restore;
 
@@ -9,8 +10,10 @@ namespace BloomCoin.Ledger.Restore;
 /// follow from the network's file.
 /// </summary>
 /// <remarks>
-/// The amendments and the final block are checked before the node starts. Then the blocks follow, from the genesis block to the tip. A
-/// count of all outputs and the indexes come last. The progress is stored, so a restart or another silo continues there.
+/// A restored store keeps only what is proved. It gets the node's own schema when it is opened (<see cref="RestoredFile"/>,
+/// <see cref="RestoredSchema"/>). <see cref="Begin"/> proves what the node believes from its first moment, and deletes what no step will
+/// prove (<see cref="RestoredRows"/>). Then the blocks follow, from the genesis block to the tip, and last a count of all outputs. The
+/// progress is stored, so a restart or another silo continues there.
 /// </remarks>
 public sealed class RestoreCheck
 {
@@ -37,26 +40,21 @@ public sealed class RestoreCheck
     /// <summary>The height up to which the chain is checked; null if nothing is left to check. Thread-safe.</summary>
     public int? CheckedHeight => _progress is { } progress ? Math.Max(0, progress.Height) : null;
 
-    /// <summary>Begins the check of a store that is marked as restored, or continues one. Call it before the node starts.</summary>
+    /// <summary>Begins the check if the store is restored. Call it before anything else reads the store.</summary>
     /// <exception cref="RestoredChainException">The store differs from what it should be.</exception>
-    public static async Task<RestoreCheck> Open(
-        ChainStorage storage, ChainParameters parameters, TimeProvider time, CancellationToken cancellation)
+    public static async Task Begin(ChainStorage storage, ChainParameters parameters, TimeProvider time, CancellationToken cancellation)
     {
-        if ((await storage.Votes.ReadState(cancellation)).IsRestored)
-        {
-            if (await CatchDamage(FindFirstFault, reason => reason) is { } fault) throw new RestoredChainException(fault);
-            await storage.Audit.BeginAudit(clearsMark: parameters.Definition is null || parameters == ChainParameters.Devnet, cancellation);
-        }
-
-        return new RestoreCheck(storage, parameters, time, await storage.Audit.ReadProgress(cancellation));
-
-        async Task<string?> FindFirstFault() => await storage.Audit.FindSchemaFault(cancellation) is { } foreign
-            ? $"{foreign} is not as the node makes it"
-            : await new RestoredVotes(storage, parameters).FindStateFault(cancellation);
+        if (!await storage.Audit.IsForeign(cancellation)) return;
+        await CatchDamage(() => KeepProved(storage, parameters, time, cancellation), reason => throw new RestoredChainException(reason));
     }
 
+    /// <summary>Continues the check that has begun, if there is one. Call it before the node starts.</summary>
+    public static async Task<RestoreCheck> Open(
+        ChainStorage storage, ChainParameters parameters, TimeProvider time, CancellationToken cancellation) =>
+        new(storage, parameters, time, await storage.Audit.ReadProgress(cancellation));
+
     /// <summary>Finishes the check if the chain is short, or if it has failed before: such a node must not answer again.</summary>
-    /// <inheritdoc cref="Open" path="/exception"/>
+    /// <inheritdoc cref="Begin" path="/exception"/>
     public async Task CheckAtStart(CancellationToken cancellation)
     {
         if (_progress is not { } first) return;
@@ -69,7 +67,7 @@ public sealed class RestoreCheck
 
     /// <summary>Takes the next step. Calls must not overlap.</summary>
     /// <returns>False if there is none now: the check has ended, or waits for the chain's writer.</returns>
-    /// <inheritdoc cref="Open" path="/exception"/>
+    /// <inheritdoc cref="Begin" path="/exception"/>
     public async Task<bool> Advance(CancellationToken cancellation)
     {
         if (_progress is null) return false;
@@ -89,11 +87,46 @@ public sealed class RestoreCheck
     }
 
     /// <summary>Reads the progress of another silo, which takes the steps.</summary>
-    /// <inheritdoc cref="Open" path="/exception"/>
+    /// <inheritdoc cref="Begin" path="/exception"/>
     public async Task Follow(CancellationToken cancellation)
     {
         _census = null;
         Adopt(await _storage.Audit.ReadProgress(cancellation));
+    }
+
+    /// <returns>False if another silo has begun the check meanwhile.</returns>
+    private static async Task<bool> KeepProved(
+        ChainStorage storage, ChainParameters parameters, TimeProvider time, CancellationToken cancellation)
+    {
+        if (await storage.Audit.FindShapeFault(cancellation) is { } fault) throw new RestoredChainException(fault);
+        await storage.Coins.ExtendHistory(cancellation);   // an older version can have left the history on a side branch
+        var (votes, unjudged) = (new RestoredVotes(storage, parameters), (Hash256?)null);
+
+        // A silo of an earlier version may be voting on this store, so the state can change before it is replaced.
+        while (await storage.Audit.IsForeign(cancellation))
+        {
+            var stored = await storage.Votes.ReadState(cancellation);
+            var amendments = await votes.AdoptAmendments(cancellation);
+            var state = await votes.ProveFinal(stored.State, cancellation);
+            if (unjudged is null)
+            {
+                unjudged = await new RestoredBlocks(storage, parameters).JudgeEnd(state, cancellation);
+                await RestoredPayments.Collect(storage, time, cancellation);
+            }
+
+            state = await votes.ProveAnchor(state, cancellation);
+            var json = stored.State is null || parameters.Definition is null ? null : FinalityJson.Write(state);
+            var proved = new AuditStart(stored.Revision, json, state.Final.Height, unjudged.Value)
+            {
+                Commits = state.Commits,
+                Amendments = amendments,
+                Proposals = await votes.ProveProposals(time.GetUtcNow(), cancellation),
+                ClearsMark = parameters.Definition is null || parameters == ChainParameters.Devnet,
+            };
+            if (await storage.Audit.BeginAudit(proved, cancellation)) return true;
+        }
+
+        return false;
     }
 
     /// <summary>Turns data that cannot even be read into a fault. A store that is only unavailable still throws.</summary>
@@ -104,7 +137,8 @@ public sealed class RestoreCheck
             return await check();
         }
         catch (Exception exception) when (exception is ChainStoreException { IsDamage: true } or InvalidDataException or FormatException
-            or InvalidCastException or ArgumentException or OverflowException or JsonException)
+            or InvalidCastException or ArgumentException or OverflowException or JsonException
+            or InvalidOperationException and not ObjectDisposedException)
         {
             return fail($"it has data that cannot be read ({exception.Message})");
         }
@@ -119,6 +153,8 @@ public sealed class RestoreCheck
     private async Task<Step?> TakeStep(AuditProgress progress, CancellationToken cancellation)
     {
         if (!await _storage.Coins.ExtendHistory(cancellation)) return new Step(progress);   // the backup of an older version
+        if (!progress.Unjudged.IsZero && await _storage.Chain.FindHeader(progress.Unjudged, cancellation) is not { OnBestChain: true })
+            return new Step(progress with { Fault = "a reorganisation came before the check of its blocks (--mark-restored checks anew)" });
         progress = await _blocks.Rewind(progress, cancellation);
         var tip = (await _storage.Chain.ReadTip(cancellation))!;
         if (_census is not null && await _storage.Chain.FindHeader(_census.Tip.Hash, cancellation) is not { OnBestChain: true })
@@ -137,16 +173,10 @@ public sealed class RestoreCheck
         if (census.Tip != new ChainTip(progress.Hash, progress.Height, stored?.Work ?? default)) return "its tip is not its last block";
         if (census.HasStrayRows) return "it has rows for heights outside its chain";
         if (census.Outputs != progress.Outputs) return $"no block creates {census.Outputs - progress.Outputs} of its outputs";
-        if (census.Spent != progress.Spent) return $"no block spends {census.Spent - progress.Spent} of the outputs that it calls spent";
-        return await _storage.Audit.FindIndexFault(cancellation);
+        var unfounded = census.Spent - progress.Spent;
+        return unfounded == 0 ? null : $"no block spends {unfounded} of the outputs that it calls spent";
     }
 
     /// <param name="Progress">The progress after the step; null if it was the last, and has found no difference.</param>
     private sealed record Step(AuditProgress? Progress);
 }
-
-/// <summary>A restored chain differs from what the network's file, its votes and its blocks imply. The node must not work on it.</summary>
-/// <param name="difference">The first difference.</param>
-public sealed class RestoredChainException(string difference) : StorageException(
-    $"the restored chain is wrong: {difference}. Compare the network's file with that of other nodes, and restore another backup "
-    + "or let the node sync from empty storage");

@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Keys;
@@ -23,39 +24,56 @@ internal sealed class RestoredBlocks(ChainStorage storage, ChainParameters param
     private readonly RestoredVotes _votes = new(storage, parameters);
     private readonly OneCore _core = new();
 
+    /// <summary>
+    /// Judges the blocks that the writer may undo at any moment, and cuts off those that it would not take from a peer under the present
+    /// definition. The writer trusts every block of a side branch, and the mempool trusts its signatures.
+    /// </summary>
+    /// <returns>The block below them.</returns>
+    /// <exception cref="RestoredChainException">A block is invalid under every definition.</exception>
+    public async Task<Hash256> JudgeEnd(FinalityState state, CancellationToken cancellation)
+    {
+        var (tip, final) = ((await storage.Chain.ReadTip(cancellation))!, state.Final);
+        var parent = parameters.Definition is { } definition ? state.FindNewParent(definition)?.Height : null;
+        var height = Math.Min(Math.Max(final.Height, tip.Height - MaxBlocks), parent ?? int.MaxValue);
+        var below = (await storage.Audit.ReadChainRows(height, height, cancellation)).Single().Hash;
+        var stop = parameters.Definition is { HasVotes: true } network
+            ? await new StopBlocks(new StoredBodies(storage.Chain), parameters.GenesisHash, SignatureCheck.Verifies)
+                .Find(network, final, new BlockId(tip.Height, tip.Hash))
+            : null;
+        for (var last = new BlockId(height, below); last.Height < tip.Height;)
+        {
+            var run = await JudgeNext(last, tip.Height, cancellation);
+            var isDropped = run.IsMisfit && SealerList.At(parameters.Definition!, last.Height + run.Blocks.Count + 1) is not null;
+            if (run.Fault is not null && !isDropped) throw new RestoredChainException(run.Fault);
+            var taken = run.Blocks.TakeWhile(MayFollowStop).ToList();
+            if (taken.Count > 0) last = new BlockId(taken[^1].Height, taken[^1].Hash);
+            if (!isDropped && taken.Count == run.Blocks.Count) continue;
+            await storage.Chain.Reorganise(tip, last.Hash, [], cancellation);
+            break;
+        }
+
+        return below;
+
+        bool MayFollowStop(StoredBlock next) => stop is not { } block || next.Height <= block.Height
+            || AmendmentRules.IsAttempt(next.Block, next.Height, block, parameters.Definition!);
+    }
+
     /// <summary>Checks the next blocks, up to a height at most, and returns the progress after them or with their fault.</summary>
-    /// <returns>Null if the writer must first choose the chain again, because the definition has changed since the backup.</returns>
+    /// <returns>Null if the writer must first choose the chain again, because the definition has changed since the check began.</returns>
     public async Task<AuditProgress?> CheckNext(AuditProgress progress, int end, CancellationToken cancellation)
     {
-        var first = progress.Height + 1;
-        var rows = await storage.Audit.ReadChainRows(first, first == 0 ? 0 : Math.Min(end, first + (MaxBlocks - 1)), cancellation);
-        var bodies = (await storage.Chain.ReadBlocks([.. rows.Select(row => row.Hash)], MaxBytes, cancellation))
-            .TakeWhile(body => body is not null).Cast<byte[]>().ToList();
-        if (bodies.Count == 0) return Fail($"block {first} is missing");
-        if (first == 0 && !parameters.Genesis.Bytes.Span.SequenceEqual(bodies[0])) return Fail("block 0 is not that of the network");
-
-        var (blocks, violation) = first == 0 ? ([GenesisBlock.Of(parameters)], null) : await Judge(progress.Hash, bodies);
-        if (violation is not null)
-        {
-            var height = first + blocks.Count;
-            return await AwaitsChoice(violation, height, cancellation) ? null : Fail($"block {height} is invalid: {violation}");
-        }
-
-        foreach (var (block, row) in blocks.Zip(rows))
-        {
-            if (row != new ChainRow(block.Height, block.Height, block.Hash, block.Work, block.ParentHash))
-                return Fail($"the row of block {block.Height} does not match its header");
-        }
-
-        var coins = CoinChanges.Of(blocks);
-        var fault = await FindCoinFault(coins, cancellation) ?? await _votes.FindQuorumFault(blocks, cancellation);
-        if (fault is not null) return Fail(fault);
+        var run = await JudgeNext(new BlockId(progress.Height, progress.Hash), end, cancellation);
+        var blocks = run.Blocks;
+        if (run.IsMisfit && await AwaitsChoice(progress.Height + blocks.Count + 1, cancellation)) return null;
+        if ((run.Fault ?? await _votes.CheckQuorums(blocks, cancellation)) is { } fault) return progress with { Fault = fault };
         if (await storage.Audit.CompareHistory(blocks, cancellation) is { } wrong)
-            return Fail($"the history or a balance at height {wrong} does not follow from the blocks");
-        return new AuditProgress(
-            blocks[^1].Height, blocks[^1].Hash, progress.Outputs + coins.Made.Count, progress.Spent + CountSpent(coins), null);
+            return progress with { Fault = $"the history or a balance at height {wrong} does not follow from the blocks" };
 
-        AuditProgress Fail(string reason) => progress with { Fault = reason };
+        var (coins, last) = (CoinChanges.Of(blocks), blocks[^1]);
+        return new AuditProgress(last.Height, last.Hash, progress.Outputs + coins.Made.Count, progress.Spent + CountSpent(coins), null)
+        {
+            Unjudged = blocks.Any(block => block.Hash == progress.Unjudged) ? default : progress.Unjudged,
+        };
     }
 
     /// <summary>Takes back the checked blocks that a reorganisation has undone since.</summary>
@@ -64,17 +82,42 @@ internal sealed class RestoredBlocks(ChainStorage storage, ChainParameters param
         while (progress.Height > 0 && await storage.Chain.FindHeader(progress.Hash, cancellation) is not { OnBestChain: true })
         {
             // A failover can have lost the block, and with it the knowledge of what it had added.
-            if ((await storage.Chain.ReadBlocks([progress.Hash], MaxBytes, cancellation))[0] is not { } bytes) return AuditProgress.None;
+            if ((await storage.Chain.ReadBlocks([progress.Hash], MaxBytes, cancellation))[0] is not { } bytes)
+                return AuditProgress.None with { Unjudged = progress.Unjudged };
             var (block, coins) = (AcceptedBlock.Parse(bytes), new CoinChanges());
             coins.Add(block.Transactions, progress.Height);
-            progress = new AuditProgress(
-                progress.Height - 1, block.Header.PrevHash, progress.Outputs - coins.Made.Count, progress.Spent - CountSpent(coins), null);
+            var (outputs, spent) = (progress.Outputs - coins.Made.Count, progress.Spent - CountSpent(coins));
+            progress = progress with { Height = progress.Height - 1, Hash = block.Header.PrevHash, Outputs = outputs, Spent = spent };
         }
 
         return progress;
     }
 
     private static int CountSpent(CoinChanges coins) => coins.Spent.Count + coins.Made.Values.Count(coin => coin.SpentHeight is not null);
+
+    /// <summary>Judges the next blocks of the best chain, up to a height at most, and compares their rows and outputs with them.</summary>
+    private async Task<JudgedRun> JudgeNext(BlockId parent, int end, CancellationToken cancellation)
+    {
+        var first = parent.Height + 1;
+        var rows = await storage.Audit.ReadChainRows(first, first == 0 ? 0 : Math.Min(end, first + (MaxBlocks - 1)), cancellation);
+        var bodies = (await storage.Chain.ReadBlocks([.. rows.Select(row => row.Hash)], MaxBytes, cancellation))
+            .TakeWhile(body => body is not null).Cast<byte[]>().ToList();
+        if (bodies.Count == 0) return new([], $"block {first} is missing");
+        if (first == 0 && !parameters.Genesis.Bytes.Span.SequenceEqual(bodies[0])) return new([], "block 0 is not that of the network");
+
+        var (blocks, violation) = first == 0 ? ([GenesisBlock.Of(parameters)], null) : await Judge(parent.Hash, bodies);
+        var invalid = violation is null ? null : $"block {first + blocks.Count} is invalid: {violation}";
+        if (violation is { Fault: not (Fault.NoSealer or Fault.SealedTooSoon) }) return new([], invalid);
+        foreach (var (block, row) in blocks.Zip(rows))
+        {
+            if (row != new ChainRow(block.Height, block.Height, block.Hash, block.Work, block.ParentHash))
+                return new([], $"the row of block {block.Height} does not match its header");
+        }
+
+        return await FindCoinFault(CoinChanges.Of(blocks), cancellation) is { } fault
+            ? new([], fault)
+            : new(blocks, invalid) { IsMisfit = invalid is not null };
+    }
 
     /// <summary>Returns the leading valid blocks, and the rule that the next one breaks.</summary>
     private async Task<(IReadOnlyList<StoredBlock> Blocks, RuleViolation? Violation)> Judge(Hash256 parent, List<byte[]> bodies)
@@ -89,13 +132,12 @@ internal sealed class RestoredBlocks(ChainStorage storage, ChainParameters param
         return ([.. run.Blocks.Take(invalid)], candidates[invalid].Violation);
     }
 
-    /// <summary>Returns whether a block is one that the writer drops: it is not final, and a newer file has other sealers.</summary>
-    private async Task<bool> AwaitsChoice(RuleViolation violation, int height, CancellationToken cancellation)
+    /// <summary>Returns whether the writer drops a block of other sealers than the definition has, because it is not final.</summary>
+    private async Task<bool> AwaitsChoice(int height, CancellationToken cancellation)
     {
-        if (violation.Fault is not (Fault.NoSealer or Fault.SealedTooSoon) || parameters.Definition is not { } network) return false;
-        var (json, final) = await storage.Audit.ReadFinality(cancellation);
-        return (height > final && SealerList.At(network, height) is not null)
-            || FinalityJson.Read(json, parameters.GenesisHash).FindNewParent(network)?.Height < height;
+        if (parameters.Definition is not { } network) return false;
+        var state = FinalityJson.Read((await storage.Votes.ReadState(cancellation)).State, parameters.GenesisHash);
+        return (height > state.Final.Height && SealerList.At(network, height) is not null) || state.FindNewParent(network)?.Height < height;
     }
 
     private async Task<string?> FindCoinFault(CoinChanges coins, CancellationToken cancellation)
@@ -114,6 +156,14 @@ internal sealed class RestoredBlocks(ChainStorage storage, ChainParameters param
         static string NotSpent(OutPoint output, int height) => $"{Name(output)} is not marked as spent by block {height}";
 
         static string Name(OutPoint output) => $"output {output.Index} of {output.TxId}";
+    }
+
+    /// <param name="Blocks">The valid blocks.</param>
+    /// <param name="Fault">The first difference; null if there is none.</param>
+    private sealed record JudgedRun(IReadOnlyList<StoredBlock> Blocks, string? Fault)
+    {
+        /// <summary>Whether the fault is the sealer of the block after <see cref="Blocks"/>, which another definition may allow.</summary>
+        public bool IsMisfit { get; init; }
     }
 
     /// <summary>Leaves the other cores to the node's work.</summary>

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
+using BloomCoin.Ledger.Restore;
 using Microsoft.Data.Sqlite;
 using Npgsql;
 
@@ -20,8 +21,8 @@ public sealed class ChainStorage : IAsyncDisposable
     /// <summary>The name of the node's sessions in pg_stat_activity.</summary>
     private const string ApplicationName = "bloomcoin";
 
-    /// <summary>The files of the chain and of the waiting transactions in a data folder.</summary>
-    internal const string ChainFile = "chain.db", MempoolFile = "mempool.db";
+    /// <summary>The files of the chain, of the waiting transactions and of Orleans in a data folder.</summary>
+    internal const string ChainFile = "chain.db", MempoolFile = "mempool.db", OrleansFile = "orleans.db";
 
     /// <summary>Statements that a connection keeps prepared. The node's and Orleans' own are about fifty.</summary>
     private const int PreparedStatements = 64;
@@ -88,10 +89,15 @@ public sealed class ChainStorage : IAsyncDisposable
         OpenPostgreSql(connectionString, checkGenesis, onWait, Compaction.IfEmpty, cancellation);
 
     /// <summary>Opens a PostgreSQL database, and rewrites its outputs and history first if <paramref name="compaction"/> says so.</summary>
-    public static async Task<ChainStorage> OpenPostgreSql(
+    public static Task<ChainStorage> OpenPostgreSql(
         string connectionString, Action<Hash256>? checkGenesis, Action<string>? onWait, Compaction compaction,
-        CancellationToken cancellation)
+        CancellationToken cancellation) =>
+        OpenPostgreSql(connectionString, new StorageOpening(checkGenesis, onWait) { Compaction = compaction }, cancellation);
+
+    /// <inheritdoc cref="OpenPostgreSql(string, Action{Hash256}, CancellationToken)" path="/exception"/>
+    public static async Task<ChainStorage> OpenPostgreSql(string connectionString, StorageOpening opening, CancellationToken cancellation)
     {
+        var (checkGenesis, onWait, compaction) = (opening.CheckGenesis, opening.OnNotice, opening.Compaction);
         var settings = TryParse(connectionString) ?? throw new StorageException(
             "the PostgreSQL connection string cannot be read: it has the form Host=...;Port=...;Database=...;Username=...;Password=...");
         if (settings.Host is null || settings.Host.Split(',').Any(string.IsNullOrWhiteSpace))
@@ -103,10 +109,12 @@ public sealed class ChainStorage : IAsyncDisposable
             if (await PostgreSqlSchemas.Check(source, settings, cancellation) is { } warning) onWait?.Invoke(warning);
             await Check(source, SqlDialect.PostgreSql, checkGenesis, cancellation);
             if (compaction == Compaction.Now) await PostgreSqlCompaction.RequireNoSilos(source, cancellation);
+            if (opening.DoubtsRestored) await RestoredSchema.Clean(source, onWait, cancellation);
             await new SchemaMigration(SqlDialect.PostgreSql, "chain") { OnWait = onWait }.Apply(source, cancellation);
             await new SchemaMigration(SqlDialect.PostgreSql, "orleans") { OnWait = onWait }.Apply(source, cancellation);
             var layout = await PostgreSqlCompaction.Apply(source, compaction, onWait, cancellation);
             await AllowReplication(source, layout, onWait, cancellation);
+            await OrderKeysByBytes(source, onWait, cancellation);
             await source.FollowName();
             return new ChainStorage(new PostgreSqlChainStore(source, layout), source, PostgreSqlInvariant, source);
         }
@@ -131,14 +139,19 @@ public sealed class ChainStorage : IAsyncDisposable
     /// <param name="checkGenesis">The same as for PostgreSQL.</param>
     /// <param name="cancellation">Stops the migration between two scripts.</param>
     /// <exception cref="StorageException">The folder is in use or cannot be written, or a file's schema does not fit.</exception>
-    public static async Task<ChainStorage> OpenSqlite(string dataDirectory, Action<Hash256>? checkGenesis = null, CancellationToken cancellation = default)
+    public static Task<ChainStorage> OpenSqlite(
+        string dataDirectory, Action<Hash256>? checkGenesis = null, CancellationToken cancellation = default) =>
+        OpenSqlite(dataDirectory, new StorageOpening(checkGenesis, OnNotice: null), cancellation);
+
+    /// <inheritdoc cref="OpenSqlite(string, Action{Hash256}, CancellationToken)" path="/exception"/>
+    public static async Task<ChainStorage> OpenSqlite(string dataDirectory, StorageOpening opening, CancellationToken cancellation)
     {
         var directory = Path.GetFullPath(dataDirectory);
         var owner = DataDirectoryLock.Take(directory);
         var chain = SqliteDataSource.ForChain(Path.Combine(directory, ChainFile));
-        var orleans = SqliteDataSource.ForOrleans(Path.Combine(directory, "orleans.db"));
+        var orleans = SqliteDataSource.ForOrleans(Path.Combine(directory, OrleansFile));
         var waiting = SqliteDataSource.ForMempool(Path.Combine(directory, MempoolFile));
-        var store = new SqliteChainStore(chain) { MempoolFile = waiting };
+        var store = new SqliteChainStore(chain) { MempoolFile = waiting, OrleansFile = orleans };
         var mempool = new SqliteMempool(waiting, chain, store);
         var storage = new ChainStorage(store, orleans, SqliteInvariant, mempool, store, waiting, chain, orleans, owner)
         {
@@ -146,27 +159,40 @@ public sealed class ChainStorage : IAsyncDisposable
             Mempool = mempool,
             Writers = mempool,
         };
+        bool isOverwritten;
         try
         {
             await chain.Create(cancellation);
-            await Check(chain, SqlDialect.Sqlite, checkGenesis, cancellation);
-            await new SchemaMigration(SqlDialect.Sqlite, "chain").Apply(chain, cancellation);
-            await store.CompareWithFolder(cancellation);
+            await Check(chain, SqlDialect.Sqlite, opening.CheckGenesis, cancellation);
+            if (opening.DoubtsRestored)
+            {
+                chain.CloseIdle();
+                await RestoredFile.Replace(directory, cancellation);
+                await chain.Create(cancellation);
+            }
+
+            await Migrate(chain, "chain");
+            isOverwritten = await store.CompareWithFolder(cancellation);
             await waiting.Create(cancellation);
-            await new SchemaMigration(SqlDialect.Sqlite, "mempool").Apply(waiting, cancellation);
+            await Migrate(waiting, "mempool");
             await mempool.Collect(cancellation);
             await orleans.Create(cancellation);
-            await new SchemaMigration(SqlDialect.Sqlite, "orleans").Apply(orleans, cancellation);
+            await Migrate(orleans, "orleans");
         }
         catch (Exception e)
         {
             await storage.DisposeAsync();
-            if (e is SqliteException)
+            if (e is SqliteException or ArgumentException or InvalidCastException or InvalidOperationException)   // such as a damaged row
                 throw new StorageException($"the data folder {directory} cannot be used: {e.Message}", e);
             throw;
         }
 
-        return storage;
+        if (!isOverwritten || !opening.DoubtsRestored) return storage;
+        await storage.DisposeAsync();   // the mark came too late for the files to be replaced
+        return await OpenSqlite(dataDirectory, opening, cancellation);
+
+        Task Migrate(SqliteDataSource file, string component) =>
+            new SchemaMigration(SqlDialect.Sqlite, component) { OnWait = opening.OnNotice }.Apply(file, cancellation);
     }
 
     /// <summary>Returns the header of the genesis block in a data folder, also while a node uses it; null if there is none.</summary>
@@ -252,6 +278,22 @@ public sealed class ChainStorage : IAsyncDisposable
         return new SchemaMigration(SqlDialect.PostgreSql, Component, scripts) { OnWait = onWait }.Apply(source, cancellation);
     }
 
+    /// <summary>
+    /// Applies another component that earlier versions need not know. An operator's view of a key is in its way. The node works without
+    /// it, so the next start tries again.
+    /// </summary>
+    private static async Task OrderKeysByBytes(DbDataSource source, Action<string>? onWait, CancellationToken cancellation)
+    {
+        try
+        {
+            await new SchemaMigration(SqlDialect.PostgreSql, "collation") { OnWait = onWait }.Apply(source, cancellation);
+        }
+        catch (SchemaException e) when (e.InnerException is PostgresException { SqlState: PostgresErrorCodes.FeatureNotSupported })
+        {
+            onWait?.Invoke($"the keys of the database still depend on the system's order of text: {e.Message}. Drop that for one start");
+        }
+    }
+
     private static PostgreSqlHosts Connect(NpgsqlConnectionStringBuilder settings)
     {
         try
@@ -274,6 +316,18 @@ public sealed class ChainStorage : IAsyncDisposable
         await using var genesis = source.CreateCommand("SELECT h.hash FROM best_chain c JOIN header h ON h.id = c.header_id WHERE c.height = 0");
         if (await genesis.ExecuteScalarAsync(cancellation) is byte[] hash) checkGenesis(new Hash256(hash));
     }
+}
+
+/// <summary>How a store is opened.</summary>
+/// <param name="CheckGenesis">Gets the hash of a stored genesis block before anything is changed, and throws if it is foreign.</param>
+/// <param name="OnNotice">Gets a line for the operator, such as for whom the update of the schema waits.</param>
+public sealed record StorageOpening(Action<Hash256>? CheckGenesis, Action<string>? OnNotice)
+{
+    /// <summary>When PostgreSQL's outputs and history are rewritten.</summary>
+    public Compaction Compaction { get; init; }
+
+    /// <summary>Whether a restored database keeps only the schema that the node's scripts make. Its check relies on that.</summary>
+    public bool DoubtsRestored { get; init; }
 }
 
 /// <summary>Locks a data folder for one node. The operating system releases the lock when the process ends, even after a crash.</summary>

@@ -2,6 +2,7 @@ using System.Data.Common;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Ledger.Restore;
 using static BloomCoin.Ledger.Storage.StoredRows;
 
 namespace BloomCoin.Ledger.Storage;
@@ -13,13 +14,16 @@ internal abstract partial class ChainStore : IAuditStore
         DROP TABLE IF EXISTS restore_check;
         CREATE TABLE restore_check (
             id integer PRIMARY KEY, height integer NOT NULL, hash bytea NOT NULL,
-            outputs bigint NOT NULL, spent bigint NOT NULL, fault text)
+            outputs bigint NOT NULL, spent bigint NOT NULL, fault text, unjudged bytea NOT NULL)
         """;
 
-    private const string InsertAudit = "INSERT INTO restore_check (id, height, hash, outputs, spent) VALUES (1, -1, @hash, 0, 0)";
+    private const string InsertAudit =
+        "INSERT INTO restore_check (id, height, hash, outputs, spent, unjudged) VALUES (1, -1, @hash, 0, 0, @unjudged)";
 
-    private const string UpdateAudit =
-        "UPDATE restore_check SET height = @height, hash = @hash, outputs = @outputs, spent = @spent, fault = nullif(@fault, '')";
+    private const string UpdateAudit = """
+        UPDATE restore_check
+        SET height = @height, hash = @hash, outputs = @outputs, spent = @spent, fault = nullif(@fault, ''), unjudged = @unjudged
+        """;
 
     private const string SelectChainRows = """
         SELECT c.height, h.height, h.hash, h.work, (SELECT hash FROM header WHERE id = h.parent_id)
@@ -34,23 +38,40 @@ internal abstract partial class ChainStore : IAuditStore
         FROM history WHERE height >= @first AND height <= @last
         """;
 
-    /// <summary>A query that returns a row if the table restore_check exists.</summary>
-    protected abstract string FindAuditTable { get; }
+    protected abstract SqlDialect Dialect { get; }
 
-    /// <summary>The table with one row for each output. A view could hide rows.</summary>
-    protected virtual string OutputTable => "output";
+    protected abstract RestoredRows RestoredRows { get; }
 
-    public Task BeginAudit(bool clearsMark, CancellationToken cancellation) => WriteBlocks(async db =>
+    public Task<bool> IsForeign(CancellationToken cancellation) => Read(db => RestoreMark.IsForeign(db, Dialect), cancellation);
+
+    public Task<string?> FindShapeFault(CancellationToken cancellation) => ReadSnapshot(
+        async db => await (await Unhurried(db)).First(RestoredRows.FindShapeFault, row => row.GetString(0)), cancellation);
+
+    public Task<bool> BeginAudit(AuditStart proved, CancellationToken cancellation) => WriteBlocks(async hurried =>
     {
+        var db = await Unhurried(hurried);
+        if ((await db.First(SelectFence, FenceOf))!.Revision != proved.Revision || !await RestoreMark.IsForeign(db, Dialect)) return false;
+        await db.Execute("UPDATE tip SET final_height = @final", ("@final", proved.FinalHeight));
+        foreach (var statement in RestoredRows.Statements) await db.Execute(statement);
+
+        // The writer of another silo may have read the former state.
+        if (proved.State is not null)
+            await db.Execute("UPDATE tip SET revision = revision + 1; UPDATE finality SET state = @state", ("@state", proved.State));
+        if (proved.Commits is { } commits)
+            await db.Execute(InsertQuorum, ("@height", commits.Ballot.Height), ("@votes", commits.ToArray()));
+        foreach (var proof in proved.Amendments)
+            await db.Execute(InsertAmendment, ("@block", proof.Block.ToArray()), ("@proof", proof.Bytes.ToArray()));
+        foreach (var (sql, parameters) in proved.Proposals.Select(StatementOf)) await db.Execute(sql, parameters);
+
         await db.Execute(CreateAudit);
-        await db.Execute(InsertAudit, ("@hash", AuditProgress.None.Hash.ToArray()));
-        if (clearsMark) await db.Execute("DELETE FROM restored");
+        await db.Execute(InsertAudit, ("@hash", AuditProgress.None.Hash.ToArray()), ("@unjudged", proved.Unjudged.ToArray()));
+        if (proved.ClearsMark) await db.Execute("DELETE FROM restored");
         return true;
     }, cancellation);
 
     public Task<AuditProgress?> ReadProgress(CancellationToken cancellation) => Read(
-        async db => await db.First(FindAuditTable, _ => true)
-            ? await db.First("SELECT height, hash, outputs, spent, fault FROM restore_check", ProgressOf)
+        async db => await db.First(Dialect.HasTable, _ => true, ("@name", "restore_check"))
+            ? await db.First("SELECT * FROM restore_check", ProgressOf)   // an earlier version has made it with fewer columns
             : null,
         cancellation);
 
@@ -59,15 +80,10 @@ internal abstract partial class ChainStore : IAuditStore
         [
             progress is var (height, hash, outputs, spent, fault)
                 ? new(UpdateAudit,
-                    ("@height", height), ("@hash", hash.ToArray()), ("@outputs", outputs), ("@spent", spent), ("@fault", fault ?? ""))
+                    ("@height", height), ("@hash", hash.ToArray()), ("@outputs", outputs), ("@spent", spent), ("@fault", fault ?? ""),
+                    ("@unjudged", progress.Unjudged.ToArray()))
                 : new("DELETE FROM restore_check"),
         ],
-        cancellation);
-
-    public Task<(string? State, int FinalHeight)> ReadFinality(CancellationToken cancellation) => Read(
-        db => db.First(
-            "SELECT f.state, t.final_height FROM finality f, tip t WHERE f.id = 1",
-            row => (row.IsDBNull(0) ? null : row.GetString(0), row.GetInt32(1))),
         cancellation);
 
     public Task<IReadOnlyList<ChainRow>> ReadChainRows(int first, int last, CancellationToken cancellation) => Read(
@@ -82,6 +98,15 @@ internal abstract partial class ChainStore : IAuditStore
         db => db.All(SelectQuorums, row => (row.GetInt32(0), VoteSet.Read(BytesOf(row, 1))), ("@first", first), ("@last", last)),
         cancellation);
 
+    public Task<(int Height, VoteSet Commits)?> ReadQuorumBelow(int height, CancellationToken cancellation) => Read(
+        db => db.First<(int, VoteSet)?>(
+            "SELECT height, votes FROM quorum WHERE height < @height ORDER BY height DESC LIMIT 1",
+            row => (row.GetInt32(0), VoteSet.Read(BytesOf(row, 1))), ("@height", height)),
+        cancellation);
+
+    public Task DeleteQuorums(IReadOnlyList<int> heights, CancellationToken cancellation) => Write(
+        null, [.. heights.Select(height => new Statement("DELETE FROM quorum WHERE height = @height", ("@height", height)))], cancellation);
+
     public Task<int?> CompareHistory(IReadOnlyList<StoredBlock> blocks, CancellationToken cancellation) => ReadSnapshot(async db =>
     {
         var derived = (await DeriveHistory(db, HistoryChanges.Of(blocks)))
@@ -94,37 +119,31 @@ internal abstract partial class ChainStore : IAuditStore
         return derived.Min(missing => (int?)missing.Place.Height);
     }, cancellation);
 
-    public Task<Census> TakeCensus(CancellationToken cancellation) => ReadSnapshot(async db =>
-    {
-        await LiftTimeLimit(db);
-        await using var command = db.Connection.CreateCommand();
-        command.CommandTimeout = 0;
-#pragma warning disable CA2100 // The name of the table is a constant.
-        command.CommandText = $"""
-            SELECT t.hash, t.height, t.work, o.made, o.spent,
-                EXISTS (SELECT 1 FROM best_chain WHERE height < 0) OR EXISTS (SELECT 1 FROM best_chain WHERE height > t.height)
-                OR EXISTS (SELECT 1 FROM history WHERE height < 0) OR EXISTS (SELECT 1 FROM history WHERE height > t.height)
-                OR EXISTS (SELECT 1 FROM quorum WHERE height < 0) OR EXISTS (SELECT 1 FROM quorum WHERE height > t.height)
-            FROM tip t, (SELECT count(*) AS made, count(spent_height) AS spent FROM {OutputTable}) o
-            """;
-#pragma warning restore CA2100
-        await using var row = await command.ExecuteReaderAsync(cancellation);
-        await row.ReadAsync(cancellation);
-        return new Census(TipOf(row), row.GetInt64(3), row.GetInt64(4), row.GetBoolean(5));
-    }, cancellation);
-
-    public virtual Task<string?> FindSchemaFault(CancellationToken cancellation) => Task.FromResult<string?>(null);
-
-    public virtual Task<string?> FindIndexFault(CancellationToken cancellation) => Task.FromResult<string?>(null);
+    public Task<Census> TakeCensus(CancellationToken cancellation) => ReadSnapshot(async db => (await (await Unhurried(db)).First(
+        $"""
+        SELECT t.hash, t.height, t.work, o.made, o.spent,
+            EXISTS (SELECT 1 FROM history WHERE height < 0) OR EXISTS (SELECT 1 FROM history WHERE height > t.height)
+        FROM tip t, (SELECT count(*) AS made, count(spent_height) AS spent FROM {RestoredRows.OutputTable}) o
+        """,
+        row => new Census(TipOf(row), row.GetInt64(3), row.GetInt64(4), row.GetBoolean(5))))!, cancellation);
 
     /// <summary>Returns the rows that stored blocks add to the history before them.</summary>
     protected abstract Task<List<HistoryRow>> DeriveHistory(StoreSession db, HistoryChanges changes);
 
-    /// <summary>Lets the statements of a transaction take as long as they need.</summary>
-    protected virtual Task LiftTimeLimit(StoreSession db) => Task.CompletedTask;
+    /// <summary>Lets the statements of a transaction read whole tables, and take as long as they need.</summary>
+    protected virtual Task AllowScans(StoreSession db) => Task.CompletedTask;
+
+    private async Task<StoreSession> Unhurried(StoreSession db)
+    {
+        await AllowScans(db);
+        return new StoreSession(db.Connection, db.Cancellation) { IsUnhurried = true };
+    }
 
     private static AuditProgress ProgressOf(DbDataReader row) =>
-        new(row.GetInt32(0), HashOf(row, 1), row.GetInt64(2), row.GetInt64(3), row.IsDBNull(4) ? null : row.GetString(4));
+        new(row.GetInt32(1), HashOf(row, 2), row.GetInt64(3), row.GetInt64(4), row.IsDBNull(5) ? null : row.GetString(5))
+        {
+            Unjudged = row.FieldCount > 6 ? HashOf(row, 6) : default,
+        };
 
     private static Entry EntryOf(DbDataReader row) => new(
         new TransactionPlace(row.GetInt32(0), row.GetInt32(1)), HashOf(row, 2), HashOf(row, 3), row.GetInt64(4), row.GetInt64(5),

@@ -72,7 +72,9 @@ internal abstract partial class ChainStore : IVoteStore
 
     public Task<StoredFinality> ReadState(CancellationToken cancellation = default) => Read(async db =>
     {
-        var (stored, place) = ((await db.First(SelectFinality, FinalityOf))!, await ReadPlace(db));
+        var stored = await db.First(SelectFinality, FinalityOf)
+            ?? throw new ChainStoreException("the database lacks the row of its tip or its votes", false, null) { IsDamage = true };
+        var place = await ReadPlace(db);
         await AwaitStandby(db);   // the writer sends the votes in this state, and publishes the blocks of a write that has failed
         return stored with { Place = place, PromotedFrom = place is null ? null : await ReadPromotedFrom(db, place) };
     }, cancellation);
@@ -136,13 +138,7 @@ internal abstract partial class ChainStore : IVoteStore
         Read(db => db.All("SELECT proof FROM amendment", row => AmendmentProof.Read(BytesOf(row, 0))), cancellation);
 
     public Task AddProposal(Proposal proposal, DateTimeOffset now, CancellationToken cancellation = default) => Write(
-        null,
-        [
-            new("DELETE FROM proposal WHERE ends < @now", ("@now", now.ToUnixTimeSeconds())),
-            new(UpsertProposal,
-                ("@id", proposal.Amendment.Id.ToArray()), ("@ends", (long)proposal.Amendment.End), ("@approvals", proposal.ToArray())),
-        ],
-        cancellation);
+        null, [new("DELETE FROM proposal WHERE ends < @now", ("@now", now.ToUnixTimeSeconds())), StatementOf(proposal)], cancellation);
 
     public Task<IReadOnlyList<Proposal>> ReadProposals(CancellationToken cancellation = default) =>
         Read(db => db.All("SELECT approvals FROM proposal", row => Proposal.Read(BytesOf(row, 0))), cancellation);
@@ -170,6 +166,9 @@ internal abstract partial class ChainStore : IVoteStore
         _replicatedHeight = Math.Max(_replicatedHeight, heightOf(result));
         return result;
     }
+
+    private static Statement StatementOf(Proposal proposal) => new(UpsertProposal,
+        ("@id", proposal.Amendment.Id.ToArray()), ("@ends", (long)proposal.Amendment.End), ("@approvals", proposal.ToArray()));
 
     private static ChainFence FenceOf(DbDataReader row) =>
         new(row.IsDBNull(0) ? default : HashOf(row, 0), row.GetInt64(1), row.GetInt64(2));

@@ -221,6 +221,8 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
 
     public abstract Task<(long Size, long? Free)> ReadSpace();
 
+    public virtual Task<long> ReadOtherBytes() => Task.FromResult(0L);
+
     public virtual Task<IReadOnlyList<string>> FindRisks() => Task.FromResult<IReadOnlyList<string>>([]);
 
     public virtual Task<string?> FindBlocker() => Task.FromResult<string?>(null);

@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
 
 namespace BloomCoin.Ledger.Storage;
@@ -6,10 +7,17 @@ namespace BloomCoin.Ledger.Storage;
 /// <summary>The progress of the check of a restored chain, and the rows that only this check doubts.</summary>
 internal interface IAuditStore
 {
-    /// <summary>Replaces any earlier progress, which may have come with the backup.</summary>
-    /// <param name="clearsMark">Whether to clear <see cref="StoredFinality.IsRestored"/>, because no step of finality ever will.</param>
-    /// <param name="cancellation">Stops the call.</param>
-    Task BeginAudit(bool clearsMark, CancellationToken cancellation);
+    /// <inheritdoc cref="Restore.RestoreMark.IsForeign"/>
+    Task<bool> IsForeign(CancellationToken cancellation);
+
+    /// <summary>Describes rows that cannot belong to one chain, such as a header that is its own parent; null if none.</summary>
+    Task<string?> FindShapeFault(CancellationToken cancellation);
+
+    /// <summary>
+    /// Leaves only <paramref name="proved"/> and the rows that the check will prove, in one transaction. Replaces any earlier progress.
+    /// </summary>
+    /// <returns>False, and nothing changes, if a step of finality or another silo came first.</returns>
+    Task<bool> BeginAudit(AuditStart proved, CancellationToken cancellation);
 
     /// <summary>Returns null if no check has begun, or the last one has ended.</summary>
     Task<AuditProgress?> ReadProgress(CancellationToken cancellation);
@@ -17,26 +25,40 @@ internal interface IAuditStore
     /// <summary>Stores the progress; null ends the check.</summary>
     Task SaveProgress(AuditProgress? progress, CancellationToken cancellation);
 
-    /// <summary>Reads <see cref="StoredFinality.State"/> and the final height that answers use, from one state of the database.</summary>
-    Task<(string? State, int FinalHeight)> ReadFinality(CancellationToken cancellation);
-
     /// <summary>Reads the rows of the best chain between two heights, both included.</summary>
     Task<IReadOnlyList<ChainRow>> ReadChainRows(int first, int last, CancellationToken cancellation);
 
     /// <summary>Reads the quorums between two heights, each with the height under which it is stored.</summary>
     Task<IReadOnlyList<(int Height, VoteSet Commits)>> ReadQuorums(int first, int last, CancellationToken cancellation);
 
+    /// <summary>Reads the highest quorum below a height, with the height under which it is stored; null if there is none.</summary>
+    Task<(int Height, VoteSet Commits)?> ReadQuorumBelow(int height, CancellationToken cancellation);
+
+    Task DeleteQuorums(IReadOnlyList<int> heights, CancellationToken cancellation);
+
     /// <summary>Derives the history of consecutive blocks, and returns a height at which the stored one differs; else null.</summary>
     Task<int?> CompareHistory(IReadOnlyList<StoredBlock> blocks, CancellationToken cancellation);
 
     /// <summary>Counts all outputs. It reads every one.</summary>
     Task<Census> TakeCensus(CancellationToken cancellation);
+}
 
-    /// <summary>Names a table, view, index or trigger that the node's scripts have not made this way; null if none is known.</summary>
-    Task<string?> FindSchemaFault(CancellationToken cancellation);
+/// <summary>What is proved of a restored store before the node starts.</summary>
+/// <param name="Revision">The revision of the state that was proved.</param>
+/// <param name="State">The state of finality as JSON; null if there is none.</param>
+/// <param name="FinalHeight">The height of its final block.</param>
+/// <param name="Unjudged">See <see cref="AuditProgress.Unjudged"/>.</param>
+internal sealed record AuditStart(long Revision, string? State, int FinalHeight, Hash256 Unjudged)
+{
+    /// <summary>The commits of the final block; null if no votes made it final.</summary>
+    public VoteSet? Commits { get; init; }
 
-    /// <summary>Describes an index that differs from its table; null if none is known. It reads the whole database.</summary>
-    Task<string?> FindIndexFault(CancellationToken cancellation);
+    public IReadOnlyList<AmendmentProof> Amendments { get; init; } = [];
+
+    public IReadOnlyList<Proposal> Proposals { get; init; } = [];
+
+    /// <summary>Whether to clear <see cref="StoredFinality.IsRestored"/>, because no step of finality ever will.</summary>
+    public bool ClearsMark { get; init; }
 }
 
 /// <summary>How far a restored chain is checked.</summary>
@@ -48,6 +70,12 @@ internal interface IAuditStore
 internal sealed record AuditProgress(int Height, Hash256 Hash, long Outputs, long Spent, string? Fault)
 {
     public static readonly AuditProgress None = new(-1, default, 0, 0, null);
+
+    /// <summary>
+    /// The highest block of the backup that is not judged yet; zero once all are. It must stay on the best chain, because the writer takes
+    /// the blocks of a side branch for valid.
+    /// </summary>
+    public Hash256 Unjudged { get; init; }
 }
 
 /// <summary>A place of the best chain, with what the row of its header claims. <paramref name="Parent"/> is zero if it has none.</summary>
@@ -57,5 +85,5 @@ internal sealed record ChainRow(int Place, int Height, Hash256 Hash, ChainWork W
 /// <param name="Tip">The tip.</param>
 /// <param name="Outputs">The number of all outputs.</param>
 /// <param name="Spent">The number of those that are marked as spent.</param>
-/// <param name="HasStrayRows">Whether the best chain, the history or the quorums have a height that is not in the chain.</param>
+/// <param name="HasStrayRows">Whether the history has a height that is not in the chain.</param>
 internal sealed record Census(ChainTip Tip, long Outputs, long Spent, bool HasStrayRows);

@@ -38,8 +38,28 @@ internal sealed partial class PostgreSqlChainStore
         ORDER BY query_start LIMIT 1
         """;
 
+    private const string SumOtherDatabases = """
+        SELECT coalesce(sum(pg_database_size(oid)), 0) FROM pg_database
+        WHERE datname <> current_database() AND (has_database_privilege(oid, 'CONNECT') OR pg_has_role('pg_read_all_stats', 'USAGE'))
+        """;
+
+    /// <summary>The log that replication slots and wal_keep_size retain. Only a member of pg_monitor can list the log itself.</summary>
+    private const string SelectRetainedLog = """
+        SELECT greatest(max(pg_current_wal_lsn() - restart_lsn), pg_size_bytes(current_setting('wal_keep_size')))
+        FROM pg_replication_slots WHERE NOT pg_is_in_recovery()
+        """;
+
     public override Task<(long Size, long? Free)> ReadSpace() =>
         Read(db => db.First("SELECT pg_database_size(current_database())", row => (row.GetInt64(0), (long?)null)), CancellationToken.None);
+
+    public override Task<long> ReadOtherBytes() => Read(async db =>
+    {
+        var mayList = await db.First("SELECT has_function_privilege('pg_ls_waldir()', 'EXECUTE')", row => row.GetBoolean(0));
+        var log = mayList ? "SELECT sum(size) FROM pg_ls_waldir()" : SelectRetainedLog;
+        return await db.First(
+            $"SELECT CAST(({SumOtherDatabases}) + greatest(({log}) - pg_size_bytes(current_setting('max_wal_size')), 0) AS bigint)",
+            row => row.GetInt64(0));
+    }, CancellationToken.None);
 
     public override Task<IReadOnlyList<string>> FindRisks() => Read<IReadOnlyList<string>>(async db =>
     {

@@ -2,6 +2,7 @@ using System.Data;
 using System.Data.Common;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Ledger.Restore;
 using Npgsql;
 using NpgsqlTypes;
 using static BloomCoin.Ledger.Storage.StoredRows;
@@ -128,9 +129,9 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
 
     protected override LedgerStatements Ledger => layout;
 
-    protected override string OutputTable => layout == PostgreSqlLayout.Plain ? "coin" : "output";
+    protected override SqlDialect Dialect => SqlDialect.PostgreSql;
 
-    protected override string FindAuditTable => "SELECT 1 WHERE to_regclass('restore_check') IS NOT NULL";
+    protected override RestoredRows RestoredRows => layout == PostgreSqlLayout.Plain ? RestoredRows.Plain : RestoredRows.Compact;
 
     public override Task<int[]> Locate(IReadOnlyList<Hash256> hashes, CancellationToken cancellation = default) =>
         Read(async db => (await db.All(SelectBestHeights, row => row.GetInt32(0), ("hashes", Bytes(hashes)))).ToArray(), cancellation);
@@ -264,7 +265,9 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
         return changes.Rows(await ReadBefore(reader, changes, db.Cancellation));
     }
 
-    protected override Task LiftTimeLimit(StoreSession db) => db.Execute("SET LOCAL statement_timeout = 0");
+    protected override Task AllowScans(StoreSession db) => db.Execute("""
+        SET LOCAL statement_timeout = 0; SET LOCAL enable_seqscan = on; SET LOCAL enable_hashjoin = on; SET LOCAL enable_sort = on
+        """);
 
     /// <summary>
     /// Runs a transaction that holds the lock on the tip's row. It commits if <paramref name="write"/> returns true, and rolls back if it returns false or throws.

@@ -2,7 +2,9 @@ using System.Data.Common;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Microsoft.Data.Sqlite;
 using Npgsql;
+using SQLitePCL;
 
 namespace BloomCoin.Ledger.Storage;
 
@@ -16,6 +18,8 @@ namespace BloomCoin.Ledger.Storage;
 /// </remarks>
 internal sealed class SchemaMigration
 {
+    private const string SelectApplied = "SELECT name, checksum FROM schema_version WHERE component = @component ORDER BY version";
+
     /// <summary>The pause before a script that did not get its locks is repeated.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(3);
 
@@ -43,7 +47,7 @@ internal sealed class SchemaMigration
     /// <summary>Gets a line that names the session for which the migration waits, whenever that changes.</summary>
     public Action<string>? OnWait { get; init; }
 
-    /// <summary>Applies the scripts that the database lacks. On PostgreSQL, waits for other sessions as long as they have locks.</summary>
+    /// <summary>Applies the scripts that the database lacks. Waits for other sessions as long as they have locks.</summary>
     /// <exception cref="SchemaException">
     /// The database is newer than this program, an applied script was edited, or a script failed.
     /// </exception>
@@ -59,14 +63,27 @@ internal sealed class SchemaMigration
             }
             catch (DbException e) when (IsLocked(e))
             {
-                var holder = await FindHolder(connection, cancellation);
+                var holder = e is SqliteException
+                    ? $"another program that writes {connection.DataSource}"
+                    : await FindHolder(connection, cancellation);
                 if (holder is not null && holder != reported) OnWait?.Invoke($"the update of the schema waits for {reported = holder}");
                 await Task.Delay(RetryAfter, TimeProvider.System, cancellation);
             }
         }
     }
 
-    private static bool IsLocked(DbException e) => e.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.DeadlockDetected;
+    /// <summary>Returns the scripts that a database has applied, without changing it.</summary>
+    /// <exception cref="SchemaException">The database is newer than this program, or an applied script was edited.</exception>
+    public async Task<IReadOnlyList<SchemaScript>> ReadApplied(StoreSession db)
+    {
+        if (!await db.First(_dialect.HasTable, _ => true, ("@name", "schema_version"))) return [];
+        var applied = await db.All(SelectApplied, row => new AppliedScript(row.GetString(0), row.GetString(1)), ("@component", _component));
+        Compare([.. applied]);
+        return [.. _scripts.Take(applied.Count)];
+    }
+
+    private static bool IsLocked(DbException e) => e is SqliteException { SqliteErrorCode: raw.SQLITE_BUSY or raw.SQLITE_LOCKED }
+        || e.SqlState is PostgresErrorCodes.LockNotAvailable or PostgresErrorCodes.DeadlockDetected;
 
     /// <summary>Names another migration, or else the oldest transaction that has locked a table; null if it has ended meanwhile.</summary>
     /// <remarks>
@@ -92,7 +109,7 @@ internal sealed class SchemaMigration
         await using var transaction = await connection.BeginTransactionAsync(cancellation);
         if (_dialect.Lock is not null)
             await Execute(transaction, _dialect.Lock, cancellation);
-        await Execute(transaction, SchemaScript.ReadText($"sql/{_dialect.Name}/schema_version.sql"), cancellation);
+        await Execute(transaction, _dialect.CreateVersions, cancellation);
 
         var applied = await ReadApplied(transaction, cancellation);
         Compare(applied);
@@ -123,7 +140,7 @@ internal sealed class SchemaMigration
 
     private async Task<List<AppliedScript>> ReadApplied(DbTransaction transaction, CancellationToken cancellation)
     {
-        await using var command = Command(transaction, "SELECT name, checksum FROM schema_version WHERE component = @component ORDER BY version");
+        await using var command = Command(transaction, SelectApplied);
         AddParameter(command, "component", _component);
         await using var reader = await command.ExecuteReaderAsync(cancellation);
         var applied = new List<AppliedScript>();
@@ -231,26 +248,41 @@ internal sealed record SchemaScript(string Component, int Version, string Name, 
 /// <param name="HasChain">A query that returns a row if the tables of the chain exist.</param>
 internal sealed record SqlDialect(string Name, string? Lock, string HasChain)
 {
+    /// <summary>Lets the statements of a transaction on PostgreSQL take long, but not the pauses between them.</summary>
+    public const string Patient = "SET LOCAL idle_in_transaction_session_timeout = '10s'; SET LOCAL statement_timeout = 0";
+
+    /// <summary>Waits for the lock of all changes of PostgreSQL's schema.</summary>
+    public const string ExcludeMigrations = "SELECT pg_advisory_xact_lock(422809596781)";
+
     /// <summary>
     /// The statement that lets the current write of blocks end, and holds up the next before it has locked anything. Otherwise a script and
     /// a silo could each lock a table that the other needs. Null if a transaction excludes other writers anyway.
     /// </summary>
     public string? StopWriters { get; private init; }
 
+    /// <summary>A query that returns a row if the table @name exists.</summary>
+    public required string HasTable { get; init; }
+
+    /// <summary>The statement that creates the table of the applied scripts, unless it exists.</summary>
+    public string CreateVersions => SchemaScript.ReadText($"sql/{Name}/schema_version.sql");
+
     /// <summary>Microsoft.Data.Sqlite begins a transaction with BEGIN IMMEDIATE, which takes the file's write lock.</summary>
-    public static readonly SqlDialect Sqlite = new("sqlite", Lock: null, "SELECT 1 FROM sqlite_master WHERE name = 'best_chain'");
+    public static readonly SqlDialect Sqlite = new("sqlite", Lock: null, "SELECT 1 FROM sqlite_master WHERE name = 'best_chain'")
+    {
+        HasTable = "SELECT 1 FROM sqlite_master WHERE name = @name COLLATE NOCASE",
+    };
 
     /// <summary>
     /// The lock's number is arbitrary, but all versions of the node must use the same one. PostgreSQL ends the transaction of a process that is paused between two
     /// statements, so that the others can start. A wait for a lock lasts over a second, after which PostgreSQL cancels an autovacuum.
     /// </summary>
-    public static readonly SqlDialect PostgreSql = new("postgresql", Lock: """
-        SET LOCAL idle_in_transaction_session_timeout = '10s';
-        SET LOCAL statement_timeout = 0;
+    public static readonly SqlDialect PostgreSql = new("postgresql", Lock: $"""
+        {Patient};
         SET LOCAL lock_timeout = '1500ms';
-        SELECT pg_advisory_xact_lock(422809596781)
+        {ExcludeMigrations}
         """, "SELECT 1 FROM pg_tables WHERE tablename = 'best_chain' AND schemaname = ANY (current_schemas(false))")
     {
+        HasTable = "SELECT 1 WHERE to_regclass(@name) IS NOT NULL",
         StopWriters = "DO $$ BEGIN IF to_regclass('tip') IS NOT NULL THEN LOCK TABLE tip IN EXCLUSIVE MODE; END IF; END $$",
     };
 }

@@ -26,7 +26,7 @@ public static class SqliteBackup
         """;
 
     /// <summary>The files of a database. The log of an earlier database would damage a restored one.</summary>
-    private static readonly string[] Suffixes = ["", "-wal", "-shm"];
+    internal static readonly IReadOnlyList<string> Suffixes = ["", "-wal", "-shm"];
 
     /// <summary>Returns a consistent copy and the height of its tip. Disposing the stream frees its disk space. Calls must not overlap.</summary>
     /// <param name="directory">The data folder.</param>
@@ -37,11 +37,12 @@ public static class SqliteBackup
         var (file, copy) = (Path.Combine(directory, ChainStorage.ChainFile), Path.Combine(directory, CopyFile));
         File.Delete(copy);
         var mempool = Path.Combine(directory, ChainStorage.MempoolFile);
-        var needed = new FileInfo(file).Length + new FileInfo(mempool).Length + Reserve;
-        if (new DriveInfo(directory).AvailableFreeSpace < needed) throw new IOException($"the disk of the data folder needs {needed >> 20} MiB free for a copy of the database");
+        var needed = new[] { file, mempool }.Sum(one => new FileInfo(DurableFile.FollowLinks(one)).Length) + Reserve;
+        if (DiskSpace.ReadFree(directory) < needed)
+            throw new IOException($"the disk of the data folder needs {needed >> 20} MiB free for a copy of the database");
         try
         {
-            using SqliteConnection source = Open(file), target = Open(copy);
+            using SqliteConnection source = SqliteDataSource.OpenAlone(file), target = SqliteDataSource.OpenAlone(copy);
             using var attach = new SqliteCommand("PRAGMA temp_store = MEMORY; ATTACH @file AS waiting; CREATE TABLE temp.early AS SELECT * FROM waiting.mempool", target);
             attach.Parameters.AddWithValue("@file", mempool);
             attach.ExecuteNonQuery();
@@ -109,12 +110,12 @@ public static class SqliteBackup
     {
         try
         {
-            using var database = Open(Path.Combine(directory, ChainStorage.ChainFile));
+            using var database = SqliteDataSource.OpenAlone(Path.Combine(directory, ChainStorage.ChainFile));
             using var query = new SqliteCommand("SELECT proof FROM amendment", database);
             using var rows = query.ExecuteReader();
             return [.. rows.Cast<IDataRecord>().Select(row => AmendmentProof.Read((byte[])row[0]))];
         }
-        catch (Exception exception) when (exception is SqliteException or FormatException)
+        catch (Exception exception) when (exception is SqliteException or FormatException or InvalidCastException)
         {
             return [];   // the start of the node reports damage
         }
@@ -125,9 +126,7 @@ public static class SqliteBackup
         try
         {
             // The mark makes the node check the chain, so a backup from another hand must not be able to suppress it.
-            using var database = Open(file);
-            using var find = new SqliteCommand("SELECT name FROM sqlite_master WHERE type = 'trigger'", database);
-            if (find.ExecuteScalar() is not null) throw new InvalidDataException("its database has a trigger, which no node makes");
+            using var database = SqliteDataSource.OpenAlone(file);
             using var drop = new SqliteCommand("DROP TABLE IF EXISTS restored", database);
             drop.ExecuteNonQuery();
             MarkRestored(database);
@@ -157,12 +156,5 @@ public static class SqliteBackup
     {
         Span<byte> start = stackalloc byte[16];
         return start[..RandomAccess.Read(file.SafeFileHandle, start, 0)].SequenceEqual("SQLite format 3\0"u8);
-    }
-
-    private static SqliteConnection Open(string file)
-    {
-        var connection = new SqliteConnection(new SqliteConnectionStringBuilder { DataSource = file, Pooling = false }.ToString());
-        connection.Open();
-        return connection;
     }
 }

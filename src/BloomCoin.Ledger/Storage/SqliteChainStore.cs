@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Ledger.Restore;
 using BloomCoin.Peering;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
@@ -114,17 +115,25 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     /// <summary>The file of the waiting transactions. A probe fails when it is lost.</summary>
     public SqliteDataSource? MempoolFile { get; init; }
 
+    /// <summary>The file of Orleans' tables, whose disk must not fill up either.</summary>
+    public SqliteDataSource? OrleansFile { get; init; }
+
     protected override LedgerStatements Ledger => Statements;
 
-    protected override string FindAuditTable => "SELECT 1 FROM sqlite_master WHERE name = 'restore_check'";
+    protected override SqlDialect Dialect => SqlDialect.Sqlite;
+
+    protected override RestoredRows RestoredRows => RestoredRows.Sqlite;
 
     /// <summary>
     /// Marks the database as restored if its folder has seen later votes. An emptied one is left alone: it may be for another network.
     /// </summary>
-    public async Task CompareWithFolder(CancellationToken cancellation)
+    /// <returns>Whether this call has set the mark.</returns>
+    public async Task<bool> CompareWithFolder(CancellationToken cancellation)
     {
-        var revision = (await ReadFence(cancellation)).Revision;
-        if (revision > 0 && revision < _mark.Read()) await SetRestored(cancellation);
+        var stored = await ReadState(cancellation);
+        if (stored is not { Revision: > 0, IsRestored: false } || stored.Revision >= _mark.Read()) return false;
+        await SetRestored(cancellation);
+        return (await ReadState(cancellation)).IsRestored;
     }
 
     public override Task<int[]> Locate(IReadOnlyList<Hash256> hashes, CancellationToken cancellation = default) => Read(db =>
@@ -181,11 +190,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     /// <remarks>Leaves out the write-ahead log, which fills after each start and would look like growth.</remarks>
     public override Task<(long Size, long? Free)> ReadSpace() => Read(db => db.First(
         "SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()",
-        row => (row.GetInt64(0), (long?)new DriveInfo(Path.GetDirectoryName(source.Path)!).AvailableFreeSpace)), CancellationToken.None);
-
-    public override Task<string?> FindSchemaFault(CancellationToken cancellation) => Read(SqliteDamage.FindSchemaFault, cancellation);
-
-    public override Task<string?> FindIndexFault(CancellationToken cancellation) => Read(SqliteDamage.FindIndexFault, cancellation);
+        row => (row.GetInt64(0), (long?)ReadFree())), CancellationToken.None);
 
     public void Dispose() => _writer.Dispose();
 
@@ -393,11 +398,15 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
 
         using (var again = source.OpenAgain()) source.RequireFile(isSame: Execute(again, "PRAGMA user_version") is long probe && probe == _probes);
 
-        var free = new DriveInfo(Path.GetDirectoryName(connection.DataSource)!).AvailableFreeSpace;
+        var free = ReadFree();
         return free >= RequiredSpace
             ? true
             : throw new ChainStoreException($"the disk of the data folder has {free >> 20} MiB left, and a block may need {RequiredSpace >> 20}", isTransient: false, null);
     }
+
+    /// <summary>Returns the free bytes of the fullest disk among those of the data folder and its databases.</summary>
+    private long ReadFree() => new[] { source.Path, MempoolFile?.Path, OrleansFile?.Path, Path.GetDirectoryName(source.Path) }
+        .Where(Path.Exists).Min(path => DiskSpace.ReadFree(path!));
 
     private static object? Execute(SqliteConnection connection, string pragma)
     {

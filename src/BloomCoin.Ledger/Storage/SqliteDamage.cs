@@ -31,38 +31,6 @@ internal static class SqliteDamage
         return null;
     }
 
-    /// <summary>Compares the schema with the one that the scripts make. Further indexes and views may exist, but no triggers.</summary>
-    public static async Task<string?> FindSchemaFault(StoreSession db)
-    {
-        await using var empty = new SqliteConnection("Data Source=:memory:");
-        await empty.OpenAsync(db.Cancellation);
-        var made = new StoreSession(empty, db.Cancellation);
-        foreach (var script in SchemaScript.ReadAll(SqlDialect.Sqlite, "chain")) await made.Execute(script.Text);
-        var found = await ReadSchema(db);
-        var foreign = (await ReadSchema(made)).Except(found).Concat(found.Where(one => one.Kind == "trigger"));
-        return foreign.Select(one => $"the {one.Kind} {one.Name}").FirstOrDefault();
-
-        static Task<IReadOnlyList<(string Kind, string Name, string Text)>> ReadSchema(StoreSession db) => db.All(
-            "SELECT type, name, coalesce(sql, '') FROM sqlite_master WHERE name <> 'restored' OR type <> 'table'",
-            row => (row.GetString(0), row.GetString(1), row.GetString(2).ReplaceLineEndings("\n")));
-    }
-
-    /// <summary>Checks all pages, and compares each index with its table. Returns the first fault; null if there is none.</summary>
-    public static async Task<string?> FindIndexFault(StoreSession db)
-    {
-        var cache = await db.First("PRAGMA cache_size", row => row.GetInt32(0));
-        await db.Execute("PRAGMA cache_size = -64000");
-        try
-        {
-            var verdict = (await db.First("PRAGMA integrity_check(1)", row => row.GetString(0)))!;
-            return verdict == "ok" ? null : verdict.Split('\n')[^1];
-        }
-        finally
-        {
-            await db.Execute(FormattableString.Invariant($"PRAGMA cache_size = {cache}"));   // the connection returns to the pool
-        }
-    }
-
     private static bool IsIntact(PackedBodies bodies, ReadOnlySpan<byte> hash, ReadOnlySpan<byte> header, ReadOnlySpan<byte> body)
     {
         try

@@ -15,6 +15,8 @@ public sealed class SqliteDataSource : DbDataSource
     /// <summary>Seconds that a command waits for a lock before it fails with SQLITE_BUSY.</summary>
     private const int LockTimeout = 5;
 
+    private const int EnableTriggers = 1003;   // SQLITE_DBCONFIG_ENABLE_TRIGGER
+
     private readonly string _pragmas;
 
     /// <summary>Stays true until the process ends, because its connections keep the old file open.</summary>
@@ -38,6 +40,9 @@ public sealed class SqliteDataSource : DbDataSource
 
     public string Path { get; }
 
+    /// <summary>Whether triggers run. Only Orleans' file has some of its own; one in another file has come with a backup.</summary>
+    private bool HasTriggers { get; init; }
+
     /// <summary>Creates the data source of the chain. A commit is on the disk when it returns (synchronous=FULL).</summary>
     /// <remarks>The writer of blocks usually shortens the write-ahead log. After a migration, the log shrinks to 256 MB.</remarks>
     public static SqliteDataSource ForChain(string file) => new(
@@ -53,10 +58,20 @@ public sealed class SqliteDataSource : DbDataSource
     /// commits, but never leaves half of one (synchronous=NORMAL). This allows several thousand grain writes a second, because they need no
     /// fsync each.
     /// </summary>
-    public static SqliteDataSource ForOrleans(string file) => new(file, "PRAGMA busy_timeout=5000; PRAGMA synchronous=NORMAL;");
+    public static SqliteDataSource ForOrleans(string file) =>
+        new(file, "PRAGMA busy_timeout=5000; PRAGMA synchronous=NORMAL;") { HasTriggers = true };
 
-    /// <summary>Creates a data source with other pragmas, for tests that make a file fail.</summary>
+    /// <summary>Creates a data source with other pragmas.</summary>
     internal static SqliteDataSource WithPragmas(string file, string pragmas) => new(file, pragmas);
+
+    /// <summary>Opens or creates a file outside the pool and without triggers. Disposing the connection closes the file.</summary>
+    internal static SqliteConnection OpenAlone(string file)
+    {
+        var settings = new SqliteConnectionStringBuilder { DataSource = file, Pooling = false };
+        var connection = new Connection(settings.ToString(), "PRAGMA fullfsync=ON", hasTriggers: false);
+        connection.Open();
+        return connection;
+    }
 
     /// <summary>
     /// Creates the file if it does not exist, and switches it to a write-ahead log, so that readers and the writer do not block each other. The setting is stored in
@@ -90,7 +105,8 @@ public sealed class SqliteDataSource : DbDataSource
     /// <summary>Opens the file that is at the path now, unlike a pooled connection, which may have another one open.</summary>
     public SqliteConnection OpenAgain()
     {
-        var connection = new Connection(new SqliteConnectionStringBuilder(ConnectionString) { Pooling = false }.ToString(), _pragmas);
+        var settings = new SqliteConnectionStringBuilder(ConnectionString) { Pooling = false };
+        var connection = new Connection(settings.ToString(), _pragmas, HasTriggers);
         connection.Open();
         return connection;
     }
@@ -98,16 +114,18 @@ public sealed class SqliteDataSource : DbDataSource
     /// <inheritdoc cref="DbDataSource.OpenConnection"/>
     public new SqliteConnection OpenConnection() => (SqliteConnection)base.OpenConnection();
 
-    protected override DbConnection CreateDbConnection() => new Connection(ConnectionString, _pragmas);
+    /// <summary>Closes the connections in the pool.</summary>
+    internal void CloseIdle()
+    {
+        using var connection = new SqliteConnection(ConnectionString);
+        SqliteConnection.ClearPool(connection);
+    }
+
+    protected override DbConnection CreateDbConnection() => new Connection(ConnectionString, _pragmas, HasTriggers);
 
     protected override void Dispose(bool disposing)
     {
-        if (disposing)
-        {
-            using var connection = new SqliteConnection(ConnectionString);
-            SqliteConnection.ClearPool(connection);
-        }
-
+        if (disposing) CloseIdle();
         base.Dispose(disposing);
     }
 
@@ -118,7 +136,7 @@ public sealed class SqliteDataSource : DbDataSource
     }
 
     /// <summary>Runs the pragmas when the pool gives it a new connection, because SQLite keeps them per connection and not in the file.</summary>
-    private sealed class Connection(string connectionString, string pragmas) : SqliteConnection(connectionString)
+    private sealed class Connection(string connectionString, string pragmas, bool hasTriggers) : SqliteConnection(connectionString)
     {
         private static readonly ConditionalWeakTable<sqlite3, string> Configured = [];
 
@@ -126,6 +144,7 @@ public sealed class SqliteDataSource : DbDataSource
         {
             base.Open();
             if (Configured.TryGetValue(Handle!, out var applied) && applied == pragmas) return;
+            SqliteException.ThrowExceptionForRC(raw.sqlite3_db_config(Handle, EnableTriggers, hasTriggers ? 1 : 0, out _), Handle);
             using var command = CreateCommand();
 #pragma warning disable CA2100 // The text is a constant of this class or of a test.
             command.CommandText = pragmas;

@@ -53,7 +53,8 @@ internal sealed class SqliteLedger(StoreSession db) : IDisposable
     {
         var row = _selectOutput;
         if (!row.With(output.TxId).With(output.Index).Run()) return null;
-        return new StoredCoin(new Coin((ulong)row.Number(0), new Hash256(row.Bytes(1)), (int)row.Number(2), row.Number(3) != 0), row.IsNull(4) ? null : (int)row.Number(4));
+        var coin = new Coin((ulong)row.Number(0), new Hash256(row.Bytes(1)), checked((int)row.Number(2)), row.Number(3) != 0);
+        return new StoredCoin(coin, row.IsNull(4) ? null : checked((int)row.Number(4)));
     }
 
     public void Write(CoinChanges changes)

@@ -17,6 +17,9 @@ internal sealed class StoreSession(DbConnection connection, CancellationToken ca
     /// <summary>The statements that earlier calls have prepared on the connection; null if it keeps none.</summary>
     public PreparedStatements? Prepared { get; init; }
 
+    /// <summary>Whether statements may take as long as they need, because they read whole tables.</summary>
+    public bool IsUnhurried { get; init; }
+
     /// <summary>Runs a statement, and returns the number of rows that it changed.</summary>
     public async Task<int> Execute(string sql, params (string Name, object? Value)[] parameters)
     {
@@ -61,6 +64,7 @@ internal sealed class StoreSession(DbConnection connection, CancellationToken ca
 #pragma warning disable CA2100 // Every text in the stores is a constant, or contains a number of its own.
         command.CommandText = sql;
 #pragma warning restore CA2100
+        if (IsUnhurried) command.CommandTimeout = 0;
         foreach (var (name, value) in parameters)
         {
             var parameter = command.CreateParameter();

@@ -54,7 +54,8 @@ internal sealed partial class DatabaseWatch(
     private async Task Inspect()
     {
         var (size, free) = await database.ReadSpace();
-        if (((long?)options.CapacityGiB << 30) - size is { } allowed) free = Math.Clamp(allowed, 0, free ?? long.MaxValue);
+        if (options.CapacityGiB is { } capacity)
+            free = Math.Clamp(((long)capacity << 30) - size - await database.ReadOtherBytes(), 0, free ?? long.MaxValue);
         space.Record(size, free);
         List<string> risks = [.. await database.FindRisks()];
         if (space.DescribeShortage(options.Provider == StorageProvider.Sqlite ? SqliteBackup.Reserve : null) is { } shortage)

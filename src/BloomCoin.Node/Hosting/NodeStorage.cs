@@ -12,7 +12,9 @@ namespace BloomCoin.Node.Hosting;
 /// <summary>Opens the configured store, updates its schema, and adds the genesis block if the store is empty.</summary>
 internal static class NodeStorage
 {
-    /// <summary>Also completes the definition of <paramref name="parameters"/> by the stored amendments.</summary>
+    /// <summary>
+    /// Also begins the check of a restored store, and then completes <paramref name="parameters"/> by the stored amendments.
+    /// </summary>
     /// <exception cref="StartupException">The store cannot be used. The message says why.</exception>
     public static async Task<ChainStorage> Open(
         IConfiguration configuration, ChainParameters parameters, CancellationToken cancellation,
@@ -20,13 +22,19 @@ internal static class NodeStorage
     {
         var node = configuration.Bind<NodeOptions>(NodeOptions.Section);
         var options = configuration.Bind<StorageOptions>(StorageOptions.Section);
+        var opening = new StorageOpening(stored => GenesisBlock.Check(stored, parameters), Console.Error.WriteLine)
+        {
+            Compaction = compaction,
+            DoubtsRestored = options.CheckRestored,
+        };
         ChainStorage? storage = null;
         try
         {
             storage = options.Provider == StorageProvider.Sqlite
-                ? await ChainStorage.OpenSqlite(await FolderOf(parameters, node, cancellation), Check, cancellation)
-                : await ChainStorage.OpenPostgreSql(options.ConnectionString!, Check, Console.Error.WriteLine, compaction, cancellation);
+                ? await ChainStorage.OpenSqlite(await FolderOf(parameters, node, cancellation), opening, cancellation)
+                : await ChainStorage.OpenPostgreSql(options.ConnectionString!, opening, cancellation);
             if (options.SynchronousFailover) storage.DeclareSynchronousFailover();
+            if (options.CheckRestored) await RestoreCheck.Begin(storage, parameters, TimeProvider.System, cancellation);
             await GenesisBlock.Plant(storage.Chain, parameters, cancellation);
             if (storage.DataDirectory is { } folder && HasDefaultFolder(node)) DefaultFolder.RecordName(folder, parameters);
             parameters.Adopt(await storage.Votes.ReadAmendments(cancellation));
@@ -41,8 +49,6 @@ internal static class NodeStorage
             var reason = exception is StorageException ? exception.Message : $"the store cannot be used: {exception.Message}";
             throw new StartupException(reason, exception);
         }
-
-        void Check(Hash256 stored) => GenesisBlock.Check(stored, parameters);
     }
 
     /// <summary>Checks a restored chain as far as the start must wait for that. Returns the check if it goes on; otherwise null.</summary>
@@ -103,6 +109,7 @@ internal static class NodeStorage
             if (height == 0 && (await storage.Votes.ReadState()).State is null)
                 throw new StartupException($"{where} has no blocks and no votes: give this command the settings of the node");
             await storage.MarkRestored();
+            if (!(await storage.Votes.ReadState()).IsRestored) throw new StorageException("a trigger or a rule has removed the mark");
             return $"marked {network.Name} at height {height} in {where} as restored{DescribeWait(network, height)}";
         }
         catch (StorageException exception)

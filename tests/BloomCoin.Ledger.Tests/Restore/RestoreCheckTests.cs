@@ -53,27 +53,15 @@ public sealed class RestoreCheckTests : IAsyncLifetime
     [InlineData("DELETE FROM entry WHERE height = 4 AND position = 0", "a balance at height 4")]
     [InlineData("INSERT INTO entry VALUES (99, 1, 1, 1, 5, 0, x'05', 1, NULL, NULL)", "outside its chain")]
     [InlineData("UPDATE header SET work = zeroblob(32) WHERE height = 4", "the row of block 4")]
-    [InlineData("DELETE FROM best_chain WHERE height = 1", "block 1 is invalid")]
-    [InlineData("UPDATE tip SET final_height = 8", "it calls height 8 final")]
+    [InlineData("DELETE FROM best_chain WHERE height = 1", "a gap")]
+    [InlineData("UPDATE tip SET height = 7", "its tip is not its last block")]
+    [InlineData("UPDATE header SET parent_id = id WHERE height = 8", "stored before its parent")]
     [InlineData("UPDATE quorum SET height = 2 WHERE height = 3", "the commits for block 2")]
     [InlineData("UPDATE quorum SET votes = unhex(substr(hex(votes), 1, 300) || hex(zeroblob(16))) WHERE height = 3", "commits for block 3")]
-    [InlineData("DROP VIEW coin; CREATE VIEW coin AS SELECT 1", "the view coin")]
-    [InlineData("CREATE TRIGGER later AFTER INSERT ON output BEGIN SELECT 1; END", "the trigger later")]
     public async Task An_edit_is_found(string edit, string difference)
     {
         await Execute(edit);
         Assert.Contains(difference, await _chain.Check(), StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task An_index_that_differs_from_its_table_is_found()
-    {
-        await Execute("""
-            CREATE TEMP TABLE kept AS SELECT sql FROM sqlite_master WHERE name = 'output_amount';
-            DROP INDEX output_amount; CREATE INDEX output_amount ON output (owner_id, height) WHERE spent_height IS NULL;
-            PRAGMA writable_schema = ON; UPDATE sqlite_master SET sql = (SELECT sql FROM kept) WHERE name = 'output_amount'
-            """);
-        Assert.Contains("output_amount", await _chain.Check(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -119,11 +107,33 @@ public sealed class RestoreCheckTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_backup_whose_trigger_would_remove_the_mark_is_not_restored()
+    public async Task A_forged_block_that_is_not_final_is_found_before_the_writer_can_undo_it()
+    {
+        await _chain.Add(1, change: Owner.Forge);
+        await _storage.MarkRestored();
+        Assert.Matches("block 9 is invalid: .*signature", (await Assert.ThrowsAsync<RestoredChainException>(() => _chain.Open())).Message);
+    }
+
+    [Fact]
+    public async Task A_check_does_not_pass_once_unjudged_blocks_are_on_a_side_branch()
+    {
+        await _storage.MarkRestored();
+        var check = await _chain.Open();
+        await _chain.Add(5, parent: 5);
+        var failure = await Assert.ThrowsAsync<RestoredChainException>(() => RestoredChain.Finish(check));
+        Assert.Contains("a reorganisation came before the check", failure.Message, StringComparison.Ordinal);
+
+        await Execute("DELETE FROM quorum WHERE height = 6");
+        await _chain.Commit(10);
+        Assert.Null(await _chain.Check());
+    }
+
+    [Fact]
+    public async Task No_trigger_runs_even_without_the_check()
     {
         await Execute("CREATE TRIGGER unmark AFTER INSERT ON restored BEGIN DELETE FROM restored; END");
-        await using var backup = SqliteBackup.Copy(_folder.FullName).Database;
-        await Assert.ThrowsAsync<InvalidDataException>(() => SqliteBackup.Restore($"{_folder}/other", backup.CopyToAsync));
+        await _storage.MarkRestored();
+        Assert.True((await _storage.Votes.ReadState()).IsRestored);
     }
 
     [Fact]
@@ -146,13 +156,28 @@ public sealed class RestoreCheckTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Blocks_that_a_newer_file_drops_are_no_difference()
+    public async Task Blocks_that_a_newer_file_drops_stay_behind()
+    {
+        await using var node = await VotingScene.Start();
+        var blocks = await node.Add(node.Genesis, "bcbc");
+        await node.Commit(blocks[1], "bc");
+        await node.Open(await node.BackUp());
+        node.Network.Redefine(node.Network.Definition! with { Changes = [new SealerChange(4, node.Keys("abd")) { Quorum = 2 }] });
+
+        await RestoredChain.Finish(await RestoredChain.Open(node.Storage, node.Network, node.Time));
+
+        Assert.Equal(blocks[2].Hash, (await node.Storage.Chain.ReadTip())!.Hash);
+        Assert.Null(await node.Storage.Chain.FindHeader(blocks[3].Hash));
+    }
+
+    [Fact]
+    public async Task Blocks_that_a_file_drops_during_the_check_are_no_difference()
     {
         await using var node = await VotingScene.Start();
         await node.Commit((await node.Add(node.Genesis, "bcbc"))[1], "bc");
         await node.Open(await node.BackUp());
+        var check = await RestoredChain.Open(node.Storage, node.Network, node.Time);
         node.Network.Redefine(node.Network.Definition! with { Changes = [new SealerChange(4, node.Keys("abd")) { Quorum = 2 }] });
-        var check = await RestoreCheck.Open(node.Storage, node.Network, node.Time, CancellationToken.None);
         await check.CheckAtStart(CancellationToken.None);
         Assert.NotNull(check.CheckedHeight);
 
@@ -160,10 +185,43 @@ public sealed class RestoreCheckTests : IAsyncLifetime
         await RestoredChain.Finish(check);
     }
 
+    [Theory, InlineData(1), InlineData(2), InlineData(3)]
+    public async Task A_backup_from_before_a_repair_passes_with_the_repaired_file_and_the_node_obeys_it(int parent)
+    {
+        await using var node = await VotingScene.Start();
+        var blocks = await node.Add(node.Genesis, "bcbc");
+        foreach (var block in blocks[..2]) await node.Commit(block, "bc");
+        await node.Open(await node.BackUp());
+        var repair = new SealerChange(parent + 1, node.Keys("ade")) { Quorum = 2, Parent = blocks[parent - 1].Hash };
+        node.Network.Redefine(node.Network.Definition! with { Changes = [repair] });
+
+        await RestoredChain.Finish(await RestoredChain.Open(node.Storage, node.Network, node.Time));
+        await node.Restart();
+
+        Assert.Equal((repair.Parent, repair.Parent), (node.State.Final.Hash, node.Writer.Tip.Hash));
+        Assert.NotNull(await node.Storage.Votes.FindCommits(1));
+        await CheckBackupOf(node);
+    }
+
+    [Fact]
+    public async Task A_block_above_a_stop_block_that_is_no_attempt_stays_behind()
+    {
+        await using var node = await VotingScene.Start();
+        var stop = node.MakeBare(node.Genesis, 'b', node.Propose(new() { Reward = 0 }, "bc"));
+        await node.Append(stop);
+        await node.Open(await node.BackUp());
+        var tip = node.Writer.Tip;
+        await node.Storage.Chain.Append(tip, [new StoredBlock(node.Make(stop, "c")[0], 2, tip.Work + new ChainWork(1))]);
+
+        await RestoredChain.Finish(await RestoredChain.Open(node.Storage, node.Network, node.Time));
+
+        Assert.Equal(tip, await node.Storage.Chain.ReadTip());
+    }
+
     private static async Task CheckBackupOf(VotingScene node, string? directory = null)
     {
         await using var restored = await ChainStorage.OpenSqlite(directory ?? await node.BackUp());
-        await RestoredChain.Finish(await RestoreCheck.Open(restored, node.Network, node.Time, CancellationToken.None));
+        await RestoredChain.Finish(await RestoredChain.Open(restored, ChainParameters.Sealed(node.Network.FileDefinition!), node.Time));
     }
 
     private async Task Execute(string statements, string? directory = null)
@@ -193,6 +251,6 @@ public sealed class PostgreSqlRestoreCheckTests(PostgreSqlServer server)
         await Sql.Run(database, $"UPDATE {history} SET received = received + 1 WHERE height = 7");
         Assert.Contains("a balance at height 7", await chain.Check(), StringComparison.Ordinal);
         await Sql.Run(database, $"UPDATE {outputs} SET amount = 9000000 WHERE amount = {RestoredChain.Price}");
-        Assert.Contains("is not as block 1 has created it", await chain.Check(), StringComparison.Ordinal);
+        Assert.Contains("is not as block 7 has created it", await chain.Check(), StringComparison.Ordinal);
     }
 }

@@ -56,8 +56,13 @@ internal sealed class RestoredChain(ChainStorage storage)
         await storage.Votes.Save(await storage.Votes.ReadFence(), new(state, height, Blocks[^1].Hash, [commits]) { NotesRestore = true });
     }
 
-    public Task<RestoreCheck> Open(TimeProvider? time = null) =>
-        RestoreCheck.Open(storage, Network, time ?? TimeProvider.System, CancellationToken.None);
+    public Task<RestoreCheck> Open(TimeProvider? time = null) => Open(storage, Network, time ?? TimeProvider.System);
+
+    public static async Task<RestoreCheck> Open(ChainStorage storage, ChainParameters network, TimeProvider time)
+    {
+        await RestoreCheck.Begin(storage, network, time, CancellationToken.None);
+        return await RestoreCheck.Open(storage, network, time, CancellationToken.None);
+    }
 
     /// <summary>Marks the store as restored, and checks all of it.</summary>
     /// <returns>The difference; null if there is none.</returns>

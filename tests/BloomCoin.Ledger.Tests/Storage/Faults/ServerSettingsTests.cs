@@ -75,4 +75,21 @@ public sealed class ServerSettingsTests(PostgreSqlServer server)
             string.Join('\n', await storage.State.FindRisks()));
         Assert.True(await storage.State.ReadSpace() is { Size: > 1_000_000, Free: null });
     }
+
+    [Theory, InlineData("bloom_monitor IN ROLE pg_monitor"), InlineData("bloom_plain")]
+    public async Task Other_databases_and_a_log_that_a_slot_retains_count_against_the_disk(string role)
+    {
+        const long MiB = 1 << 20;
+        const string Fill = "CREATE TABLE filler AS SELECT repeat('x', 1000) FROM generate_series(1, 40000)";
+        await using var own = PostgreSqlServer.Own("max_wal_size = 32MB", "min_wal_size = 32MB", "fsync = off");
+        var (database, other, login) = (await own.CreateDatabase(), await own.CreateDatabase(), role.Split(' ')[0]);
+        await Sql.Run(database, $"CREATE ROLE {role} LOGIN; GRANT CREATE ON SCHEMA public TO {login}");
+        await using var storage = await ChainStorage.OpenPostgreSql($"{database};Username={login}");
+        await Sql.Run(database, "SELECT pg_create_physical_replication_slot('forgotten', true)");
+        var before = await storage.State.ReadOtherBytes();
+
+        await Sql.Run(other, $"{Fill}; INSERT INTO filler SELECT * FROM filler");
+
+        Assert.InRange(await storage.State.ReadOtherBytes() - before, 120 * MiB, 240 * MiB);   // 90 MiB of rows, and as much log
+    }
 }

@@ -1,4 +1,5 @@
 using BloomCoin.Ledger.Tests.Storage.Chain;
+using BloomCoin.Testing;
 using BloomCoin.Testing.Processes;
 using Microsoft.Data.Sqlite;
 
@@ -31,6 +32,45 @@ public sealed class SqliteOpeningTests : IDisposable
         }
 
         await using var next = await ChainStorage.OpenSqlite(_directory);
+    }
+
+    [Fact, Trait("Needs", "Time")]
+    public async Task The_update_of_the_schema_waits_for_a_program_that_writes_the_file_and_says_so()
+    {
+        await (await ChainStorage.OpenSqlite(_directory)).DisposeAsync();
+        var file = Path.Combine(_directory, "chain.db");
+        var said = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using var other = SqliteDataSource.OpenAlone(file);
+        await using var writing = await other.BeginTransactionAsync();
+
+        var settings = new StorageOpening(null, line => said.TrySetResult(line));
+        var opening = Task.Run(() => ChainStorage.OpenSqlite(_directory, settings, CancellationToken.None));
+        await Task.WhenAny(said.Task, opening);
+        Assert.False(opening.IsCompleted);
+        Assert.Equal($"the update of the schema waits for another program that writes {file}", await said.Task);
+        await writing.CommitAsync();
+        await (await opening).DisposeAsync();
+    }
+
+    [Fact, NeedsLinux("/dev/shm")]
+    public async Task The_free_space_is_that_of_the_fullest_disk_to_which_a_database_is_linked()
+    {
+        // Which of the two disks is fuller depends on the machine, so the link points to the fuller one.
+        var memory = Directory.CreateDirectory($"/dev/shm/bloom-disk-{Path.GetRandomFileName()}");
+        var disks = new[] { _directory, memory.FullName }.OrderBy(DiskSpace.ReadFree).ToList();
+        try
+        {
+            File.CreateSymbolicLink(Path.Combine(disks[1], "chain.db"), Path.Combine(disks[0], "linked.db"));
+            await using var storage = await ChainStorage.OpenSqlite(disks[1]);
+
+            // Other programs write to the disks meanwhile.
+            await Eventually.Passes(async () => Assert.Equal(
+                new DriveInfo(disks[0]).AvailableFreeSpace >> 26, (await storage.State.ReadSpace()).Free >> 26));
+        }
+        finally
+        {
+            memory.Delete(recursive: true);
+        }
     }
 
     [Fact]

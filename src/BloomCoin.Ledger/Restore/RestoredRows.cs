@@ -1,0 +1,90 @@
+namespace BloomCoin.Ledger.Restore;
+
+/// <summary>The statements that leave a restored database only with rows that are proved, derived, or the operator's own.</summary>
+/// <remarks>The tests have a list, RestoredColumns, that says which of these each column is. A column that it lacks fails them.</remarks>
+/// <param name="outputTable">The table with one row for each output.</param>
+/// <param name="numbered">The tables beside header in which a new row gets the highest id plus one.</param>
+/// <param name="own">The statements for the tables of one layout.</param>
+internal sealed class RestoredRows(string outputTable, string[] numbered, params string[] own)
+{
+    /// <summary>The range of ids, counters and times in milliseconds. No store reaches its end, and no sum of them overflows.</summary>
+    private const string Range = "BETWEEN 0 AND 4398046511103";
+
+    /// <summary>Without the indexes, the foreign keys would make the database read both tables for each deleted header.</summary>
+    private const string DeleteSideBranches = """
+        DELETE FROM undone;
+        CREATE INDEX restore_best ON best_chain (header_id);
+        CREATE INDEX restore_parent ON header (parent_id);
+        DELETE FROM body WHERE NOT EXISTS (SELECT 1 FROM best_chain c WHERE c.header_id = body.header_id);
+        DELETE FROM header WHERE NOT EXISTS (SELECT 1 FROM best_chain c WHERE c.header_id = header.id);
+        DROP INDEX restore_best;
+        DROP INDEX restore_parent
+        """;
+
+    /// <summary>What is proved of these is stored again in the same transaction. The check proves the remaining quorums.</summary>
+    private const string DeleteVotes = """
+        UPDATE finality SET state = NULL;
+        DELETE FROM quorum WHERE height < 1 OR height > (SELECT final_height FROM tip);
+        DELETE FROM amendment;
+        DELETE FROM proposal;
+        DELETE FROM evidence
+        """;
+
+    /// <summary>Nobody can prove the node's own notes, so they only have to be usable.</summary>
+    private const string BoundNotes = $"""
+        UPDATE tip SET epoch = 0 WHERE epoch NOT {Range};
+        UPDATE tip SET revision = 0 WHERE revision NOT {Range};
+        DELETE FROM writer WHERE epoch NOT {Range};
+        UPDATE ban SET since = 0 WHERE since NOT {Range};
+        DELETE FROM ban WHERE address IS NULL OR until NOT BETWEEN 0 AND 253402300799999;
+        DELETE FROM reputation WHERE address IS NULL OR scored NOT {Range};
+        DELETE FROM address WHERE last_seen NOT {Range} OR last_try NOT {Range} OR last_success NOT {Range} OR last_held NOT {Range}
+            OR failures NOT BETWEEN 0 AND 1000000000;
+        DELETE FROM mempool WHERE number = 0 OR number NOT {Range}
+        """;
+
+    private const string DeleteOwners = "DELETE FROM owner WHERE id IN (SELECT id FROM owner EXCEPT SELECT owner_id FROM output)";
+
+    private const string Prefix =
+        "iif(spent_height IS NULL, (SELECT substr(f.txid, 1, 6) FROM output f WHERE f.id = output.id - output.position), NULL)";
+
+    private const string SortKey = "CASE WHEN c.spent_height IS NULL THEN sort_key_of(m.txid, c.id & 1048575) END";
+
+    /// <summary>Only moves the counter forward, because other silos may be using it.</summary>
+    private const string NumberPayments = """
+        SELECT setval(name, greatest((SELECT max(number) FROM mempool), least(nextval(name), 4398046511103)))
+        FROM pg_get_serial_sequence('mempool', 'number') AS name
+        """;
+
+    public static readonly RestoredRows Sqlite = new(
+        "output", ["output", "owner"], DeleteOwners,
+        "UPDATE output SET txid = NULL WHERE position <> 0 AND txid IS NOT NULL",
+        $"UPDATE output SET prefix = {Prefix} WHERE prefix IS NOT {Prefix}");
+
+    public static readonly RestoredRows Plain = new("coin", [], NumberPayments);
+
+    public static readonly RestoredRows Compact = new(
+        "output", ["maker", "owner"], NumberPayments, DeleteOwners,
+        "DELETE FROM maker m WHERE NOT EXISTS (SELECT 1 FROM output WHERE id = m.id << 20)",
+        $"UPDATE output c SET sort_key = {SortKey} FROM maker m WHERE m.id = c.id >> 20 AND c.sort_key IS DISTINCT FROM {SortKey}");
+
+    public string OutputTable => outputTable;
+
+    /// <summary>Returns a line if the rows break what every query assumes, so that the check could not even read them.</summary>
+    public string FindShapeFault { get; } = string.Join(" UNION ALL ",
+    [
+        "SELECT 'a header was stored before its parent' FROM header WHERE parent_id >= id",
+        "SELECT 'it has rows for heights outside its chain' FROM best_chain WHERE height < 0",
+        "SELECT 'its chain has a gap' WHERE (SELECT count(*) - 1 <> max(height) FROM best_chain)",
+        """
+        SELECT 'its tip is not its last block' FROM tip t WHERE NOT EXISTS (
+            SELECT 1 FROM best_chain c JOIN header h ON h.id = c.header_id
+            WHERE c.height = (SELECT max(height) FROM best_chain)
+                AND (h.hash, h.height, h.work, c.height) = (t.hash, t.height, t.work, t.height))
+        """,
+        .. numbered.Append("header")
+            .Select(table => $"SELECT 'the table {table} has an id that no node gives' FROM {table} WHERE id < 1 OR id NOT {Range}"),
+    ]) + " LIMIT 1";
+
+    public IReadOnlyList<string> Statements { get; } = [DeleteSideBranches, DeleteVotes, BoundNotes, .. own];
+}

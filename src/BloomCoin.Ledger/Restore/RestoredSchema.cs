@@ -1,0 +1,163 @@
+using System.Data.Common;
+using BloomCoin.Ledger.Storage;
+
+namespace BloomCoin.Ledger.Restore;
+
+/// <summary>Leaves a restored PostgreSQL database with the schema that the node's own scripts make, and Orleans' tables as new.</summary>
+/// <remarks>
+/// The scripts run once more among the temporary tables, and the catalog describes both results. Whatever else hangs on the node's tables
+/// is dropped, and any other difference is refused. The tables themselves stay, with the operator's grants, views and publications. Their
+/// indexes need no check, because a restore builds them from the rows.
+/// </remarks>
+internal static class RestoredSchema
+{
+    /// <summary>Lists the names of the tables, views and functions that the scripts have made.</summary>
+    private const string SelectNames = """
+        SELECT relname::text FROM pg_class WHERE relnamespace = pg_my_temp_schema() AND relkind IN ('r', 'v')
+        UNION SELECT proname::text FROM pg_proc WHERE pronamespace = pg_my_temp_schema()
+        """;
+
+    /// <summary>
+    /// Describes the objects with these names in a schema, and all that hangs on them. A row has the object, its definition, and for an
+    /// attachment the statement that drops it. That statement is empty for a plain index, which cannot change a result.
+    /// </summary>
+    private const string Describe = """
+        WITH own AS (
+            SELECT oid, relname, relkind, relrowsecurity FROM pg_class
+            WHERE relnamespace = CAST(@schema AS regnamespace) AND relname = ANY (@names))
+        SELECT 'table or view ' || relname, concat_ws(' ', relkind, relrowsecurity, pg_get_viewdef(oid, true),
+            EXISTS (SELECT FROM pg_inherits WHERE own.oid IN (inhrelid, inhparent))), NULL
+        FROM own
+        UNION ALL
+        SELECT 'column ' || relname || '.' || attname, concat_ws(' ', atttypid, atttypmod, attnotnull, attidentity, attgenerated,
+            (SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE (adrelid, adnum) = (attrelid, attnum)),
+            (SELECT collisdeterministic FROM pg_collation WHERE oid = attcollation),
+            (SELECT (seqincrement, seqmin, seqmax)::text FROM pg_sequence
+                WHERE seqrelid = pg_get_serial_sequence(attrelid::regclass::text, attname)::regclass)), NULL
+        FROM own JOIN pg_attribute ON attrelid = own.oid WHERE attnum > 0 AND NOT attisdropped
+        UNION ALL
+        SELECT 'function ' || proname,
+            concat_ws(' ', proargtypes, proargnames, prorettype, prolang, provolatile, proisstrict, proconfig, replace(prosrc, e'\r', '')),
+            NULL
+        FROM pg_proc WHERE pronamespace = CAST(@schema AS regnamespace) AND proname = ANY (@names)
+        UNION ALL
+        SELECT 'constraint ' || conname, conrelid::regclass || ' ' || pg_get_constraintdef(c.oid, true),
+            format('ALTER TABLE %s DROP CONSTRAINT IF EXISTS %I CASCADE', conrelid::regclass, conname)
+        FROM pg_constraint c WHERE contype NOT IN ('n', 't') AND EXISTS (SELECT FROM own WHERE own.oid IN (conrelid, confrelid))
+        UNION ALL
+        SELECT 'index ' || indexrelid::regclass, pg_get_indexdef(indexrelid, 0, true) || indisvalid,
+            CASE WHEN indisunique OR indexprs IS NOT NULL OR indpred IS NOT NULL THEN 'DROP INDEX ' || indexrelid::regclass ELSE '' END
+        FROM own JOIN pg_index ON indrelid = own.oid WHERE NOT EXISTS (SELECT FROM pg_constraint WHERE conindid = indexrelid)
+        UNION ALL
+        SELECT 'trigger ' || tgname, concat(tgname, ' on ', relname), format('DROP TRIGGER %I ON %s', tgname, tgrelid::regclass)
+        FROM own JOIN pg_trigger ON tgrelid = own.oid WHERE NOT tgisinternal
+        UNION ALL
+        SELECT 'rule ' || rulename, concat(rulename, ' for ', relname), format('DROP RULE %I ON %s', rulename, ev_class::regclass)
+        FROM own JOIN pg_rewrite ON ev_class = own.oid WHERE ev_type <> '1'
+        UNION ALL
+        SELECT 'statistics ' || stxname, concat(stxname, ' of ', relname),
+            format('DROP STATISTICS %s.%I', stxnamespace::regnamespace, stxname)
+        FROM own JOIN pg_statistic_ext ON stxrelid = own.oid WHERE 'e' = ANY (stxkind)
+        """;
+
+    /// <summary>Finds a function or an operator that a statement could call in place of PostgreSQL's own, or of the node's.</summary>
+    private const string FindOverload = """
+        SELECT kind || ' ' || name FROM (
+            SELECT 'function', p.oid, proname, pronamespace FROM pg_proc p
+            WHERE proname IN (SELECT proname FROM pg_proc WHERE pronamespace = 'pg_catalog'::regnamespace)
+                OR (proname = ANY (@names) AND pronamespace <> CAST(@schema AS regnamespace))
+            UNION ALL
+            SELECT 'operator', oid, oprname, oprnamespace FROM pg_operator) AS found (kind, id, name, place)
+        WHERE place IN (SELECT oid FROM pg_namespace WHERE nspname = ANY (@path) AND nspname <> 'pg_catalog')
+            AND NOT EXISTS (SELECT FROM pg_depend WHERE objid = id AND deptype = 'e')
+        """;
+
+    /// <summary>Deletes the silos that were there before the mark. Those that have started since are this node's own.</summary>
+    private const string ClearOrleans = """
+        DELETE FROM OrleansMembershipTable WHERE age(xmin) >= (SELECT min(age(xmin)) FROM restored);
+        DELETE FROM OrleansMembershipVersionTable WHERE age(xmin) >= (SELECT min(age(xmin)) FROM restored)
+            AND DeploymentId NOT IN (SELECT DeploymentId FROM OrleansMembershipTable);
+        DELETE FROM OrleansStorage;
+        DELETE FROM OrleansRemindersTable;
+        DELETE FROM OrleansQuery;
+        INSERT INTO OrleansQuery (QueryKey, QueryText) SELECT * FROM unnest(@keys, @texts)
+        """;
+
+    private static readonly SqlDialect Dialect = SqlDialect.PostgreSql;
+
+    /// <summary>The components whose scripts make tables, in their order.</summary>
+    private static readonly string[] Components = ["chain", "orleans", "compact"];
+
+    /// <summary>Does nothing unless the database is restored. Runs before a migration, which would fire the backup's triggers.</summary>
+    /// <param name="source">The database.</param>
+    /// <param name="onDrop">Gets a line for each dropped object.</param>
+    /// <param name="cancellation">Stops the call.</param>
+    /// <exception cref="RestoredChainException">The schema differs in a way that cannot be dropped. Nothing was changed.</exception>
+    public static async Task Clean(DbDataSource source, Action<string>? onDrop, CancellationToken cancellation)
+    {
+        await using var connection = await source.OpenConnectionAsync(cancellation);
+        var db = new StoreSession(connection, cancellation) { IsUnhurried = true };
+        if (!await RestoreMark.IsForeign(db, Dialect)) return;
+
+        await using var transaction = await connection.BeginTransactionAsync(cancellation);
+        await db.Execute($"{SqlDialect.Patient}; {SqlDialect.ExcludeMigrations}");
+        var path = (await db.First("SELECT pg_catalog.current_schemas(false)::text[]", row => row.GetFieldValue<string[]>(0)))!;
+        var schema = (await db.First("SELECT pg_catalog.quote_ident(pg_catalog.current_schema()::text)", row => row.GetString(0)))!;
+        var own = await MakeOwn(db, schema);
+
+        await db.Execute("SET LOCAL search_path = pg_catalog");
+        var overload = await db.First(FindOverload, row => row.GetString(0), ("names", own.Names), ("schema", schema), ("path", path));
+        var found = await ReadObjects(db, schema, own.Names, schema);
+        var foreign = found.Where(one => own.Objects.All(made => made.Key != one.Key)).ToList();
+        var different = own.Objects.ExceptBy(found.Select(one => one.Key), one => one.Key).Concat(foreign.Where(one => one.Drop is null));
+        if ((overload ?? different.FirstOrDefault()?.Name) is { } name)
+            throw new RestoredChainException($"the {name} is not as the node makes it");
+
+        foreach (var attached in foreign.Where(one => one.Drop != ""))
+        {
+            await db.Execute(attached.Drop!);
+            onDrop?.Invoke($"dropped the {attached.Name} of the restored database, because the node has not made it");
+        }
+
+        await db.Execute($"SET LOCAL search_path = {schema}");
+        if (own.Queries.Count > 0)
+            await db.Execute(ClearOrleans, ("keys", own.Queries.Keys.ToArray()), ("texts", own.Queries.Values.ToArray()));
+        await transaction.CommitAsync(cancellation);
+    }
+
+    /// <summary>Applies the scripts that the database has applied to temporary tables, describes the result, and takes it back.</summary>
+    private static async Task<OwnSchema> MakeOwn(StoreSession db, string schema)
+    {
+        var scripts = new List<SchemaScript>();
+        foreach (var component in Components) scripts.AddRange(await new SchemaMigration(Dialect, component).ReadApplied(db));
+
+        // PostgreSQL finds no temporary function by its name alone, so a script that calls its own function gets the restored one.
+        await db.Execute($"SAVEPOINT own; SET LOCAL search_path = pg_temp, {schema}; {Dialect.CreateVersions}; {ChainStore.MarkRestored}");
+        foreach (var script in scripts) await db.Execute(script.Text);
+        await db.Execute("SET LOCAL search_path = pg_catalog");
+        string[] names = [.. await db.All(SelectNames, row => row.GetString(0))];
+        var temporary = (await db.First("SELECT pg_my_temp_schema()::regnamespace::text", row => row.GetString(0)))!;
+        var queries = names.Contains("orleansquery", StringComparer.Ordinal)
+            ? await db.All("SELECT QueryKey, QueryText FROM pg_temp.OrleansQuery", row => (row.GetString(0), row.GetString(1)))
+            : [];
+        var made = new OwnSchema(names, await ReadObjects(db, temporary, names, schema), queries.ToDictionary(StringComparer.Ordinal));
+        await db.Execute("ROLLBACK TO own");
+        return made;
+    }
+
+    /// <summary>Describes objects without the name of the node's schema, which the catalog prints only for the restored ones.</summary>
+    private static Task<IReadOnlyList<SchemaObject>> ReadObjects(StoreSession db, string schema, string[] names, string omitted) => db.All(
+        Describe,
+        row => new SchemaObject(
+            row.GetString(0), row.GetString(1).Replace($"{omitted}.", "", StringComparison.Ordinal),
+            row.IsDBNull(2) ? null : row.GetString(2)),
+        ("schema", schema), ("names", names));
+
+    private sealed record OwnSchema(string[] Names, IReadOnlyList<SchemaObject> Objects, Dictionary<string, string> Queries);
+
+    private sealed record SchemaObject(string Name, string Definition, string? Drop)
+    {
+        /// <summary>What must be equal. The definition of an attachment names its table, and its own name does not matter.</summary>
+        public string Key => Drop is null ? $"{Name} {Definition}" : Definition;
+    }
+}

@@ -1,0 +1,113 @@
+using System.Data.Common;
+using BloomCoin.Testing;
+using Npgsql;
+
+namespace BloomCoin.Ledger.Tests.Restore;
+
+/// <summary>Runs the rules on a layout of PostgreSQL. A copy of the database stands for its dump.</summary>
+public abstract class PostgreSqlEditedBackupRules(PostgreSqlServer server, Compaction compaction, string outputs) : EditedBackupRules
+{
+    private readonly List<string> _notices = [];
+    private string _backup = "";
+    private string? _restored;
+
+    protected override string SelectColumns => """
+        SELECT table_name::text, column_name::text FROM information_schema.columns
+        JOIN information_schema.tables USING (table_schema, table_name)
+        WHERE table_schema = 'public' AND table_type = 'BASE TABLE'
+        """;
+
+    protected override IEnumerable<string> ObjectEdits =>
+    [
+        $"{Steal}; CREATE TRIGGER steal AFTER INSERT ON {outputs} EXECUTE FUNCTION steal()",
+        $"{Steal}; CREATE CONSTRAINT TRIGGER steal AFTER INSERT ON header FOR EACH ROW EXECUTE FUNCTION steal()",
+        $"CREATE RULE steal AS ON INSERT TO best_chain DO ALSO UPDATE {outputs} SET amount = 1",
+        $"CREATE TABLE more () INHERITS ({outputs})",
+        $"ALTER TABLE {outputs} ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY",
+        $"ALTER TABLE {outputs} ADD CHECK (amount <> 8)",
+        $"ALTER TABLE {outputs} ADD bytes bytea",
+        "CREATE UNIQUE INDEX once ON header (height) WHERE height = 4 AND id <> 6",
+        "CREATE TABLE pin (id bigint REFERENCES header); INSERT INTO pin SELECT id FROM header",
+        "ALTER TABLE header DROP CONSTRAINT header_hash_key",
+        "ALTER TABLE mempool ALTER number RESTART WITH 1",
+        "ALTER TABLE mempool ALTER number SET MAXVALUE 2",
+        "ALTER TABLE quorum RENAME TO hidden; CREATE VIEW quorum AS SELECT * FROM hidden",
+        "CREATE OR REPLACE FUNCTION require_epoch(writer_name text, writer_epoch bigint) RETURNS void LANGUAGE sql AS ''",
+        "CREATE FUNCTION unnest(bytea[]) RETURNS SETOF bytea LANGUAGE sql AS 'SELECT $1[1]'",
+        "CREATE TABLE restore_check AS SELECT 1 AS id, height, hash, 0 AS outputs, 0 AS spent, '' AS fault, hash AS unjudged FROM tip",
+        "DROP TABLE evidence",
+    ];
+
+    private string Steal =>
+        $"CREATE FUNCTION steal() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN UPDATE {outputs} SET amount = 1; RETURN NULL; END'";
+
+    [Fact, Trait("Needs", "Time")]
+    public Task No_cell_or_row_of_a_sample_changes_an_answer() => AssertCellsHarmless(most: 80);
+
+    [Fact]
+    public async Task Orleans_tables_are_as_new_and_the_operators_views_and_plain_indexes_stay()
+    {
+        const string Queries = "SELECT string_agg(QueryText, '' ORDER BY QueryKey) FROM OrleansQuery";
+        var edit = new Statement($"""
+            UPDATE OrleansQuery SET QueryText = 'DELETE FROM tip'; INSERT INTO OrleansMembershipVersionTable VALUES ('bloom'), ('other');
+            {Join(generation: 1)}; INSERT INTO OrleansStorage VALUES (1, 1, 1, 1, '', '', '', '', now(), 1);
+            CREATE VIEW heights AS SELECT height FROM best_chain; CREATE INDEX by_height ON header (height);
+            {Steal}; CREATE TRIGGER steal AFTER INSERT ON ban EXECUTE FUNCTION steal()
+            """);
+        await (await Restore(edit, afterRestore: Join(generation: 2)))!.DisposeAsync();
+
+        Assert.Equal("dropped the trigger steal of the restored database, because the node has not made it", Assert.Single(_notices));
+        Assert.Equal(await Sql.Run(_backup, Queries), await Sql.Run(_restored!, Queries));
+        Assert.Equal("2 bloom 0 5 by_height", await Sql.Run(_restored!, """
+            SELECT concat_ws(' ', (SELECT Generation FROM OrleansMembershipTable), (SELECT DeploymentId FROM OrleansMembershipVersionTable),
+                (SELECT count(*) FROM OrleansStorage), (SELECT count(*) FROM heights), to_regclass('by_height'))
+            """));
+
+        static string Join(int generation) =>
+            $"INSERT INTO OrleansMembershipTable VALUES ('bloom', '192.0.2.1', 1, {generation}, '', '', 3, 0, NULL, now(), now())";
+    }
+
+    public override ValueTask DisposeAsync()
+    {
+        GC.SuppressFinalize(this);
+        return ValueTask.CompletedTask;
+    }
+
+    protected override async Task<ChainStorage> OpenEmpty() =>
+        await ChainStorage.OpenPostgreSql(_backup = await server.CreateDatabase(), null, null, compaction, CancellationToken.None);
+
+    protected override async Task MakeBackup()
+    {
+        await using var storage = await OpenEmpty();
+        await Backup.Write(storage);
+    }
+
+    protected override Task<DbConnection> ConnectToBackup() => Connect(_backup);
+
+    private protected override async Task<ChainStorage?> Restore(Statement edit, string afterRestore = "SELECT 1")
+    {
+        if (_restored is not null)
+            await Sql.Run(_backup, $"DROP DATABASE {new NpgsqlConnectionStringBuilder(_restored).Database} WITH (FORCE)");
+        await using (var connection = await Connect(_restored = await server.CopyDatabase(_backup)))
+        {
+            if (!await TryEdit(connection, edit)) return null;
+        }
+
+        await Sql.Run(_restored, ChainStore.MarkRestored);
+        await Sql.Run(_restored, afterRestore);
+        return await ChainStorage.OpenPostgreSql(_restored, Doubting with { OnNotice = _notices.Add }, CancellationToken.None);
+    }
+
+    private static async Task<DbConnection> Connect(string database)
+    {
+        var connection = new NpgsqlConnection($"{database};Pooling=false");
+        await connection.OpenAsync();
+        return connection;
+    }
+}
+
+[Trait("Needs", "PostgreSQL")]
+public sealed class PlainEditedBackupTests(PostgreSqlServer server) : PostgreSqlEditedBackupRules(server, Compaction.Never, "coin");
+
+[Trait("Needs", "PostgreSQL")]
+public sealed class CompactEditedBackupTests(PostgreSqlServer server) : PostgreSqlEditedBackupRules(server, Compaction.IfEmpty, "output");

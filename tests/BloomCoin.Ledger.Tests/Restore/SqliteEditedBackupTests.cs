@@ -1,0 +1,127 @@
+using System.Data.Common;
+using BloomCoin.Chain.Finality;
+using BloomCoin.Ledger.Votes;
+using BloomCoin.Testing;
+using Microsoft.Data.Sqlite;
+
+namespace BloomCoin.Ledger.Tests.Restore;
+
+/// <summary>Runs the rules on SQLite.</summary>
+public sealed class SqliteEditedBackupTests : EditedBackupRules
+{
+    private const string Steal = "CREATE TRIGGER steal AFTER INSERT ON output BEGIN UPDATE output SET owner_id = 1; END";
+    private const string Rewrite = "PRAGMA writable_schema = ON; UPDATE sqlite_master SET";
+
+    private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-edited-");
+
+    protected override string SelectColumns => """
+        SELECT t.name, c.name FROM sqlite_master t, pragma_table_info(t.name) c WHERE t.type = 'table' AND t.name <> 'sqlite_sequence'
+        """;
+
+    protected override IEnumerable<string> ObjectEdits =>
+    [
+        Steal,
+        $"{Steal}; {Rewrite} type = 'TRIGGER' WHERE name = 'steal'",
+        "CREATE TRIGGER unmark AFTER INSERT ON schema_version BEGIN DELETE FROM restored; END;"
+            + "DELETE FROM schema_version WHERE version = 13; DROP TABLE proposal; DROP TABLE amendment",
+        "DROP TABLE restored; CREATE VIEW restored AS SELECT 1 AS id WHERE false",
+        "DROP VIEW coin; CREATE VIEW coin AS SELECT txid, position, 5 AS amount, id FROM output",
+        "ALTER TABLE quorum RENAME TO hidden; CREATE VIEW quorum AS SELECT * FROM hidden",
+        "ALTER TABLE output ADD COLUMN address BLOB",
+        "ALTER TABLE output RENAME is_coinbase TO other",
+        "CREATE UNIQUE INDEX once ON output (height, position, amount, spent_height) WHERE height > 4",
+        "DROP INDEX output_txid",
+        "DROP TABLE evidence",
+        "CREATE TABLE restore_check AS SELECT 1 AS id, height, hash, 0 AS outputs, 0 AS spent, NULL AS fault, hash AS unjudged FROM tip",
+        $"{Rewrite} sql = replace(sql, 'IS NULL', 'IS NOT NULL') WHERE name = 'output_owner'",
+        $"""
+        DROP INDEX output_amount; CREATE INDEX output_amount ON output (owner_id, height) WHERE spent_height IS NULL;
+        {Rewrite} sql = replace(sql, 'height)', 'amount)') WHERE name = 'output_amount'
+        """,
+    ];
+
+    private string BackupFile => Path.Combine(_folder.FullName, "backup");
+
+    private string Restored => Path.Combine(_folder.FullName, "restored");
+
+    [Fact]
+    public Task No_cell_or_row_of_a_sample_changes_an_answer() => AssertCellsHarmless(most: 40);
+
+    [Fact, Trait("Needs", "Time")]
+    public Task No_cell_or_row_changes_an_answer() => AssertCellsHarmless();
+
+    [Fact]
+    public void Somebody_has_decided_what_a_restore_does_with_each_part_of_the_state_of_finality() => Assert.DoesNotContain(
+        typeof(FinalityState).GetProperties(), part => part.CanWrite && RestoredColumns.Find(nameof(FinalityState), part.Name) is null);
+
+    [Fact]
+    public async Task A_marked_folder_keeps_nothing_foreign_in_its_other_files_and_an_unmarked_one_keeps_its_place()
+    {
+        await (await Restore(new Statement("SELECT 1")))!.DisposeAsync();
+        await Execute("orleans.db", "UPDATE OrleansQuery SET QueryText = 'forged'");
+        await Execute("mempool.db", "CREATE UNIQUE INDEX once ON mempool (is_local)");
+        await Execute("mempool.db", "INSERT INTO mempool VALUES (7, zeroblob(32), 0, 0, x'00')");
+        await using (var storage = await ChainStorage.OpenSqlite(Restored, Doubting, CancellationToken.None))
+        {
+            await SmallBackup.Check(storage);
+            await Backup.AssertTrue(storage);
+            await using var forged = storage.Orleans.CreateCommand("SELECT count(*) FROM OrleansQuery WHERE QueryText = 'forged'");
+            Assert.Equal(0L, await forged.ExecuteScalarAsync());
+            var state = FinalityJson.Write(Backup.State with { Place = (await storage.Votes.ReadState()).Place });
+            await storage.Votes.Save(await storage.Votes.ReadFence(), new(state, 3, Backup.State.Anchor.Hash, []) { NotesRestore = true });
+        }
+
+        await Execute("chain.db", "ALTER TABLE restore_check DROP COLUMN unjudged");
+        await Execute("chain.db", "INSERT INTO restore_check VALUES (1, 0, x'', 0, 0, NULL)");
+        await using var again = await ChainStorage.OpenSqlite(Restored, Doubting, CancellationToken.None);
+        var stored = await again.Votes.ReadState();
+        Assert.Equal(stored.Place, FinalityJson.Read(stored.State, default).Place);
+    }
+
+    public override ValueTask DisposeAsync()
+    {
+        _folder.Delete(recursive: true);
+        return ValueTask.CompletedTask;
+    }
+
+    protected override Task<ChainStorage> OpenEmpty() => ChainStorage.OpenSqlite(Path.Combine(_folder.FullName, Path.GetRandomFileName()));
+
+    protected override async Task MakeBackup()
+    {
+        await using var storage = await OpenEmpty();
+        await Backup.Write(storage);
+        await using Stream copy = SqliteBackup.Copy(storage.DataDirectory!).Database, file = File.Create(BackupFile);
+        await copy.CopyToAsync(file);
+    }
+
+    protected override Task<DbConnection> ConnectToBackup() => Task.FromResult<DbConnection>(Connect(BackupFile));
+
+    private protected override async Task<ChainStorage?> Restore(Statement edit, string afterRestore = "SELECT 1")
+    {
+        var edited = BackupFile + ".edited";
+        File.Copy(BackupFile, edited, overwrite: true);
+        await using (var connection = Connect(edited))
+        {
+            await new StoreSession(connection, CancellationToken.None).Execute("PRAGMA ignore_check_constraints = ON");
+            if (!await TryEdit(connection, edit)) return null;
+        }
+
+        if (Directory.Exists(Restored)) Directory.Delete(Restored, recursive: true);
+        await SqliteBackup.Restore(Restored, async file => await file.WriteAsync(await File.ReadAllBytesAsync(edited)));
+        await Execute("chain.db", afterRestore);
+        return await ChainStorage.OpenSqlite(Restored, Doubting, CancellationToken.None);
+    }
+
+    private static SqliteConnection Connect(string file)
+    {
+        var connection = new SqliteConnection($"Data Source={file};Pooling=false;Foreign Keys=false");
+        connection.Open();
+        return connection;
+    }
+
+    private async Task Execute(string file, string statements)
+    {
+        await using var connection = Connect(Path.Combine(Restored, file));
+        await new StoreSession(connection, CancellationToken.None).Execute(statements);
+    }
+}
