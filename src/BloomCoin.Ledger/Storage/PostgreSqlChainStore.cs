@@ -2,6 +2,7 @@ using System.Data;
 using System.Data.Common;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Ledger.Restore;
 using Npgsql;
 using NpgsqlTypes;
 using static BloomCoin.Ledger.Storage.StoredRows;
@@ -94,10 +95,14 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
     /// Writes an empty message to the log, because only a commit that has written waits for the standby. The standby then has all earlier
     /// commits too. Unlike an update, this needs no lock.
     /// </summary>
+    /// <remarks>A SELECT would need the right to call the function even where its condition is false.</remarks>
     private const string FlushStandby = $"""
         {CommitDurably};
-        SELECT pg_logical_emit_message(true, 'bloomcoin', ''::text)
-        WHERE current_setting('synchronous_standby_names') <> '' AND NOT pg_is_in_recovery()
+        DO $$ BEGIN
+            IF current_setting('synchronous_standby_names') <> '' AND NOT pg_is_in_recovery() THEN
+                PERFORM pg_logical_emit_message(true, 'bloomcoin', ''::text);
+            END IF;
+        END $$
         """;
 
     private const string LockTip = $"{LimitIdle}; {LimitSending}; {CommitDurably}; SELECT id FROM tip FOR UPDATE";
@@ -128,9 +133,9 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
 
     protected override LedgerStatements Ledger => layout;
 
-    protected override string OutputTable => layout == PostgreSqlLayout.Plain ? "coin" : "output";
+    protected override SqlDialect Dialect => SqlDialect.PostgreSql;
 
-    protected override string FindAuditTable => "SELECT 1 WHERE to_regclass('restore_check') IS NOT NULL";
+    protected override RestoredRows RestoredRows => layout == PostgreSqlLayout.Plain ? RestoredRows.Plain : RestoredRows.Compact;
 
     public override Task<int[]> Locate(IReadOnlyList<Hash256> hashes, CancellationToken cancellation = default) =>
         Read(async db => (await db.All(SelectBestHeights, row => row.GetInt32(0), ("hashes", Bytes(hashes)))).ToArray(), cancellation);
@@ -264,7 +269,9 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
         return changes.Rows(await ReadBefore(reader, changes, db.Cancellation));
     }
 
-    protected override Task LiftTimeLimit(StoreSession db) => db.Execute("SET LOCAL statement_timeout = 0");
+    protected override Task AllowScans(StoreSession db) => db.Execute("""
+        SET LOCAL statement_timeout = 0; SET LOCAL enable_seqscan = on; SET LOCAL enable_hashjoin = on; SET LOCAL enable_sort = on
+        """);
 
     /// <summary>
     /// Runs a transaction that holds the lock on the tip's row. It commits if <paramref name="write"/> returns true, and rolls back if it returns false or throws.

@@ -63,6 +63,20 @@ public sealed class HeldTipTests(PostgreSqlServer server)
     }
 
     [Fact, Trait("Needs", "PostgreSQL")]
+    public async Task Without_a_synchronous_standby_the_login_needs_no_right_to_emit_messages()
+    {
+        await using var own = PostgreSqlServer.Own();
+        var connectionString = await own.CreateDatabase();
+        await using var administrator = await Open(connectionString);
+        await Run(administrator, $"CREATE ROLE silo LOGIN; ALTER DATABASE {administrator.Database} OWNER TO silo");
+        await Run(administrator, "UPDATE pg_proc SET proacl = '{}' WHERE proname = 'pg_logical_emit_message'");
+        await using var storage = await ChainStorage.OpenPostgreSql($"{connectionString};Username=silo");
+        await Ledger.Blocks.GenesisBlock.Plant(storage.Chain, BloomCoin.Chain.ChainParameters.Mainnet, default);
+
+        Assert.False((await storage.Votes.ReadState()).IsRestored);
+    }
+
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task A_missing_synchronous_standby_is_named()
     {
         await using var own = PostgreSqlServer.Own();
