@@ -164,7 +164,7 @@ public sealed record SyncStatus(
     [Id(22)]
     internal DialledPeer[]? Dialled { get; init; }
 
-    /// <summary>The names of the trusted and dialled peers that have not shown all their headers. Only the chain's writer gets them.</summary>
+    /// <summary>The trusted and dialled peers that have not shown all their headers. Only the chain's writer gets them.</summary>
     [Id(23)]
     internal string[]? Unexamined { get; init; }
 

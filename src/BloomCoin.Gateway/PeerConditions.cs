@@ -49,7 +49,8 @@ internal sealed class PeerConditions(
 
     /// <inheritdoc cref="GatewayPeers.Dialled"/>
     /// <remarks>
-    /// A seed for which another node stands is left out. While the seeds whose dials have failed explain what is missing, so are the others.
+    /// A seed without an outbound connection may have dialled this node. So such seeds are listed only while nodes are missing, and those
+    /// whose dials have failed come first.
     /// </remarks>
     public DialledPeer[] ListDialled()
     {
@@ -59,7 +60,8 @@ internal sealed class PeerConditions(
         var (absent, missing) = (found.Where(one => one.Session is null).Select(one => one.Seed).ToList(), CountMissing(seeds));
         var failed = absent.Intersect(outbound.Seeds.Missing.Select(seed => seed.Name)).ToList();
         var named = missing == 0 ? [] : failed.Count >= missing ? failed : absent;
-        var ofSeeds = found.Where(one => one.Session is not null || named.Contains(one.Seed)).Select(one => (Target: one.Seed, one.Session?.Name));
+        var ofSeeds = found.Where(one => one.Session is not null || named.Contains(one.Seed))
+            .Select(one => (Target: one.Seed, one.Session?.Name));
         return [.. configured.Peers.Concat(ofSeeds).Select(peer => new DialledPeer(NameOf(peer.Target), peer.Name))];
     }
 

@@ -16,7 +16,7 @@ internal sealed record KnownNode(string Name, DateTimeOffset Seen)
 
     private static readonly TimeSpan Precision = TimeSpan.FromDays(1);
 
-    /// <summary>The configured peer or seed as which it was dialled, and by which it is recognised with another key; null if none.</summary>
+    /// <summary>The configured peer or seed at which it was dialled, which outlasts a change of its key; null if there is none.</summary>
     public string? Address { get; init; }
 
     /// <summary>Returns the list with the nodes that are connected now; the same instance if nothing has changed.</summary>
@@ -30,6 +30,9 @@ internal sealed record KnownNode(string Name, DateTimeOffset Seen)
             .UnionBy(connected, node => node.Name).Take(Limit).ToList();
         return after.SequenceEqual(before) ? known : after;
     }
+
+    /// <summary>Returns whether some names include its name or its address.</summary>
+    public bool IsAmong(IReadOnlySet<string> names) => names.Contains(Name) || (Address is not null && names.Contains(Address));
 
     private KnownNode Renew(KnownNode present) =>
         this with { Seen = present.Seen - Seen >= Precision ? present.Seen : Seen, Address = present.Address ?? Address };

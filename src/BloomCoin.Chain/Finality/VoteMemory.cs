@@ -25,7 +25,7 @@ internal sealed record VoteMemory(SealerWait? Wait, SealerWait? Suspended, bool 
     };
 
     /// <summary>Handles a start with the key that the store records.</summary>
-    /// <remarks>The key may have voted elsewhere while this node was down. A wait that counted from before would miss those votes.</remarks>
+    /// <remarks>The key may have voted elsewhere while this node was down. An older wait would not cover those votes.</remarks>
     public VoteMemory StartWithSameKey(DateTimeOffset now) => new(
         Wait is null ? null : Wait with { Since = now }, Suspended is null ? null : Suspended with { Since = now }, HasTriedNodes: false);
 
@@ -43,8 +43,11 @@ internal sealed record VoteMemory(SealerWait? Wait, SealerWait? Suspended, bool 
     /// </remarks>
     /// <param name="wasSealer">Whether the key is in the list that has committed the store's final block.</param>
     /// <param name="now">The time.</param>
-    public VoteMemory StartWithNewKey(bool wasSealer, DateTimeOffset now) => Begin(
-        new SealerWait(Standing == Standing.Waits ? Wait!.Cause : wasSealer ? WaitCause.UsedKey : WaitCause.NewKey, now) { IsKeyNew = true });
+    public VoteMemory StartWithNewKey(bool wasSealer, DateTimeOffset now)
+    {
+        var cause = Standing == Standing.Waits ? Wait!.Cause : wasSealer ? WaitCause.UsedKey : WaitCause.NewKey;
+        return Begin(new SealerWait(cause, now) { IsKeyNew = true });
+    }
 
     /// <summary>Handles a store that has lost writes or has moved, and a key that another node has too.</summary>
     /// <remarks>A node cannot tell whether its twin has stopped or is only cut off, so no other cause replaces that pause.</remarks>
@@ -98,7 +101,8 @@ internal sealed record VoteMemory(SealerWait? Wait, SealerWait? Suspended, bool 
     /// So a wait that has ended at the stop block goes on.
     /// </remarks>
     /// <param name="beginsList">Whether the votes start anew from that block.</param>
-    public VoteMemory SeeFinal(bool beginsList) => beginsList ? new(Wait ?? Suspended, null, HasTriedNodes: false) : this with { Suspended = null };
+    public VoteMemory SeeFinal(bool beginsList) =>
+        beginsList ? new(Wait ?? Suspended, null, HasTriedNodes: false) : this with { Suspended = null };
 
     private static VoteMemory Begin(SealerWait wait) => new(wait, null, HasTriedNodes: false);
 

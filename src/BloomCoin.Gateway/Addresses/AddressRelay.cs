@@ -259,7 +259,8 @@ internal sealed class Seeds(
     public bool Contains(NetworkAddress address) => _found.Any(seed => seed.Value.Contains(address));
 
     /// <summary>Returns whether a certain seed has resolved to an address.</summary>
-    public bool ResolvesTo(DnsEndPoint seed, IPEndPoint address) => _found.GetValueOrDefault(seed, []).Contains(NetworkAddress.From(address));
+    public bool ResolvesTo(DnsEndPoint seed, IPEndPoint address) =>
+        _found.GetValueOrDefault(seed, []).Contains(NetworkAddress.From(address));
 
     /// <summary>Records why an address could not be dialled, in case a seed resolved to it.</summary>
     public void Failed(IPEndPoint address, CloseCause cause)

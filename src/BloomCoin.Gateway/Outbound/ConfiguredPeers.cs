@@ -6,6 +6,7 @@ using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Outbound;
+using BloomCoin.Peering.Protocol;
 using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway.Outbound;
@@ -136,7 +137,7 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sess
             Miss(held.Established is null ? begun : context.Time.GetTimestamp(), held.Cause);
 
             // A proxy in front of a node that is down accepts the connection, and closes it without a word.
-            return HasVotes && held is { Established: null, Services: 0, Reason: DisconnectReason.RemoteClosed }
+            return HasVotes && held is { Established: null, Services: NodeServices.None, Reason: DisconnectReason.RemoteClosed }
                 ? _policy!.EndUnansweredAttempt()
                 : _policy!.EndAttempt(held.Established ?? TimeSpan.Zero);
         }

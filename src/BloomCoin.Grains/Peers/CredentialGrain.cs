@@ -28,7 +28,7 @@ internal sealed class CredentialGrain(
         return key.Certify(certificate, end, network.GenesisHash).ToArray();
     }
 
-    /// <summary>Peers can notice one key on two nodes only if both prove it. Before and after its term, the key may not be admitted.</summary>
+    /// <summary>One key on two nodes shows only if both prove it. Outside its term, the network may not admit the key.</summary>
     private async Task<PrivateKey?> ChooseKey()
     {
         if (node is not { Sealer: { } sealer } || sealer.Address == node.Key?.Address) return node?.Key;
@@ -42,6 +42,6 @@ internal sealed class CredentialGrain(
 /// <param name="Key">The key; null if the node has none.</param>
 public sealed record NodeKey(PrivateKey? Key)
 {
-    /// <summary>The key with which the node seals, which it proves instead while that key is a sealer's; null if it does not seal.</summary>
+    /// <summary>The key of the node's miner, which the node proves instead while it is a sealer's; null without a miner.</summary>
     public PrivateKey? Sealer { get; init; }
 }

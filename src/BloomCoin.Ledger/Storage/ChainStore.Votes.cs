@@ -10,7 +10,7 @@ namespace BloomCoin.Ledger.Storage;
 internal abstract partial class ChainStore : IVoteStore
 {
     /// <summary>
-    /// Marks a database as restored, whatever the version of its schema. deploy/postgresql/restore has the same statements.
+    /// Marks a database as restored, whatever the version of its schema. deploy/postgresql/restore makes the same table and row.
     /// </summary>
     internal const string MarkRestored = $"CREATE TABLE IF NOT EXISTS restored (id integer PRIMARY KEY); {InsertRestored}";
 

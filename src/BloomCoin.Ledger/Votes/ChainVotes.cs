@@ -211,7 +211,7 @@ internal sealed class ChainVotes : IFinality
         };
     }
 
-    private async Task<(Assessment, FinalityStep)> Decide(NetworkDefinition network, IBlockTree tree, PeerNews news, TimeSpan uptime)
+    private async Task<(Assessment, FinalityStep)> Decide(NetworkDefinition network, StoredTree tree, PeerNews news, TimeSpan uptime)
     {
         var assessment = await Recovery.Assess(network, tree, news, AwaitsChain(tree.Tip.Height));
         var circumstances = new Circumstances(_time.GetUtcNow(), assessment.MayVote)

@@ -26,7 +26,10 @@ internal sealed record PeerNews
 
     /// <summary>The configured peers and seeds that are not connected, and the chosen peers that have not shown their chains.</summary>
     public IReadOnlyList<string> Silent =>
-        [.. Dialled.Where(peer => peer.Name is null).Select(peer => peer.Address).Union(Unexamined.Select(name => FindAddress(name) ?? name))];
+    [
+        .. Dialled.Where(peer => peer.Name is null).Select(peer => peer.Address)
+            .Union(Unexamined.Select(name => FindAddress(name) ?? name)),
+    ];
 
     /// <summary>The names of the connected nodes whose chains this node has.</summary>
     public IReadOnlyList<string> Examined { get; init; } = [];

@@ -100,8 +100,8 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
 
         // A sealer that does not vote must not forget the nodes that it waits for, and strangers must not add to them.
         var known = key is not null && memory.Standing != Standing.Votes ? voter.State.KnownNodes : Record(network, step, news, now);
-        state = With(state, memory);
-        return before with { State = ReferenceEquals(state.KnownNodes, known) ? state : state with { KnownNodes = known }, Memory = memory };
+        if (!ReferenceEquals(state.KnownNodes, known)) state = state with { KnownNodes = known };
+        return before with { State = With(state, memory), Memory = memory };
     }
 
     /// <summary>Takes over a step that is stored.</summary>
@@ -177,7 +177,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
             ? DateTimeOffset.FromUnixTimeSeconds(final.Timestamp)
             : null;
 
-    /// <summary>Returns the known nodes after a step. Where the other sealers are a quorum, only they matter, and only to a sealer.</summary>
+    /// <summary>Returns the known nodes after a step. Where the other sealers are a quorum, a sealer needs only them.</summary>
     private IReadOnlyList<KnownNode>? Record(NetworkDefinition network, FinalityStep step, PeerNews news, DateTimeOffset now)
     {
         var lists = step.State.ScopeAt(step.Tip).InCharge(network, step.Tip.Height + 1);
@@ -185,13 +185,12 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         var recordsAll = IsEveryNodeAWitness(lists) || (isSealer && lists.Count == 0);
         if (!recordsAll && !isSealer) return null;
         var known = voter.State.KnownNodes;
-        if (_lost.Count > 0 && new Witnesses(network, step.State, news, _lost) is var witnesses && known?.Any(witnesses.IsLost) == true)
-            known = [.. known.Where(node => !witnesses.IsLost(node))];
-        if (!recordsAll && known?.All(node => IsSealer(node.Name)) == false) known = [.. known.Where(node => IsSealer(node.Name))];
-        var connected = news.Examined.Where(name => (recordsAll || IsSealer(name)) && !_lost.Contains(name));
-        return KnownNode.Update(known, [.. connected.Select(name => new KnownNode(name, now) { Address = news.FindAddress(name) })]);
+        if (known?.All(Matters) == false) known = [.. known.Where(Matters)];
+        var connected = news.Examined.Select(name => new KnownNode(name, now) { Address = news.FindAddress(name) });
+        return KnownNode.Update(known, [.. connected.Where(Matters)]);
 
-        bool IsSealer(string name) => Hash256.TryParse(name, out var other) && network.MaySeal(other);
+        bool Matters(KnownNode node) =>
+            !node.IsAmong(_lost) && (recordsAll || (Hash256.TryParse(node.Name, out var other) && network.MaySeal(other)));
     }
 }
 

@@ -54,7 +54,8 @@ internal sealed class Voting(
     {
         var scope = Scope;
         var needsBlock = votes is { Key: { } own, State.Wait: { } wait, Recovery.Status.Standing: Standing.Waits }
-            && votes.State.IsSealer(Network, own) && SealerWait.GetGoal(own, scope.InCharge(Network, scope.TipHeight + 1)) == WaitGoal.FinalBlock
+            && votes.State.IsSealer(Network, own)
+            && SealerWait.GetGoal(own, scope.InCharge(Network, scope.TipHeight + 1)) == WaitGoal.FinalBlock
             && time.GetUtcNow() > wait.NewAfter + TimeSpan.FromSeconds(1);   // blocks are dated in whole seconds
         return new(scope, [.. votes.Voter.GetGreeting()], DueBlocks.CountOpen(Network, scope.FinalHeight, scope.TipHeight) == 0)
         {

@@ -37,7 +37,7 @@ internal sealed class Witnesses(NetworkDefinition network, FinalityState state, 
     }
 
     /// <summary>The recorded nodes that have not answered, and can still be expected.</summary>
-    private IEnumerable<KnownNode> SilentKnown => state.KnownNodes?.Where(node => IsExpected(node.Name) && !IsLost(node)
+    private IEnumerable<KnownNode> SilentKnown => state.KnownNodes?.Where(node => IsExpected(node.Name) && !node.IsAmong(lost)
         && !news.Examined.Contains(node.Name) && !news.HasAnsweredAt(node.Address)) ?? [];
 
     /// <summary>The keys that were, are or will be sealers, except this node's.</summary>
@@ -53,10 +53,9 @@ internal sealed class Witnesses(NetworkDefinition network, FinalityState state, 
     public IReadOnlyList<string> ListAwaited()
     {
         var dialled = HaveDialledAnswered ? [] : news.Silent.Where(name => !lost.Contains(name)).ToList();
-        return [.. dialled.Union(SilentKnown.Select(node => node.Address is { } address && dialled.Contains(address) ? address : node.Name))];
+        var others = SilentKnown.Where(node => node.Address is null || !dialled.Contains(node.Address));
+        return [.. dialled.Union(others.Select(node => node.Name))];
     }
-
-    public bool IsLost(KnownNode node) => lost.Contains(node.Name) || (node.Address is { } address && lost.Contains(address));
 
     /// <remarks>
     /// The only sealer has no other sealer as a witness. So it also needs the node that has had its key, and a retired sealer that can go

@@ -64,8 +64,8 @@ public sealed class StorageOptions
     public bool SynchronousFailover { get; init; }
 
     /// <summary>
-    /// The size up to which the PostgreSQL database can grow. PostgreSQL cannot tell that size, and the forecast and the alerts of a full
-    /// disk need it.
+    /// The size up to which PostgreSQL's data can grow, with the server's other databases and its log. PostgreSQL cannot tell that size,
+    /// and the forecast and the alerts of a full disk need it.
     /// </summary>
     [Range(1, int.MaxValue), Description("at least 1")]
     public int? CapacityGiB { get; init; }

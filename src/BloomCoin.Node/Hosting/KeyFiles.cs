@@ -19,8 +19,8 @@ internal static class KeyFiles
     public static NodeKey ReadNodeKey(NodeOptions node, MiningOptions mining, PrivateKey? sealer)
     {
         if (!node.Roles.HasFlag(SiloRoles.Compute)) return new NodeKey(null);
-        if (node.NodeKeyFile is { } path)
-            return new NodeKey(Read($"{NodeOptions.Section}:{nameof(NodeOptions.NodeKeyFile)}", path, mining.PasswordFile)) { Sealer = sealer };
+        const string Setting = $"{NodeOptions.Section}:{nameof(NodeOptions.NodeKeyFile)}";
+        if (node.NodeKeyFile is { } path) return new NodeKey(Read(Setting, path, mining.PasswordFile)) { Sealer = sealer };
         try
         {
             return new NodeKey(sealer ?? ReadSealerKey(mining));

@@ -259,7 +259,8 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     }
 
     /// <summary>A key could multiply a bound for each connection by opening more of them, so all its connections share one.</summary>
-    private bool MayWantMore(TransactionPeer peer) => WantedOf(peer) < (peer.Rank.IsTrusted() ? Bounds.WantedPerTrusted : Bounds.WantedPerPeer);
+    private bool MayWantMore(TransactionPeer peer) =>
+        WantedOf(peer) < (peer.Rank.IsTrusted() ? Bounds.WantedPerTrusted : Bounds.WantedPerPeer);
 
     /// <summary>Other peers could fill the table with invented txids, so each key of the network has a part that nobody can take.</summary>
     private bool HasRoomInTable(TransactionPeer peer) =>
@@ -321,7 +322,7 @@ internal sealed class WantedTransaction(Hash256 id, TransactionPeer from)
     public bool HasOthers => _others is { Count: > 0 };
 
     /// <summary>Records another peer that announced the transaction, in the order of ranks.</summary>
-    /// <remarks>One key could take all places with its connections, and then never deliver. So it has one place beside the request.</remarks>
+    /// <remarks>One key could take all places with its connections, and then never deliver. So it has only one.</remarks>
     public void AddAnnouncer(TransactionPeer peer)
     {
         if (peer == From || _others?.Exists(other => other == peer || (other.IsOpen && peer.Key is { } key && other.Key == key)) == true)

@@ -7,7 +7,7 @@ using BloomCoin.Peering;
 
 namespace BloomCoin.Node.Tests.Finality;
 
-/// <summary>The first sealer's key moves to a standby and back, by the steps of recovery.md. No address is trusted, and nobody resumes.</summary>
+/// <summary>A key moves to a standby and back, by the steps of recovery.md. No address is trusted, and nobody resumes.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
 public sealed partial class StandbyTests
@@ -99,7 +99,7 @@ public sealed partial class StandbyTests
         await site.VerifyPayments(site.Nodes);
     }
 
-    [GeneratedRegex("It waits for: (.*?)\\. Start")]
+    [GeneratedRegex("It waits for: (.*?)\\. Start", RegexOptions.NonBacktracking)]
     private static partial Regex Awaited { get; }
 
     /// <summary>Sealers and a standby, which dials them. The last key of the network is the first sealer's key as a member.</summary>
@@ -125,7 +125,8 @@ public sealed partial class StandbyTests
         public NodeSettings SettingsOf(int node, bool hasKey)
         {
             var settings = Network.SettingsOf(node);
-            List<string> more = [.. settings.More.Where(one => !one.Contains("KeyFile", StringComparison.Ordinal)), "--Bloom:Http:Public=true"];
+            List<string> more = [.. settings.More.Where(one => !one.Contains("KeyFile", StringComparison.Ordinal))];
+            more.Add("--Bloom:Http:Public=true");
             if (hasKey) more.Add($"--Bloom:Mining:KeyFile={Network.Files.KeyPath(node == Standby ? First : node)}");
             if (isPrivate && (node == First || node == Standby))
                 more.Add($"--Bloom:NodeKeyFile={Network.Files.KeyPath(node == First ? Standby + 1 : Standby)}");

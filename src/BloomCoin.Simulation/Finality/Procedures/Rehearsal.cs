@@ -35,7 +35,8 @@ internal sealed class Rehearsal : IDisposable
 
     public Rehearsal(Procedure procedure, bool tellsStory)
     {
-        (_procedure, _world, _quorum) = (procedure, new World(procedure.Seed, tellsStory), NetworkDefinition.SmallestQuorum(procedure.Sealers));
+        (_procedure, _world) = (procedure, new World(procedure.Seed, tellsStory));
+        _quorum = NetworkDefinition.SmallestQuorum(procedure.Sealers);
         _keys.AddRange(Enumerable.Range(0, procedure.Sealers + 4).Select(_ => _world.NewKey()));
         var (payer, sealers, members) = (_keys[0], _keys[4..], _keys[1..4]);
         var allocations = Enumerable.Repeat(new TransactionOutput(Payers.Coin, payer.Address), Payers.Coins);
@@ -260,6 +261,6 @@ internal sealed record RehearsalResult(Procedure Procedure, string? Fault, strin
 {
     public bool IsHarmed => Fault is not null || Stuck is not null;
 
-    /// <summary>Whether the node has broken a promise. A case excuses only conflicting final blocks, and the standstill after them.</summary>
+    /// <summary>Whether the node has broken a promise. A case excuses only conflicting final blocks, or a standstill.</summary>
     public bool HasFailed => IsHarmed && (Case is null || Fault?.Contains(Judge.Conflict, StringComparison.Ordinal) == false);
 }

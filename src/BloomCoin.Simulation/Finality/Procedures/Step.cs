@@ -63,7 +63,11 @@ internal sealed record Procedure(int Sealers, bool IsPrivate, IReadOnlyList<Step
 
     /// <summary>All networks, without steps.</summary>
     public static IReadOnlyList<Procedure> Networks { get; } =
-        [.. from sealers in Enumerable.Range(1, MaxSealers) from isPrivate in (bool[])[false, true] select new Procedure(sealers, isPrivate, [])];
+    [
+        .. from sealers in Enumerable.Range(1, MaxSealers)
+           from isPrivate in (bool[])[false, true]
+           select new Procedure(sealers, isPrivate, []),
+    ];
 
     /// <summary>Reads the result of <see cref="ToString"/>; null if the text is none.</summary>
     public static Procedure? Parse(string text)
