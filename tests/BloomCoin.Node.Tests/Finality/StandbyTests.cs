@@ -99,7 +99,7 @@ public sealed partial class StandbyTests
         await site.VerifyPayments(site.Nodes);
     }
 
-    [GeneratedRegex("It waits for: (.*?)\\. Start", RegexOptions.NonBacktracking)]
+    [GeneratedRegex("It waits for: (?<names>.*?)\\. Start", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex Awaited { get; }
 
     /// <summary>Sealers and a standby, which dials them. The last key of the network is the first sealer's key as a member.</summary>
@@ -155,7 +155,7 @@ public sealed partial class StandbyTests
         {
             await Network.AwaitReason(node, "It waits for: ");
             var status = await FinalityJudge.Ask(Network[node], "status", ApiJson.Default.StatusFacts);
-            return Awaited.Match(string.Concat(status!.Health!.Reasons)).Groups[1].Value;
+            return Awaited.Match(string.Concat(status!.Health!.Reasons)).Groups["names"].Value;
         }
 
         /// <summary>Offers a payment twice a second to a node that keeps its database: the second sealer, or else the standby.</summary>
