@@ -29,6 +29,8 @@ internal sealed class FakeFinalityGrain(FakeNode node) : Grain, IFinalityGrain
 {
     public Task<bool> Resume() => node.Resume(CancellationToken.None);
 
+    public Task<LostReport> DeclareLost(string node) => Reply(new LostReport(IsLost: false, []));
+
     public Task<bool> AddVotes(VoteSet votes, Guid? source) => throw new NotSupportedException();
 
     public Task<FinalityView> GetView() => throw new NotSupportedException();
@@ -36,6 +38,8 @@ internal sealed class FakeFinalityGrain(FakeNode node) : Grain, IFinalityGrain
     public Task<bool> IsFinal(int height, Hash256 block) => throw new NotSupportedException();
 
     public Task<int?> FindMissing(int from) => throw new NotSupportedException();
+
+    private Task<T> Reply<T>(T answer) => node.Reply(answer);
 }
 
 internal sealed class FakeAmendmentGrain(FakeNode node) : Grain, IAmendmentGrain

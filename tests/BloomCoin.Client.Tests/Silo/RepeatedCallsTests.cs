@@ -29,7 +29,7 @@ public sealed class RepeatedCallsTests
             () => node.Chain.FindBlock(_node.Best[0]), () => node.Chain.GetBlockAt(0), () => node.Chain.ListBlocks(0, 1),
             () => node.Chain.FindBlockOf(transaction.Id), () => node.Chain.FindCommits(0), () => node.Chain.Resume(),
             () => node.Chain.FindTransaction(transaction.Id), () => node.Chain.FindReceiptVotes(0),
-            () => node.Chain.GetAmendments(), () => node.Chain.Approve(amendment),
+            () => node.Chain.GetAmendments(), () => node.Chain.Approve(amendment), () => node.Chain.DeclareLost("sealer:8333"),
             () => node.Ledger.GetBalance(TestBlocks.Bob), () => node.Ledger.GetUnspent(TestBlocks.Bob, null, 1), () => node.Ledger.GetSupply(),
             () => node.Ledger.GetAvailable(TestBlocks.Bob), () => node.Ledger.FindOutputs([]), () => node.Ledger.GetHistory(TestBlocks.Bob, null, 1), () => node.Ledger.ListPayments(0, 1, 1),
             () => node.Transactions.Submit(TransactionBatch.Of([transaction.Bytes])),
