@@ -30,7 +30,9 @@ async function call(path, options, attempt = 1) {
   try {
     answer = await fetch(path, { ...options, signal: AbortSignal.timeout(Timeout) });
     body = JSON.parse(await answer.text(), exact);
-  } catch {
+  } catch (failure) {
+    // One broken connection must not leave a page empty. Only a read is safe to repeat.
+    if (!options && attempt === 1 && failure.name !== "TimeoutError") return call(path, options, attempt + 1);
     throw new Error("The node does not answer.");
   }
 

@@ -149,6 +149,21 @@ public sealed class CheckoutTests(ShopNode shop) : IDisposable
     }
 
     [Fact]
+    public async Task The_wallet_opens_although_one_read_loses_its_connection()
+    {
+        await using var phone = await shop.OpenPhone(_guest, "/wallet");
+        await phone.Page.Locator("#to").WaitForAsync();
+        var reads = 0;
+        await phone.Page.RouteAsync("**/history?*", route =>
+            Interlocked.Increment(ref reads) == 1 ? route.AbortAsync("connectionreset") : route.ContinueAsync());
+
+        await phone.Page.ReloadAsync();
+
+        await phone.Page.Locator("#to").WaitForAsync();
+        Assert.True(reads > 1);
+    }
+
+    [Fact]
     public async Task All_pays_everything_also_with_more_coins_than_fit_in_a_transaction()
     {
         await shop.Pay([.. Enumerable.Repeat(new Payee(_guest.Address, Coin / 100, null), 1100)]);
