@@ -55,6 +55,7 @@ public sealed class ChangingPageTests : IDisposable
         (_values["OLD"], _values["NEW"]) = ($"{keys[2].Address}", CommandTests.WordsOf(await Follow(network[2], "bloom keygen new"))[1]);
         await Approve(network, await Follow(network[2], "bloom network propose --remove OLD"), "with payments going on", 1);
         await InstallKey(network, 2);
+        await Eventually.True("the new key's wait is over", async () => !await network.IsSealingHeld(2));
         (_values["LOST"], _values["GONE"], _values["NEW"]) = (_values["NEW"], $"{keys[3].Address}", $"{keys[3].Address}");
 
         await AwaitPeer(network, _values["LOST"], 0, 1);
