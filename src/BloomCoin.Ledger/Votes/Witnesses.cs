@@ -49,12 +49,12 @@ internal sealed class Witnesses(NetworkDefinition network, FinalityState state, 
     private bool HasRemovedKeys => Listed.Any(key => _keys.RoleOf(key) == KeyRole.Stranger)
         || (_keys.IsPrivate && network.Amendments.Any(proof => proof.Amendment.Change.SetsMembers));
 
-    /// <summary>Returns one name for each node that the sealer still waits for: its address if it is dialled.</summary>
+    /// <summary>Returns one name for each node that the sealer still waits for: its address if it was dialled.</summary>
+    /// <remarks>The name must not depend on whether a gateway has reported yet, because the operator repeats it.</remarks>
     public IReadOnlyList<string> ListAwaited()
     {
         var dialled = HaveDialledAnswered ? [] : news.Silent.Where(name => !lost.Contains(name)).ToList();
-        var others = SilentKnown.Where(node => node.Address is null || !dialled.Contains(node.Address));
-        return [.. dialled.Union(others.Select(node => node.Name))];
+        return [.. dialled.Union(SilentKnown.Select(node => node.Address ?? node.Name))];
     }
 
     /// <remarks>

@@ -57,7 +57,8 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
         {
             // The backup of another node names the neighbours of that node.
             var awaited = silo.Votes.Recovery.Status.Awaited;
-            Connect(silo, other => awaited.Contains(other.Name) || awaited.Contains($"{other.NodeKey}"));
+            Connect(silo, other => awaited.Contains(other.Name) || awaited.Contains($"{other.NodeKey}")
+                || (awaited.Contains(other.Address) && !node.Dials.Contains(other)));
         }
     }
 

@@ -151,6 +151,7 @@ public sealed class ForgettingTests
         await Hear(node, new PeerNews { Examined = ["10.0.0.1", "shop"], Dialled = [new("sealer:8333", "10.0.0.1")] });
         var alone = new PeerNews { Dialled = [new("sealer:8333", null)] };
         await node.Restart('b');
+        Assert.Contains("It waits for: sealer:8333, shop. ", await node.Read(ConditionKind.SealerWaits));   // before any gateway reports
         await node.Meet(PeerContact.Partial, alone);
         Assert.Contains("It waits for: sealer:8333, shop. ", await node.Read(ConditionKind.SealerWaits));
         Assert.False((await node.Voting.DeclareLost("bank")).IsLost);
