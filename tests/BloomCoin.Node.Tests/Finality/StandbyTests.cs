@@ -49,6 +49,7 @@ public sealed partial class StandbyTests
         await site.AwaitRecord(First);
         await site.Start(standby, hasKey: false);
         await site.Start(First, hasKey: true);
+        if (sealers == 1) await site.DropFormerName();
         await site.AwaitVoting(First);
 
         if (sealers == 3) await network.Stop(1);   // so that the key's votes are needed
@@ -150,6 +151,14 @@ public sealed partial class StandbyTests
 
         public Task AwaitVoting(int node) => Eventually.True($"node {node} votes", async () =>
             !await Network.IsSealingHeld(node) && !Network.ConditionsOf(node).Contains(ConditionKind.SealerWaits));
+
+        /// <summary>The first node may have recorded the standby by the sealer's key, which the standby no longer proves.</summary>
+        public Task DropFormerName() => Eventually.True("the first node waits for no former name", async () =>
+        {
+            if ((await Network.TipOf(First)).Hash == (await Network.TipOf(Standby)).Hash)
+                await Bloom.Run(Network[First], "lost", $"{Network.Files.Keys[First].Address}", "--yes");
+            return !await Network.IsSealingHeld(First);
+        });
 
         public async Task<string> ReadAwaited(int node)
         {
