@@ -80,15 +80,16 @@ public sealed class LostWritesTests : IAsyncLifetime
         await _cluster.Submit(_cluster.Pay(1));
         _cluster.Time.Advance(TimeSpan.FromDays(13));
         await _cluster.Submit(_cluster.Pay(2), _cluster.Pay(3), _cluster.Pay(4));
-        _cluster.Failing.IsBroken = true;
-        await Assert.ThrowsAnyAsync<Exception>(() => _cluster.Submit(_cluster.Pay(5)));
-        _cluster.Failing.IsBroken = false;
 
-        _cluster.Time.Advance(TimeSpan.FromDays(1));
-        await _cluster.Failing.Lose([.. Enumerable.Range(1, 4).Select(coinbase => _cluster.Pay(coinbase).Id)]);
+        // The timers fire while the store is still broken. A comparison before the loss would be the last one.
+        await FailOver("mempool", () =>
+        {
+            _cluster.Time.Advance(TimeSpan.FromDays(1));
+            return _cluster.Failing.Lose([.. Enumerable.Range(1, 4).Select(coinbase => _cluster.Pay(coinbase).Id)]);
+        });
         await _cluster.Append(_cluster.Branch.Mine(1, _cluster.Pay(2), _cluster.Pay(3, fee: 7)), 21);
         await _cluster.Mempool.OnTip();
-        await _cluster.AwaitHeld(_cluster.Pay(4).Id);
+        await _cluster.PassTime(() => _cluster.AssertHeld(_cluster.Pay(4).Id));
     }
 
     [Fact]   // the newest activation knows why it has deleted them

@@ -23,18 +23,22 @@ public sealed class ShopTests(ShopNode network)
         using var customer = PrivateKey.Generate();
         await network.Pay(new Payee(customer.Address, 20 * Coin));
         await using var phone = await network.OpenPhone(customer, "/wallet");
-        await phone.Page.GotoAsync(await shop.Start());
-        await phone.Page.GetByText("Buy a voucher").ClickAsync();
-        var (checkout, order) = ((await phone.Page.GetByRole(AriaRole.Link).GetAttributeAsync("href"))!, phone.Page.Url);
 
-        await phone.Page.GotoAsync(checkout);
+        // The order's page reloads itself, which would cancel a navigation in the same tab.
+        var order = await phone.OpenTab();
+        await order.WaitForLoadStateAsync();
+        await order.GotoAsync(await shop.Start());
+        await order.GetByText("Buy a voucher").ClickAsync();
+        var checkout = await order.GetByRole(AriaRole.Link).GetAttributeAsync("href");
+
+        await phone.Page.GotoAsync("about:blank");
+        await phone.Page.GotoAsync(checkout!);
         await phone.Confirm();
         await phone.Page.ReloadAsync();
         await phone.Page.Locator("#again").ClickAsync();
         await phone.Page.Locator("#confirm").ClickAsync();
         await phone.Says("Refunded");
-        await phone.Page.GotoAsync(order);
-        await phone.Shows("p", "Your voucher");
+        await Assertions.Expect(order.Locator("p")).ToContainTextAsync("Your voucher");
         Assert.Equal((10, 10), (await network.BalanceOf(customer.Address), await network.BalanceOf(shop.Key.Address)));
     }
 
