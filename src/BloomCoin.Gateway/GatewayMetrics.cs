@@ -2,9 +2,9 @@ using System.Diagnostics.Metrics;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Phases;
 using BloomCoin.Gateway.Sessions;
-using BloomCoin.Gateway.Transactions;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
+using BloomCoin.Peering.Transactions;
 
 namespace BloomCoin.Gateway;
 

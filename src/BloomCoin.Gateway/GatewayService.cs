@@ -5,10 +5,10 @@ using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Outbound;
 using BloomCoin.Gateway.Phases;
 using BloomCoin.Gateway.Sessions;
-using BloomCoin.Gateway.Transactions;
 using BloomCoin.Gateway.Votes;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Transactions;
 using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Gateway;
@@ -20,7 +20,7 @@ internal sealed class GatewayService(
     ILoggerFactory loggers,
     GatewayContext context,
     SessionRegistry sessions,
-    BlockRelay blocks,
+    BlockFeature blocks,
     FinalityFeature votes,
     TransactionRelay transactions,
     PhaseGossip phases,

@@ -36,11 +36,13 @@ public static class GatewayServices
             .AddSingleton<SessionRegistry>()
             .AddSingleton<MessageTable>()
             .AddSingleton(services => services.GetRequiredService<FinalityFeature>().Relay.Votes.Audience)
+            .AddSingleton(services => services.GetRequiredService<FinalityFeature>().Peers)
+            .AddSingleton(services => services.GetRequiredService<TransactionFeature>().Relay)
 
             // Sessions call the features in this order.
-            .AddFeature<BlockRelay>()
+            .AddFeature<BlockFeature>()
             .AddFeature<FinalityFeature>()
-            .AddFeature<TransactionRelay>()
+            .AddFeature<TransactionFeature>()
             .AddFeature<PhaseGossip>()
             .AddFeature<AddressRelay>()
 

@@ -3,13 +3,14 @@ using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
+using BloomCoin.Peering.Transactions;
 
 namespace BloomCoin.Gateway;
 
-/// <summary>Tells the operator that this node is not admitted to a private network, and that a sealer's key is on two nodes.</summary>
+/// <summary>Tells the operator that this node is not admitted, that a sealer's key is on two nodes, and which keys misbehave.</summary>
 internal sealed class KeyConditions(
     GatewayContext context, SessionRegistry sessions, Admission admission, SessionHost host, CredentialRenewal renewal,
-    SiloConditions conditions)
+    TransactionRelay transactions, SiloConditions conditions)
 {
     /// <summary>The silence after which a node with a duplicate key gets a PING, and that after which it does not count.</summary>
     private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(5), Silent = TimeSpan.FromSeconds(15);
@@ -27,6 +28,7 @@ internal sealed class KeyConditions(
         if (keys.IsEmpty) return;
         if (admission.Others > 0 || sessions.AllEstablished.Any()) _connected = context.Time.GetTimestamp();
         conditions.Report(ConditionKind.NotAdmitted, keys.IsPrivate && renewal.IsAnswered ? DescribeRefusal(keys) : null);
+        conditions.Report(ConditionKind.PaymentsWithheld, DescribeWithholding(transactions.Undelivered.FindWithholding()));
         var duplicate = FindDuplicate(keys);
         conditions.ReportFromPeers(ConditionKind.SealerKeyTwice, duplicate is null ? null : Describe(duplicate));
         (var wasShared, context.IsKeyShared) = (context.IsKeyShared, duplicate?.MustYield == true);
@@ -56,6 +58,13 @@ internal sealed class KeyConditions(
             ? $"the other nodes of the private network refuse this one: {remedy}. If the key is already a member, compare the clocks"
             : null;
     }
+
+    private static string? DescribeWithholding(List<Hash256> keys) => keys switch
+    {
+        [] => null,
+        [var key] => $"The key {key} keeps announcing payments that it does not deliver. Ask its owner to check that node",
+        _ => $"These keys keep announcing payments that they do not deliver, so ask their owners to check them: {string.Join(", ", keys)}",
+    };
 
     private static string Describe(DuplicateKey duplicate) => duplicate.IsOwn
         ? $"Another node is connected with this node's key {duplicate.Key}. Stop one of the two: a sealer's key belongs to one node"

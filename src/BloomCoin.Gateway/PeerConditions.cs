@@ -13,7 +13,7 @@ namespace BloomCoin.Gateway;
 
 /// <summary>Reports what this gateway learns from its peers and an operator must know.</summary>
 internal sealed class PeerConditions(
-    GatewayContext context, SessionRegistry sessions, Admission admission, BlockRelay blocks, FinalityFeature votes,
+    GatewayContext context, SessionRegistry sessions, Admission admission, BlockFeature blocks, FinalityFeature votes,
     ConfiguredPeers configured, OutboundPeers outbound, SiloConditions conditions)
 {
     /// <summary>The time for which a peer may be missing. A restart takes less, and a configured peer is dialled every 15 s.</summary>

@@ -1,6 +1,6 @@
 using BloomCoin.Gateway.Sessions;
-using BloomCoin.Gateway.Transactions;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Transactions;
 
 namespace BloomCoin.Gateway;
 

@@ -27,11 +27,15 @@ public static class Bounds
     /// <summary>The unsent bytes of all connections, and of one.</summary>
     public const int Unsent = 4 * Block, UnsentPerPeer = Unsent / 32;
 
-    /// <summary>The unsent bytes from which on answers and announcements wait. Those for sealers never wait.</summary>
+    /// <summary>The unsent bytes of all connections of a key. From half of them on, the key's answers and announcements wait.</summary>
+    // Tests: KeyCapacityTests.
+    public const int UnsentPerKey = Unsent / 4;
+
+    /// <summary>The unsent bytes from which on answers and announcements wait. A sealer, and a key without a backlog, go on.</summary>
     public const int ShortForStrangers = Unsent / 8 * 3, ShortForOthers = Unsent / 8 * 7;
 
     /// <summary>The bytes of frames that have partly arrived, and of requests that wait for their answers.</summary>
-    public const int Received = 2 * Block;
+    public const int Received = 2 * Block, ReceivedPerKey = Received / 4;
 
     /// <summary>The bytes of new blocks that are arriving or being validated.</summary>
     public const int IncomingBlocks = 2 * Block;
@@ -39,9 +43,13 @@ public static class Bounds
     /// <summary>The bytes of the shared copies of long blocks. Each tier may use one block less than the tier before it.</summary>
     public const int SharedBlocks = 4 * Block, SharedBlocksOfStrangers = SharedBlocks - (2 * Block);
 
-    /// <summary>The concurrent reads for the answers to one tier. Sealers have no limit.</summary>
-    // Tests: SaturationTests.
-    public const int Reads = 16;
+    /// <summary>The bytes of long blocks that are being sent to one key. The first block may exceed the bound of all peers.</summary>
+    // Tests: KeyCapacityTests.
+    public const int SharedBlocksPerKey = Block;
+
+    /// <summary>The concurrent reads for the answers to one tier of peers without a key of the network, and to each such key.</summary>
+    // Tests: SaturationTests, KeyCapacityTests.
+    public const int Reads = 16, ReadsPerKey = 4;
 
     /// <summary>The requests of one peer that wait for their answers.</summary>
     // Further requests are dropped. Tests: AnswerTests.
@@ -51,12 +59,12 @@ public static class Bounds
     // Tests: FetchingTests, TransactionSpreadTests.
     public const int WantedPerPeer = Inventory, WantedPerTrusted = 4 * Inventory;
 
-    /// <summary>The requested transactions from which on announcements of strangers are ignored. Other peers may double them.</summary>
-    // Memory: 20 MB of a gateway. Tests: FetchingTests.
+    /// <summary>The transactions that are requested from all strangers together, from all keys, and from all other peers.</summary>
+    // Memory: 30 MB of a gateway. Tests: FetchingTests.
     public const int Wanted = 10 * Inventory;
 
     /// <summary>The transactions that are requested from a key of the network, however many other peers have announced.</summary>
-    // Memory: 200 KB of a gateway for each connected key. Tests: TransactionSpreadTests.
+    // Memory: 200 KB of a gateway for each connected key. Tests: TransactionRequestsTests.
     public const int WantedReservedPerKey = Inventory / 5;
 
     /// <summary>The transactions at which a line for the mempool is full. Those that were requested before still join it.</summary>
@@ -64,6 +72,10 @@ public static class Bounds
 
     /// <summary>The bytes of such a line. A requested transaction that exceeds them is requested again.</summary>
     public const int InboxBytes = Block / 4;
+
+    /// <summary>The bytes of the lines of all keys together, and those that a key has beyond them.</summary>
+    // Tests: ArrivalQueueTests.
+    public const int InboxBytesOfKeys = 2 * InboxBytes, InboxReservedPerKey = InboxBytes / 32;
 
     /// <summary>The announcements of transactions that some peer has not received.</summary>
     // Memory: 5 MB of a gateway. A longer backlog is read from the mempool again. Tests: TellingTests.

@@ -261,6 +261,17 @@ public enum ConditionKind
     // Tests: VotingTests, FairTurnTests.
     DiskSlow = 28,
 
+    /// <summary>
+    /// A key of the network keeps announcing payments that it does not deliver. The key uses up only
+    /// <see href="docs/limits.md#what-peers-share">its own share</see>, but it can delay a payment by a few seconds.
+    /// </summary>
+    /// <remarks>
+    /// Ask the key's operator to run <c>bloom status</c>. If the node is not merely overloaded,
+    /// <see href="docs/own-network.md#change-the-network">remove the key</see>. The condition ends a few minutes after its cause.
+    /// </remarks>
+    // Tests: UndeliveredCountsTests, FaultySealerTests.
+    PaymentsWithheld = 29,
+
     /// <summary>The network is private, and this node has no key, is no member, or is refused.</summary>
     /// <remarks>
     /// Send the key in the message to the sealers' operators, who <see href="docs/own-network.md#a-private-network">add it as a
@@ -340,6 +351,6 @@ public static class ConditionKinds
     public static bool ConcernsNode(this ConditionKind kind) => kind
         is ConditionKind.TooFewSealers or ConditionKind.BlocksLost or ConditionKind.ConfirmedBlockUndone or ConditionKind.SealerKeyTwice or ConditionKind.NotSealing
         or (>= ConditionKind.DefinitionTooLate and <= ConditionKind.ParentNeeded) or ConditionKind.NotAdmitted
-        or (>= ConditionKind.VotesSplit and <= ConditionKind.DiskSlow)
+        or (>= ConditionKind.VotesSplit and <= ConditionKind.PaymentsWithheld)
         or ConditionKind.SiloKeysDiffer or ConditionKind.SiloSettingsDiffer or ConditionKind.NoGateway or ConditionKind.MempoolSaturated;
 }

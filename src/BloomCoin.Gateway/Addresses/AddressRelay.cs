@@ -47,7 +47,7 @@ internal sealed class AddressRelay(GatewayContext context, SessionRegistry sessi
         if (!peer.Outbound) return;
         if (context.ExternalAddress != default)
         {
-            var entry = new AddressEntry((uint)context.Time.GetUtcNow().ToUnixTimeSeconds(), PeerSession.OwnServices, context.ExternalAddress);
+            var entry = new AddressEntry((uint)context.Time.GetUtcNow().ToUnixTimeSeconds(), OwnVersion.Services, context.ExternalAddress);
             peer.Send(new AddrMessage(ItemList.Encode<AddressEntry, AddressEntry>([entry], stackalloc byte[AddressEntry.Size])));
         }
 
@@ -297,7 +297,7 @@ internal sealed class Seeds(
     {
         var now = (uint)context.Time.GetUtcNow().ToUnixTimeSeconds();
         var blob = new byte[found.Length * AddressEntry.Size];
-        AddressEntry[] entries = [.. found.Select(address => new AddressEntry(now, PeerSession.OwnServices, NetworkAddress.From(new IPEndPoint(address, port))))];
+        AddressEntry[] entries = [.. found.Select(address => new AddressEntry(now, OwnVersion.Services, NetworkAddress.From(new IPEndPoint(address, port))))];
         ItemList.Encode<AddressEntry, AddressEntry>(entries, blob);
         return blob;
     }

@@ -3,6 +3,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Relay.Blocks;
 
 namespace BloomCoin.Gateway.Blocks;
 

@@ -10,7 +10,6 @@ namespace BloomCoin.Gateway.Blocks;
 /// The block that is arriving from a peer, unless the sync has requested it. It counts against the peer's limit
 /// (spec/wire-protocol 6.3), and its buffer against <see cref="SharedCapacity.IncomingBlocks"/>. Used by the receive loop.
 /// </summary>
-/// <remarks>A block that is skipped is not lost: its header announces it as HEADERS would, and the sync requests it.</remarks>
 internal sealed class IncomingBlock(PeerBlocks peer) : IMemoryHolder
 {
     private MemoryAccount? _memory;
@@ -30,8 +29,6 @@ internal sealed class IncomingBlock(PeerBlocks peer) : IMemoryHolder
 
         Release();
         peer.BlockRequests.Missing(hash.ToArray());
-        peer.Known.Add(hash);
-        peer.Announce(hash);
         return false;
     }
 

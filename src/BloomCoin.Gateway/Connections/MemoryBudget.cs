@@ -24,8 +24,13 @@ internal sealed class MemoryBudget(long limit) : IThreadPoolWorkItem
     public MemoryAccount Open(IMemoryHolder? holder)
     {
         var account = new MemoryAccount(this, holder);
-        lock (_lock) _accounts.Add(account);
+        Include(account);
         return account;
+    }
+
+    public void Include(MemoryAccount account)
+    {
+        lock (_lock) _accounts.Add(account);
     }
 
     public void Remove(MemoryAccount account)
@@ -76,21 +81,35 @@ internal sealed class MemoryBudget(long limit) : IThreadPoolWorkItem
 /// <summary>The part of a <see cref="MemoryBudget"/> that one connection holds. Thread-safe.</summary>
 internal sealed class MemoryAccount(MemoryBudget budget, IMemoryHolder? holder)
 {
-    /// <summary>So low that no later change makes the count positive again.</summary>
-    private const long Closed = long.MinValue / 2;
+    private const long Closed = long.MinValue;
 
+    private readonly Lock _lock = new();
+    private MemoryBudget? _ofKey;
     private long _bytes;
 
     public IMemoryHolder? Holder => holder;
 
-    public bool IsClosed => Interlocked.Read(ref _bytes) < 0;
+    public bool IsClosed => Interlocked.Read(ref _bytes) == Closed;
 
     public long Bytes => Math.Max(0, Interlocked.Read(ref _bytes));
 
     /// <summary>Counts memory; a negative number releases it.</summary>
     public void Add(long bytes)
     {
-        if (bytes != 0 && Interlocked.Add(ref _bytes, bytes) >= 0) budget.Add(bytes);
+        using var locked = _lock.EnterScope();
+        if (bytes == 0 || IsClosed) return;
+        Interlocked.Add(ref _bytes, bytes);
+        budget.Add(bytes);
+        _ofKey?.Add(bytes);
+    }
+
+    /// <summary>Counts the account in the budget of a key too. Call it at most once.</summary>
+    public void Join(MemoryBudget ofKey)
+    {
+        using var locked = _lock.EnterScope();
+        if (IsClosed) return;
+        (_ofKey = ofKey).Include(this);
+        ofKey.Add(_bytes);
     }
 
     /// <summary>Counts memory until the result is disposed of.</summary>
@@ -103,8 +122,11 @@ internal sealed class MemoryAccount(MemoryBudget budget, IMemoryHolder? holder)
     /// <summary>Releases everything. Later changes are ignored.</summary>
     public void Close()
     {
-        budget.Add(-Math.Max(0, Interlocked.Exchange(ref _bytes, Closed)));
+        using var locked = _lock.EnterScope();
+        Add(-Bytes);
+        Interlocked.Exchange(ref _bytes, Closed);
         budget.Remove(this);
+        _ofKey?.Remove(this);
     }
 }
 

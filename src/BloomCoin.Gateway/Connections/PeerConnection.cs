@@ -100,6 +100,9 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
         }
     } = PeerRank.Stranger;
 
+    /// <summary>What the connections of the peer's key share; null unless the peer has proved a key of the network.</summary>
+    public KeyCapacity? OfKey { get; private set; }
+
     /// <summary>This connection's part of <see cref="SharedCapacity.Unsent"/>.</summary>
     public MemoryAccount UnsentMemory { get; }
 
@@ -107,7 +110,7 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     public MemoryAccount ReceivedMemory { get; }
 
     /// <summary>True while an announcement of transactions would only wait in the queue, and become stale there.</summary>
-    public bool IsCongested => _queue.BulkMemory > BacklogBytes || _capacity.IsShortFor(Rank);
+    public bool IsCongested => _queue.BulkMemory > BacklogBytes || _capacity.IsShortFor(Rank, OfKey);
 
     /// <summary>The timestamp at which the connection was opened.</summary>
     public long Opened { get; }
@@ -151,6 +154,14 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     internal long Flushes => Interlocked.Read(ref _flushes);
 
     private BandwidthPacer Pacer => _capacity.Bandwidth.PacerOf(Rank);
+
+    /// <summary>Counts the connection against the capacity of a key. Call it at most once.</summary>
+    public void Join(KeyCapacity key)
+    {
+        OfKey = key;
+        UnsentMemory.Join(key.Unsent);
+        ReceivedMemory.Join(key.Received);
+    }
 
     /// <summary>Runs both loops until the connection ends, and returns why it ended.</summary>
     public async Task<CloseCause> Run(IFrameSink sink)
@@ -200,7 +211,7 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     public void CheckReadRate()
     {
         var (waited, allowed) =
-            _capacity.IsShortFor(Rank) && UnsentMemory.Bytes >= BacklogBytes / 2 ? (Waited, Bounds.BacklogTimeout)
+            _capacity.IsShortFor(Rank, OfKey) && UnsentMemory.Bytes >= BacklogBytes / 2 ? (Waited, Bounds.BacklogTimeout)
             : _capacity.SharedBlocks.AreAwaited && Unsent > SharedBlocks.MinLength ? (Waited, TimePerMiB)
             : (SendAge ?? TimeSpan.Zero, Bounds.StallTimeout);
         if (waited >= allowed) Close(DisconnectReason.SlowReader, $"less than 1 MiB read in {allowed.TotalSeconds:0} s");
@@ -222,7 +233,7 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
 
     void IMemoryHolder.Evict(MemoryAccount account) => Close(
         account == UnsentMemory ? DisconnectReason.SlowReader : DisconnectReason.Evicted,
-        $"it holds {account.Bytes} bytes, and the gateway's memory for connections is used up");
+        $"it holds {account.Bytes} bytes, and the memory for connections is used up");
 
     /// <summary>
     /// Returns whether an exception only means that the socket was reset by the peer or closed here, or that the peer broke TLS.

@@ -45,24 +45,33 @@ internal sealed class SharedCapacity(long bandwidth, TimeProvider time) : IDispo
     public bool IsShortFor(PeerRank rank) =>
         rank != PeerRank.Sealer && Unsent.Bytes >= (rank.IsChosen() ? Bounds.ShortForOthers : Bounds.ShortForStrangers);
 
+    /// <summary>Returns the same for a peer that may have a key. Such a peer waits only if its key has a backlog.</summary>
+    public bool IsShortFor(PeerRank rank, KeyCapacity? key) => key?.Unsent.Bytes switch
+    {
+        < SendQueue.LowWater => false,
+        >= Bounds.UnsentPerKey / 2 => true,
+        _ => IsShortFor(rank),
+    };
+
     /// <summary>Returns the limit of a rank's concurrent reads of blocks: the number of workers of the block reader.</summary>
     public SemaphoreSlim BlockReadsOf(PeerRank rank) => _blockReads[rank.Tier()];
 
     /// <summary>Reads a part of an answer when its rank has a turn and memory; null after <see cref="Bounds.AnswerTimeout"/>.</summary>
     /// <param name="rank">The peer's rank.</param>
+    /// <param name="key">The capacity of the peer's key, which has turns of its own; null if the peer has no key of the network.</param>
     /// <param name="waitsSince">When the peer began to wait. Its requests share one timeout, so no backlog outlasts a load.</param>
     /// <param name="read">Reads the part.</param>
     /// <param name="closing">Cancelled when the connection ends.</param>
-    public async Task<T?> ReadInTurn<T>(PeerRank rank, long waitsSince, Func<Task<T>> read, CancellationToken closing)
+    public async Task<T?> ReadInTurn<T>(PeerRank rank, KeyCapacity? key, long waitsSince, Func<Task<T>> read, CancellationToken closing)
         where T : class
     {
-        var (turns, start) = (_reads[rank.Tier()], time.GetTimestamp());
+        var (turns, start) = (key?.Reads ?? _reads[rank.Tier()], time.GetTimestamp());
         await turns.WaitAsync(closing);
         try
         {
             while (time.GetElapsedTime(start) < Bounds.AnswerTimeout)
             {
-                if (!IsShortFor(rank)) return await read();
+                if (!IsShortFor(rank, key)) return await read();
                 if (time.GetElapsedTime(waitsSince) >= Bounds.AnswerTimeout) break;
                 await Task.Delay(MemoryCheck, time, closing);
             }

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
 
 namespace BloomCoin.Gateway.Listening;
 

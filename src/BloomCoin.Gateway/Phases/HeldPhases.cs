@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Limits;
 

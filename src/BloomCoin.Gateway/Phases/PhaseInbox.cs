@@ -4,6 +4,7 @@ using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Relay;
 
 namespace BloomCoin.Gateway.Phases;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using BloomCoin.Abstractions;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 using Microsoft.Extensions.Logging;

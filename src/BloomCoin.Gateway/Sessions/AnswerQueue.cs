@@ -60,7 +60,8 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
         {
             try
             {
-                return isShort ? await call() : await context.Capacity.ReadInTurn(connection.Rank, _waitsSince, call, connection.Closing);
+                if (isShort) return await call();
+                return await context.Capacity.ReadInTurn(connection.Rank, connection.OfKey, _waitsSince, call, connection.Closing);
             }
             catch (Exception exception) when (connection.IsOpen)
             {

@@ -6,13 +6,14 @@ using BloomCoin.Gateway.Connections;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Relay;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway.Sessions;
 
 /// <summary>The services and settings that all sessions of a gateway share. Features receive it too; it refers to none of them.</summary>
-internal sealed class GatewayContext : IDisposable
+internal sealed class GatewayContext : IRelayContext, IDisposable
 {
     /// <summary>The category of all log messages of a gateway.</summary>
     private const string LogCategory = "BloomCoin.Gateway";
@@ -42,7 +43,7 @@ internal sealed class GatewayContext : IDisposable
         var ofAddress = network.Definition is null ? Rates : (FastRates ?? Rates).ForAddress(PeerRates);
         Budgets = new AddressBudgets(grains, silo, ofAddress, time, Log);
         Capacity = new SharedCapacity(options.Value.BandwidthOn(network), time);
-        TlsPace = new TlsPace(trusted, time);
+        HandshakeLimiter = new HandshakeLimiter(trusted, time);
         LogFailedAnswer = new OncePerMinute(time);
         LogOutdatedCredential = new OncePerMinute(time);
         Membership = new Membership(network, () => NetworkKeys.FinalHeightOf(network.Definition, Tip.Height, Finality?.FinalHeight));
@@ -123,7 +124,7 @@ internal sealed class GatewayContext : IDisposable
     public SharedCapacity Capacity { get; }
 
     /// <summary>Limits the TLS handshakes of inbound connections.</summary>
-    public TlsPace TlsPace { get; }
+    public HandshakeLimiter HandshakeLimiter { get; }
 
     /// <summary>The end of the best chain, as far as this gateway knows.</summary>
     public TipView Tip { get; } = new();
@@ -147,46 +148,8 @@ internal sealed class GatewayContext : IDisposable
     public MessageRates? FastRatesFor(NodeServices? offered) => offered?.HasFlag(NodeServices.FastRelay) == true ? FastRates : null;
 
     /// <summary>Returns what the connections of a key of the network share. It outlasts them, so dialling again gains nothing.</summary>
-    public KeyShare ShareOf(Hash256 key) => _shares.GetOrAdd(key, static (_, context) => new KeyShare(context.Rates, context.Time), this);
+    public KeyShare ShareOf(Hash256 key) =>
+        _shares.GetOrAdd(key, static (_, context) => new KeyShare(context.FastRates ?? context.Rates, context.Time), this);
 
     public void Dispose() => Capacity.Dispose();
-}
-
-/// <summary>The end of the best chain, as far as this gateway knows. VERSION carries its height, and announcements are compared with it.</summary>
-internal sealed class TipView
-{
-    private KnownTip _tip = new(0, default);
-    private int _headers;
-
-    /// <summary>The best block.</summary>
-    public KnownTip Current => Volatile.Read(ref _tip);
-
-    /// <summary>The height of the best block.</summary>
-    public int Height => Current.Height;
-
-    /// <summary>The height of the best header: above <see cref="Height"/> while blocks are being fetched.</summary>
-    public int HeaderHeight => Math.Max(Height, Volatile.Read(ref _headers));
-
-    /// <summary>Returns whether a block at a height with this parent follows the best block.</summary>
-    public bool IsFollowedBy(uint height, Hash256 parent) => Current is var tip && height == tip.Height + 1 && parent == tip.Hash;
-
-    /// <summary>Takes over a tip that is announced to peers now, or that was there before them.</summary>
-    public void MoveTo(int height, Hash256 hash = default) => Volatile.Write(ref _tip, new KnownTip(height, hash) { IsAnnounced = true });
-
-    /// <summary>Takes over the heights and the tip that were read from grains.</summary>
-    /// <param name="before">The tip when the reading began. If another one was pushed since, that one is newer and stays.</param>
-    /// <param name="read">The tip that was read.</param>
-    /// <param name="headers">The height of the best header.</param>
-    public void Refresh(KnownTip before, KnownTip read, int headers)
-    {
-        if (read != before with { IsAnnounced = false }) Interlocked.CompareExchange(ref _tip, read, before);
-        Volatile.Write(ref _headers, headers);
-    }
-}
-
-/// <summary>The height and hash of a tip.</summary>
-internal sealed record KnownTip(int Height, Hash256 Hash)
-{
-    /// <summary>True if this gateway has announced the tip to its peers.</summary>
-    public bool IsAnnounced { get; init; }
 }

@@ -1,3 +1,4 @@
+using BloomCoin.Gateway.Connections;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
@@ -16,15 +17,17 @@ internal sealed class KeyShare(MessageRates rates, TimeProvider time)
     private long _blockBytes;
     private int _validating;
 
+    public KeyCapacity Capacity { get; } = new();
+
     /// <summary>Counts a message, and returns whether it is within the key's rate.</summary>
     /// <remarks>
-    /// Only the messages that every connection repeats are counted, so a dropped one is usually a copy. Requests and payments are not
-    /// repeated, and have their own bounds.
+    /// Only the messages that every connection repeats are counted, so a dropped one is usually a copy. Requests are not repeated, and
+    /// wait for the key's <see cref="KeyCapacity.Reads"/>.
     /// </remarks>
     public bool TryTake(MessageType type)
     {
         if (type is not (MessageType.Block or MessageType.Headers or MessageType.Votes or MessageType.Phase or MessageType.Coherence
-            or MessageType.Approvals or MessageType.Amendment or MessageType.NeedBlock))
+            or MessageType.Approvals or MessageType.Amendment or MessageType.NeedBlock or MessageType.Mempool or MessageType.Tx))
             return true;
 
         var perMinute = int.CreateSaturating((long)rates.PerMinute(type) * Bounds.RatesPerKey);

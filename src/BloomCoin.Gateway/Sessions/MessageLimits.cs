@@ -10,15 +10,11 @@ namespace BloomCoin.Gateway.Sessions;
 /// </summary>
 /// <remarks>Used by the receive loop only.</remarks>
 /// <param name="session">The peer's session.</param>
-internal sealed class MessageLimits(PeerSession session)
+internal sealed class MessageLimits(PeerSession session) : ReceiveLimits
 {
     private MessageLimit?[]? _limits;
 
-    /// <summary>
-    /// Counts a message that was not requested, and returns whether to handle it. A message over a limit is dropped; a flood closes the
-    /// connection.
-    /// </summary>
-    public bool Admits(MessageType type)
+    public override bool Admits(MessageType type)
     {
         var budget = session.Budget;
         switch (LimitOf(type).Judge())
@@ -42,16 +38,14 @@ internal sealed class MessageLimits(PeerSession session)
         return false;
     }
 
-    /// <summary>Returns whether to handle the answer to an expired request. One over a limit is dropped without a penalty.</summary>
-    public bool AdmitsLate(MessageType type)
+    public override bool AdmitsLate(MessageType type)
     {
         if (LimitOf(type).TryTake() && session.Budget?.TryTake(type) != false) return true;
         session.Context.Metrics.Dropped(type);
         return false;
     }
 
-    /// <summary>Returns whether to handle a TX that a sealer pushes. One over the limit of its key is dropped without a penalty.</summary>
-    public bool AdmitsPush()
+    public override bool AdmitsPush()
     {
         if (session.Trust.Share?.TryTakePush() != false) return true;
         session.Context.Metrics.Dropped(MessageType.Tx);

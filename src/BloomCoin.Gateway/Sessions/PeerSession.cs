@@ -1,4 +1,3 @@
-using System.Text;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Connections;
@@ -6,28 +5,21 @@ using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Relay;
 
 namespace BloomCoin.Gateway.Sessions;
 
 /// <summary>The protocol session with one peer over one connection: handshake, then dispatch of each message to its handler in <see cref="MessageTable"/>.</summary>
 internal sealed class PeerSession : IFrameSink
 {
-    /// <summary>The services that this node offers (spec/wire-protocol 3).</summary>
-    public const NodeServices OwnServices =
-        NodeServices.Blocks | NodeServices.Phases | NodeServices.Mempool | NodeServices.Votes | NodeServices.Amendments;
-
-    /// <summary>The user agent that this node sends in VERSION (spec/wire-protocol 3.5).</summary>
-    public static readonly byte[] UserAgent =
-        Encoding.ASCII.GetBytes($"/BloomCoin.Orleans:{typeof(PeerSession).Assembly.GetName().Version!.ToString(3)}/");
-
     private readonly Handshake _handshake;
     private readonly MessageTable _messages;
     private readonly Action<PeerSession> _established;
     private AnswerQueue? _answers;
     private PeerReport? _report;
 
-    /// <summary>The key and the nonce in this node's VERSION; null unless it had a credential.</summary>
-    private ShownIdentity? _shown;
+    /// <summary>This node's VERSION; null before it is sent.</summary>
+    private OwnVersion? _shown;
 
     /// <param name="connection">The connection to the peer.</param>
     /// <param name="outbound">True if this node opened the connection.</param>
@@ -149,7 +141,8 @@ internal sealed class PeerSession : IFrameSink
     public PeerMerits Merits { get; }
 
     /// <summary>Reports the connection to the peer's grain.</summary>
-    public PeerReport Report => Volatile.Read(ref _report) ?? Interlocked.CompareExchange(ref _report, new PeerReport(this), null) ?? _report;
+    public PeerReport Report => Volatile.Read(ref _report)
+        ?? Interlocked.CompareExchange(ref _report, new PeerReport(Context, Key, Connection.Id, Describe), null) ?? _report;
 
     /// <summary>The features' state of this peer. Access it through <see cref="PeerState{T}"/>.</summary>
     public object?[] States { get; }
@@ -174,7 +167,7 @@ internal sealed class PeerSession : IFrameSink
     {
         if (Outbound ? dialsTls : await Connection.BeginsWithTls() && PeerTls.IsAvailable)
         {
-            if (Outbound || await Context.TlsPace.AwaitTurn(Connection.Remote.Address, Connection.Closing))
+            if (Outbound || await Context.HandshakeLimiter.AwaitTurn(Connection.Remote.Address, Connection.Closing))
                 await Connection.Encrypt(Context.Membership.Tls, isClient: Outbound);
         }
         else if (Context.Membership.Keys.IsPrivate)
@@ -254,7 +247,7 @@ internal sealed class PeerSession : IFrameSink
             if (Trust.Key is not null) Identified?.Invoke(this);
             if (Trust.Role != KeyRole.Stranger)
             {
-                Context.TlsPace.Remember(Connection.Remote.Address);
+                Context.HandshakeLimiter.Remember(Connection.Remote.Address);
                 Proved?.Invoke(this);
             }
 
@@ -280,7 +273,8 @@ internal sealed class PeerSession : IFrameSink
         }
 
         if (Trust.Refusal is { } refusal) Connection.Close(refusal.Reason, refusal.Detail);
-        if (ShowsOutdatedIdentity()) Connection.Close(DisconnectReason.Reconnecting, "this node has a new key or nonce");
+        if (WantsTls || (Connection.IsEncrypted && _shown!.IsOutdated(Context)))
+            Connection.Close(DisconnectReason.Reconnecting, "this node has a new key or nonce");
         if (Connection.FrameAge >= Connection.FrameAllowance)
             Connection.Close(DisconnectReason.MessageTimeout, $"a message is still arriving after {Connection.FrameAllowance.TotalSeconds:0} s");
         foreach (var feature in _messages.Features) feature.CheckDeadlines(this);
@@ -339,17 +333,10 @@ internal sealed class PeerSession : IFrameSink
     private HandshakeReply Refuse(CloseCause cause) =>
         HandshakeReply.Refuse(cause.Reason, cause.Detail) with { SendVersion = !Outbound && !Connection.IsEncrypted && OffersTls };
 
-    /// <summary>
-    /// Returns whether a new connection would show another key than this one. The same holds for the nonce beside a key, because peers take
-    /// one key with two nonces for two nodes.
-    /// </summary>
-    private bool ShowsOutdatedIdentity() => WantsTls || (Connection.IsEncrypted
-        && (_shown?.Key != Context.Membership.Credential?.Key || (_shown is not null && _shown.Nonce != Context.Nonce)));
-
     /// <summary>Does what the handshake requires next.</summary>
     private void Act(HandshakeReply reply)
     {
-        if (reply.SendVersion) SendVersion();
+        if (reply.SendVersion) _shown = OwnVersion.Send(Connection, Context);
         if (reply.Refusal is { } reason)
         {
             if (reason == DisconnectReason.SelfConnection && Outbound) Context.Cluster.Addresses.Meet(Connection.Remote);
@@ -371,98 +358,8 @@ internal sealed class PeerSession : IFrameSink
         _established(this);
     }
 
-    private void SendVersion()
-    {
-        var (credential, nonce) = (Connection.IsEncrypted ? Context.Membership.Credential : null, Context.Nonce);
-        if (credential is not null) _shown = new ShownIdentity(credential.Key, nonce);
-        Send(new VersionMessage
-        {
-            Version = VersionMessage.CurrentVersion,
-            Services = OwnServices | (Context.Rates.AllowFastSync ? NodeServices.FastSync : NodeServices.None)
-                | (Context.FastRates is null ? NodeServices.None : NodeServices.FastRelay | NodeServices.FlowControl)
-                | (PeerTls.IsAvailable ? NodeServices.Tls : NodeServices.None),
-            Timestamp = (ulong)Context.Time.GetUtcNow().ToUnixTimeSeconds(),
-            Receiver = NetworkAddress.From(Connection.Remote),
-            Sender = Context.ExternalAddress,
-            Nonce = nonce,
-            UserAgent = UserAgent,
-            StartHeight = (uint)Context.Tip.Height,
-            GenesisHash = Context.Identity.GenesisHash.Span,
-            Credential = credential?.ToArray(),
-        });
-    }
-
-    private sealed record ShownIdentity(Hash256 Key, ulong Nonce);
-}
-
-/// <summary>
-/// Reports a connection to the peer's grain: a dialled peer at once, any other with its first event, the first request to it, or when somebody asks for its
-/// state. A peer that only stays connected therefore needs no grain.
-/// </summary>
-internal sealed class PeerReport(PeerSession session)
-{
-    private readonly Lock _lock = new();
-
-    /// <summary>The last report; null before the first.</summary>
-    private Task? _last;
-
-    private bool _isEnded;
-
-    /// <summary>The peer's grain. Orleans takes as long to create a reference as to send a call.</summary>
-    public IPeerGrain Grain => field ??= session.Context.Grains.GetGrain<IPeerGrain>(session.Key);
-
-    /// <summary>Reports the connection unless that was done before.</summary>
-    public Task Begin()
-    {
-        lock (_lock) return _last ?? Repeat();
-    }
-
-    /// <summary>Reports the current figures of the connection. Completes when the grain knows them. Does not fail.</summary>
-    public Task Repeat()
-    {
-        lock (_lock) return _isEnded ? Task.CompletedTask : _last = Send(_last ?? Task.CompletedTask);
-    }
-
-    /// <summary>Reports the end of the connection if the grain knows it. There are no reports after this one.</summary>
-    public async Task End(CloseCause cause)
-    {
-        lock (_lock) _isEnded = true;
-        if (_last is null) return;
-        await _last;
-        await Call(grain => grain.Disconnected(session.Connection.Id, $"{cause.Reason}: {cause.Detail}"));
-    }
-
-    /// <summary>Waits for the earlier report, because a grain that gets the last one after the end would regard the connection as open.</summary>
-    private async Task Send(Task earlier)
-    {
-        await earlier;
-        var peer = session.Peer!;
-        await Call(grain => grain.Connected(new PeerConnected(
-            session.Connection.Id, session.Context.Silo, session.Outbound, peer.Version, (ulong)peer.Services, peer.UserAgent, session.ClaimedHeight,
-            session.Merits.TakeTransactions())));
-    }
-
-    /// <summary>Calls the peer's grain. If the call fails, only this report is lost.</summary>
-    private async Task Call(Func<IPeerGrain, Task> report)
-    {
-        try
-        {
-            await report(Grain);
-        }
-        catch (Exception exception)
-        {
-            session.Context.Log.ReportFailed(exception, session.Key);
-        }
-    }
-}
-
-/// <summary>A sign that a peer has another definition. Usually it has adopted an amendment a moment earlier.</summary>
-/// <param name="Own">This node's definition at that time.</param>
-/// <param name="Since">The timestamp of the first such sign under that definition.</param>
-internal sealed record OtherDefinition(NetworkDefinition? Own, long Since)
-{
-    /// <summary>The time in which the peer's proof is expected. Until then there is neither a penalty nor an alarm.</summary>
-    public static readonly TimeSpan ProofTimeout = TimeSpan.FromSeconds(5);
+    private PeerConnected Describe() => new(
+        Connection.Id, Context.Silo, Outbound, Peer!.Version, (ulong)Peer.Services, Peer.UserAgent, ClaimedHeight, Merits.TakeTransactions());
 }
 
 /// <summary>The content of a peer's VERSION.</summary>

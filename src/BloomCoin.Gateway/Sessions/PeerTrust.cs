@@ -66,7 +66,7 @@ internal sealed class PeerTrust(PeerConnection connection, GatewayContext contex
             else if (!NetworkKeys.IsPublic(shown.Key)) (_credential, Role) = (shown, keys.RoleOf(shown.Key));
         }
 
-        if (Role != KeyRole.Stranger) Share = context.ShareOf(Key!.Value);
+        if (Role != KeyRole.Stranger && Share is null) connection.Join((Share = context.ShareOf(Key!.Value)).Capacity);
         Access = AccessRules.Judge(keys, Key);
         _isChecked = true;
         return Access == PeerAccess.None ? new CloseCause(DisconnectReason.NotAdmitted, ExplainRefusal(lack)) : null;

@@ -1,6 +1,8 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Transactions;
 
@@ -9,8 +11,6 @@ namespace BloomCoin.Gateway.Transactions;
 /// <summary>The state of the transaction relay for one connected peer.</summary>
 internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(session.SendLimits, session.Context.Time)
 {
-    private int _isInventoryPending;
-
     /// <summary>Completes when the last delayed message is queued; null before the first.</summary>
     private Task? _delayed;
 
@@ -28,19 +28,27 @@ internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(se
 
     public override IReadOnlySet<Hash256>? Links => session.Links;
 
-    public override RelayPace Pace
+    public override ReceiveLimits Received => session.Limits;
+
+    public override bool IsBetweenSealers => session.IsBetweenSealers;
+
+    public override bool HasMempool => session.Peer!.Services.HasFlag(NodeServices.Mempool);
+
+    public override uint ClaimedHeight => session.ClaimedHeight;
+
+    public override RelayRates Pace
     {
         get
         {
             var (context, services) = (session.Context, session.Peer!.Services);
             var isFast = context.FastRatesFor(services) is not null;
             if (isFast && services.HasFlag(NodeServices.FlowControl))
-                return context.HasFastBlocks ? RelayPace.WithFastBlocks(Rank) : RelayPace.WithWindow(Rank);
-            if (isFast && session.IsBetweenSealers) return RelayPace.BetweenSealers;
+                return context.HasFastBlocks ? RelayRates.WithFastBlocks(Rank) : RelayRates.WithWindow(Rank);
+            if (isFast && session.IsBetweenSealers) return RelayRates.BetweenSealers;
 
             var (gateways, sharesAddress) = (context.Cluster.Gateways, session.Outbound && session.OwnRole == KeyRole.Stranger);
-            if (context.Network.Definition is null) return sharesAddress && gateways > 1 ? RelayPace.Sharing(gateways) : base.Pace;
-            return sharesAddress ? RelayPace.Sharing(Math.Max(gateways, RelayPace.AssumedNeighbours)) : RelayPace.Ordinary;
+            if (context.Network.Definition is null) return sharesAddress && gateways > 1 ? RelayRates.Sharing(gateways) : base.Pace;
+            return sharesAddress ? RelayRates.Sharing(Math.Max(gateways, RelayRates.AssumedNeighbours)) : RelayRates.Ordinary;
         }
     }
 
@@ -51,25 +59,19 @@ internal sealed class PeerTransactions(PeerSession session) : TransactionPeer(se
     public bool PenalisesLateAnswers => session is { Outbound: true, Context: { Cluster.Gateways: > 1, Network.Definition: not null } }
         && !session.Peer!.Services.HasFlag(NodeServices.FlowControl);
 
-    /// <summary>True once the peer's inventory was requested, which happens once in a connection.</summary>
-    public bool IsAsked { get; private set; }
-
-    /// <summary>Requests the peer's inventory.</summary>
-    public void RequestInventory()
+    public override void OnJudged(Hash256 txid, SubmitVerdict verdict)
     {
-        IsAsked = true;
-        Volatile.Write(ref _isInventoryPending, 1);
-        session.Send(MempoolMessage.Request);
+        if (verdict.Outcome == SubmitOutcome.Accepted) session.Merits.BroughtTransaction();
+        if (verdict.HasBadSignature) session.NoteViolation(PeerEvent.ProtocolViolation, $"transaction {txid} has an invalid signature");
     }
-
-    /// <summary>Returns true for the first inventory after a request.</summary>
-    public bool TakeRequestedInventory() => Interlocked.Exchange(ref _isInventoryPending, 0) == 1;
 
     public override void Request(byte[] txids) => Send(() => session.Send(new GetTxMessage(new HashList(txids))));
 
     public override void Announce(byte[] txids) => Send(() => session.Send(new MempoolMessage(new HashList(txids))));
 
     public override void Push(ReadOnlyMemory<byte> transaction) => session.Send(new TxMessage(transaction.Span));
+
+    protected override void SendInventoryRequest() => session.Send(MempoolMessage.Request);
 
     private void Send(Action send)
     {

@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Transactions;

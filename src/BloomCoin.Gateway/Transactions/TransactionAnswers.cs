@@ -18,7 +18,7 @@ namespace BloomCoin.Gateway.Transactions;
 internal sealed record TransactionsAnswer(PeerTransactions Peer, SharedReads Reads, RivalTransactions Rivals, byte[] Txids) : IAnswer
 {
     /// <summary>How long the peer waits, less the time for a round trip.</summary>
-    public static readonly TimeSpan LateAfter = TransactionRequests.PatienceWithOthers - TimeSpan.FromMilliseconds(500);
+    public static readonly TimeSpan LateAfter = TransactionRequests.SilenceTimeout - TimeSpan.FromMilliseconds(500);
 
     private readonly long _requested = Peer.Session.Context.Time.GetTimestamp();
 
@@ -72,7 +72,7 @@ internal sealed record TransactionsAnswer(PeerTransactions Peer, SharedReads Rea
 }
 
 /// <summary>The answer to an empty MEMPOOL: the txids with the highest fee rates, at most 5000 (spec/wire-protocol 2).</summary>
-internal sealed record InventoryAnswer(PeerTransactions Peer, TransactionAnnouncer Announcer) : IAnswer
+internal sealed record InventoryAnswer(PeerTransactions Peer, TransactionRelay Relay) : IAnswer
 {
     public async Task Send()
     {
@@ -80,9 +80,6 @@ internal sealed record InventoryAnswer(PeerTransactions Peer, TransactionAnnounc
         await session.Connection.WaitForRoom();
         var mempool = session.Context.Mempool;
         var most = Peer.Pace.Txids?.Burst ?? MempoolMessage.MaxCount;
-        if (await session.Answers.Fetch(() => mempool.GetInventory(most)) is not { } txids) return;
-        Peer.SendInventory(txids);
-        if (session.Rank.IsChosen() && txids.Length > GetTxMessage.MaxCount * Hash256.Length) Announcer.AnnounceBacklog();
-        foreach (var txid in Hash256.Split(txids).Take(TransactionPeer.MaxKnown)) Peer.Known.Add(txid);
+        if (await session.Answers.Fetch(() => mempool.GetInventory(most)) is { } txids) Relay.AnswerWithInventory(Peer, txids);
     }
 }

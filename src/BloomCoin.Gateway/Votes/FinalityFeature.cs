@@ -13,7 +13,6 @@ internal sealed class FinalityFeature : IPeerFeature
 {
     private readonly RelayHost _host;
     private readonly SessionRegistry _sessions;
-    private readonly PeerState<RelayPeer> _peers;
 
     /// <summary>Ends the wait for the next heartbeat.</summary>
     private readonly Signal _wake = new();
@@ -21,27 +20,29 @@ internal sealed class FinalityFeature : IPeerFeature
     public FinalityFeature(GatewayContext context, SessionRegistry sessions, SeenVotes seen)
     {
         _sessions = sessions;
-        _peers = new(session => new SessionPeer(session, _host!));
-        _host = new RelayHost(context, sessions, _peers, seen, _wake.Set);
+        Peers = new(session => new SessionPeer(session, _host!));
+        _host = new RelayHost(context, sessions, Peers, seen, _wake.Set);
         Relay = new FinalityRelay(_host);
         context.IsBlockRequested = () => Relay.Votes.Requests.IsBlockRequested;
     }
 
+    public PeerState<RelayPeer> Peers { get; }
+
     public FinalityRelay Relay { get; }
 
     /// <inheritdoc cref="RelayPeer.OtherList"/>
-    public OtherList? FindOtherList(PeerSession peer) => _peers.Find(peer)?.OtherList;
+    public OtherList? FindOtherList(PeerSession peer) => Peers.Find(peer)?.OtherList;
 
     public void Register(MessageTable messages)
     {
-        messages.Add(_peers);
-        messages.OnRequest<VotesMessage>((peer, votes) => Relay.Votes.OnVotes(_peers[peer], votes));
-        messages.OnRequest<GetVotesMessage>((peer, asked) => Relay.Votes.OnQuestion(_peers[peer], asked));
-        messages.OnRequest<NeedBlockMessage>((peer, request) => Relay.Votes.Requests.OnRequest(_peers[peer], request));
-        messages.OnRequest<LinksMessage>((peer, links) => Relay.Votes.Audience.Links.OnLinks(_peers[peer], links));
-        messages.OnRequest<ApprovalsMessage>((peer, approvals) => Relay.Approvals.OnApprovals(_peers[peer], approvals));
-        messages.OnRequest<AmendmentMessage>((peer, proof) => Relay.Proofs.OnProof(_peers[peer], proof));
-        messages.OnRequest<GetAmendmentMessage>((peer, asked) => Relay.Proofs.OnQuestion(_peers[peer], asked));
+        messages.Add(Peers);
+        messages.OnRequest<VotesMessage>((peer, votes) => Relay.Votes.OnVotes(Peers[peer], votes));
+        messages.OnRequest<GetVotesMessage>((peer, asked) => Relay.Votes.OnQuestion(Peers[peer], asked));
+        messages.OnRequest<NeedBlockMessage>((peer, request) => Relay.Votes.Requests.OnRequest(Peers[peer], request));
+        messages.OnRequest<LinksMessage>((peer, links) => Relay.Votes.Audience.Links.OnLinks(Peers[peer], links));
+        messages.OnRequest<ApprovalsMessage>((peer, approvals) => Relay.Approvals.OnApprovals(Peers[peer], approvals));
+        messages.OnRequest<AmendmentMessage>((peer, proof) => Relay.Proofs.OnProof(Peers[peer], proof));
+        messages.OnRequest<GetAmendmentMessage>((peer, asked) => Relay.Proofs.OnQuestion(Peers[peer], asked));
 
         // Strangers can connect in any number, so they get no more memory than for any other frame.
         messages.Filter(MessageType.Amendment, (peer, length, _) => length <= ReceiveBuffer.Ahead || peer.Rank.IsChosen());
@@ -56,17 +57,17 @@ internal sealed class FinalityFeature : IPeerFeature
 
     public void OnEstablished(PeerSession peer)
     {
-        if (_host.Network.Definition?.HasVotes == true) Relay.OnEstablished(_peers[peer]);
+        if (_host.Network.Definition?.HasVotes == true) Relay.OnEstablished(Peers[peer]);
     }
 
     public void OnEnded(PeerSession peer, CloseCause cause)
     {
-        if (_peers.Find(peer) is { } known) Relay.Votes.OnEnded(known);
+        if (Peers.Find(peer) is { } known) Relay.Votes.OnEnded(known);
     }
 
     public void CheckDeadlines(PeerSession peer)
     {
-        if (peer.KnowsAmendments) Relay.Proofs.CheckDeadlines(_peers[peer]);
+        if (peer.KnowsAmendments) Relay.Proofs.CheckDeadlines(Peers[peer]);
     }
 
     public void OnRedefined() => Relay.OnRedefined();
@@ -83,7 +84,7 @@ internal sealed class FinalityFeature : IPeerFeature
             }
             catch (Exception exception)
             {
-                _host.LogVotesUnavailable(exception);
+                _host.Log.VotesUnavailable(exception);
             }
 
             await _wake.Wait(VoteRelay.Period, _host.Time, stopping);

@@ -6,6 +6,7 @@ using BloomCoin.Gateway.Sessions;
 using BloomCoin.Keys;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Relay;
+using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Gateway.Votes;
 
@@ -17,11 +18,15 @@ internal sealed class RelayHost(
 
     public TimeProvider Time => context.Time;
 
+    public Random Random => context.Random;
+
+    public ILogger Log => context.Log;
+
+    public TipView Tip => context.Tip;
+
     public IEnumerable<RelayPeer> Peers => sessions.AllEstablished.Select(session => peers[session]);
 
     public SeenVotes Seen => seen;
-
-    public int TipHeight => context.Tip.Height;
 
     public VoteScope? Finality { get => context.Finality; set => context.Finality = value; }
 
@@ -34,15 +39,7 @@ internal sealed class RelayHost(
 
     public void RefreshSoon() => refresh();
 
-    public void LogVotesUnavailable(Exception failure) => context.Log.VotesUnavailable(failure);
-
-    public void LogAmendmentsUnavailable(Exception failure) => context.Log.AmendmentsUnavailable(failure);
-
-    public async Task<RelayView> ReadView()
-    {
-        var view = await Votes.GetView();
-        return new(view.Scope, view.Greeting, view.IsTipFinal, view.NeedsBlock, view.NeedsProof, view.ProposalsVersion, view.BlockRequest);
-    }
+    public Task<FinalityView> ReadView() => Votes.GetView();
 
     public async Task<Proposal[]> ReadProposals() => (await Amendments.GetAmendments()).Open;
 

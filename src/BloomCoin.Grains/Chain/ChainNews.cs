@@ -1,10 +1,8 @@
 using BloomCoin.Abstractions;
-using BloomCoin.Chain;
 using BloomCoin.Grains.Events;
 using BloomCoin.Grains.Hosting;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Peering;
-using BloomCoin.Peering.Protocol;
 using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Grains.Chain;
@@ -29,14 +27,10 @@ internal sealed class ChainNews(
         if (!change.IsExtension) await Invalidate(change);
         Mempool.OnTip().Ignore();
 
-        var blocks = change.Blocks;
-        var newest = blocks.Skip(blocks.Count - HeadersMessage.MaxAnnounced).ToList();
-        byte[] headers = [.. newest.SelectMany(block => block.Bytes[..BlockHeader.Length].ToArray())];
-        var pushed = blocks.Count == 1 && !change.IsByVotes ? blocks[0].Bytes.ToArray() : null;
-        gateways.PushTip(new TipNews(new HeaderRange(newest[0].Height, headers), pushed, change.Source) { IsByVotes = change.IsByVotes });
+        gateways.PushTip(change.ToNews());
         if (change.IsRepeated) return;
 
-        var tip = newest[^1];
+        var tip = change.Blocks[^1];
         events.Publish(new TipMoved(tip.Height, tip.Block.Hash, tip.Height - change.From + 1, change.Undone, tip.Block.Transactions.Count));
     }
 

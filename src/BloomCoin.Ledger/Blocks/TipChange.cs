@@ -1,5 +1,7 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Ledger.Blocks;
 
@@ -36,4 +38,13 @@ internal sealed record TipChange(int Fork, ChainTip Replaced, IReadOnlyList<Stor
 
     /// <summary>How many blocks left the best chain.</summary>
     public int Undone => Replaced.Height - Fork;
+
+    /// <summary>Returns what the gateways are told: the newest headers, and a single new block whole.</summary>
+    public TipNews ToNews()
+    {
+        var newest = Blocks.Skip(Blocks.Count - HeadersMessage.MaxAnnounced).ToList();
+        byte[] headers = [.. newest.SelectMany(block => block.Bytes[..BlockHeader.Length].ToArray())];
+        var pushed = Blocks.Count == 1 && !IsByVotes ? Blocks[0].Bytes.ToArray() : null;
+        return new TipNews(new HeaderRange(newest[0].Height, headers), pushed, Source) { IsByVotes = IsByVotes };
+    }
 }

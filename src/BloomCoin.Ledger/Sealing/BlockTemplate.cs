@@ -41,8 +41,8 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
 
     public bool HasFastBlocks => _network.MinBlockTimeMs is not null;
 
-    /// <inheritdoc cref="SealSchedule.KeepsPhases"/>
-    public bool KeepsPhases => SealSchedule.KeepsPhases(_network, Parent);
+    /// <inheritdoc cref="SealPlanner.KeepsPhases"/>
+    public bool KeepsPhases => SealPlanner.KeepsPhases(_network, Parent);
 
     /// <inheritdoc cref="Capacity"/>
     public static int CapacityOf(NetworkDefinition network) => (int)Math.Min(MaxTransactionBytes, (long)network.BlockTime * BytesPerSecond);

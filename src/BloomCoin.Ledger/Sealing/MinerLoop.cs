@@ -8,7 +8,7 @@ namespace BloomCoin.Ledger.Sealing;
 
 /// <summary>Mines until it is stopped. Independent of Orleans.</summary>
 /// <remarks>
-/// Each iteration advances the <see cref="BloomSearch"/> and asks the <see cref="SealSchedule"/>. Then the miner seals, or sleeps until the
+/// Each iteration advances the <see cref="BloomSearch"/> and asks the <see cref="SealPlanner"/>. Then the miner seals, or sleeps until the
 /// plan's deadline, the next step of the search, or news of the mempool.
 /// </remarks>
 /// <param name="name">The miner's name.</param>
@@ -140,7 +140,7 @@ internal sealed class MinerLoop(
     private SealPlan Plan(MiningRun run, ChainEnd end, Demand demand)
     {
         var next = run.Template;
-        var plan = SealSchedule.Plan(next.Rules, end, next.Wait, demand, _timer!.Read(end), run.IsBloomed, time.GetUtcNow());
+        var plan = SealPlanner.Plan(next.Rules, end, next.Wait, demand, _timer!.Read(end), run.IsBloomed, time.GetUtcNow());
         _timer.Note(plan);
         NoteWait(plan.WaitsFor);
         return plan;

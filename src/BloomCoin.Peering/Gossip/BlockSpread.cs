@@ -40,7 +40,7 @@ public sealed class BlockSpread(int fanout, Random random)
 /// one if that does not deliver. It does not depend on sockets or messages, so the gateway and the simulation use the same code.
 /// </summary>
 /// <remarks>
-/// Headers cost their sender nothing. So a peer can delay a block by announcing it first, but only for <see cref="Patience"/>, and the next peer is chosen
+/// Headers cost their sender nothing. So a peer can delay a block by announcing it first, but only for <see cref="StartTimeout"/>, and the next peer is chosen
 /// at random: many connections of one attacker are not asked one after the other. Thread-safe.
 /// </remarks>
 /// <param name="isTrusted">Returns whether the operator trusts a peer. Such peers are asked before the others.</param>
@@ -55,7 +55,7 @@ public sealed class BlockSources<TPeer>(Predicate<TPeer> isTrusted, Random rando
     /// <summary>
     /// The time that a peer has to begin with the block before the next one is asked: most round trips are shorter.
     /// </summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(400);
+    public static readonly TimeSpan StartTimeout = TimeSpan.FromMilliseconds(400);
 
     /// <summary>The time after which a peer that has not delivered the block gets a penalty. It has as long to complete a block that is arriving.</summary>
     public static readonly TimeSpan Allowed = TimeSpan.FromSeconds(2);
@@ -66,6 +66,9 @@ public sealed class BlockSources<TPeer>(Predicate<TPeer> isTrusted, Random rando
 
     private readonly Lock _lock = new();
     private readonly Dictionary<Hash256, Announcers> _blocks = [];
+
+    /// <summary>Peers with equal identities have one turn together. A key could otherwise take all turns with its connections.</summary>
+    public Func<TPeer, object> IdentityOf { get; init; } = peer => peer;
 
     /// <summary>Returns whether a block is being requested.</summary>
     public bool Contains(Hash256 block)
@@ -80,11 +83,11 @@ public sealed class BlockSources<TPeer>(Predicate<TPeer> isTrusted, Random rando
         {
             if (_blocks.TryGetValue(block, out var announcers))
             {
-                if (announcers.All.Add(peer)) announcers.Others.Add(peer);
+                if (announcers.All.Add(IdentityOf(peer))) announcers.Others.Add(peer);
                 return false;
             }
 
-            _blocks[block] = new Announcers([peer], [], [peer]);
+            _blocks[block] = new Announcers([peer], [], [IdentityOf(peer)]);
             return true;
         }
     }
@@ -119,5 +122,5 @@ public sealed class BlockSources<TPeer>(Predicate<TPeer> isTrusted, Random rando
         lock (_lock) _blocks.Remove(block);
     }
 
-    private sealed record Announcers(List<TPeer> Asked, List<TPeer> Others, HashSet<TPeer> All);
+    private sealed record Announcers(List<TPeer> Asked, List<TPeer> Others, HashSet<object> All);
 }

@@ -1,6 +1,8 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Peering.Gossip;
+using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Peering.Relay;
@@ -11,8 +13,11 @@ namespace BloomCoin.Peering.Relay;
 /// </remarks>
 public sealed class ApprovalRelay(IRelayHost host, VoteRelay votes)
 {
-    /// <summary>The most calls that wait for the chain. Further approvals are dropped, and their senders repeat them.</summary>
-    public const int MaxInFlight = 100;
+    /// <summary>
+    /// The most calls that wait for the chain, and those that a key has beyond them. Further approvals are dropped, and their senders
+    /// repeat them.
+    /// </summary>
+    public const int MaxInFlight = 100, InFlightPerKey = 4;
 
     /// <summary>The most peers that get the open proposals again in one second.</summary>
     public const int MaxRepeats = 16;
@@ -25,15 +30,15 @@ public sealed class ApprovalRelay(IRelayHost host, VoteRelay votes)
 
     private readonly SeenVotes _seen = new(host.Time);
     private readonly Lock _lock = new();
+    private readonly Shares _inFlight = new(MaxInFlight, InFlightPerKey);
 
     /// <summary>The open proposals. Replaced, never modified.</summary>
     private volatile OpenProposal[] _open = [];
 
-    /// <summary>Their <see cref="RelayView.ProposalsVersion"/>; null if approvals were pushed since they were read.</summary>
+    /// <summary>Their <see cref="FinalityView.ProposalsVersion"/>; null if approvals were pushed since they were read.</summary>
     private int? _version = 0;
 
     private Task _reading = Task.CompletedTask;
-    private int _inFlight;
 
     public void OnEstablished(RelayPeer peer)
     {
@@ -85,7 +90,7 @@ public sealed class ApprovalRelay(IRelayHost host, VoteRelay votes)
         if (_seen.FindUnverified(received) is { } fresh && !AmendmentRules.IsSigned(fresh, host.Verifies))
             peer.Violate(MessageType.Approvals, "the signature of an approval is wrong");
         else if (_seen.Record(received) && !IsOpen(received))
-            _ = Count(received, peer.Id);
+            _ = Count(received, peer);
     }
 
     private bool Counts(Proposal proposal) => AmendmentRules.Screen(
@@ -95,19 +100,26 @@ public sealed class ApprovalRelay(IRelayHost host, VoteRelay votes)
     private bool IsOpen(Proposal received) =>
         Array.Exists(_open, open => open.Proposal.Amendment.Id == received.Amendment.Id && !received.Keys.Except(open.Proposal.Keys).Any());
 
-    private async Task Count(Proposal received, Guid source)
+    private async Task Count(Proposal received, RelayPeer source)
     {
+        var party = Party.Of(source.Rank, source.Key);
+        lock (_lock)
+        {
+            if (!_inFlight.HasRoom(party)) return;
+            _inFlight.Add(party, 1);
+        }
+
         try
         {
-            if (Interlocked.Increment(ref _inFlight) <= MaxInFlight) await host.AddApprovals(received, source);
+            await host.AddApprovals(received, source.Id);
         }
         catch (Exception exception)
         {
-            host.LogAmendmentsUnavailable(exception);
+            host.Log.AmendmentsUnavailable(exception);
         }
         finally
         {
-            Interlocked.Decrement(ref _inFlight);
+            lock (_lock) _inFlight.Add(party, -1);
         }
     }
 
@@ -127,7 +139,7 @@ public sealed class ApprovalRelay(IRelayHost host, VoteRelay votes)
         catch (Exception exception)
         {
             lock (_lock) _version = null;
-            host.LogAmendmentsUnavailable(exception);
+            host.Log.AmendmentsUnavailable(exception);
         }
     }
 

@@ -1,3 +1,4 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Peering.Protocol;
@@ -37,7 +38,7 @@ public sealed class BlockRequestRelay(IRelayHost host)
     {
         var (key, time) = (request.Key, request.Time);
         if (host.Finality is not { } scope || Math.Abs(host.Time.GetUtcNow().ToUnixTimeSeconds() - time) > MaxAge || !IsNew()) return;
-        if (!scope.InCharge(host.Network.Definition!, host.TipHeight + 1).Any(list => list.Contains(key))) return;
+        if (!scope.InCharge(host.Network.Definition!, host.Tip.Height + 1).Any(list => list.Contains(key))) return;
         if (!host.Verifies(key, NewBlockRequest.GetSignedBytes(host.Network.GenesisHash, time), request.Signature))
         {
             peer.Violate(MessageType.NeedBlock, "its signature does not verify");
@@ -60,7 +61,7 @@ public sealed class BlockRequestRelay(IRelayHost host)
     }
 
     /// <summary>Sends the requests of one heartbeat.</summary>
-    internal static void Send(RelayView view, IEnumerable<RelayPeer> peers)
+    internal static void Send(FinalityView view, IEnumerable<RelayPeer> peers)
     {
         foreach (var peer in peers)
         {
@@ -83,7 +84,7 @@ public sealed class BlockRequestRelay(IRelayHost host)
         }
         catch (Exception exception)
         {
-            host.LogVotesUnavailable(exception);
+            host.Log.VotesUnavailable(exception);
         }
     }
 }

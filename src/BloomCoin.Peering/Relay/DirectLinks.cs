@@ -23,6 +23,29 @@ public sealed class DirectLinks(IRelayHost host)
 
     private bool IsOn => host.Network.MinBlockTime is not null;
 
+    /// <summary>Decides when a peer gets its copy: the table of spec/fast-blocks 4.</summary>
+    /// <param name="item">What is passed on.</param>
+    /// <param name="origins">The sealers that have sent it to their own peers; none if this node is the first to send it.</param>
+    /// <param name="to">The peer.</param>
+    public static Delivery Choose(RelayItem item, ReadOnlySpan<Hash256> origins, ILinkedPeer to)
+    {
+        if (origins.IsEmpty || to.Links is not { } links) return Delivery.Now;
+        foreach (var origin in origins)
+        {
+            if (origin != to.Key && !links.Contains(origin)) return Delivery.Now;   // a peer with the origin's key is one of its gateways
+        }
+
+        return item == RelayItem.Payment ? Delivery.Never : Delivery.IfLate;
+    }
+
+    /// <summary>Decides the same for the block or the votes of a height.</summary>
+    /// <remarks>
+    /// Late copies would make the sealers begin a round with a leader at different times, so that the round fails (spec/finality 2.4). Only
+    /// the first height above the final block has no part in such a round.
+    /// </remarks>
+    public Delivery ChooseAt(int height, RelayItem item, ReadOnlySpan<Hash256> origins, ILinkedPeer to) =>
+        height - 1 > (host.Finality?.FinalHeight ?? 0) ? Delivery.Now : Choose(item, origins, to);
+
     /// <summary>Sends LINKS to the sealers among the peers, if the keys have changed since the last one. Called once a second.</summary>
     public void Report(IEnumerable<RelayPeer> peers)
     {
@@ -75,7 +98,7 @@ public sealed class DirectLinks(IRelayHost host)
             }
             catch (Exception exception)
             {
-                host.LogVotesUnavailable(exception);
+                host.Log.VotesUnavailable(exception);
             }
         }
     }

@@ -1,3 +1,4 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
@@ -6,18 +7,12 @@ using BloomCoin.Peering.Gossip;
 namespace BloomCoin.Peering.Relay;
 
 /// <summary>The gateway around a <see cref="FinalityRelay"/>: its connections, and its calls to the node's replica.</summary>
-public interface IRelayHost
+public interface IRelayHost : IRelayContext
 {
-    ChainParameters Network { get; }
-
-    TimeProvider Time { get; }
-
     IEnumerable<RelayPeer> Peers { get; }
 
     /// <summary>The votes that this process has verified. A replica in the same process does not verify them again.</summary>
     SeenVotes Seen { get; }
-
-    int TipHeight { get; }
 
     /// <summary>Where the node stands in finality; null before the replica has answered.</summary>
     VoteScope? Finality { get; set; }
@@ -28,11 +23,7 @@ public interface IRelayHost
     /// <summary>Calls <see cref="VoteRelay.Refresh"/> without waiting for the end of its period.</summary>
     void RefreshSoon();
 
-    void LogVotesUnavailable(Exception failure);
-
-    void LogAmendmentsUnavailable(Exception failure);
-
-    Task<RelayView> ReadView();
+    Task<FinalityView> ReadView();
 
     Task<Proposal[]> ReadProposals();
 
@@ -53,14 +44,3 @@ public interface IRelayHost
     /// <summary>Returns the start of the next 2 000 heights without a stored quorum; null if there are none.</summary>
     Task<int?> FindMissing(int from);
 }
-
-/// <summary>The replica's answer to a heartbeat.</summary>
-/// <param name="Scope">Decides which votes count.</param>
-/// <param name="Greeting">The votes for a new connection.</param>
-/// <param name="IsTipFinal">False while the tip waits for votes.</param>
-/// <param name="NeedsBlock">Whether the sealer waits for a new final block.</param>
-/// <param name="NeedsProof">Whether the node has a stop block that is not final.</param>
-/// <param name="ProposalsVersion">Changes with the open proposals; 0 while there are none.</param>
-/// <param name="BlockRequest">The payload of a NEED_BLOCK to send; null if there is none.</param>
-public sealed record RelayView(
-    VoteScope Scope, VoteSet[] Greeting, bool IsTipFinal, bool NeedsBlock, bool NeedsProof, int ProposalsVersion, byte[]? BlockRequest);

@@ -1,3 +1,4 @@
+using BloomCoin.Abstractions;
 namespace BloomCoin.Peering.Relay;
 
 /// <summary>Asks peers for commits that this node lacks: those of a tip that does not become final, and old ones during a sync.</summary>
@@ -27,9 +28,9 @@ internal sealed class MissingCommits(IRelayHost host, VoteAudience audience)
     private long? _requested;
 
     /// <summary>Sends the requests of one heartbeat.</summary>
-    public async Task Request(RelayView view)
+    public async Task Request(FinalityView view)
     {
-        if (audience.Close is not { Count: > 0 } peers) return;
+        if (audience.SingleVotePeers is not { Count: > 0 } peers) return;
         var peer = peers[_turn = (_turn + 1) % peers.Count];
         if (!view.IsTipFinal && view.Scope.TipHeight == _lastTip) peer.RequestVotes(_lastTip);
         _lastTip = view.Scope.TipHeight;

@@ -55,7 +55,7 @@ public sealed class ProofRelay(IRelayHost host, VoteRelay votes)
     {
         var isDue = votes.View?.NeedsProof == true
             || (++_beats % SearchPeriod == 0 && host.Network.Definition?.Changes.Count(entry => entry.Parent is not null) > Adopted.Count);
-        if (isDue && votes.Audience.Close.Where(peer => peer.KnowsAmendments).ToList() is { Count: > 0 } peers)
+        if (isDue && votes.Audience.SingleVotePeers.Where(peer => peer.KnowsAmendments).ToList() is { Count: > 0 } peers)
             peers[_turn = (_turn + 1) % peers.Count].Proofs.Ask();
     }
 
@@ -123,7 +123,7 @@ public sealed class ProofRelay(IRelayHost host, VoteRelay votes)
         }
         catch (Exception exception)
         {
-            host.LogAmendmentsUnavailable(exception);
+            host.Log.AmendmentsUnavailable(exception);
         }
     }
 

@@ -6,7 +6,7 @@ using BloomCoin.Peering.Protocol;
 namespace BloomCoin.Peering.Relay;
 
 /// <summary>An established connection, as the <see cref="FinalityRelay"/> uses it, with the relay's state of it. Thread-safe.</summary>
-public abstract class RelayPeer(IRelayHost host, SendLimits limits)
+public abstract class RelayPeer(IRelayHost host, SendLimits limits) : ILinkedPeer
 {
     private PeerProofs? _proofs;
     private int _requested;
@@ -22,13 +22,11 @@ public abstract class RelayPeer(IRelayHost host, SendLimits limits)
 
     public abstract PeerRank Rank { get; }
 
-    /// <summary>The key that the peer has proved; null if it has proved none.</summary>
     public abstract Hash256? Key { get; }
 
     /// <summary>Whether both ends have proved the key of a sealer.</summary>
     public abstract bool IsBetweenSealers { get; }
 
-    /// <summary>The keys in the peer's last LINKS; null before the first.</summary>
     public abstract IReadOnlySet<Hash256>? Links { get; set; }
 
     /// <summary>Whether the peer offers blocks.</summary>
@@ -60,9 +58,6 @@ public abstract class RelayPeer(IRelayHost host, SendLimits limits)
     internal int CommittedHeight { get; set; }
 
     internal PeerProofs Proofs => _proofs ?? Interlocked.CompareExchange(ref _proofs, new(this, host), null) ?? _proofs;
-
-    /// <summary>Returns whether the peer has reported a connection of its own to a sealer.</summary>
-    public bool Hears(Hash256 sealer) => Links?.Contains(sealer) == true;
 
     /// <summary>Returns the share of the send queue that would be used with some more bytes.</summary>
     public abstract double GetQueueLoad(int moreBytes);

@@ -1,3 +1,4 @@
+using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Peering.Protocol;
 
@@ -6,7 +7,7 @@ namespace BloomCoin.Peering.Relay;
 /// <summary>Decides which peers get which votes (spec/finality 3). Thread-safe.</summary>
 /// <remarks>
 /// Single votes go to the peers that may be sealers, or on the way to one. All others get one message for a block, however many sealers
-/// vote. With fast blocks they get one a second, and only full nodes among the strangers can be close.
+/// vote. With fast blocks they get one a second, and only full nodes among the strangers can get single votes.
 /// </remarks>
 public sealed class VoteAudience(IRelayHost host)
 {
@@ -17,62 +18,58 @@ public sealed class VoteAudience(IRelayHost host)
     private readonly Lock _lock = new();
 
     /// <summary>The peers that get single votes; null when they must be selected again.</summary>
-    private RelayPeer[]? _close;
+    private RelayPeer[]? _selected;
 
     public DirectLinks Links { get; } = new(host);
 
     /// <summary>
     /// All chosen peers by rank, then the strangers that were last the first to deliver a vote, then the oldest ones.
     /// </summary>
-    public IReadOnlyList<RelayPeer> Close
+    public IReadOnlyList<RelayPeer> SingleVotePeers
     {
         get
         {
-            lock (_lock) return _close ??= Select();
+            lock (_lock) return _selected ??= Select();
         }
     }
 
-    /// <summary>The close peers, and only then the thousands of others.</summary>
-    public IEnumerable<RelayPeer> All => Close.Union(host.Peers.Where(peer => peer.KnowsVotes));
+    /// <summary>The peers that get single votes, and only then the thousands of others.</summary>
+    public IEnumerable<RelayPeer> All => SingleVotePeers.Union(host.Peers.Where(peer => peer.KnowsVotes));
 
     /// <summary>Reports that a peer has come.</summary>
     public void Invalidate()
     {
-        lock (_lock) _close = null;
+        lock (_lock) _selected = null;
     }
 
     public void Remove(RelayPeer peer)
     {
-        lock (_lock) _close = _close?.Contains(peer) == true ? null : _close;
+        lock (_lock) _selected = _selected?.Contains(peer) == true ? null : _selected;
     }
 
     /// <summary>Records that a peer was the first to deliver a vote, which earns it a place.</summary>
     public void Promote(RelayPeer peer)
     {
         peer.LastFirstVote = host.Time.GetTimestamp();
-        if (!Close.Contains(peer)) Invalidate();
+        if (!SingleVotePeers.Contains(peer)) Invalidate();
     }
 
-    /// <summary>Sends single votes to the close peers, except to the connection that delivered them.</summary>
+    /// <summary>Sends single votes to the peers that get them, except to the connection that delivered them.</summary>
     /// <param name="votes">The votes.</param>
     /// <param name="source">That connection. Without one, the votes are this node's own or a repetition, and none is postponed.</param>
-    public void SendToClose(IEnumerable<VoteSet> votes, Guid? source)
+    public void SendSingle(IEnumerable<VoteSet> votes, Guid? source)
     {
         foreach (var some in votes)
         {
-            var payload = some.ToArray();
-            foreach (var peer in Close.Where(peer => peer.Id != source))
+            var (payload, height) = (some.ToArray(), some.Ballot.Height);
+            Hash256[] origins = source is null ? [] : [.. some.Keys];
+            foreach (var peer in SingleVotePeers.Where(peer => peer.Id != source))
             {
-                if (source is not null && some.Keys.All(peer.Hears)) Links.Postpone(peer, some.Ballot.Height, () => Send(peer, payload));
-                else Send(peer, payload);
+                if (Links.ChooseAt(height, RelayItem.Votes, origins, peer) == Delivery.Now) Send(peer, payload);
+                else Links.Postpone(peer, height, () => Send(peer, payload));
             }
         }
     }
-
-    /// <summary>Returns the peers that have a connection of their own to the sealer at the other end of a connection.</summary>
-    public IReadOnlyList<RelayPeer> FindHearing(Guid? source) => Close.FirstOrDefault(peer => peer.Id == source)?.Key is { } sealer
-        ? [.. Close.Where(peer => peer.Id != source && peer.Hears(sealer))]
-        : [];
 
     private static void Send(RelayPeer peer, byte[] votes)
     {

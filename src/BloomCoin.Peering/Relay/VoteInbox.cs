@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Peering.Relay;
@@ -14,8 +15,12 @@ namespace BloomCoin.Peering.Relay;
 /// <param name="delivered">Called when a peer was the first to deliver a vote.</param>
 internal sealed class VoteInbox(IRelayHost host, Action<RelayPeer> delivered)
 {
-    /// <summary>The most calls that wait for the chain. Further votes are dropped, and their senders repeat them.</summary>
-    public const int MaxInFlight = 1000;
+    /// <summary>
+    /// The most calls that wait for the chain, and those that a key has beyond them. Further votes are dropped, and their senders repeat
+    /// them.
+    /// </summary>
+    // Tests: SharesTests.
+    public const int MaxInFlight = 1000, InFlightPerKey = 32;
 
     /// <summary>The most messages with another list hash that are kept until the definition changes.</summary>
     // Memory: 13 MB of a gateway. Tests: AmendmentRelayTests.
@@ -24,10 +29,11 @@ internal sealed class VoteInbox(IRelayHost host, Action<RelayPeer> delivered)
     /// <summary>Votes of new sealers often arrive just before this node has adopted their amendment.</summary>
     private readonly ConcurrentQueue<(RelayPeer Session, VoteSet Votes)> _early = [];
 
-    private int _inFlight;
+    private readonly Lock _lock = new();
+    private readonly Shares _inFlight = new(MaxInFlight, InFlightPerKey);
 
     private VoteScope Scope =>
-        (host.Finality ?? new VoteScope(0, host.Network.GenesisHash, null, 0)) with { TipHeight = host.TipHeight };
+        (host.Finality ?? new VoteScope(0, host.Network.GenesisHash, null, 0)) with { TipHeight = host.Tip.Height };
 
     public void OnVotes(RelayPeer session, VotesMessage message)
     {
@@ -85,19 +91,24 @@ internal sealed class VoteInbox(IRelayHost host, Action<RelayPeer> delivered)
             return;
         }
 
-        if (!host.Seen.Record(votes, isQuorum)) return;
+        var party = Party.Of(session.Rank, session.Key);
+        lock (_lock)
+        {
+            if (!_inFlight.HasRoom(party) || !host.Seen.Record(votes, isQuorum)) return;
+            _inFlight.Add(party, 1);
+        }
+
         try
         {
-            if (Interlocked.Increment(ref _inFlight) <= MaxInFlight && await host.AddVotes(votes, session.Id))
-                delivered(session);
+            if (await host.AddVotes(votes, session.Id)) delivered(session);
         }
         catch (Exception exception)
         {
-            host.LogVotesUnavailable(exception);
+            host.Log.VotesUnavailable(exception);
         }
         finally
         {
-            Interlocked.Decrement(ref _inFlight);
+            lock (_lock) _inFlight.Add(party, -1);
         }
     }
 

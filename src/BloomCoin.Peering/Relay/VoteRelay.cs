@@ -1,3 +1,5 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Peering.Protocol;
 
@@ -20,7 +22,7 @@ public sealed class VoteRelay
     private readonly Lock _lock = new();
 
     /// <summary>The answer to the last heartbeat; null before the first.</summary>
-    private volatile RelayView? _view;
+    private volatile FinalityView? _view;
 
     /// <summary>The commits of the newest final block; null before the first.</summary>
     private volatile VoteSet? _final;
@@ -42,7 +44,7 @@ public sealed class VoteRelay
     public BlockRequestRelay Requests { get; }
 
     /// <inheritdoc cref="_view"/>
-    public RelayView? View => _view;
+    public FinalityView? View => _view;
 
     public VoteAudience Audience { get; }
 
@@ -89,7 +91,7 @@ public sealed class VoteRelay
         lock (_lock)
         {
             (_host.Finality, _pushed) = (scope, _pushed + 1);
-            Audience.SendToClose(votes, source);
+            Audience.SendSingle(votes, source);
             Announce(final);
         }
     }
@@ -99,7 +101,7 @@ public sealed class VoteRelay
     /// </summary>
     public void Beat()
     {
-        Audience.Links.Report(Audience.Close);
+        Audience.Links.Report(Audience.SingleVotePeers);
         if (_host.Network.MinBlockTime is null || _final is not { } final || ReferenceEquals(final, _broadcast)) return;
         SendCommits(_broadcast = final, Audience.All);
     }
@@ -121,8 +123,8 @@ public sealed class VoteRelay
             }
         }
 
-        if (!view.IsTipFinal) Audience.SendToClose(view.Greeting, source: null);
-        BlockRequestRelay.Send(view, Audience.Close);
+        if (!view.IsTipFinal) Audience.SendSingle(view.Greeting, source: null);
+        BlockRequestRelay.Send(view, Audience.SingleVotePeers);
         await _missing.Request(view);
     }
 
@@ -131,10 +133,11 @@ public sealed class VoteRelay
     {
         if (final is null || final.Ballot == _final?.Ballot) return;
         _final = final;
-        var peers = _host.Network.MinBlockTime is null ? Audience.All : Audience.Close;
-        var hearsAll = peers.ToLookup(peer => peer.Links is not null && final.Keys.All(key => key == peer.Key || peer.Hears(key)));
-        SendCommits(final, hearsAll[false]);
-        foreach (var peer in hearsAll[true]) Audience.Links.Postpone(peer, final.Ballot.Height, () => SendCommits(_final, [peer]));
+        var peers = _host.Network.MinBlockTime is null ? Audience.All : Audience.SingleVotePeers;
+        Hash256[] signers = [.. final.Keys];
+        var copies = peers.ToLookup(peer => DirectLinks.Choose(RelayItem.Votes, signers, peer));
+        SendCommits(final, copies[Delivery.Now]);
+        foreach (var peer in copies[Delivery.IfLate]) Audience.Links.Postpone(peer, final.Ballot.Height, () => SendCommits(_final, [peer]));
     }
 
     private static void SendCommits(VoteSet final, IEnumerable<RelayPeer> peers)

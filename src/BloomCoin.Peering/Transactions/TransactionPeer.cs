@@ -1,14 +1,16 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Relay;
 
 namespace BloomCoin.Peering.Transactions;
 
 /// <summary>The state of the transaction relay for one peer.</summary>
 /// <param name="limits">The limits that the peer applies.</param>
 /// <param name="time">The clock.</param>
-public abstract class TransactionPeer(SendLimits limits, TimeProvider time)
+public abstract class TransactionPeer(SendLimits limits, TimeProvider time) : ILinkedPeer
 {
     /// <summary>
     /// The invalid transactions that a peer may deliver on request in a minute. An honest peer delivers some when a new tip conflicts with
@@ -34,7 +36,13 @@ public abstract class TransactionPeer(SendLimits limits, TimeProvider time)
     /// <summary>Each accepted transaction excuses an invalid one. In a backlog, children can overtake their parents.</summary>
     private int _accepted;
 
+    /// <summary>True from the request for the peer's inventory until its answer.</summary>
+    private bool _isInventoryPending;
+
     public SendLimits Limits => limits;
+
+    /// <summary>The limits that this node applies to the peer.</summary>
+    public virtual ReceiveLimits Received => ReceiveLimits.None;
 
     /// <summary>Identifies the connection to the peer.</summary>
     public abstract Guid Connection { get; }
@@ -44,16 +52,29 @@ public abstract class TransactionPeer(SendLimits limits, TimeProvider time)
     public virtual PeerRank Rank => PeerRank.Outbound;
 
     /// <summary>How fast transactions are announced to the peer, and requested from it.</summary>
-    public virtual RelayPace Pace => new(limits.RateOf(MessageType.Mempool), limits.RateOf(MessageType.GetTx));
+    public virtual RelayRates Pace => new(limits.RateOf(MessageType.Mempool), limits.RateOf(MessageType.GetTx));
 
     /// <summary>True while announcements would only wait in the peer's send queue.</summary>
     public virtual bool IsCongested => false;
 
-    /// <inheritdoc cref="Relay.RelayPeer.Key"/>
     public virtual Hash256? Key => null;
 
-    /// <inheritdoc cref="Relay.RelayPeer.Links"/>
     public virtual IReadOnlySet<Hash256>? Links => null;
+
+    /// <summary>Whose share the peer's transactions use.</summary>
+    public Party Party => Party.Of(Rank, Key);
+
+    /// <inheritdoc cref="RelayPeer.IsBetweenSealers"/>
+    public virtual bool IsBetweenSealers => false;
+
+    /// <summary>Whether the peer answers a request for its inventory.</summary>
+    public virtual bool HasMempool => false;
+
+    /// <inheritdoc cref="Relay.Blocks.BlockPeer.ClaimedHeight"/>
+    public virtual uint ClaimedHeight => 0;
+
+    /// <summary>True once the peer's inventory was requested, which happens once in a connection.</summary>
+    internal bool IsAsked { get; private set; }
 
     /// <summary>Transactions that the peer has, because it announced, sent or received them. They are not announced to it.</summary>
     public KnownHashes Known { get; } = new(MaxKnown);
@@ -105,6 +126,14 @@ public abstract class TransactionPeer(SendLimits limits, TimeProvider time)
     /// <summary>Sends a TX that the peer has not requested. Only a peer with <see cref="Links"/> gets one.</summary>
     public virtual void Push(ReadOnlyMemory<byte> transaction) => throw new NotSupportedException("this peer has reported no links");
 
+    /// <summary>Sends the request for the peer's inventory. Only a peer that <see cref="HasMempool"/> gets one.</summary>
+    protected virtual void SendInventoryRequest() => throw new NotSupportedException("this peer has no mempool");
+
+    /// <summary>Receives the mempool's verdict on a transaction that the peer has sent.</summary>
+    public virtual void OnJudged(Hash256 txid, SubmitVerdict verdict)
+    {
+    }
+
     /// <summary>Sends txids, and counts them against the peer's window.</summary>
     public void SendInventory(byte[] txids)
     {
@@ -115,6 +144,16 @@ public abstract class TransactionPeer(SendLimits limits, TimeProvider time)
     /// <summary>Handles an acknowledgement. Returns false if none was due. Must not run concurrently.</summary>
     public bool OnAcknowledged() =>
         Volatile.Read(ref _inFlight) >= AcknowledgedAtOnce && Interlocked.Add(ref _inFlight, -AcknowledgedAtOnce) >= 0;
+
+    internal void RequestInventory()
+    {
+        IsAsked = true;
+        Volatile.Write(ref _isInventoryPending, true);
+        SendInventoryRequest();
+    }
+
+    /// <summary>Returns true for the first inventory after a request.</summary>
+    internal bool TakeRequestedInventory() => Interlocked.Exchange(ref _isInventoryPending, false);
 
     /// <summary>Returns how many txids the peer accepts in an inventory now. Called by <see cref="TransactionSpread"/> only.</summary>
     internal int CountAcceptable()
@@ -132,9 +171,6 @@ public abstract class TransactionPeer(SendLimits limits, TimeProvider time)
         if (pace.Txids is { } rate) limits.Reserve(MessageType.Tx, rate, txids.Length / HashLayout.Size);
         SendInventory(txids);
     }
-
-    /// <summary>Returns whether the peer has a sealer's transactions without this node: as one of its gateways, or over a link.</summary>
-    internal bool IsOrHears(Hash256 sealer) => Links is { } links && (Key == sealer || links.Contains(sealer));
 
     /// <summary>Pushes a transaction if the peer accepts that now.</summary>
     internal bool TryPush(ReadOnlyMemory<byte> transaction)

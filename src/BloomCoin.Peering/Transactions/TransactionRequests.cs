@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Peering.Transactions;
@@ -20,25 +21,33 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     public const int MaxOverdue = 50_000;
 
     /// <summary>The maximum duration of a request.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>
     /// How long a peer may deliver none of its requested transactions while other announcers can be asked. Hostile peers announce transactions that they do not
     /// send, and each of them costs this time.
     /// </summary>
-    public static readonly TimeSpan PatienceWithOthers = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(2);
+
+    /// <summary>
+    /// How long a transaction waits for one peer, requested or not, while another announcer can be asked. A peer that announces it first
+    /// could otherwise hide it behind invented ones, and deliver just enough of these.
+    /// </summary>
+    // Tests: TransactionRequestsTests.
+    public static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<Hash256, WantedTransaction> _wanted = [];
-
-    /// <summary>The sum of <see cref="TransactionPeer.Wanted"/> over the connections of each key, while that is not 0.</summary>
-    private readonly Dictionary<Hash256, int> _wantedOfKey = [];
+    private readonly Shares _shares = new(Bounds.Wanted, Bounds.WantedReservedPerKey);
 
     /// <summary>The transactions to request from each peer, in the order of its announcements, so that parents come first.</summary>
     private readonly OrderedDictionary<TransactionPeer, LinkedList<WantedTransaction>> _unasked = [];
 
     /// <summary>Returns whether the mempool can take more transactions of a peer. Otherwise they wait at the peer.</summary>
     public Predicate<TransactionPeer> HasRoomFor { get; set; } = _ => true;
+
+    /// <summary>Called for each requested transaction that a peer refuses, or does not deliver in time.</summary>
+    public Action<TransactionPeer> OnUndelivered { get; init; } = _ => { };
 
     public int Count
     {
@@ -58,7 +67,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
             foreach (var id in Hash256.Split(peer.IsIgnored ? [] : txids))
             {
                 if (_wanted.TryGetValue(id, out var wanted)) AddAnnouncer(wanted, peer);
-                else if (MayWantMore(peer) && HasRoomInTable(peer)) Want(new WantedTransaction(id, peer));
+                else if (HasRoom(peer)) Want(new WantedTransaction(id, peer));
             }
 
             Acknowledge(peer, txids.Length / Hash256.Length);
@@ -134,10 +143,7 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     {
         lock (_lock)
         {
-            if (FindDelivered(txid) is not { } wanted) return;
-            CountWanted(wanted.From, -1);
-            wanted.Repeat();
-            Want(wanted);
+            if (FindDelivered(txid) is { } wanted) Repeat(wanted);
         }
     }
 
@@ -151,25 +157,41 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
             {
                 var wanted = FindAsked(peer, id);
                 any |= wanted is not null || TakeOverdue(peer);
-                if (wanted is not null) MoveOn(wanted);
+                if (wanted is null) continue;
+                OnUndelivered(peer);
+                MoveOn(wanted);
             }
         }
 
         return any;
     }
 
-    /// <summary>Moves the requests of disconnected and silent peers to other peers. Called once a second.</summary>
+    /// <summary>Moves the requests of disconnected, silent and slow peers to other peers. Called once a second.</summary>
     public void Expire()
     {
         lock (_lock)
         {
             foreach (var overdue in _wanted.Values.Where(IsOverdue).ToList())
             {
-                var peer = overdue.From;
-                if (overdue.State == WantedState.Asked) (peer.IsSilent, peer.Overdue) = (true, Math.Min(MaxOverdue, peer.Overdue + 1));
+                if (overdue.State == WantedState.Asked)
+                {
+                    overdue.From.IsSilent = true;
+                    AllowLateAnswer(overdue.From);
+                    if (overdue.From.IsOpen) OnUndelivered(overdue.From);
+                }
+
                 MoveOn(overdue);
             }
+
+            // In the order of their turns, so that parents stay before their children.
+            foreach (var slow in _wanted.Values.Where(IsTurnOver).OrderBy(wanted => wanted.TurnBegun).ToList())
+            {
+                if (slow.State == WantedState.Asked) AllowLateAnswer(slow.From);
+                Repeat(slow);
+            }
         }
+
+        static void AllowLateAnswer(TransactionPeer peer) => peer.Overdue = Math.Min(MaxOverdue, peer.Overdue + 1);
     }
 
     /// <summary>
@@ -240,130 +262,78 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
     private bool IsOverdue(WantedTransaction wanted)
     {
         if (wanted.State == WantedState.Announced) return false;
-        if (!wanted.From.IsOpen || time.GetElapsedTime(wanted.Since) >= Patience) return true;
+        if (!wanted.From.IsOpen || time.GetElapsedTime(wanted.Since) >= RequestTimeout) return true;
         return wanted is { State: WantedState.Asked, HasOthers: true }
-            && (wanted.From.IsSilent || time.GetElapsedTime(Math.Max(wanted.Since, wanted.From.LastDelivery)) >= PatienceWithOthers);
+            && (wanted.From.IsSilent || time.GetElapsedTime(Math.Max(wanted.Since, wanted.From.LastDelivery)) >= SilenceTimeout);
     }
+
+    /// <summary>Strangers take no turn from each other: thousands announce the same transactions, and their lines are slow by design.</summary>
+    private bool IsTurnOver(WantedTransaction wanted) => wanted is { HasOthers: true, State: not WantedState.Delivered }
+        && time.GetElapsedTime(wanted.TurnBegun) >= TurnTimeout && (wanted.From.Rank.IsChosen() || wanted.HasChosenOther);
 
     /// <summary>Records a further announcer. A transaction that still waits in a stranger's line moves to any other peer.</summary>
     private void AddAnnouncer(WantedTransaction wanted, TransactionPeer peer)
     {
-        var first = wanted.From;
         wanted.AddAnnouncer(peer);
-        if (wanted.Place.List is not { } queue || first.Rank.IsChosen() || !peer.Rank.IsChosen() || !MayWantMore(peer)) return;
-        queue.Remove(wanted.Place);
-        if (queue.Count == 0) _unasked.Remove(first);
-        Remove(wanted);
-        wanted.Repeat();
-        Want(wanted);
+        var waitsForStranger = wanted.Place.List is not null && !wanted.From.Rank.IsChosen();
+        if (waitsForStranger && peer.Rank.IsChosen() && HasRoom(peer) && !wanted.HasHadTurn(peer)) Repeat(wanted);
     }
 
     /// <summary>A key could multiply a bound for each connection by opening more of them, so all its connections share one.</summary>
-    private bool MayWantMore(TransactionPeer peer) =>
-        WantedOf(peer) < (peer.Rank.IsTrusted() ? Bounds.WantedPerTrusted : Bounds.WantedPerPeer);
-
-    /// <summary>Other peers could fill the table with invented txids, so each key of the network has a part that nobody can take.</summary>
-    private bool HasRoomInTable(TransactionPeer peer) =>
-        _wanted.Count < (peer.Rank == PeerRank.Stranger ? Bounds.Wanted : 2 * Bounds.Wanted)
-        || (peer.Key is not null && peer.Rank.IsTrusted() && WantedOf(peer) < Bounds.WantedReservedPerKey);
-
-    private int WantedOf(TransactionPeer peer) => peer.Key is { } key ? _wantedOfKey.GetValueOrDefault(key) : peer.Wanted;
-
-    private void CountWanted(TransactionPeer peer, int change)
+    private bool HasRoom(TransactionPeer peer)
     {
-        peer.Wanted += change;
-        if (peer.Key is { } key && (_wantedOfKey[key] = _wantedOfKey.GetValueOrDefault(key) + change) == 0) _wantedOfKey.Remove(key);
+        var party = peer.Party;
+        var held = party.Key is null ? peer.Wanted : _shares.HeldBy(party);
+        return held < (peer.Rank.IsTrusted() ? Bounds.WantedPerTrusted : Bounds.WantedPerPeer) && _shares.HasRoom(party);
     }
 
     private void Want(WantedTransaction wanted)
     {
-        _wanted[wanted.Id] = wanted;
+        (_wanted[wanted.Id], wanted.TurnBegun) = (wanted, time.GetTimestamp());
         CountWanted(wanted.From, 1);
         if (!_unasked.TryGetValue(wanted.From, out var queue)) _unasked.Add(wanted.From, queue = new());
         queue.AddLast(wanted.Place);
     }
 
+    /// <summary>Asks the next announcer, and forgets the transaction if there is none.</summary>
     private void MoveOn(WantedTransaction wanted)
     {
         Remove(wanted);
-        if (wanted.TryNext()) Want(wanted);
+        if (wanted.TryNext(HasRoom)) Want(wanted);
+    }
+
+    /// <summary>Asks the next announcer, and the present one again if there is none.</summary>
+    private void Repeat(WantedTransaction wanted)
+    {
+        var last = wanted.From;
+        Release(wanted);
+        wanted.Repeat(HasRoom);
+        Want(wanted);
+        Acknowledge(last, 0);
     }
 
     private void Remove(WantedTransaction wanted)
     {
         _wanted.Remove(wanted.Id);
-        CountWanted(wanted.From, -1);
+        Release(wanted);
         Acknowledge(wanted.From, 0);
     }
-}
 
-/// <summary>A transaction that peers announced, and the progress of its request. Guarded by the lock of <see cref="TransactionRequests"/>.</summary>
-internal sealed class WantedTransaction(Hash256 id, TransactionPeer from)
-{
-    /// <summary>The number of further announcers that are remembered. The request survives as many failures.</summary>
-    public const int MaxOthers = 7;
-
-    private List<TransactionPeer>? _others;
-
-    public Hash256 Id => id;
-
-    /// <summary>The peer from which the transaction is or will be requested.</summary>
-    public TransactionPeer From { get; private set; } = from;
-
-    /// <summary>The node in the line of <see cref="From"/>, until the transaction is requested.</summary>
-    public LinkedListNode<WantedTransaction> Place => field ??= new(this);
-
-    public WantedState State { get; set; }
-
-    /// <summary>The timestamp of the last change of <see cref="State"/>.</summary>
-    public long Since { get; set; }
-
-    /// <summary>Whether another announcer can be asked.</summary>
-    public bool HasOthers => _others is { Count: > 0 };
-
-    /// <summary>Records another peer that announced the transaction, in the order of ranks.</summary>
-    /// <remarks>One key could take all places with its connections, and then never deliver. So it has only one.</remarks>
-    public void AddAnnouncer(TransactionPeer peer)
+    /// <summary>Takes a transaction out of the line and the share of the peer whose turn it is.</summary>
+    private void Release(WantedTransaction wanted)
     {
-        if (peer == From || _others?.Exists(other => other == peer || (other.IsOpen && peer.Key is { } key && other.Key == key)) == true)
-            return;
-        _others ??= [];
-        _others.Insert(_others.FindLastIndex(other => other.Rank <= peer.Rank) + 1, peer);
-        if (_others.Count > MaxOthers) _others.RemoveAt(MaxOthers);
-    }
-
-    /// <summary>Moves the request to the next announcer, or else repeats it.</summary>
-    public void Repeat()
-    {
-        var last = From;
-        if (TryNext()) AddAnnouncer(last);
-        else (From, State) = (last, WantedState.Announced);
-    }
-
-    /// <summary>Moves the request to the next announcer that is still connected. Returns false if there is none.</summary>
-    public bool TryNext()
-    {
-        while (_others is { Count: > 0 } others)
+        if (wanted.Place.List is { } queue)
         {
-            var next = Math.Max(0, others.FindIndex(peer => !peer.IsSilent));
-            (From, State) = (others[next], WantedState.Announced);
-            others.RemoveAt(next);
-            if (From.IsOpen) return true;
+            queue.Remove(wanted.Place);
+            if (queue.Count == 0) _unasked.Remove(wanted.From);
         }
 
-        return false;
+        CountWanted(wanted.From, -1);
     }
-}
 
-/// <summary>The progress of a transaction's request.</summary>
-internal enum WantedState
-{
-    /// <summary>Announced, but not requested yet: the mempool may have it.</summary>
-    Announced,
-
-    /// <summary>Requested with GET_TX.</summary>
-    Asked,
-
-    /// <summary>Received, and being validated by the mempool.</summary>
-    Delivered,
+    private void CountWanted(TransactionPeer peer, int change)
+    {
+        peer.Wanted += change;
+        _shares.Add(peer.Party, change);
+    }
 }

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using BloomCoin.Chain;
+using BloomCoin.Peering.Relay;
 
 namespace BloomCoin.Peering.Transactions;
 
@@ -204,7 +205,8 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
             for (; index < _list.Count && _inventory.Count < most && !(isProbed && sentNew == ProbeLength); index++)
             {
                 var (_, id, batch, sender) = _list[index];
-                if (batch.Source == connection || (sender is { } sealer && peer.IsOrHears(sealer))) continue;
+                if (batch.Source == connection) continue;
+                if (sender is { } sealer && DirectLinks.Choose(RelayItem.Payment, [sealer], peer) == Delivery.Never) continue;
                 if (!batch.Again && peer.Known.Contains(id)) continue;
 
                 // A push would overtake the announced transactions, among which its parent can be.

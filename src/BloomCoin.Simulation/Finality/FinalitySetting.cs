@@ -135,10 +135,12 @@ internal sealed record FinalitySetting(string Name, Faults Faults)
         new("rivals", Faults.Liars) { Tactics = Tactics.Rivals },
         new("late-quorums", Faults.Liars) { Tactics = Tactics.Rivals | Tactics.LateQuorums },
         new("cartel", Faults.Liars) { Tactics = Tactics.All },
+        new("improvised", Faults.Liars) { Tactics = Tactics.Improvised },
         new("fast", Faults.None) { HasFastBlocks = true },
         new("fast-mixed", Amended | Machines | Faults.Liars | Faults.Forgetting) { HasFastBlocks = true },
         new("fast-combined", Faults.None) { HasFastBlocks = true, IsCombined = true },
         new("fast-cartel", Faults.Liars) { HasFastBlocks = true, Tactics = Tactics.All },
+        new("fast-improvised", Faults.Liars) { HasFastBlocks = true, Tactics = Tactics.Improvised },
     ];
 
     /// <summary>Whether lists have at most four sealers. Such schedules are quick, and hit a weakness most often.</summary>
@@ -167,6 +169,7 @@ internal sealed record FinalitySetting(string Name, Faults Faults)
     /// <summary>Draws each dimension of a combined schedule, and leaves out the pairs that the node does not promise to survive.</summary>
     public FinalitySetting Draw(World world)
     {
+        if (Tactics == Tactics.Improvised && world.Chance(0.5)) return this with { Faults = Faults | Faults.Members };
         if (!IsCombined) return this;
         Faults[] independent =
         [

@@ -66,6 +66,6 @@ internal sealed class Liars(World world, Links links, SealerFiles files, List<Ma
         var carried = world.Pick<Proposal?>([null, .. silo.Amending?.GetView().Open ?? []]);
         var block = run.Seal(payment, now, parent.End with { Approved = carried, IsStopped = false });
         liar.Tell($"SEALS A RIVAL block {template.Height}, {block.Hash}");
-        silo.Connections.ForEach(peer => peer.Push(block));
+        silo.Connections.ForEach(peer => peer.Send(new BlockMessage(block.Bytes.Span)));
     }
 }

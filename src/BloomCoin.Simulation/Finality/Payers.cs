@@ -1,6 +1,7 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
+using BloomCoin.Peering.Transactions;
 using BloomCoin.Simulation.Finality.Nodes;
 using BloomCoin.Simulation.Finality.Stores;
 
@@ -22,6 +23,12 @@ internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
     /// <summary>The number of payments that nodes have accepted.</summary>
     public int Accepted => _accepted.Count;
 
+    /// <summary>All payments that were made, the newest first.</summary>
+    public IEnumerable<Transaction> Newest => Enumerable.Reverse(_payments);
+
+    /// <summary>Called when a payment is on its way to a node.</summary>
+    public Action? Paid { get; set; }
+
     /// <summary>Pays with a new coin, with the change of a recent payment, with both, or as the rival of a recent payment.</summary>
     public void Pay(Machine node)
     {
@@ -37,6 +44,9 @@ internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
 
     /// <summary>Pays with a new coin.</summary>
     public Transaction PayNew(Machine node) => Submit(node, Create(NextCoin()));
+
+    /// <summary>Pays with a new coin to so many outputs that no sealer pushes the payment.</summary>
+    public Transaction PayLong(Machine node) => Submit(node, Create([NextCoin()], outputs: TransactionPushes.MaxLength / Hash256.Length));
 
     /// <summary>Gives each node another payment of one new coin.</summary>
     public List<Transaction> PayRivals(List<Machine> nodes)
@@ -78,12 +88,15 @@ internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
 
     private OutPoint NextCoin() => new(genesis.Id, (uint)_spent++);
 
+    private Transaction Create(params OutPoint[] coins) => Create(coins, outputs: 1);
+
     /// <summary>Creates a payment with less than any earlier one has, so that it differs from them and can spend each of them.</summary>
-    private Transaction Create(params OutPoint[] coins)
+    private Transaction Create(OutPoint[] coins, int outputs)
     {
         var amount = (ulong)(Coin - (1_000 * (_payments.Count + 1)));
         var inputs = Array.ConvertAll(coins, coin => new TransactionInput(coin, default));
-        _payments.Add(key.Sign(Transaction.Create(inputs, [new(amount, key.Address)])));
+        var output = new TransactionOutput(amount / (ulong)outputs, key.Address);
+        _payments.Add(key.Sign(Transaction.Create(inputs, [.. Enumerable.Repeat(output, outputs)])));
         world.Story?.Name(_payments[^1].Id, $"P{_payments.Count}");
         return _payments[^1];
     }
@@ -99,6 +112,7 @@ internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
             world.Story?.Tell(silo.Process.Name, $"is given {payment.Id}, which spends {string.Join(" and ", coins)}: {verdict.Outcome}");
             if (verdict.Outcome == SubmitOutcome.Accepted) _accepted.Add((payment, node, setbacks));
         });
+        Paid?.Invoke();
         return payment;
     }
 }

@@ -35,6 +35,13 @@ internal sealed class World(int seed, bool tellsStory)
         return PrivateKey.FromSeed(bytes);
     }
 
+    public Hash256 NewHash()
+    {
+        Span<byte> bytes = stackalloc byte[Hash256.Length];
+        Random.NextBytes(bytes);
+        return new Hash256(bytes);
+    }
+
     public bool Chance(double probability) => probability > 0 && Random.NextDouble() < probability;
 
     public T Pick<T>(IReadOnlyList<T> choices) => choices[Random.Next(choices.Count)];

@@ -21,7 +21,7 @@ internal sealed class NodeTransactions
 
     private readonly NetworkContext _network;
     private readonly Func<bool> _isWithholding;
-    private readonly BatchPace _validating, _announcing;
+    private readonly BatchInterval _validating, _announcing;
     private readonly Dictionary<int, TimeSpan> _mempool = [];
     private readonly TransactionRequests _requests;
     private readonly TransactionSpread _spread;
@@ -34,7 +34,7 @@ internal sealed class NodeTransactions
     {
         (_network, _isWithholding) = (network, isWithholding);
         _spread = new TransactionSpread(MaxBehind, new AnnouncementBudget(bandwidth: 0, network.Time), network.Time);
-        (_validating, _announcing) = (new BatchPace(network.Time), new BatchPace(network.Time));
+        (_validating, _announcing) = (new BatchInterval(network.Time), new BatchInterval(network.Time));
         _requests = new TransactionRequests(txids => Task.FromResult<byte[]?>(Select(txids, isKnown: false)), network.Time);
     }
 

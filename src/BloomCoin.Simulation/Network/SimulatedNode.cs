@@ -227,7 +227,7 @@ internal sealed class SimulatedNode : IDisposable
     {
         var asked = source;
         while (asked is not null && !TryAsk(block, asked)) asked = _sources.Next(block.Hash);
-        _network.Time.Schedule(BlockSources<PeerLink>.Patience, () =>
+        _network.Time.Schedule(BlockSources<PeerLink>.StartTimeout, () =>
         {
             var isLate = asked?.Unanswered.Contains(block.Hash) == true;
             if (isLate) Await(block, asked!);
@@ -250,7 +250,7 @@ internal sealed class SimulatedNode : IDisposable
         After(BlockSources<PeerLink>.Allowed, () => source.Note(PeerEvent.SlowResponse));
         After(MessageTimeout, source.Disconnect);
 
-        void After(TimeSpan allowed, Action act) => _network.Time.Schedule(allowed - BlockSources<PeerLink>.Patience, () =>
+        void After(TimeSpan allowed, Action act) => _network.Time.Schedule(allowed - BlockSources<PeerLink>.StartTimeout, () =>
         {
             if (source.Unanswered.Contains(block.Hash)) act();
         });

@@ -5,6 +5,7 @@ using BloomCoin.Gateway.Phases;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Relay;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
@@ -22,7 +23,7 @@ internal sealed class ClusterGateway(IServiceProvider services, SiloAddress silo
 
     public GatewayOptions Options => services.GetRequiredService<IOptions<GatewayOptions>>().Value;
 
-    public BlockRelay Blocks => services.GetRequiredService<BlockRelay>();
+    public BlockFeature Blocks => services.GetRequiredService<BlockFeature>();
 
     public PhaseGossip Phases => services.GetRequiredService<PhaseGossip>();
 

@@ -57,7 +57,7 @@ public sealed class NetworkPaceTests
         using var gateway = new SessionContext(isSealed ? Slow : ChainParameters.Mainnet);
         await using var pair = await SessionPair.Establish(gateway, offers ? NodeServices.FastRelay : NodeServices.None);
         Assert.Equal(allowed, Enumerable.Range(0, allowed + 10).Count(_ => pair.Session.Limits.Admits(MessageType.Mempool)));
-        var pace = gateway.Relay.Peers[pair.Session].Pace.Inventories;
+        var pace = gateway.Transactions.Peers[pair.Session].Pace.Inventories;
         Assert.InRange(pace.Burst / pace.Period.TotalMinutes, 90, 100);   // it is no sealer
     }
 }

@@ -27,7 +27,7 @@ internal sealed class KeyedNetwork : IAsyncDisposable
 
     public static readonly Hash256 GenesisHash = ChainParameters.Sealed(Open).GenesisHash;
 
-    private static readonly TimeSpan HandshakeInterval = TimeSpan.FromSeconds(1.0 / TlsPace.PerSecond);
+    private static readonly TimeSpan HandshakeInterval = TimeSpan.FromSeconds(1.0 / HandshakeLimiter.PerSecond);
 
     private readonly List<GatewayCluster> _nodes = [];
     private readonly List<ScriptedPeer> _peers = [];

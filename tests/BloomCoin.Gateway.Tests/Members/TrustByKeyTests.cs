@@ -56,7 +56,7 @@ public sealed class TrustByKeyTests : IAsyncLifetime
         var second = await _network.Start(network, Sealers[1], [$"{first.EndPoint}"]);
         foreach (var session in new[] { await AwaitPeer(first, Sealers[1]), await AwaitPeer(second, Sealers[0]) })
         {
-            Assert.Equal(RelayPace.WithWindow(PeerRank.Sealer), new PeerTransactions(session).Pace);
+            Assert.Equal(RelayRates.WithWindow(PeerRank.Sealer), new PeerTransactions(session).Pace);
             Assert.Equal(1000, Enumerable.Range(0, 1000).Count(_ => session.Limits.Admits(MessageType.Mempool)));
         }
     }

@@ -3,6 +3,7 @@ using BloomCoin.Gateway.Phases;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Relay;
 
 namespace BloomCoin.Gateway.Tests.Phases;
 

@@ -31,7 +31,7 @@ public sealed class FastBlocksTests : IAsyncDisposable
     public void Ten_minutes_at_full_speed_reach_no_limit_of_the_sender_or_the_receiver(int milliseconds, int sealers)
     {
         var rates = MessageRates.Of(Network(milliseconds, [.. Enumerable.Range(0, sealers).Select(_ => PrivateKey.Generate().Address)]));
-        var (time, pace, batches) = (_gateway.Time, RelayPace.WithFastBlocks(PeerRank.Sealer), milliseconds / 10);
+        var (time, pace, batches) = (_gateway.Time, RelayRates.WithFastBlocks(PeerRank.Sealer), milliseconds / 10);
         var (sender, accepted) = (new SendLimits(rates, time), rates.WithFastRelay(rates)!);
         var receiver = MessageRates.LimitedTypes.ToDictionary(type => type, type => new MessageLimit(accepted.PerMinute(type), time));
         (MessageType Type, int Count, SendRate? Rate)[] ofBlock =
@@ -121,7 +121,7 @@ public sealed class FastBlocksTests : IAsyncDisposable
     [Theory, InlineData(100, 30, 33), InlineData(300, 37, 40), InlineData(2000, 45, 50)]
     public void Batches_are_short_at_low_rates_and_grow_with_the_load(int perSecond, int least, int most)
     {
-        var (pace, wait) = (new BatchPace(_gateway.Time, hasFastBlocks: true), TimeSpan.Zero);
+        var (pace, wait) = (new BatchInterval(_gateway.Time, hasFastBlocks: true), TimeSpan.Zero);
         for (var batch = 0; batch < 50; batch++) _gateway.Time.Advance(wait = pace.Begin((int)(perSecond * wait.TotalSeconds)));
         Assert.InRange(wait.TotalMilliseconds, least, most);
     }
@@ -139,7 +139,7 @@ public sealed class FastBlocksTests : IAsyncDisposable
         var heard = stranger.Peer.Expect(MessageType.Mempool);
         await Eventually.True("the stranger hears", () =>
         {
-            _gateway.Time.Advance(BatchPace.Interval);
+            _gateway.Time.Advance(BatchInterval.Ordinary);
             return heard.IsCompleted;
         });
         await heard;
@@ -152,7 +152,7 @@ public sealed class FastBlocksTests : IAsyncDisposable
         var (pair, payments, requests) = (await Connect(Full), TestTransactions.Make(0..50), _gateway.Relay.Requests);
         foreach (var payment in payments)
         {
-            requests.Announced(_gateway.Relay.Peers[pair.Session], payment.Id());
+            requests.Announced(_gateway.Transactions.Peers[pair.Session], payment.Id());
             await requests.AskForNew();
         }
 

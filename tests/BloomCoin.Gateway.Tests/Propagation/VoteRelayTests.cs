@@ -130,7 +130,7 @@ public sealed class VoteRelayTests : IAsyncDisposable
             await pair.Peer.ExpectAnswerToPing();
         }
 
-        Assert.DoesNotContain(_gateway.Votes.Relay.Votes.Audience.Close, peer => peer.Id == reader.Connection.Id);
+        Assert.DoesNotContain(_gateway.Votes.Relay.Votes.Audience.SingleVotePeers, peer => peer.Id == reader.Connection.Id);
     }
 
     [Fact]

@@ -257,7 +257,7 @@ public sealed class FetchingTests : IAsyncLifetime
     public async Task The_inbox_submits_batches_and_drops_transactions_over_its_limit()
     {
         var inbox = _gateway.Relay.Inbox;
-        var taken = Enumerable.Range(0, 3000).Count(number => inbox.TryAdd(_first.Session, TestTransactions.Make(number)));
+        var taken = Enumerable.Range(0, 3000).Count(number => inbox.TryAdd(PeerOf(_first), TestTransactions.Make(number)));
         Assert.Equal(Bounds.InboxOfStrangers, taken);
         while (await inbox.SubmitNext())
         {
@@ -267,7 +267,7 @@ public sealed class FetchingTests : IAsyncLifetime
         Assert.All(_gateway.Mempool.Submitted, batch => Assert.Equal(500, batch.Transactions.Count));
 
         _gateway.Mempool.Submitted.Clear();
-        taken = Enumerable.Range(0, 200).Count(number => inbox.TryAdd(number % 2 == 0 ? _first.Session : _second.Session, TestTransactions.Make(number, outputs: 2400)));
+        taken = Enumerable.Range(0, 200).Count(number => inbox.TryAdd(PeerOf(number % 2 == 0 ? _first : _second), TestTransactions.Make(number, outputs: 2400)));
         Assert.InRange(taken, 80, Bounds.InboxBytes / 96_000);
         await inbox.SubmitNext();
         Assert.InRange(_gateway.Mempool.Submitted.Single().Transactions.Count, 10, 11);
@@ -286,7 +286,8 @@ public sealed class FetchingTests : IAsyncLifetime
         }
 
         Assert.Equal(Bounds.WantedPerTrusted, gateway.Relay.Requests.Count);
-        var taken = TestTransactions.Make(0..25_000).Count(transaction => gateway.Relay.Inbox.TryAdd(pair.Session, transaction));
+        var peer = gateway.Transactions.Peers[pair.Session];
+        var taken = TestTransactions.Make(0..25_000).Count(transaction => gateway.Relay.Inbox.TryAdd(peer, transaction));
         Assert.Equal(Bounds.InboxOfOthers, taken);
     }
 
@@ -323,6 +324,8 @@ public sealed class FetchingTests : IAsyncLifetime
         Assert.Equal(Payload(Wire.GetTx(wanted.Id())), await _first.Peer.Expect(MessageType.GetTx));
     }
 
+    private PeerTransactions PeerOf(SessionPair pair) => _gateway.Transactions.Peers[pair.Session];
+
     private Task<SessionPair> Connect() =>
         SessionPair.Establish(_gateway);
 
@@ -349,7 +352,7 @@ public sealed class FetchingTests : IAsyncLifetime
         await Announce(_first, wanted);
         await _first.Peer.Expect(MessageType.GetTx);
         await Announce(_second, wanted);
-        await Pass(TransactionRequests.PatienceWithOthers);
+        await Pass(TransactionRequests.SilenceTimeout);
         await _second.Peer.Expect(MessageType.GetTx);
         return wanted;
     }

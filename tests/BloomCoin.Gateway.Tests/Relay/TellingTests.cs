@@ -39,7 +39,7 @@ public sealed class TellingTests : IAsyncLifetime
         await using var older = await SessionPair.Establish(gateway, outbound: true);
         Assert.Equivalent(
             new[] { MessageType.GetAddr, MessageType.Headers }, new[] { (await older.Peer.Next()).Type, (await older.Peer.Next()).Type });
-        var (peer, news) = (gateway.Relay.Peers[older.Session], TestTransactions.Make(0..8));
+        var (peer, news) = (gateway.Transactions.Peers[older.Session], TestTransactions.Make(0..8));
 
         foreach (var one in news) peer.Announce(one.Id());
         await older.Peer.ExpectAnswerToPing();

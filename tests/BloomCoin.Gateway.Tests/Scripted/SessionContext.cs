@@ -10,6 +10,7 @@ using BloomCoin.Gateway.Votes;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Relay;
+using BloomCoin.Peering.Transactions;
 using BloomCoin.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -60,11 +61,11 @@ internal sealed class SessionContext : IDisposable, IAsyncDisposable
             Nonce = nonce,
         };
         Votes = new FinalityFeature(Context, Sessions, new SeenVotes(Time));
-        Blocks = new BlockRelay(Context, Sessions, Votes.Relay.Votes.Audience, gossip);
-        Relay = new TransactionRelay(Context);
+        Blocks = new BlockFeature(Context, Sessions, Votes.Peers, Votes.Relay.Votes.Audience, gossip);
+        Transactions = new TransactionFeature(Context);
         Gossip = new PhaseGossip(Context, Sessions, gossip);
         Addresses = new AddressRelay(Context, Sessions);
-        Messages = new MessageTable([Blocks, Votes, Relay, Gossip, Addresses]);
+        Messages = new MessageTable([Blocks, Votes, Transactions, Gossip, Addresses]);
         Bans = new BanView(Sessions, Context.Trusted, Time);
         Admission = new Admission(Context, options, Bans);
         _ = new GatewayMetrics(meters, Context, Sessions, Admission, Relay, Gossip);
@@ -93,7 +94,7 @@ internal sealed class SessionContext : IDisposable, IAsyncDisposable
 
     public TipView Tip => Context.Tip;
 
-    public BlockRelay Blocks { get; }
+    public BlockFeature Blocks { get; }
 
     public FinalityFeature Votes { get; }
 
@@ -101,7 +102,9 @@ internal sealed class SessionContext : IDisposable, IAsyncDisposable
 
     public ApprovalRelay Approvals => Votes.Relay.Approvals;
 
-    public TransactionRelay Relay { get; }
+    public TransactionFeature Transactions { get; }
+
+    public TransactionRelay Relay => Transactions.Relay;
 
     public PhaseGossip Gossip { get; }
 

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Keys;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
 
@@ -11,6 +12,8 @@ namespace BloomCoin.Gateway.Tests.Scripted;
 /// <summary>A session on a real socket without a silo, so that the test controls its clock.</summary>
 internal sealed class SessionPair : IAsyncDisposable
 {
+    private static readonly PeerCertificate Certificate = new();
+
     private readonly TaskCompletionSource _established = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly SessionContext _shared;
     private readonly bool _isOwner;
@@ -66,6 +69,20 @@ internal sealed class SessionPair : IAsyncDisposable
         await pair.Peer.Expect(MessageType.Version);
         await pair.Peer.Expect(MessageType.Verack);
         await pair._established.Task.WithinLimit();
+        return pair;
+    }
+
+    /// <summary>Connects with TLS and proves a key. The gateway must trust the address, so that the handshake needs no time.</summary>
+    public static async Task<SessionPair> Prove(SessionContext shared, PrivateKey key, NodeServices services, int? receiveBuffer = null)
+    {
+        var (pair, genesis) = (await Open(shared, receiveBuffer), shared.Context.Network.GenesisHash);
+        await pair.Peer.Encrypt(Certificate);
+        var credential = Certificate.Certify(key, genesis, time: shared.Time);
+        await pair.Peer.Send(Wire.Version(services: services, genesisHash: genesis.ToArray(), credential: credential), Wire.Verack());
+        await pair.Peer.Expect(MessageType.Version);
+        await pair.Peer.Expect(MessageType.Verack);
+        await pair._established.Task.WithinLimit();
+        shared.Sessions.Add(pair.Session);
         return pair;
     }
 

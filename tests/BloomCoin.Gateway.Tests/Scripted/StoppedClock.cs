@@ -16,7 +16,7 @@ internal sealed class StoppedClock(DateTimeOffset start) : FakeTimeProvider(star
     private static readonly TimeSpan Step = TimeSpan.FromMilliseconds(100);
 
     private readonly ConcurrentDictionary<Delay, byte> _delays = new();
-    private readonly ConcurrentDictionary<SessionRegistry, BlockRelay> _gateways = new();
+    private readonly ConcurrentDictionary<SessionRegistry, BlockFeature> _gateways = new();
 
     /// <summary>Creates a clock that shows the present date.</summary>
     public StoppedClock() : this(System.GetUtcNow())
@@ -34,7 +34,7 @@ internal sealed class StoppedClock(DateTimeOffset start) : FakeTimeProvider(star
             || !(ExpectsLateAnswers || gateway.Value.IsSettled(session)))));
 
     /// <summary>Lets the clock wait for the work of a gateway.</summary>
-    public void Watch(SessionRegistry sessions, BlockRelay blocks) => _gateways[sessions] = blocks;
+    public void Watch(SessionRegistry sessions, BlockFeature blocks) => _gateways[sessions] = blocks;
 
     public void Forget(SessionRegistry sessions) => _gateways.TryRemove(sessions, out _);
 

@@ -2,6 +2,8 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering.Relay;
+using BloomCoin.Peering.Relay.Blocks;
 using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Gateway.Tests.Sessions;

@@ -88,7 +88,7 @@ public sealed class TransactionSpreadTests
         {
             var sender = new TransactionSpreadTests();
             var (toReceiver, toSender) = (sender.Connect(1, PeerRank.Sealer)[0], new Peer(PeerRank.Stranger, sender._time));
-            toReceiver.Agreed = toSender.Agreed = RelayPace.WithWindow(PeerRank.Sealer);
+            toReceiver.Agreed = toSender.Agreed = RelayRates.WithWindow(PeerRank.Sealer);
             var requests = new TransactionRequests(Task.FromResult<byte[]?>, sender._time);
             toReceiver.OnInventory = txids => requests.Announced(toSender, txids);
             toSender.OnInventory = _ => Assert.True(toReceiver.OnAcknowledged());
@@ -117,7 +117,7 @@ public sealed class TransactionSpreadTests
         {
             requests.Announced(silent, Hash256.Join(Pay(1000)));
             await requests.AskForNew();
-            _time.Advance(TransactionRequests.Patience);
+            _time.Advance(TransactionRequests.RequestTimeout);
             requests.Expire();
         }
 
@@ -129,7 +129,7 @@ public sealed class TransactionSpreadTests
     public void Connections_that_share_an_address_stay_within_its_budget_at_an_older_peer(int connections)
     {
         var (peers, budget) = (Connect(connections, PeerRank.Sealer), new TokenBucket(100, _time));
-        foreach (var peer in peers) (peer.Agreed, peer.OnInventory) = (RelayPace.Sharing(connections), _ => Assert.True(budget.TryTake()));
+        foreach (var peer in peers) (peer.Agreed, peer.OnInventory) = (RelayRates.Sharing(connections), _ => Assert.True(budget.TryTake()));
 
         for (var round = 0; round < 3000; round++) Pay(1);
         _time.Advance(TimeSpan.FromMinutes(1));
@@ -204,41 +204,6 @@ public sealed class TransactionSpreadTests
         Assert.True(_spread.NoteSender(txid, ConnectSealer(DoubleSha256.Of("other"u8), links: [])));
     }
 
-    [Theory, InlineData(1), InlineData(8)]
-    public async Task Keys_that_announce_invented_txids_on_many_connections_leave_another_key_its_part(int keys)
-    {
-        var requests = new TransactionRequests(txids => Task.FromResult<byte[]?>(txids), _time);
-        foreach (var key in Invent(keys))
-        {
-            for (var connection = 0; connection < 7; connection++) requests.Announced(ConnectSealer(key, []), Hash256.Join(Invent(5_000)));
-        }
-
-        Assert.Equal(Math.Min(keys * Bounds.WantedPerTrusted, 2 * Bounds.Wanted) + (Math.Max(0, keys - 5) * Bounds.WantedReservedPerKey),
-            requests.Count);
-        var (honest, payments) = (ConnectSealer(Invent(1)[0], []), Invent(10));
-        requests.Announced(honest, Hash256.Join(payments));
-        await requests.AskForNew();
-        Assert.Equal(payments, honest.Requested);
-    }
-
-    [Fact]
-    public async Task A_key_that_announces_a_payment_first_on_many_connections_cannot_hide_another_announcer()
-    {
-        var requests = new TransactionRequests(txids => Task.FromResult<byte[]?>(txids), _time);
-        var (liar, honest, payment) = (Invent(1)[0], ConnectSealer(Invent(1)[0], []), Invent(1)[0]);
-        for (var connection = 0; connection < 32; connection++) requests.Announced(ConnectSealer(liar, []), payment.ToArray());
-        requests.Announced(honest, payment.ToArray());
-
-        for (var request = 0; request < 3; request++)
-        {
-            await requests.AskForNew();
-            _time.Advance(TransactionRequests.PatienceWithOthers);
-            requests.Expire();
-        }
-
-        Assert.Equal([payment], honest.Requested);
-    }
-
     private Hash256[] Invent(int count) => [.. Enumerable.Range(0, count).Select(_ => DoubleSha256.Of(BitConverter.GetBytes(_made++)))];
 
     private Peer ConnectSealer(Hash256 key, HashSet<Hash256> links)
@@ -259,7 +224,7 @@ public sealed class TransactionSpreadTests
     private Hash256[] Pay(int count)
     {
         var txids = Invent(count);
-        _time.Advance(BatchPace.Interval);
+        _time.Advance(BatchInterval.Ordinary);
         _spread.Add(Hash256.Join(txids), source: null, again: false);
         _spread.Announce();
         return txids;
@@ -273,7 +238,7 @@ public sealed class TransactionSpreadTests
 
         public Action<byte[]>? OnInventory { get; set; }
 
-        public RelayPace Agreed { get; set; } = RelayPace.BetweenSealers;
+        public RelayRates Agreed { get; set; } = RelayRates.BetweenSealers;
 
         public bool Congested { get; set; }
 
@@ -289,7 +254,7 @@ public sealed class TransactionSpreadTests
 
         public override PeerRank Rank => rank;
 
-        public override RelayPace Pace => Agreed;
+        public override RelayRates Pace => Agreed;
 
         public override bool IsCongested => Congested;
 

@@ -87,7 +87,7 @@ internal sealed class Cartel(World world, Links links, List<Machine> liars, List
             {
                 var height = ballot.Height + world.Random.Next(2);
                 var known = node.Database.State.Arrivals.Where(block => block.Height == height).Select(block => block.Hash);
-                Vote(node, ballot with { Height = height, Block = world.Pick([InventHash(), .. known]) });
+                Vote(node, ballot with { Height = height, Block = world.Pick([world.NewHash(), .. known]) });
             });
         }
     }
@@ -99,7 +99,7 @@ internal sealed class Cartel(World world, Links links, List<Machine> liars, List
         if (reachable is not [.., var late]) return;
         _prepares.RemoveAll(ballot => ballot.Height <= late.Height);
         var (nodes, told) = (Shuffle(), world.Pick([1, honest.Count]));
-        Ballot[] decoys = [late with { Block = InventHash() }, late with { Block = InventHash() }];
+        Ballot[] decoys = [late with { Block = world.NewHash() }, late with { Block = world.NewHash() }];
         foreach (var node in nodes.Skip(told)) Array.ForEach(decoys, decoy => Vote(node, decoy));
         foreach (var node in nodes.Take(told)) Vote(node, late);
     }
@@ -119,34 +119,31 @@ internal sealed class Cartel(World world, Links links, List<Machine> liars, List
 
     private void AnnounceNothing()
     {
-        foreach (var node in honest) Deliver(node, from => from.OnAnnounced(InventHash(), node.Database.State.Tip!.Height + 2));
+        foreach (var node in honest.Where(node => node.Running is not null))
+        {
+            var tip = node.Database.State.Tip!;
+            Deliver(node, MessageType.Headers, Forger.Announce(tip.Stored.Block.Header with { PrevHash = world.NewHash() }, tip.Height + 2));
+        }
+
         if (!_isGone) world.Time.Schedule(world.Between(0, 2), AnnounceNothing);
     }
 
-    private void Send(Machine node, params Block[] blocks) => Deliver(node, async from =>
-    {
-        foreach (var block in blocks) await from.OnBlock(block);
-    });
+    private void Send(Machine node, params Block[] blocks) =>
+        Deliver(node, MessageType.Block, Array.ConvertAll(blocks, block => block.Bytes.ToArray()));
 
-    private void Vote(Machine node, Ballot ballot) => Deliver(node, from =>
+    private void Vote(Machine node, Ballot ballot)
     {
-        node.Tell($"GETS THE LIARS' PREPARES for {ballot.Height}, {ballot.Block}");
-        return from.Receive(MessageType.Votes, new VoteSet(ballot, liars.Select(liar => liar.Key.Vote(ballot, liar.Genesis))).ToArray());
-    });
+        if (!_isGone) node.Tell($"GETS THE LIARS' PREPARES for {ballot.Height}, {ballot.Block}");
+        Deliver(node, MessageType.Votes, new VoteSet(ballot, liars.Select(liar => liar.Key.Vote(ballot, liar.Genesis))).ToArray());
+    }
 
-    /// <summary>Lets a message arrive at once, on one of the node's connections with a liar.</summary>
-    private void Deliver(Machine node, Func<Connection, Task> arrives)
+    /// <summary>Lets messages arrive at once, on one of the node's connections with a liar.</summary>
+    private void Deliver(Machine node, MessageType type, params byte[][] payloads)
     {
-        if (!_isGone && node.Running?.Connections.FindAll(peer => peer.Remote.IsLiar && !peer.IsIdle) is [_, ..] connections)
-            node.Running.Begin(() => arrives(world.Pick(connections)));
+        if (_isGone || node.Running?.Connections.FindAll(peer => peer.Remote.IsLiar && peer.HasNode) is not [_, ..] connections) return;
+        var connection = world.Pick(connections);
+        foreach (var payload in payloads) connection.Inject(type, payload);
     }
 
     private List<Machine> Shuffle() => [.. honest.OrderBy(_ => world.Random.Next())];
-
-    private Hash256 InventHash()
-    {
-        Span<byte> bytes = stackalloc byte[Hash256.Length];
-        world.Random.NextBytes(bytes);
-        return new Hash256(bytes);
-    }
 }

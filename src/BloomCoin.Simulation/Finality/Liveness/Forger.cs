@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Ledger.Sealing;
+using BloomCoin.Peering.Protocol;
 using BloomCoin.Phases.Kuramoto;
 using BloomCoin.Simulation.Finality.Nodes;
 using BloomCoin.Simulation.Finality.Stores;
@@ -12,6 +13,14 @@ namespace BloomCoin.Simulation.Finality.Liveness;
 internal sealed class Forger(World world, List<Machine> liars, bool choosesDates)
 {
     private Block? _sample;
+
+    /// <summary>Returns the payload of a HEADERS that announces a block.</summary>
+    public static byte[] Announce(BlockHeader header, int height)
+    {
+        Span<byte> bytes = stackalloc byte[BlockHeader.Length];
+        header.Write(bytes);
+        return Connection.Encode(new HeadersMessage((uint)height, new HeaderList(bytes)));
+    }
 
     /// <summary>Returns twins on a parent, the highest hash first; none if the spacing bars all liars.</summary>
     public List<Block> Forge(LinkedBlock parent, NetworkDefinition network, int count)

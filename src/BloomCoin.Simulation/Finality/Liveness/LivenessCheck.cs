@@ -21,6 +21,8 @@ internal sealed class LivenessCheck(World world, Links links, List<Machine> node
     /// <summary>The longest time until a payment or the amendment was final at all honest sealers.</summary>
     public TimeSpan Slowest { get; private set; }
 
+    private bool IsImprovised => tactics == Tactics.Improvised;
+
     private List<Machine> Honest => nodes.FindAll(node => !node.IsLiar && _network.Sealers.Contains(node.Key.Address));
 
     /// <summary>Returns what was not final in time, or which node has stored a flood of blocks; null if all went well.</summary>
@@ -31,10 +33,13 @@ internal sealed class LivenessCheck(World world, Links links, List<Machine> node
         var cartel = new Cartel(world, links, nodes[..list.MayLie], nodes[list.MayLie..list.Sealers.Count], chosen);
         links.Delay = (_, _, _) => world.Between(slowest / 2, slowest);
         cartel.Begin();
+        var improvisers = nodes[..(IsImprovised ? list.MayLie : 0)]
+            .ConvertAll(liar => new Improviser(world, liar, nodes[list.MayLie..], payers));
         Pass(TimeSpan.FromSeconds(15), BesideLiars);   // the sealers try their peers first
         Pay(count: 20, BesideLiars);
         if (world.Chance(0.5)) VoteOut(list);
         cartel.Leave();
+        improvisers.ForEach(liar => liar.Leave());
         Pass(TimeSpan.FromMinutes(1), BesideLiars);
         Pay(count: 5, WithoutLiars);
         return _late ?? FindFlood(list);
@@ -51,7 +56,8 @@ internal sealed class LivenessCheck(World world, Links links, List<Machine> node
     {
         for (var i = 0; i < count && _late is null; i++)
         {
-            var payment = payers.PayNew(world.Pick(Honest));
+            var entry = world.Pick(IsImprovised ? nodes.FindAll(node => !node.IsLiar) : Honest);
+            var payment = IsImprovised && world.Chance(0.5) ? payers.PayLong(entry) : payers.PayNew(entry);
             _open.Add(($"{payment.Id}", world.Time.Elapsed, node => Payers.IsFinal(payment, node)));
             Pass(world.Between(0, world.Pick([_network.BusyBlockTime.TotalSeconds, 12])), blockTimes);
         }

@@ -39,5 +39,9 @@ internal enum Tactics
     /// <summary>As <see cref="Twins"/>, but with 64 twins a second.</summary>
     TwinFlood = 512,
 
+    /// <summary>All tactics that somebody has designed.</summary>
     All = 1023,
+
+    /// <summary>Each liar is an <see cref="Improviser"/>, and payments also enter at a node that is no sealer.</summary>
+    Improvised = 1024,
 }

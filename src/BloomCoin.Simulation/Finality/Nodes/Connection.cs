@@ -8,6 +8,7 @@ using BloomCoin.Peering.Gossip;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Relay;
+using BloomCoin.Peering.Relay.Blocks;
 using BloomCoin.Peering.Transactions;
 
 namespace BloomCoin.Simulation.Finality.Nodes;
@@ -18,25 +19,23 @@ internal sealed class Connection : RelayPeer, IPeerLink
 {
     private readonly Gateway _own, _other;
     private readonly PeerAccess _access;
-    private readonly bool _isOutbound;
 
     /// <summary>Each ends one request that has no answer yet.</summary>
     private readonly List<Action> _requests = [];
 
-    private Connection _back = null!;
+    private Connection _back;
     private TimeSpan _lastArrival;
     private object? _otherDefinition;
-    private Hash256? _announced;
-    private int _height;
 
     private Connection(Gateway own, Gateway other, bool isEncrypted, TimeSpan clockLead = default)
         : base(own, new SendLimits(own.PeerRates, own.Time))
     {
-        (_own, _other, _height) = (own, other, other.TipHeight);
+        (_own, _other, _back) = (own, other, this);
         (Id, EstablishedAt, Clock) = (Node.Links.NewConnectionId(), own.Time.GetTimestamp(), new PeerClock(own.Time));
         Key = isEncrypted ? Remote.NodeKey : null;
-        (Role, _access, _isOutbound) = (own.Keys.RoleOf(Key), AccessRules.Judge(own.Keys, Key), Node.Dials.Contains(Remote));
+        (Role, _access, IsOutbound) = (own.Keys.RoleOf(Key), AccessRules.Judge(own.Keys, Key), Node.Dials.Contains(Remote));
         Nonce = other.Silo.Nonce;
+        (Blocks, Payments) = (new BlockLink(this, own) { ClaimedHeight = (uint)other.Tip.Height }, new PaymentLink(this, own));
         Clock.Told((ulong)(other.Time.GetUtcNow() + clockLead).ToUnixTimeSeconds());
     }
 
@@ -58,9 +57,17 @@ internal sealed class Connection : RelayPeer, IPeerLink
 
     public PeerClock Clock { get; }
 
-    public PaymentLink Payments => field ??= new(this, _own);
+    /// <summary>The liar that speaks instead of the other side; null if a node does.</summary>
+    public IPuppeteer? Puppeteer { get; private init; }
 
-    public KnownHashes KnownBlocks { get; } = new(BlockSpread.MaxKnown);
+    /// <summary>Whether a node reads and writes at the other side.</summary>
+    public bool HasNode => !IsIdle && Puppeteer is null;
+
+    public BlockLink Blocks { get; }
+
+    public PaymentLink Payments { get; }
+
+    public bool IsOutbound { get; }
 
     public override Guid Id { get; }
 
@@ -70,7 +77,9 @@ internal sealed class Connection : RelayPeer, IPeerLink
 
     public override bool IsOpen => _own.Connections.Contains(this);
 
-    public override PeerRank Rank => PeerRanks.Of(Role, hasTrustedAddress: false, _isOutbound);
+    public override PeerRank Rank => PeerRanks.Of(Role, hasTrustedAddress: false, IsOutbound);
+
+    public override bool IsFullNode => !IsIdle;
 
     public override bool KnowsVotes => true;
 
@@ -79,7 +88,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
 
     public override object? OtherDefinition => _otherDefinition;
 
-    private string Name => field ??= Key?.ToString() ?? Remote.Name;
+    public string Name => field ??= Key?.ToString() ?? Remote.Name;
 
     private Silo Silo => _own.Silo;
 
@@ -95,15 +104,8 @@ internal sealed class Connection : RelayPeer, IPeerLink
         (ends[0]._back, ends[1]._back) = (ends[1], ends[0]);
         foreach (var end in ends)
         {
-            if (end._access == PeerAccess.None || end._back._access == PeerAccess.None)
-            {
-                end.Node.LastRefusal = end.World.Time.Elapsed;
-                continue;
-            }
-
-            end._own.Connections.Add(end);
-            end._own.Payments.Spread.Begin(end.Payments);
-            end.Silo.Begin(end.Greet);
+            if (end._access == PeerAccess.None || end._back._access == PeerAccess.None) end.Node.LastRefusal = end.World.Time.Elapsed;
+            else end.Begin();
         }
     }
 
@@ -111,69 +113,44 @@ internal sealed class Connection : RelayPeer, IPeerLink
     public static void OpenIdle(Gateway from, Gateway to, TimeSpan clockLead)
     {
         var nonce = (ulong)to.Silo.Process.World.Random.Next();
-        var end = new Connection(to, from, isEncrypted: true, clockLead) { IsIdle = true, Nonce = nonce };
-        end._back = end;
-        to.Connections.Add(end);
-        to.Payments.Spread.Begin(end.Payments);
+        new Connection(to, from, isEncrypted: true, clockLead) { IsIdle = true, Nonce = nonce }.Begin();
     }
 
-    public SyncPeer ToSyncPeer() => new(Address, Id, (uint)_height, _announced, Rank.IsTrusted())
+    /// <summary>Opens a further connection with a liar's key, on which the liar speaks itself.</summary>
+    public static void OpenPuppet(Gateway from, Gateway to, IPuppeteer liar)
     {
-        Name = Name,
-        IsChosen = Rank.IsChosen(),
-        OffersFastSync = true,
-    };
+        var end = new Connection(to, from, isEncrypted: true) { Puppeteer = liar };
+        if (end._access != PeerAccess.None) end.Begin();
+    }
+
+    public static byte[] Encode<TMessage>(scoped TMessage message)
+        where TMessage : IMessage, allows ref struct
+    {
+        var payload = new byte[message.Length];
+        message.Write(payload);
+        return payload;
+    }
 
     public void CheckDeadlines()
     {
         _own.Relay.Proofs.CheckDeadlines(this);
+        _own.Payments.RequestInventory(Payments);
         if (!_other.Silo.IsUp || _own.Keys.RoleOf(Key) != Role || AccessRules.Judge(_own.Keys, Key) != _access) Close();
     }
 
-    /// <summary>Sends a block, and returns whether the link has held.</summary>
-    public bool Push(Block block)
+    /// <summary>Lets a message of a liar arrive at once.</summary>
+    public void Inject(MessageType type, byte[] payload) => Silo.Begin(() => Receive(type, payload));
+
+    /// <summary>Closes the connection because of what the peer has done.</summary>
+    public void Disconnect(string detail)
     {
-        Send(MessageType.Block, to => to.OnBlock(block));
-        return IsOpen;
+        World.Story?.Tell(Silo.Process.Name, $"disconnects {Remote.Name}: {detail}");
+        Close();
     }
 
-    /// <summary>Sends the header of the tip.</summary>
-    public void Announce()
-    {
-        var tip = Silo.Writer.Tip;
-        Send(MessageType.Headers, to => to.OnAnnounced(tip.Hash, tip.Height));
-    }
-
-    public void AnnounceIfUnknown()
-    {
-        if (KnownBlocks.Add(Silo.Writer.Tip.Hash)) Announce();
-    }
-
-    public override void Send<TMessage>(scoped TMessage message)
-    {
-        var payload = new byte[message.Length];
-        message.Write(payload);
-        Send(TMessage.Type, payload);
-    }
+    public override void Send<TMessage>(scoped TMessage message) => Send(TMessage.Type, Encode(message));
 
     public override void Send(SharedMessage message) => Send(message.Type, message.Payload);
-
-    /// <summary>Sends a message. Its handler gets the other end.</summary>
-    public void Send(MessageType type, Func<Connection, Task> arrives, VoteKind? kind = null)
-    {
-        if (!IsOpen || IsIdle || Node.IsMute || !AccessRules.MaySend(type, _access, AccessRules.Judge(_own.Keys, Key))) return;
-        if (!_other.Silo.IsUp || Node.Links.Delay(Node.Number, Remote.Number, kind) is not { } delay)
-        {
-            Close();
-            return;
-        }
-
-        if (Node.Links.OnMessage?.Invoke(Node.Number, Remote.Number, type) == false) return;
-        var arrival = World.Time.Elapsed + delay;
-        if (kind is null) arrival = _lastArrival = arrival > _lastArrival ? arrival : _lastArrival;
-        if (AccessRules.MayReceive(type, _back._access))
-            _other.Silo.Process.After(arrival - World.Time.Elapsed, () => _ = _other.Silo.Try(() => arrives(_back)));
-    }
 
     public override double GetQueueLoad(int moreBytes) => 0;
 
@@ -183,21 +160,32 @@ internal sealed class Connection : RelayPeer, IPeerLink
 
     public override void NoteOtherDefinition() => _otherDefinition = new object();
 
-    Task<HeaderRange> IPeerLink.RequestHeaders(PeerSocket socket, int start, int count) => Ask(
-        MessageType.GetHeaders, MessageType.Headers,
-        () => new HeaderRange(start, Remote.Database.State.Best.Skip(start).Take(count).SelectMany(block => block.Header).ToArray()));
-
-    Task<BlockBatch> IPeerLink.RequestBlocks(PeerSocket socket, BlockRequest request) => Ask(
-        MessageType.GetBlocks, MessageType.Block,
-        () => BatchOf(Hash256.Split(request.Hashes).TakeWhile(Remote.Database.State.Blocks.ContainsKey)
+    public Task<BlockBatch> RequestBlocks(byte[] hashes) => Ask(
+        MessageType.GetBlocks, MessageType.Block, BlockBatch.Empty,
+        () => BatchOf(Hash256.Split(hashes).TakeWhile(Remote.Database.State.Blocks.ContainsKey)
             .Select(hash => Remote.Database.State.Blocks[hash].Stored.Block)));
+
+    Task<HeaderRange> IPeerLink.RequestHeaders(PeerSocket socket, int start, int count) => Ask(
+        MessageType.GetHeaders, MessageType.Headers, new HeaderRange(start, default), () => _other.ReadHeaders(start, count));
+
+    async Task<BlockBatch> IPeerLink.RequestBlocks(PeerSocket socket, BlockRequest request)
+    {
+        _own.SyncRequests.Add(request);
+        try
+        {
+            return await RequestBlocks(request.Hashes);
+        }
+        finally
+        {
+            _own.SyncRequests.Remove(request);
+        }
+    }
 
     Task IPeerLink.Note(PeerEvent what, int count) => Task.CompletedTask;
 
     Task IPeerLink.Disconnect(PeerSocket socket, PeerFault fault, string detail)
     {
-        World.Story?.Tell(Silo.Process.Name, $"disconnects {Remote.Name}: {detail}");
-        Close();
+        Disconnect(detail);
         return Task.CompletedTask;
     }
 
@@ -214,12 +202,22 @@ internal sealed class Connection : RelayPeer, IPeerLink
         where TMessage : IMessage<TMessage>, allows ref struct =>
         TMessage.TryRead(payload, out var message, out var violation) ? message : throw new FormatException($"{violation}");
 
-    private async Task Greet()
+    private void Begin()
+    {
+        _own.Connections.Add(this);
+        Silo.Begin(Greet);
+    }
+
+    private Task Greet()
     {
         _own.ReportSoon();
+        if (!IsOpen) return Task.CompletedTask;
         _own.Relay.OnEstablished(this);
-        Announce();
-        Payments.SendInventory(await Silo.Pool.GetInventory(int.MaxValue));
+        _own.Payments.OnEstablished(Payments);
+        if (_own.ReadHeaders(_own.Tip.Height, 1) is not { Count: 1 } tip) return Task.CompletedTask;
+        Blocks.Known.Add(BlockHeader.HashOf(tip[0]));
+        Blocks.SendHeaders(tip);
+        return Task.CompletedTask;
     }
 
     private void Close()
@@ -228,123 +226,230 @@ internal sealed class Connection : RelayPeer, IPeerLink
         {
             if (!end._own.Connections.Remove(end)) continue;
             end._own.Relay.Votes.OnEnded(end);
-            end._own.Payments.Spread.End(end.Payments);
+            end._own.Payments.OnEnded(end.Payments);
             end._own.ReportSoon();
             foreach (var fail in end._requests) end.Silo.Process.After(TimeSpan.Zero, fail);
         }
     }
 
-    private void Send(MessageType type, ReadOnlyMemory<byte> payload) =>
-        Send(type, to => to.Receive(type, payload.Span), type == MessageType.Votes ? (VoteKind)payload.Span[0] : null);
+    /// <summary>Sends a message. Its handler gets the other end.</summary>
+    private void Send(MessageType type, Func<Connection, Task> arrives, VoteKind? kind = null)
+    {
+        if (!IsOpen || IsIdle || Node.IsMute || !AccessRules.MaySend(type, _access, AccessRules.Judge(_own.Keys, Key))) return;
+        if (!_other.Silo.IsUp || Node.Links.Delay(Node.Number, Remote.Number, kind) is not { } delay)
+        {
+            Close();
+            return;
+        }
 
-    private Task<T> Ask<T>(MessageType request, MessageType reply, Func<T> read)
+        if (Node.Links.OnMessage?.Invoke(Node.Number, Remote.Number, type) == false) return;
+        var arrival = World.Time.Elapsed + delay;
+        if (kind is null) arrival = _lastArrival = arrival > _lastArrival ? arrival : _lastArrival;
+        if (AccessRules.MayReceive(type, _back._access))
+            _other.Silo.Process.After(arrival - World.Time.Elapsed, () => _ = _other.Silo.Try(() => arrives(_back)));
+    }
+
+    private void Send(MessageType type, ReadOnlyMemory<byte> payload)
+    {
+        if (Puppeteer is not null) Puppeteer.Hear(Inject, type, payload);
+        else Send(type, to => to.Receive(type, payload), type == MessageType.Votes ? (VoteKind)payload.Span[0] : null);
+    }
+
+    private Task<T> Ask<T>(MessageType request, MessageType reply, T nothing, Func<T> read)
     {
         var answer = new TaskCompletionSource<T>();
         _requests.Add(Fail);
         if (!IsOpen) Fail();
-        Send(request, asked =>
+        if (Puppeteer is null)
         {
-            var found = read();
-            asked.Send(reply, _ => Task.FromResult(_requests.Remove(Fail) && answer.TrySetResult(found)));
-            return Task.CompletedTask;
-        });
+            Send(request, asked =>
+            {
+                var found = read();
+                asked.Send(reply, _ => Complete(found));
+                return Task.CompletedTask;
+            });
+        }
+        else if (Puppeteer.PlanAnswer(request) is var (delay, isRefused))
+        {
+            Silo.Process.After(delay, () => _ = Complete(isRefused ? nothing : read()));
+        }
+
         return answer.Task;
+
+        Task Complete(T found) => Task.FromResult(_requests.Remove(Fail) && answer.TrySetResult(found));
 
         void Fail() => answer.TrySetException(new PeerUnavailableException("the connection has ended"));
     }
 
-    public Task Receive(MessageType type, ReadOnlySpan<byte> payload)
+    private Task Receive(MessageType type, ReadOnlyMemory<byte> payload)
     {
-        var relay = _own.Relay;
-        if (_own.Drops()) return Task.CompletedTask;
-        if (type == MessageType.Votes) relay.Votes.OnVotes(this, Read<VotesMessage>(payload));
-        if (type == MessageType.GetVotes) relay.Votes.OnQuestion(this, Read<GetVotesMessage>(payload));
-        if (type == MessageType.NeedBlock) relay.Votes.Requests.OnRequest(this, Read<NeedBlockMessage>(payload));
-        if (type == MessageType.Links) relay.Votes.Audience.Links.OnLinks(this, Read<LinksMessage>(payload));
-        if (type == MessageType.Approvals) relay.Approvals.OnApprovals(this, Read<ApprovalsMessage>(payload));
-        if (type == MessageType.Amendment) relay.Proofs.OnProof(this, Read<AmendmentMessage>(payload));
-        if (type == MessageType.GetAmendment) relay.Proofs.OnQuestion(this, Read<GetAmendmentMessage>(payload));
+        if (IsOpen || Puppeteer is null) Dispatch(type, payload.Span);
         return Task.CompletedTask;
     }
 
-    public async Task OnBlock(Block block)
+    private void Dispatch(MessageType type, ReadOnlySpan<byte> payload)
     {
-        AppendReport? report = null;
-        KnownBlocks.Add(block.Hash);
-        Clock.Announced(block.Header.Timestamp);
-        if (!_own.Drops()) await Silo.Try(async () => report = await Silo.Writer.Offer(BatchOf([block]), Id));
-        if (report?.Refusal?.Kind == RefusalKind.UnknownSealer) NoteOtherDefinition();
-        if (report is not { Refusal: null }) await OnAnnounced(block.Hash, _height);
-    }
-
-    public Task OnAnnounced(Hash256 block, int height)
-    {
-        KnownBlocks.Add(block);
-        (_announced, _height) = (block, Math.Max(_height, height));
-        _own.ReportSoon();
-        return Task.CompletedTask;
+        var (votes, payments) = (_own.Relay, _own.Payments);
+        switch (type)
+        {
+            case MessageType.Block:
+                _own.Blocks.OnBlock(Blocks, Read<BlockMessage>(payload));
+                break;
+            case MessageType.Headers:
+                _own.Blocks.OnAnnounced(Blocks, Read<HeadersMessage>(payload));
+                break;
+            case MessageType.Tx:
+                payments.OnTransaction(Payments, Read<TxMessage>(payload));
+                break;
+            case MessageType.NotFound:
+                payments.OnNotFound(Payments, Read<NotFoundMessage>(payload).Hashes);
+                break;
+            case MessageType.Mempool when !payload.IsEmpty:
+                payments.OnInventory(Payments, Read<MempoolMessage>(payload).Txids);
+                break;
+            case MessageType.Mempool:
+                Silo.Begin(Payments.ServeInventory);
+                break;
+            case var _ when _own.Drops():
+                break;
+            case MessageType.GetTx:
+                var txids = Read<GetTxMessage>(payload).Txids.Bytes.ToArray();
+                _ = Silo.Try(() => Payments.Serve(txids));
+                break;
+            case MessageType.Votes:
+                votes.Votes.OnVotes(this, Read<VotesMessage>(payload));
+                break;
+            case MessageType.GetVotes:
+                votes.Votes.OnQuestion(this, Read<GetVotesMessage>(payload));
+                break;
+            case MessageType.NeedBlock:
+                votes.Votes.Requests.OnRequest(this, Read<NeedBlockMessage>(payload));
+                break;
+            case MessageType.Links:
+                votes.Votes.Audience.Links.OnLinks(this, Read<LinksMessage>(payload));
+                break;
+            case MessageType.Approvals:
+                votes.Approvals.OnApprovals(this, Read<ApprovalsMessage>(payload));
+                break;
+            case MessageType.Amendment:
+                votes.Proofs.OnProof(this, Read<AmendmentMessage>(payload));
+                break;
+            case MessageType.GetAmendment:
+                votes.Proofs.OnQuestion(this, Read<GetAmendmentMessage>(payload));
+                break;
+            default:
+                throw new ArgumentOutOfRangeException(nameof(type), type, "is not simulated");
+        }
     }
 }
 
-/// <summary>Carries MEMPOOL, GET_TX, TX and NOT_FOUND over one end of a connection.</summary>
+/// <summary>One end of a connection as a peer of the relay of blocks. Memory and scores are not simulated.</summary>
+internal sealed class BlockLink(Connection connection, Gateway gateway) : BlockPeer(connection)
+{
+    private readonly List<Task> _asked = [];
+
+    public override string Address => connection.Address;
+
+    public override bool IsOutbound => connection.IsOutbound;
+
+    public override bool IsSending => false;
+
+    public override uint ClaimedHeight { get; set; }
+
+    public override PeerClock Clock => connection.Clock;
+
+    public override PeerMerits Merits { get; } = new(gateway.Time);
+
+    public override SyncPeer Describe(uint height, Hash256? announced) => new(Address, Link.Id, height, announced, Link.Rank.IsTrusted())
+    {
+        Name = connection.Name,
+        IsChosen = Link.Rank.IsChosen(),
+        OffersFastSync = true,
+    };
+
+    public override BlockArrival Match(Hash256 hash, BlockMessage block) => gateway.Drops() ? BlockArrival.OverLimit : BlockArrival.Pushed;
+
+    public override bool TryPush(Hash256 hash, byte[] block)
+    {
+        if (!Link.Limits.TryTake(MessageType.Block)) return false;
+        Link.Send(new BlockMessage(block));
+        return true;
+    }
+
+    public override bool TryAsk(Hash256 announced, out Task<BlockBatch> answer)
+    {
+        _asked.RemoveAll(one => one.IsCompleted);
+        var mayAsk = _asked.Count < BlockSources<BlockPeer>.MaxUnanswered;
+        _asked.Add(answer = mayAsk ? connection.RequestBlocks(announced.ToArray()) : Task.FromResult(BlockBatch.Empty));
+        return mayAsk;
+    }
+
+    public override bool TryBeginValidation(int length) => true;
+
+    public override void EndValidation(int length)
+    {
+    }
+
+    public override void Note(PeerEvent what, int count)
+    {
+    }
+
+    public override void Punish(string reason) => connection.Disconnect(reason);
+}
+
+/// <summary>One end of a connection as a peer of the relay of payments. It also answers the other end's requests.</summary>
 internal sealed class PaymentLink(Connection connection, Gateway gateway) : TransactionPeer(connection.Limits, gateway.Time)
 {
     public override Guid Connection => connection.Id;
 
     public override bool IsOpen => connection.IsOpen;
 
-    public override RelayPace Pace => gateway.Network.MinBlockTime is null ? RelayPace.WithWindow(Rank) : RelayPace.WithFastBlocks(Rank);
+    public override PeerRank Rank => connection.Rank;
+
+    public override RelayRates Pace => gateway.Network.MinBlockTime is null ? RelayRates.WithWindow(Rank) : RelayRates.WithFastBlocks(Rank);
 
     public override Hash256? Key => connection.Key;
 
     public override IReadOnlySet<Hash256>? Links => connection.Links;
 
-    private PaymentRelay Relay => gateway.Payments;
+    public override ReceiveLimits Received { get; } = new RandomLimits(gateway.Drops);
 
-    public override void Push(ReadOnlyMemory<byte> transaction) => connection.Send(
-        MessageType.Tx,
-        to => Transaction.TryParse(transaction, out var pushed, out _) && !gateway.Drops()
-            ? to.Payments.OnTransaction(pushed.Id.ToArray(), transaction)
-            : Task.CompletedTask);
+    public override bool IsBetweenSealers => connection.IsBetweenSealers;
 
-    public override void Announce(byte[] txids) => connection.Send(MessageType.Mempool, to => to.Payments.OnInventory(txids));
+    public override bool HasMempool => !connection.IsIdle;
 
-    public override void Request(byte[] txids) => connection.Send(MessageType.GetTx, to => to.Payments.OnRequest(txids));
+    public override uint ClaimedHeight => connection.Blocks.ClaimedHeight;
 
-    private Task OnInventory(byte[] txids)
+    public override void Push(ReadOnlyMemory<byte> transaction) => connection.Send(new TxMessage(transaction.Span));
+
+    public override void Announce(byte[] txids) => connection.Send(new MempoolMessage(new HashList(txids)));
+
+    public override void Request(byte[] txids) => connection.Send(new GetTxMessage(new HashList(txids)));
+
+    public async Task ServeInventory()
     {
-        foreach (var txid in Hash256.Split(txids)) Known.Add(txid);
-        if (txids.Length == 0) OnAcknowledged();
-        else if (gateway.Drops()) Relay.Requests.Acknowledge(this, txids.Length / Hash256.Length);
-        else Relay.Requests.Announced(this, txids);
-        Relay.SendDue();
-        return Task.CompletedTask;
+        gateway.Payments.OnRequest(this);
+        gateway.Payments.AnswerWithInventory(this, await gateway.Silo.Pool.GetInventory(MempoolMessage.MaxCount));
     }
 
-    private async Task OnRequest(byte[] txids)
+    public async Task Serve(byte[] txids)
     {
-        if (gateway.Drops()) return;
-        foreach (var txid in txids.Chunk(Hash256.Length))
-        {
-            var held = (await gateway.Silo.Pool.Find(txid, int.MaxValue)).Found.Split();
-            if ((held is [var pending] ? pending : Relay.Rivals.Find(new Hash256(txid))) is { } transaction)
-                connection.Send(MessageType.Tx, to => to.Payments.OnTransaction(txid, transaction));
-            else
-                connection.Send(MessageType.NotFound, to => Task.FromResult(to.Payments.Relay.Requests.Missing(to.Payments, txid)));
-        }
+        gateway.Payments.OnRequest(this);
+        var answer = await gateway.Silo.Pool.Find(txids, int.MaxValue);
+        var rivals = Hash256.Split(answer.Missing).Select(txid => (Txid: txid, Bytes: gateway.Payments.Rivals.Find(txid))).ToList();
+        foreach (var transaction in answer.Found.Split()) Push(transaction);
+        foreach (var rival in rivals.Where(one => one.Bytes is not null)) Push(rival.Bytes!.Value);
+        if (Hash256.Join([.. rivals.Where(one => one.Bytes is null).Select(one => one.Txid)]) is { Length: > 0 } missing)
+            connection.Send(new NotFoundMessage(MessageType.Tx, new HashList(missing)));
     }
 
-    private async Task OnTransaction(byte[] txid, ReadOnlyMemory<byte> transaction)
+    protected override void SendInventoryRequest() => connection.Send(MempoolMessage.Request);
+
+    /// <summary>Drops messages by chance, as a gateway does with those over a limit.</summary>
+    private sealed class RandomLimits(Func<bool> drops) : ReceiveLimits
     {
-        var isRequested = Relay.Requests.Deliver(this, txid);
-        if (!Relay.Spread.NoteSender(new Hash256(txid), this) && !isRequested) return;
-        var isJudged = await gateway.Silo.Try(async () =>
-        {
-            var outcome = (await gateway.Silo.Pool.Submit(TransactionBatch.Of([transaction]), Connection)).Verdicts[0].Outcome;
-            if (outcome is SubmitOutcome.Accepted or SubmitOutcome.AlreadyHeld or SubmitOutcome.Confirmed)
-                Relay.Requests.Complete(txid, isNew: outcome == SubmitOutcome.Accepted);
-            else Relay.Requests.Retry(txid, isInvalid: outcome == SubmitOutcome.Invalid);
-        });
-        if (!isJudged) Relay.Requests.Postpone(txid);
+        public override bool Admits(MessageType type) => !drops();
+
+        public override bool AdmitsPush() => !drops();
     }
 }

@@ -3,7 +3,6 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Ledger.Blocks;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Gossip;
@@ -11,7 +10,9 @@ using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Outbound;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Relay;
+using BloomCoin.Peering.Relay.Blocks;
 using BloomCoin.Peering.Transactions;
+using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Simulation.Finality.Nodes;
 
@@ -51,22 +52,26 @@ internal sealed class Links
 }
 
 /// <summary>A gateway without sockets. It hosts the node's own relays, and reports its peers to the node's own sync.</summary>
-internal sealed class Gateway : IRelayHost
+internal sealed class Gateway : IRelayHost, IBlockHost, ITransactionHost
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     private readonly SiloAddress _address;
     private readonly Dictionary<Machine, Dialler> _diallers = [];
+    private readonly Signal _changed = new();
     private NetworkKeys _keys = new(null, 0);
-    private bool _isReportDue, _hasMissedTip;
 
     public Gateway(Silo silo, int number)
     {
         (Silo, _address) = (silo, SiloAddress.New(IPAddress.Loopback, number, generation: 0));
-        (Payments, PeerRates, Relay) = (new PaymentRelay(silo), MessageRates.Of(Network), new FinalityRelay(this));
+        Tip.MoveTo(silo.Writer.Tip.Height, silo.Writer.Tip.Hash);
+        (Log, PeerRates, Relay) = (new FailureLog(silo.Note), MessageRates.Of(Network), new FinalityRelay(this));
+        Blocks = new BlockRelay(this, this, Relay.Votes.Audience, GossipStrategies.DefaultFanout);
+        Payments = new TransactionRelay(this, this, bandwidth: 0);
+        foreach (var loop in Payments.Run(CancellationToken.None)) silo.Begin(() => loop);
         silo.Every(VoteRelay.Period, Relay.Votes.Refresh);
         silo.Every(Second, Beat);
-        silo.Every(2 * Second, Report);
+        silo.Begin(RunHeartbeat);
         silo.Begin(FollowDefinition);
     }
 
@@ -74,7 +79,12 @@ internal sealed class Gateway : IRelayHost
 
     public FinalityRelay Relay { get; }
 
-    public PaymentRelay Payments { get; }
+    public BlockRelay Blocks { get; }
+
+    public TransactionRelay Payments { get; }
+
+    /// <summary>The requests of the sync for blocks that have no answer yet.</summary>
+    public List<BlockRequest> SyncRequests { get; } = [];
 
     public List<Connection> Connections { get; } = [];
 
@@ -88,14 +98,25 @@ internal sealed class Gateway : IRelayHost
 
     public SeenVotes Seen => field ??= new(Time);
 
-    public int TipHeight => Silo.Writer.Tip.Height;
+    public Random Random => World.Random;
+
+    public ILogger Log { get; }
+
+    public TipView Tip { get; } = new();
+
+    public Task Redefined { get; private set; } = Task.CompletedTask;
 
     public VoteScope? Finality { get; set; }
 
-    public NetworkKeys Keys => NetworkKeys.FinalHeightOf(Network.Definition, TipHeight, Finality?.FinalHeight) is var height
+    public NetworkKeys Keys => NetworkKeys.FinalHeightOf(Network.Definition, Tip.Height, Finality?.FinalHeight) is var height
         && height == _keys.FinalHeight && ReferenceEquals(_keys.Network, Network.Definition)
             ? _keys
             : _keys = new NetworkKeys(Network.Definition, height);
+
+    IEnumerable<BlockPeer> IBlockHost.Peers => Connections.ConvertAll(peer => peer.Blocks);
+
+    IEnumerable<BlockPeer> IBlockHost.KnownPeers =>
+        Connections.FindAll(peer => peer.IsOutbound || peer.Key is not null).ConvertAll(peer => peer.Blocks);
 
     private Machine Node => Silo.Machine;
 
@@ -106,42 +127,23 @@ internal sealed class Gateway : IRelayHost
 
     public bool Drops() => World.Chance(Node.Links.DropRate);
 
-    public void OnTip(TipChange change)
+    public void OnTip(TipNews news)
     {
-        _hasMissedTip = Drops();
-        if (_hasMissedTip) return;
-        var tip = change.Blocks[^1].Hash;
-        var hearing = Relay.Votes.Audience.FindHearing(change.Source);
-        foreach (var peer in hearing.Cast<Connection>())
-            Relay.Votes.Audience.Links.Postpone(peer, change.To, () => peer.AnnounceIfUnknown());
-        var peers = Connections.Where(peer => peer.Id != change.Source && !hearing.Contains(peer))
-            .Where(peer => peer.KnownBlocks.Add(tip) || change.IsByVotes).ToList();
-        new BlockSpread(Math.Max(GossipStrategies.DefaultFanout, peers.Count(peer => peer.Links is not null)), World.Random).Send(
-            [.. peers], peer => change is { Blocks: [var block], IsByVotes: false } && peer.Push(block.Block), peer => peer.Announce());
+        Blocks.OnTip(news);
+        Payments.Announcer.OnTip(news);
     }
 
-    /// <summary>Reports the peers to the sync without waiting for the next heartbeat.</summary>
-    public void ReportSoon()
-    {
-        if (!_isReportDue) Silo.Begin(Report);
-        _isReportDue = true;
-    }
+    public HeaderRange ReadHeaders(int start, int count) =>
+        new(start, Silo.Database.State.Best.Skip(start).Take(count).SelectMany(block => block.Header).ToArray());
+
+    public void ReportSoon() => _changed.Set();
 
     public void RefreshSoon() => Silo.Begin(Relay.Votes.Refresh);
 
     /// <remarks>Nobody forges a signature here, and verifying them would take most of the time.</remarks>
     bool IRelayHost.Verifies(Hash256 key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature) => true;
 
-    void IRelayHost.LogVotesUnavailable(Exception failure) => Silo.Note(failure);
-
-    void IRelayHost.LogAmendmentsUnavailable(Exception failure) => Silo.Note(failure);
-
-    Task<RelayView> IRelayHost.ReadView()
-    {
-        var view = Silo.Voting.GetView();
-        return Task.FromResult(new RelayView(
-            view.Scope, view.Greeting, view.IsTipFinal, view.NeedsBlock, view.NeedsProof, view.ProposalsVersion, view.BlockRequest));
-    }
+    Task<FinalityView> IRelayHost.ReadView() => Task.FromResult(Silo.Voting.GetView());
 
     Task<Proposal[]> IRelayHost.ReadProposals() => Task.FromResult(Silo.Amending?.GetView().Open ?? []);
 
@@ -164,27 +166,26 @@ internal sealed class Gateway : IRelayHost
 
     Task<int?> IRelayHost.FindMissing(int from) => Silo.Voting.FindMissing(from);
 
-    private Task Beat()
-    {
-        foreach (var peer in Connections.ToList()) peer.CheckDeadlines();
-        foreach (var dialler in Diallers) dialler.DialIfDue();
-        foreach (var peer in Connections.FindAll(_ => _hasMissedTip)) peer.Announce();
-        foreach (var peer in Connections.FindAll(peer => peer.Links is not null)) peer.AnnounceIfUnknown();
-        _hasMissedTip = false;
-        Relay.Beat();
-        Payments.SendDue();
-        return Task.CompletedTask;
-    }
+    BlockPeer? IBlockHost.Find(Guid connection) => Connections.Find(peer => peer.Id == connection)?.Blocks;
 
-    private Task Report()
+    bool IBlockHost.IsRequestedBySync(Hash256 block) => SyncRequests.Exists(request => Hash256.Split(request.Hashes).Contains(block));
+
+    void IBlockHost.ReportCaughtUp(BlockPeer peer) => ReportSoon();
+
+    Task<AppendReport> IBlockHost.Offer(BlockBatch block, Hash256 hash, BlockPeer source) => Silo.Writer.Offer(block, source.Link.Id);
+
+    Task<ChainTip> IBlockHost.ReadTip() => Task.FromResult(Silo.Writer.Tip);
+
+    Task<HeaderRange> IBlockHost.ReadHeader(int height) => Task.FromResult(ReadHeaders(height, 1));
+
+    Task<int> IBlockHost.ReportToSync(IEnumerable<SyncPeer> peers)
     {
-        _isReportDue = false;
         var sealers = Connections.Where(one => one.Role == KeyRole.Sealer && Time.GetElapsedTime(one.EstablishedAt) >= DuplicateKey.Overlap)
             .Select(one => (one.Key!.Value, one.Nonce));
         var leads = Connections.Where(one => one.Role != KeyRole.Stranger).DistinctBy(one => (one.Key, one.Nonce))
             .Select(one => new PeerLead(one.Key, one.Clock.CertainLead!.Value)).ToList();
         var missesPeers = Diallers.Exists(dialler => !dialler.IsConnected);
-        Silo.Report(new GatewayPeers(_address, [.. Connections.Where(peer => !peer.IsIdle).Select(peer => peer.ToSyncPeer())])
+        Silo.Report(new GatewayPeers(_address, [.. peers])
         {
             IsDialling = Diallers.Exists(dialler => !dialler.Policy.WasTried),
             MissesPeers = missesPeers,
@@ -192,21 +193,49 @@ internal sealed class Gateway : IRelayHost
             Dialled = [.. Diallers.Select(dialler => dialler.Describe())],
             IsKeyShared = DuplicateKey.Find(sealers, Node.NodeKey, Silo.Nonce, Time.GetUtcNow()).Any(key => key.MustYield),
             IsClockAhead = ClockDifference.StopsSealer(
-                leads, Network.Rules.MaxSecondsAhead * Second, SealerList.At(Network.Definition!, TipHeight + 1)),
+                leads, Network.Rules.MaxSecondsAhead * Second, SealerList.At(Network.Definition!, Tip.Height + 1)),
             IsBlockRequested = Relay.Votes.Requests.IsBlockRequested,
         });
+        return Task.FromResult(Tip.Height);
+    }
+
+    Task<SubmitReport> ITransactionHost.Submit(TransactionBatch transactions, Guid source) => Silo.Pool.Submit(transactions, source);
+
+    Task<byte[]> ITransactionHost.FindUnknown(byte[] txids) => Silo.Pool.FindUnknown(txids);
+
+    Task<byte[]> ITransactionHost.GetInventory(int count) => Silo.Pool.GetInventory(count);
+
+    private Task Beat()
+    {
+        foreach (var peer in Connections.ToList()) peer.CheckDeadlines();
+        foreach (var dialler in Diallers) dialler.DialIfDue();
+        Blocks.Beat();
+        Relay.Beat();
+        Payments.Beat();
         return Task.CompletedTask;
+    }
+
+    private async Task RunHeartbeat()
+    {
+        while (Silo.Process.IsAlive)
+        {
+            await Silo.Try(Blocks.Heartbeat.Report);
+            await _changed.Wait(SyncHeartbeat.Period, Time, CancellationToken.None);
+        }
     }
 
     private async Task FollowDefinition()
     {
         while (Silo.Process.IsAlive)
         {
-            await Network.Redefined;
+            await (Redefined = AwaitDefinition());
             Relay.OnRedefined();
             foreach (var dialler in Diallers) dialler.OnRedefined();
             ReportSoon();
         }
+
+        // A wait with a timeout for the network's own task would continue on the thread pool.
+        async Task AwaitDefinition() => await Network.Redefined;
     }
 }
 
@@ -236,7 +265,7 @@ internal sealed class Dialler(Gateway gateway, Machine peer)
         else if (isDue) Pause(connected: TimeSpan.Zero);
     }
 
-    public DialledPeer Describe() => new(peer.Address, IsConnected ? _held!.ToSyncPeer().Name : null);
+    public DialledPeer Describe() => new(peer.Address, IsConnected ? _held!.Name : null);
 
     public void OnRedefined()
     {
@@ -245,7 +274,7 @@ internal sealed class Dialler(Gateway gateway, Machine peer)
     }
 
     /// <remarks>Two nodes that dial each other share one link, which halves the cost of a mesh.</remarks>
-    private Connection? FindConnection() => gateway.Connections.Find(connection => connection.Remote == peer && !connection.IsIdle);
+    private Connection? FindConnection() => gateway.Connections.Find(connection => connection.Remote == peer && connection.HasNode);
 
     private void Pause(TimeSpan connected) => _due = World.Time.Elapsed + Policy.EndAttempt(connected);
 
@@ -254,40 +283,5 @@ internal sealed class Dialler(Gateway gateway, Machine peer)
         var running = peer.Links.Silos.FindAll(silo => silo.Machine == peer && silo is { IsUp: true, Process.IsPaused: false });
         if (running.Count > 0 && peer.Links.Delay(gateway.Silo.Machine.Number, peer.Number, null) is not null)
             Connection.Open(gateway, World.Pick(World.Pick(running).Gateways));
-    }
-}
-
-/// <summary>Connects the node's own announcing and requesting of transactions to a silo's mempool.</summary>
-internal sealed class PaymentRelay
-{
-    private readonly Silo _silo;
-    private Task _asking = Task.CompletedTask;
-
-    public PaymentRelay(Silo silo)
-    {
-        var time = silo.Process.Time;
-        (_silo, Requests) = (silo, new TransactionRequests(async txids => await silo.Pool.FindUnknown(txids), time));
-        Spread = new TransactionSpread(MempoolMessage.MaxCount, new AnnouncementBudget(bandwidth: 0, time), time);
-    }
-
-    public TransactionSpread Spread { get; }
-
-    public TransactionRequests Requests { get; }
-
-    public RivalTransactions Rivals { get; } = new();
-
-    public void OnNews(TransactionNews news)
-    {
-        if (news.Rivals is { } rivals) Rivals.Add(rivals.Split());
-        Spread.Add(news.Txids, news.Source, news.Again, news.Pushable?.Split());
-        Spread.Announce();
-    }
-
-    /// <summary>Sends the announcements and requests that are due.</summary>
-    public void SendDue()
-    {
-        Requests.Expire();
-        Spread.Announce();
-        if (_asking.IsCompleted) _asking = _silo.Try(Requests.AskForNew);
     }
 }

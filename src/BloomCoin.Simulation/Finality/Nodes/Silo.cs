@@ -224,7 +224,8 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         await Process.Delay(Process.World.Between(0, 0.001));
         OnTip();
         Machine.Links.OnTip?.Invoke(this);
-        foreach (var gateway in Gateways) gateway.OnTip(change);
+        var news = change.ToNews();
+        Push(gateway => gateway.OnTip(news));
     }
 
     void IReplicaHost.PublishFinality(FinalityChange change)

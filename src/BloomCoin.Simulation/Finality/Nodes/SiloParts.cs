@@ -103,6 +103,21 @@ internal sealed class StoryLog(VirtualProcess process, Database database) : ILog
     }
 }
 
+/// <summary>Passes on the exceptions that the relays log, whatever their level.</summary>
+internal sealed class FailureLog(Action<Exception> note) : ILogger
+{
+    public bool IsEnabled(LogLevel logLevel) => true;
+
+    public IDisposable? BeginScope<TState>(TState state)
+        where TState : notnull => null;
+
+    public void Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
+        if (exception is not null) note(exception);
+    }
+}
+
 /// <summary>A meter that nobody reads. It is disposed at once, so that it keeps no node in memory.</summary>
 internal sealed class NoMeters : IMeterFactory
 {

@@ -1,0 +1,107 @@
+using System.Runtime.CompilerServices;
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Peering.Gossip;
+using BloomCoin.Peering.Protocol;
+
+namespace BloomCoin.Peering.Relay.Blocks;
+
+/// <summary>An established connection, as the <see cref="BlockRelay"/> uses it, with the relay's state of it. Thread-safe.</summary>
+public abstract class BlockPeer(RelayPeer link)
+{
+    private StrongBox<Hash256>? _announced;
+    private int _valid;
+
+    public RelayPeer Link => link;
+
+    /// <summary>The peer's name in the log.</summary>
+    public abstract string Address { get; }
+
+    /// <summary>True if this node opened the connection.</summary>
+    public abstract bool IsOutbound { get; }
+
+    /// <summary>True while a frame is arriving.</summary>
+    public abstract bool IsSending { get; }
+
+    /// <summary>The greatest height that the peer has claimed, in its VERSION or by announcing a block. Not verified.</summary>
+    public abstract uint ClaimedHeight { get; set; }
+
+    /// <summary>The peer's clock; null unless the peer is chosen.</summary>
+    public abstract PeerClock? Clock { get; }
+
+    public abstract PeerMerits Merits { get; }
+
+    /// <summary>Blocks that the peer has.</summary>
+    public KnownHashes Known { get; } = new(BlockSpread.MaxKnown);
+
+    /// <summary>The sealer of the last block from a chosen peer that this node's definition does not know; null if there is none.</summary>
+    public UnknownSealer? UnknownSealer { get; internal set; }
+
+    /// <summary>The last block that the peer announced or pushed; null before the first.</summary>
+    public Hash256? Announced
+    {
+        get => Volatile.Read(ref _announced)?.Value;
+        internal set
+        {
+            Volatile.Write(ref _announced, value is { } hash ? new StrongBox<Hash256>(hash) : null);
+            Merits.AnnouncedBlock();
+        }
+    }
+
+    /// <summary>Describes the peer for the sync.</summary>
+    public abstract SyncPeer Describe(uint height, Hash256? announced);
+
+    /// <summary>Gives a block to the request that waits for it, or else counts it against the peer's limit.</summary>
+    public abstract BlockArrival Match(Hash256 hash, BlockMessage block);
+
+    /// <summary>Sends a block. Returns false if the connection or the gateway has no room for it.</summary>
+    public abstract bool TryPush(Hash256 hash, byte[] block);
+
+    /// <summary>
+    /// Requests a block that the peer has announced. Returns false if the peer does not accept a request now, or has left
+    /// <see cref="BlockSources{TPeer}.MaxUnanswered"/> of them unanswered.
+    /// </summary>
+    public abstract bool TryAsk(Hash256 announced, out Task<BlockBatch> answer);
+
+    /// <summary>Reserves memory for a block of the peer while the chain validates it.</summary>
+    public abstract bool TryBeginValidation(int length);
+
+    public abstract void EndValidation(int length);
+
+    /// <summary>Reports events that change the peer's score (spec/wire-protocol 7.1).</summary>
+    public abstract void Note(PeerEvent what, int count);
+
+    /// <summary>Penalises the peer for an invalid block, and closes the connection.</summary>
+    public abstract void Punish(string reason);
+
+    public void SendHeaders(HeaderRange range) => link.Send(new HeadersMessage((uint)range.Start, new HeaderList(range.Blob.Span)));
+
+    /// <summary>Credits the peer with a new valid block. Fast blocks are reported in groups, because a report takes two calls.</summary>
+    internal void NoteValid(int together)
+    {
+        if (Interlocked.Increment(ref _valid) % together == 0) Note(PeerEvent.ValidBlock, together);
+    }
+}
+
+/// <summary>Why a block has arrived.</summary>
+public enum BlockArrival
+{
+    Requested,
+    Pushed,
+
+    /// <summary>The peer has pushed more blocks than it may.</summary>
+    OverLimit,
+}
+
+/// <summary>The sealer of a refused block.</summary>
+/// <param name="Key">Its public key.</param>
+/// <param name="Height">The height for which it sealed the block.</param>
+/// <param name="At">The timestamp of the refusal.</param>
+public sealed record UnknownSealer(Hash256 Key, int Height, long At)
+{
+    /// <summary>Reads the sealer of a block; null if the block names none.</summary>
+    public static UnknownSealer? Of(ReadOnlyMemory<byte> bytes, long now) =>
+        Block.TryParse(bytes, out var block, out _) && block.Transactions.Count > 0
+            ? new UnknownSealer(block.Sealer, (int)Math.Min(block.Transactions[0].Inputs[0].Spends.Index, int.MaxValue), now)
+            : null;
+}

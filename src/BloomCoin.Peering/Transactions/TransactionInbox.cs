@@ -1,0 +1,150 @@
+using System.Diagnostics;
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Peering.Relay;
+
+namespace BloomCoin.Peering.Transactions;
+
+/// <summary>
+/// Collects the transactions of all peers and submits them to the mempool in batches. A batch costs one grain call and one write, and its
+/// signatures are checked on all cores.
+/// </summary>
+/// <remarks>
+/// Three queues take turns: trusted and outbound peers, what was requested from strangers, and what they send unasked. While a peer's line
+/// is full, nothing more is requested from it, so a backlog waits at the peers.
+/// </remarks>
+/// <param name="context">What the gateway's relays share.</param>
+/// <param name="host">The mempool.</param>
+/// <param name="requests">The requests for announced transactions.</param>
+/// <param name="madeRoom">Called after the mempool has judged a batch.</param>
+public sealed class TransactionInbox(IRelayContext context, ITransactionHost host, TransactionRequests requests, Action madeRoom)
+{
+    /// <summary>The number of transactions for which a batch waits. It takes more if more are pending, up to the maximum.</summary>
+    public const int Enough = 100, MaxBatch = 500;
+
+    /// <summary>The size at which a batch is full, in bytes. Its last transaction may exceed it.</summary>
+    public const int MaxBatchBytes = 1024 * 1024;
+
+    private readonly Lock _lock = new();
+    private readonly ArrivalQueue _chosen = new(Bounds.InboxOfOthers);
+    private readonly ArrivalQueue _requested = new(Bounds.InboxOfStrangers), _unasked = new(Bounds.InboxOfStrangers);
+    private readonly Signal _arrived = new(), _full = new();
+    private readonly OncePerMinute _logDropped = new(context.Time);
+    private int _turn;
+    private long _dropped, _logged;
+
+    /// <summary>The pending transactions and their size.</summary>
+    public (int Count, int Bytes) Waiting
+    {
+        get
+        {
+            lock (_lock) return (_chosen.Count + _requested.Count + _unasked.Count, _chosen.Bytes + _requested.Bytes + _unasked.Bytes);
+        }
+    }
+
+    /// <summary>The number of transactions dropped since the start because too many were pending.</summary>
+    public long Dropped
+    {
+        get
+        {
+            lock (_lock) return _dropped;
+        }
+    }
+
+    private bool HasEnough => Waiting is { Count: >= Enough } or { Bytes: >= MaxBatchBytes };
+
+    /// <summary>Returns whether more transactions may be requested from a peer.</summary>
+    public bool HasRoomFor(TransactionPeer peer)
+    {
+        lock (_lock) return QueueOf(peer.Rank, isRequested: true).HasRoom(peer.Party);
+    }
+
+    /// <summary>Adds a transaction. Returns false if too many are pending and it was dropped.</summary>
+    public bool TryAdd(TransactionPeer peer, Transaction transaction, bool isRequested = false)
+    {
+        lock (_lock)
+        {
+            if (!QueueOf(peer.Rank, isRequested).TryAdd(peer, transaction, isRequested))
+            {
+                _dropped++;
+                return false;
+            }
+
+            if (HasEnough) _full.Set();
+        }
+
+        _arrived.Set();
+        return true;
+    }
+
+    public async Task Run(CancellationToken stopping)
+    {
+        var interval = new BatchInterval(context.Time, context.HasFastBlocks);
+        while (true)
+        {
+            await _arrived.Wait(stopping);
+            if (Waiting.Count == 0) continue;   // they were part of the last batch
+
+            if (interval.Begin() is { Ticks: > 0 } wait) await _full.Wait(wait, context.Time, stopping);
+            while (await SubmitNext())
+            {
+            }
+        }
+    }
+
+    /// <summary>Submits the next batch. Returns false if nothing is pending.</summary>
+    public async Task<bool> SubmitNext()
+    {
+        var batch = TakeBatch();
+        LogDropped();
+        if (batch.Count == 0) return false;
+        using var span = Instrumentation.StartTrace("bloom.transactions.received", ActivityKind.Consumer);
+        span?.SetTag("bloom.transactions", batch.Count);
+        try
+        {
+            var source = batch.TrueForAll(arrival => arrival.Peer == batch[0].Peer) ? batch[0].Peer.Connection : Guid.Empty;
+            var report = await host.Submit(TransactionBatch.Of(batch.Select(arrival => arrival.Transaction.Bytes)), source);
+            foreach (var (arrival, verdict) in batch.Zip(report.Verdicts))
+            {
+                var txid = arrival.Transaction.Id.ToArray();
+                if (verdict.Outcome is SubmitOutcome.Accepted or SubmitOutcome.AlreadyHeld or SubmitOutcome.Confirmed)
+                    requests.Complete(txid, isNew: verdict.Outcome == SubmitOutcome.Accepted);
+                else requests.Retry(txid, isInvalid: verdict.Outcome == SubmitOutcome.Invalid);
+                arrival.Peer.OnJudged(arrival.Transaction.Id, verdict);
+            }
+
+            madeRoom();
+            context.Log.TransactionsJudged(batch.Count, report.Verdicts.Count(verdict => verdict.Outcome == SubmitOutcome.Accepted));
+        }
+        catch (Exception exception)
+        {
+            span.Fail(exception);
+            context.Log.MempoolUnavailable(exception);
+            foreach (var arrival in batch) requests.Postpone(arrival.Transaction.Id.ToArray());
+        }
+
+        return true;
+    }
+
+    private List<Arrival> TakeBatch()
+    {
+        using var locked = _lock.EnterScope();
+        if (Waiting.Count == 0) return [];
+        ReadOnlySpan<ArrivalQueue> queues = [_chosen, _requested, _unasked];
+        do _turn = (_turn + 1) % queues.Length;
+        while (queues[_turn].Count == 0);
+        var batch = queues[_turn].Take(MaxBatch, MaxBatchBytes);
+        if (!HasEnough) _full.Reset();
+        return batch;
+    }
+
+    private ArrivalQueue QueueOf(PeerRank rank, bool isRequested) => rank.IsChosen() ? _chosen : isRequested ? _requested : _unasked;
+
+    private void LogDropped()
+    {
+        var dropped = Dropped;
+        if (dropped == _logged || !_logDropped.TryTake()) return;
+        context.Log.TransactionsDropped(dropped - _logged, Bounds.InboxOfStrangers);
+        _logged = dropped;
+    }
+}
