@@ -269,7 +269,7 @@ public enum ConditionKind
     /// Ask the key's operator to run <c>bloom status</c>. If the node is not merely overloaded,
     /// <see href="docs/own-network.md#change-the-network">remove the key</see>. The condition ends a few minutes after its cause.
     /// </remarks>
-    // Tests: UndeliveredCountsTests, FaultySealerTests.
+    // Tests: UndeliveredCountsTests, HoardingKeyTests.
     PaymentsWithheld = 29,
 
     /// <summary>The network is private, and this node has no key, is no member, or is refused.</summary>

@@ -169,7 +169,8 @@ internal sealed record FinalitySetting(string Name, Faults Faults)
     /// <summary>Draws each dimension of a combined schedule, and leaves out the pairs that the node does not promise to survive.</summary>
     public FinalitySetting Draw(World world)
     {
-        if (Tactics == Tactics.Improvised && world.Chance(0.5)) return this with { Faults = Faults | Faults.Members };
+        if (Tactics == Tactics.Improvised)
+            return this with { Faults = Faults | world.Pick([Faults.None, Faults.Members]), IsSmall = IsSmall || world.Chance(0.8) };
         if (!IsCombined) return this;
         Faults[] independent =
         [

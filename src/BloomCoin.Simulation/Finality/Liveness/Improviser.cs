@@ -14,24 +14,23 @@ namespace BloomCoin.Simulation.Finality.Liveness;
 internal sealed class Improviser : IPuppeteer
 {
     /// <summary>
-    /// The txids that one node is sent at once, and in each half minute. The protocol allows far more, which would only cost time: this is
-    /// more than any table of a node holds.
+    /// The txids of one habit that a node is sent in half a minute, and what a message counts at least. The protocol allows more, which
+    /// would only cost time: these are three times as many as any table of a node holds.
     /// </summary>
-    private const int ItemsAtOnce = 300_000;
+    private const int MostItems = 300_000, ItemsOfMessage = 500;
 
     private readonly World _world;
     private readonly Machine _liar;
     private readonly Payers _payers;
     private readonly Inventions _inventions;
-    private readonly Dictionary<Machine, TokenBucket> _budgets;
+    private readonly List<Machine> _others;
     private readonly Dictionary<MessageType, (TimeSpan Delay, bool IsRefused)?> _answers;
     private readonly int _connections;
     private bool _isGone;
 
     public Improviser(World world, Machine liar, List<Machine> others, Payers payers)
     {
-        (_world, _liar, _payers, _inventions) = (world, liar, payers, new Inventions(world, liar, payers));
-        _budgets = others.ToDictionary(node => node, _ => new TokenBucket(ItemsAtOnce, TimeSpan.FromSeconds(30), world.Time));
+        (_world, _liar, _others, _payers, _inventions) = (world, liar, others, payers, new Inventions(world, liar, payers));
         _connections = Draw(Bounds.ConnectionsPerKey, 1, 2, 7);
         _answers = new[] { MessageType.GetTx, MessageType.GetBlocks, MessageType.GetHeaders }.ToDictionary(
             request => request, _ => world.Chance(0.4) ? default((TimeSpan, bool)?) : (world.Between(0, Draw(30, 0, 2)), world.Chance(0.5)));
@@ -40,7 +39,7 @@ internal sealed class Improviser : IPuppeteer
         HoldConnections();
         foreach (var type in Inventions.Types)
         {
-            for (var habits = 0; habits < 2 && world.Chance(0.5); habits++) Begin(type, others);
+            for (var habits = 0; habits < 2 && world.Chance(0.5); habits++) Begin(type);
         }
     }
 
@@ -66,13 +65,14 @@ internal sealed class Improviser : IPuppeteer
     private T Draw<T>(T extreme, params T[] others) => _world.Chance(0.6) ? extreme : _world.Pick(others);
 
     /// <summary>Draws a habit, and keeps to it: at a steady rate, and at once after each payment and block.</summary>
-    private void Begin(MessageType type, List<Machine> others)
+    private void Begin(MessageType type)
     {
         var network = ChainParameters.Sealed(_liar.File);
         var rates = MessageRates.Of(network);
         var perMinute = rates.WithFastRelay(rates)!.PerMinute(type) * Math.Min(_connections, Bounds.RatesPerKey);
         var interval = Draw(TimeSpan.FromMinutes(1) / perMinute, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10));
-        var victims = Draw(others, others.FindAll(_ => _world.Chance(0.5)));
+        var victims = Draw(_others, _others.FindAll(_ => _world.Chance(0.5)));
+        var budget = new TokenBucket(MostItems, TimeSpan.FromSeconds(30), _world.Time);
         var (truth, items) = (_world.Pick([0, 0.5, 1]), Draw(Inventions.MostItemsOf(type), 1));
         var names = string.Concat(victims.Select(node => node.Name));
         _liar.Tell(Invariant($"SENDS {type} of {items} to {names} every {interval.TotalSeconds:0.###} s, and {truth:0%} are true"));
@@ -89,9 +89,10 @@ internal sealed class Improviser : IPuppeteer
 
         void Send(bool isNews)
         {
+            if (_isGone || !(isNews || budget.TryTake(Math.Max(items, ItemsOfMessage)))) return;
             foreach (var node in victims)
             {
-                if (_isGone || node.Running is not { } silo || !(isNews || _budgets[node].TryTake(items))) continue;
+                if (node.Running is not { } silo) continue;
                 if (FindConnections(silo) is [_, ..] own && _inventions.Make(type, silo, _world.Chance(truth), items) is { } payload)
                     _world.Pick(own).Inject(type, payload);
             }
@@ -103,7 +104,7 @@ internal sealed class Improviser : IPuppeteer
     private void HoldConnections()
     {
         if (_isGone) return;
-        foreach (var node in _budgets.Keys)
+        foreach (var node in _others)
         {
             if (_liar.Running?.Gateways is not [var from, ..] || node.Running is not { Gateways: [var to, ..] } silo) continue;
             for (var held = FindConnections(silo).Count; held < _connections; held++) Connection.OpenPuppet(from, to, this);
