@@ -96,7 +96,7 @@ public sealed record ChainEnd(
     [Id(10)]
     public Proposal? Approved { get; init; }
 
-    /// <summary>Whether the chain has a stop block that is not final, so that the next block must be an attempt.</summary>
+    /// <summary>Whether the chain has a stop block that is not final, so that the next block must be a retry block.</summary>
     [Id(11)]
     public bool IsStopped { get; init; }
 

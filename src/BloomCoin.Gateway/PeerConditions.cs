@@ -17,7 +17,7 @@ internal sealed class PeerConditions(
     ConfiguredPeers configured, OutboundPeers outbound, SiloConditions conditions)
 {
     /// <summary>The time for which a peer may be missing. A restart takes less, and a configured peer is dialled every 15 s.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan MissingTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The time in which the first dial of a seed begins.</summary>
     private static readonly TimeSpan Margin = TimeSpan.FromSeconds(2);
@@ -43,7 +43,7 @@ internal sealed class PeerConditions(
         var seeds = outbound.Seeds.Others.ToList();
         var hasFailedOnce = outbound.Seeds.Missing.Any(seed => !seed.IsRepeated);
         var awaitsSeeds = seeds.Count > sessions.KnownNodes.Count(session => session.Rank.IsChosen())
-            && context.Time.GetElapsedTime(_started) < (hasFailedOnce ? Patience : Dialer.Timeout + Margin);
+            && context.Time.GetElapsedTime(_started) < (hasFailedOnce ? MissingTimeout : Dialer.Timeout + Margin);
         return (configured.IsDialling || awaitsSeeds, configured.Missing.Any(), CountMissing(seeds) > 0);
     }
 
@@ -143,7 +143,7 @@ internal sealed class PeerConditions(
     private string? DescribeMissing()
     {
         var missing = configured.Missing.Select(peer => Describe("configured peer", peer));
-        if (context.Time.GetElapsedTime(_alone) >= Patience)
+        if (context.Time.GetElapsedTime(_alone) >= MissingTimeout)
             missing = missing.Concat(outbound.Seeds.Missing.Select(seed => Describe("seed", seed with { Since = Math.Max(seed.Since, _alone) })));
         return string.Join("; ", missing.OfType<string>()) is { Length: > 0 } text ? text : null;
     }
@@ -152,7 +152,7 @@ internal sealed class PeerConditions(
     {
         var (name, time) = (NameOf(peer.Name), context.Time.GetElapsedTime(peer.Since));
         return peer.Cause.Reason == DisconnectReason.OtherNetwork ? $"{what} {name} belongs to another network: {peer.Cause.Detail}"
-            : time < Patience ? null
+            : time < MissingTimeout ? null
             : $"{what} {name} cannot be reached for {InWords(time)}: {char.ToLowerInvariant(peer.Cause.Detail[0])}{peer.Cause.Detail[1..]}";
     }
 

@@ -13,7 +13,7 @@ namespace BloomCoin.Chain.Amendments;
 [JsonConverter(typeof(HexJsonConverter<AmendmentProof>))]
 public sealed class AmendmentProof : IEncodedValue<AmendmentProof>
 {
-    /// <summary>The most headers: that of the stop block, and those of its attempts.</summary>
+    /// <summary>The most headers: that of the stop block, and those of its retry blocks.</summary>
     public const int MaxHeaders = 10_000;
 
     /// <summary>No proof is longer.</summary>
@@ -61,7 +61,7 @@ public sealed class AmendmentProof : IEncodedValue<AmendmentProof>
     /// <summary>The header of the stop block.</summary>
     public BlockHeader Header { get; }
 
-    /// <summary>The commits of the former sealers, for the stop block or for an attempt.</summary>
+    /// <summary>The commits of the former sealers, for the stop block or for a retry block.</summary>
     public VoteSet Commits { get; }
 
     public ReadOnlyMemory<byte> Bytes => _bytes;
@@ -73,7 +73,7 @@ public sealed class AmendmentProof : IEncodedValue<AmendmentProof>
 
     /// <summary>Makes the proof of a stop block.</summary>
     /// <param name="stop">The stop block.</param>
-    /// <param name="headers">Its header, and those of the attempts up to the committed block.</param>
+    /// <param name="headers">Its header, and those of the retry blocks up to the committed block.</param>
     /// <param name="commits">The commits of a quorum.</param>
     /// <exception cref="FormatException">The parts do not fit together.</exception>
     public static AmendmentProof Create(Block stop, ReadOnlySpan<byte> headers, VoteSet commits)

@@ -6,7 +6,7 @@ namespace BloomCoin.Chain.Amendments;
 public delegate bool SignatureVerifier(Hash256 key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature);
 
 /// <summary>
-/// Decides what a stop block, an attempt and a proof are, and what an amendment does to a definition (spec/amendments.md).
+/// Decides what a stop block, a retry block and a proof are, and what an amendment does to a definition (spec/amendments.md).
 /// </summary>
 /// <remarks>Signatures are verified last, and only those of sealers, up to the first wrong one.</remarks>
 public static class AmendmentRules
@@ -97,14 +97,14 @@ public static class AmendmentRules
     /// <summary>Returns whether a node may adopt the amendment of a valid proof that a peer has sent.</summary>
     /// <remarks>
     /// The stop block must not lie below the final one, or retired keys could take the network back. Only a node that was of version 0.3.0
-    /// can have gone past it under the same list, by an attempt.
+    /// can have gone past it under the same list, by a retry block.
     /// </remarks>
     internal static async Task<bool> MayAdopt(AmendmentProof proof, NetworkDefinition network, FinalityState state, IBlockTree tree) =>
         state.Contradiction is not { IsInCharge: true } && state.FindFault(network) is null && Apply(network, proof) is not null
         && (proof.Height > state.Final.Height || network.Changes.Any(entry => entry.Parent == proof.Block)
             || state.FindNewParent(network) is not null || await IsPast(proof, state, tree));
 
-    /// <summary>Returns whether the final block is the stop block of a proof or one of its attempts.</summary>
+    /// <summary>Returns whether the final block is the stop block of a proof or one of its retry blocks.</summary>
     internal static async Task<bool> IsPast(AmendmentProof proof, FinalityState state, IBlockTree tree) =>
         state.FinalList?.Hash == proof.Amendment.Replaces && await tree.Descends(state.Final, new BlockId(proof.Height, proof.Block));
 
@@ -113,12 +113,12 @@ public static class AmendmentRules
         SealerList.At(network, height) is { } list
         && Proposal.FindIn(block.Transactions[0]) is { } proposal && FindFault(block.Header, proposal, list, genesis, verifies) is null;
 
-    /// <summary>Returns whether a block at a height above a stop block is an attempt.</summary>
-    internal static bool IsAttempt(Block block, int height, BlockId stop, NetworkDefinition network) =>
-        block.Transactions is [{ Outputs: [{ Amount: 0 }] }] && HasRoomForAttempt(height, stop, network);
+    /// <summary>Returns whether a block at a height above a stop block is a retry block.</summary>
+    internal static bool IsRetryBlock(Block block, int height, BlockId stop, NetworkDefinition network) =>
+        block.Transactions is [{ Outputs: [{ Amount: 0 }] }] && HasRoomForRetryBlock(height, stop, network);
 
     /// <summary>Returns whether the list of a stop block still holds at a height above it, and a proof can reach that far.</summary>
-    internal static bool HasRoomForAttempt(int height, BlockId stop, NetworkDefinition network) =>
+    internal static bool HasRoomForRetryBlock(int height, BlockId stop, NetworkDefinition network) =>
         height - stop.Height < AmendmentProof.MaxHeaders && SealerSchedule.Of(network).Between(stop.Height, height).Count() == 1;
 
     private static string? FindFault(BlockHeader header, Proposal proposal, SealerList list, Hash256 genesis, SignatureVerifier verifies) =>

@@ -27,12 +27,12 @@ internal sealed class StopBlocks(IBlockSource blocks, Hash256 genesis, Signature
         return stop?.Height > floor ? stop : null;
     }
 
-    /// <summary>Returns whether a stored block competes: it is an attempt, or there is no stop block below it.</summary>
+    /// <summary>Returns whether a stored block competes: it is a retry block, or there is no stop block below it.</summary>
     public async Task<bool> Allows(NetworkDefinition network, BlockId final, TreeBlock block)
     {
         var stop = await Find(network, final, new BlockId(block.Id.Height - 1, block.Parent));
         if (stop is not null || !block.MayCarry) Remember(block.Id.Hash, stop);
-        return stop is null || AmendmentRules.IsAttempt(await blocks.Read(block.Id.Hash), block.Id.Height, stop.Value, network);
+        return stop is null || AmendmentRules.IsRetryBlock(await blocks.Read(block.Id.Hash), block.Id.Height, stop.Value, network);
     }
 
     /// <summary>Notes consecutive blocks that are stored now, which saves reading them again.</summary>
@@ -44,7 +44,7 @@ internal sealed class StopBlocks(IBlockSource blocks, Hash256 genesis, Signature
 
     public static bool MayCarry(Block block) => block.Header.Nonce == Proposal.CarrierNonce;
 
-    /// <summary>Makes the proof of a stop block from the commits for it or for an attempt.</summary>
+    /// <summary>Makes the proof of a stop block from the commits for it or for a retry block.</summary>
     public async Task<AmendmentProof> Prove(BlockId stop, VoteSet commits) => AmendmentProof.Create(
         await blocks.Read(stop.Hash), await blocks.ReadHeaders(commits.Ballot.Block, commits.Ballot.Height - stop.Height + 1), commits);
 

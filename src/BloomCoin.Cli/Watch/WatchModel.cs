@@ -6,7 +6,7 @@ namespace BloomCoin.Cli.Watch;
 public sealed class WatchModel
 {
     /// <summary>How long a node may take to answer before it counts as lost. An answer usually takes some milliseconds.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(3);
 
     private readonly BlockRate _rate = new();
     private readonly CoherenceHistory _coherences = new();
@@ -35,7 +35,7 @@ public sealed class WatchModel
 
     /// <summary>Reports a failure at once, but silence only after a while, because calls are retried before they fail.</summary>
     private string? Loss(TimeSpan silence) =>
-        _failure is null && silence < Patience ? null
+        _failure is null && silence < SilenceTimeout ? null
         : $"no answer for {Age.Format(silence)}, retrying{(_failure is null ? "" : $": {_failure}")}";
 }
 

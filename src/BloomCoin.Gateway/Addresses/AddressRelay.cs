@@ -297,7 +297,8 @@ internal sealed class Seeds(
     {
         var now = (uint)context.Time.GetUtcNow().ToUnixTimeSeconds();
         var blob = new byte[found.Length * AddressEntry.Size];
-        AddressEntry[] entries = [.. found.Select(address => new AddressEntry(now, OwnVersion.Services, NetworkAddress.From(new IPEndPoint(address, port))))];
+        AddressEntry[] entries =
+            [.. found.Select(address => new AddressEntry(now, OwnVersion.Services, NetworkAddress.From(new IPEndPoint(address, port))))];
         ItemList.Encode<AddressEntry, AddressEntry>(entries, blob);
         return blob;
     }

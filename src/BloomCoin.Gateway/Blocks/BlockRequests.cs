@@ -15,7 +15,9 @@ namespace BloomCoin.Gateway.Blocks;
 /// <summary>The GET_BLOCKS of one peer that wait for BLOCK and NOT_FOUND. A block is matched to its request by its hash.</summary>
 internal sealed class BlockRequests(PeerSession session, SyncDownloads downloads)
 {
-    /// <summary>The maximum duration of a request. It then completes with the blocks that have arrived, and the rest is requested from other peers.</summary>
+    /// <summary>
+    /// The maximum duration of a request. It then completes with the blocks that have arrived, and the rest is requested from other peers.
+    /// </summary>
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(90);
 
     private readonly Lock _lock = new();
@@ -44,8 +46,8 @@ internal sealed class BlockRequests(PeerSession session, SyncDownloads downloads
     }
 
     /// <summary>
-    /// Sends a request. Completes when every hash is answered or the requested number of bytes has arrived, or with the blocks received so far
-    /// when the connection ends.
+    /// Sends a request. Completes when every hash is answered or the requested number of bytes has arrived, or with the blocks received so
+    /// far when the connection ends.
     /// </summary>
     public async Task<BlockBatch> Ask(BlockRequest request)
     {
@@ -140,7 +142,9 @@ internal sealed class BlockRequests(PeerSession session, SyncDownloads downloads
         }
     }
 
-    /// <summary>Completes requests that have taken too long. Called once a second for every peer, so it allocates nothing while none is pending.</summary>
+    /// <summary>
+    /// Completes requests that have taken too long. Called once a second for every peer, so it allocates nothing while none is pending.
+    /// </summary>
     public void Expire()
     {
         lock (_lock)
@@ -213,7 +217,10 @@ internal sealed class PendingBlocks(BlockRequest request, long sent)
     private readonly bool[] _settled = new bool[request.Count];
     private int _next, _open = request.Count;
 
-    /// <summary>True for a block that the peer has just announced. Its header is not validated, so its memory is limited like that of a pushed block.</summary>
+    /// <summary>
+    /// True for a block that the peer has just announced. Its header is not validated, so its memory is limited like that of a pushed
+    /// block.
+    /// </summary>
     public bool IsAnnounced { get; init; }
 
     /// <summary>The timestamp of the request.</summary>
@@ -224,8 +231,8 @@ internal sealed class PendingBlocks(BlockRequest request, long sent)
     public bool IsComplete => _answer.Task.IsCompleted;
 
     /// <summary>
-    /// Adds a block. Returns false if this request does not wait for it. The answer is complete once it has the requested number of bytes; the
-    /// caller requests the rest again.
+    /// Adds a block. Returns false if this request does not wait for it. The answer is complete once it has the requested number of bytes;
+    /// the caller requests the rest again.
     /// </summary>
     public bool TryDeliver(Hash256 hash, ReadOnlySpan<byte> block)
     {
@@ -262,7 +269,9 @@ internal sealed class PendingBlocks(BlockRequest request, long sent)
         return true;
     }
 
-    /// <summary>Finds a pending hash. Peers answer in order, so the search starts behind the last hash found and nearly always ends there.</summary>
+    /// <summary>
+    /// Finds a pending hash. Peers answer in order, so the search starts behind the last hash found and nearly always ends there.
+    /// </summary>
     private int IndexOf(Hash256 hash)
     {
         for (var tried = 0; tried < request.Count; tried++)

@@ -6,13 +6,18 @@ using BloomCoin.Peering.Protocol;
 
 namespace BloomCoin.Gateway.Blocks;
 
-/// <summary>The GET_HEADERS that waits for its HEADERS. There is at most one for each peer, because an answer names only its first height.</summary>
+/// <summary>
+/// The GET_HEADERS that waits for its HEADERS. There is at most one for each peer, because an answer names only its first height.
+/// </summary>
 internal sealed class HeaderRequests(PeerSession session)
 {
     private readonly Lock _lock = new();
     private Pending? _pending;
 
-    /// <summary>The start of a request that an announcement may have answered. The real answer may still arrive, and must not count as a violation then.</summary>
+    /// <summary>
+    /// The start of a request that an announcement may have answered. The real answer may still arrive, and must not count as a violation
+    /// then.
+    /// </summary>
     private uint? _late;
 
     /// <summary>How long the request has been pending; null if there is none.</summary>
@@ -24,7 +29,8 @@ internal sealed class HeaderRequests(PeerSession session)
         var pending = new Pending((uint)start, count, session.Context.Time.GetTimestamp());
         lock (_lock)
         {
-            if (_pending is not null) throw new PeerUnavailableException($"{PeerAddress.Display(session.Key)} already has a pending request for headers");
+            if (_pending is not null)
+                throw new PeerUnavailableException($"{PeerAddress.Display(session.Key)} already has a pending request for headers");
             _pending = pending;
         }
 
@@ -45,7 +51,9 @@ internal sealed class HeaderRequests(PeerSession session)
             {
                 if (!isLate) return false;
                 _late = null;
-                return count is 0 or > HeadersMessage.MaxAnnounced;   // a late answer as short as an announcement is treated as one, because it shows the peer's height
+
+                // A late answer as short as an announcement is treated as one, because it shows the peer's height.
+                return count is 0 or > HeadersMessage.MaxAnnounced;
             }
 
             pending = _pending;
@@ -77,7 +85,8 @@ internal sealed class HeaderRequests(PeerSession session)
             _pending = null;
         }
 
-        pending?.Answer.TrySetException(new PeerUnavailableException($"{PeerAddress.Display(session.Key)}: {cause.Reason}, {cause.Detail}"));
+        pending?.Answer.TrySetException(
+            new PeerUnavailableException($"{PeerAddress.Display(session.Key)}: {cause.Reason}, {cause.Detail}"));
     }
 
     private sealed record Pending(uint Start, int Count, long Sent)

@@ -106,10 +106,11 @@ internal sealed class OutboundDials(
             .. _dials.Values.Select(dial => dial.EndPoint),
         ];
 
-        // After reading the dials: a dial enters the queue of ended ones before it leaves the dials, so no address is missed between the two.
+        // After reading the dials: a dial enters the queue of ended ones before it leaves the dials, so no address is missed between the
+        // two.
         ProcessEnded();
-        return new AddressQuery(
-            1, isKept ? [.. TakenGroups()] : [], [.. peers, .. _configured, .. _backoffs.Waiting.Select(address => address.ToEndPoint())], isKept);
+        var waiting = _backoffs.Waiting.Select(address => address.ToEndPoint());
+        return new AddressQuery(1, isKept ? [.. TakenGroups()] : [], [.. peers, .. _configured, .. waiting], isKept);
     }
 
     /// <summary>Returns the networks of chosen and configured peers, except trusted ones: the sealers may all be in one network.</summary>
@@ -138,7 +139,9 @@ internal sealed class OutboundDials(
         return true;
     }
 
-    /// <summary>Checks what the address book does not know: bans, this node's own addresses, network shares, and peers that are connected already.</summary>
+    /// <summary>
+    /// Checks what the address book does not know: bans, this node's own addresses, network shares, and peers that are connected already.
+    /// </summary>
     private bool MayDial(IPEndPoint address) =>
         !IsBanned(PeerAddress.AccountOf(address.Address))
         && !context.Cluster.Addresses.Contains(address)
@@ -151,7 +154,10 @@ internal sealed class OutboundDials(
     private bool IsBanned(string account) =>
         context.Membership is { Keys.IsEmpty: false, Credential: not null } ? bans.IsBannedManually(account) : bans.IsBanned(account);
 
-    /// <summary>Also checks that no other chosen peer is of this network. The address book excludes such networks from queries, but not from anchors.</summary>
+    /// <summary>
+    /// Also checks that no other chosen peer is of this network. The address book excludes such networks from queries, but not from
+    /// anchors.
+    /// </summary>
     public bool MayChoose(IPEndPoint address) =>
         MayDial(address) && !TakenGroups().Contains(NetworkGroup.Of(address.Address, context.Trusted));
 
@@ -185,7 +191,10 @@ internal sealed class OutboundDials(
         await Conclude(dial, held, stopping);
     }
 
-    /// <summary>Attaches the session to its dial. If the gateway is stopping, the session may be too late for the general close, so it is closed here.</summary>
+    /// <summary>
+    /// Attaches the session to its dial. If the gateway is stopping, the session may be too late for the general close, so it is closed
+    /// here.
+    /// </summary>
     private void Begun(OutboundDial dial, PeerSession session, CancellationToken stopping)
     {
         dial.Session = session;
@@ -225,7 +234,8 @@ internal sealed class OutboundDials(
     {
         if (dial.Session is not { EstablishedAt: { } established } session || dial.Kind == OutboundKind.Feeler) return;
         var isHeld = dial.Kind == OutboundKind.Chosen && context.Time.GetElapsedTime(established) >= settings.WorthKeepingAfter;
-        var isDue = dial.Reported is not { } reported || isHeld != dial.IsKnownAsHeld || context.Time.GetElapsedTime(reported) >= settings.ReportEvery;
+        var isDue = dial.Reported is not { } reported || isHeld != dial.IsKnownAsHeld
+            || context.Time.GetElapsedTime(reported) >= settings.ReportEvery;
         if (!isDue) return;
         await addresses.Book.Good(dial.EndPoint, (ulong)session.Peer!.Services, isHeld);
         (dial.Reported, dial.IsKnownAsHeld) = (context.Time.GetTimestamp(), isHeld);

@@ -120,7 +120,7 @@ internal sealed partial class OutboundPeers
             if (step.Action == OutboundAction.Feel) await FeelOne(stopping);
             if (step.Action == OutboundAction.Ask) await AskOne(stopping);
             if (step.Action == OutboundAction.Drop)
-                _dials.Close(step.Connection!.Address, DisconnectReason.ExtraOutbound, "its last announced block is the oldest of all outbound peers");
+                _dials.Close(step.Connection!.Address, DisconnectReason.ExtraOutbound, "its last announced block is the oldest");
             if (step.Action != OutboundAction.Dial) return;
         }
     }
@@ -132,8 +132,8 @@ internal sealed partial class OutboundPeers
         var sync = await _context.Grains.GetGrain<ISyncGrain>(0).GetStatus();
         foreach (var step in _pool.Next(_dials.View(), isSyncing: sync.Source is not null, sync.WaitsForPeers))
         {
-            if (step.Connection is { } unused) _dials.Close(unused.Address, DisconnectReason.ExchangeOver, "the sync does not need it any more");
-            else foreach (var address in await _addresses.Book.Select(_dials.Query(isKept: false))) _dials.Begin(address, OutboundKind.Pooled, stopping);
+            if (step.Connection is not { } unused) await DialAny(OutboundKind.Pooled, stopping);
+            else _dials.Close(unused.Address, DisconnectReason.ExchangeOver, "the sync does not need it any more");
         }
     }
 
@@ -202,7 +202,8 @@ internal sealed partial class OutboundPeers
 
     private async Task FeelOne(CancellationToken stopping)
     {
-        if (await _addresses.Book.SelectForTest(_dials.Query(isKept: false)) is { } address) _dials.Begin(address, OutboundKind.Feeler, stopping);
+        if (await _addresses.Book.SelectForTest(_dials.Query(isKept: false)) is { } address)
+            _dials.Begin(address, OutboundKind.Feeler, stopping);
     }
 
     /// <summary>
@@ -212,7 +213,11 @@ internal sealed partial class OutboundPeers
     private async Task AskOne(CancellationToken stopping)
     {
         var known = await _addresses.Book.GetStatistics();
-        if (known.New + known.Tried >= ManyAddresses) return;
-        foreach (var address in await _addresses.Book.Select(_dials.Query(isKept: false))) _dials.Begin(address, OutboundKind.AddressFetch, stopping);
+        if (known.New + known.Tried < ManyAddresses) await DialAny(OutboundKind.AddressFetch, stopping);
+    }
+
+    private async Task DialAny(OutboundKind kind, CancellationToken stopping)
+    {
+        foreach (var address in await _addresses.Book.Select(_dials.Query(isKept: false))) _dials.Begin(address, kind, stopping);
     }
 }

@@ -2,7 +2,9 @@ using BloomCoin.Peering.Outbound;
 
 namespace BloomCoin.Gateway.Outbound;
 
-/// <summary>Intervals of the search for outbound peers. They are not configurable, because they affect other people's nodes; tests change them.</summary>
+/// <summary>
+/// Intervals of the search for outbound peers. They are not configurable, because they affect other people's nodes; tests change them.
+/// </summary>
 internal sealed record OutboundSettings
 {
     /// <summary>The interval at which missing connections are looked for.</summary>

@@ -21,7 +21,7 @@ namespace BloomCoin.Gateway.Sessions;
 internal sealed class AddressBudget(string account, AddressBudgets all)
 {
     /// <summary>The maximum time for which a peer's messages wait for a lease.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan LeaseTimeout = TimeSpan.FromMilliseconds(250);
 
     private static readonly TimeSpan RenewAfter = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RenewEmptyAfter = TimeSpan.FromSeconds(1);
@@ -200,7 +200,7 @@ internal sealed class AddressBudget(string account, AddressBudgets all)
     /// <summary>Waits for a lease. If it is late, types without budget continue with a part of it, so that an honest peer's messages are not dropped.</summary>
     private async Task Wait(Task asking)
     {
-        await asking.WaitAsync(Patience, all.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await asking.WaitAsync(LeaseTimeout, all.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_lock)
         {
             if (!_isAsking) return;

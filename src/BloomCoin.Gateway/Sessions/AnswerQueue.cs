@@ -16,7 +16,7 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
 {
     /// <summary>How long a failing grain call is retried. A silo or database that restarts is usually back by then.</summary>
     // After this time, GET_BLOCKS and GET_TX get NOT_FOUND, and other requests no answer. Tests: ServingTests.
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
@@ -47,8 +47,8 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
     public Task End() => Task.WhenAll(_chain, _bulk);
 
     /// <summary>
-    /// Calls a grain for a part of an answer and retries while the call fails. Returns null if it still fails after <see cref="Patience"/>,
-    /// or if the gateway is saturated.
+    /// Calls a grain for a part of an answer and retries while the call fails. Returns null if it still fails after
+    /// <see cref="RetryTimeout"/>, or if the gateway is saturated.
     /// </summary>
     /// <param name="call">The call.</param>
     /// <param name="isShort">True for an answer of a few KB, which need not wait for its turn.</param>
@@ -65,7 +65,7 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
             }
             catch (Exception exception) when (connection.IsOpen)
             {
-                if (context.Time.GetElapsedTime(start) + pause > Patience)
+                if (context.Time.GetElapsedTime(start) + pause > RetryTimeout)
                 {
                     LogFailure(exception);
                     return null;

@@ -4,8 +4,8 @@ using BloomCoin.Gateway.Connections;
 namespace BloomCoin.Gateway.Sessions;
 
 /// <summary>
-/// Reports a connection to the peer's grain: a dialled peer at once, any other with its first event, the first request to it, or when somebody asks for its
-/// state. A peer that only stays connected therefore needs no grain.
+/// Reports a connection to the peer's grain: a dialled peer at once, any other with its first event, the first request to it, or when
+/// somebody asks for its state. A peer that only stays connected therefore needs no grain.
 /// </summary>
 /// <param name="context">What all sessions share.</param>
 /// <param name="key">The key of the peer's grain.</param>
@@ -44,7 +44,9 @@ internal sealed class PeerReport(GatewayContext context, string key, Guid connec
         await Call(grain => grain.Disconnected(connection, $"{cause.Reason}: {cause.Detail}"));
     }
 
-    /// <summary>Waits for the earlier report, because a grain that gets the last one after the end would regard the connection as open.</summary>
+    /// <summary>
+    /// Waits for the earlier report, because a grain that gets the last one after the end would regard the connection as open.
+    /// </summary>
     private async Task Send(Task earlier)
     {
         await earlier;

@@ -359,7 +359,8 @@ internal sealed class PeerSession : IFrameSink
     }
 
     private PeerConnected Describe() => new(
-        Connection.Id, Context.Silo, Outbound, Peer!.Version, (ulong)Peer.Services, Peer.UserAgent, ClaimedHeight, Merits.TakeTransactions());
+        Connection.Id, Context.Silo, Outbound, Peer!.Version, (ulong)Peer.Services, Peer.UserAgent, ClaimedHeight,
+        Merits.TakeTransactions());
 }
 
 /// <summary>The content of a peer's VERSION.</summary>

@@ -19,7 +19,7 @@ public sealed class StoreWatch(IChainStore store, SiloConditions conditions, Tim
     /// How long a check waits for the store, which explains other delays sooner. A database that hangs keeps the check's connection for up to a minute, so at most eight
     /// of them are open.
     /// </summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    public static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>The wait is counted in this many steps, so that a pause of the process uses up only one.</summary>
     private const int Steps = 12;
@@ -55,7 +55,7 @@ public sealed class StoreWatch(IChainStore store, SiloConditions conditions, Tim
             var probe = store.ProbeWrite(CancellationToken.None);
             if (!await Ends(probe, stopping))
             {
-                Report(ConditionKind.DatabaseUnavailable, $"the database does not answer within {Patience.TotalSeconds:0} s");
+                Report(ConditionKind.DatabaseUnavailable, $"the database does not answer within {AnswerTimeout.TotalSeconds:0} s");
                 return;
             }
 
@@ -71,18 +71,18 @@ public sealed class StoreWatch(IChainStore store, SiloConditions conditions, Tim
         catch (Exception exception) when (exception is not SchemaException && !stopping.IsCancellationRequested)
         {
             // Only a pause makes a check this long, and lets the driver's own timeouts expire. The next check decides.
-            if (time.GetElapsedTime(began) > 2 * Patience) return;
+            if (time.GetElapsedTime(began) > 2 * AnswerTimeout) return;
             var usual = exception is TimeoutException ? ConditionKind.DatabaseUnavailable : ConditionKind.DatabaseReadOnly;
             Report((exception as ChainStoreException)?.Condition ?? usual, exception.Message);
         }
     }
 
-    /// <summary>Returns whether a probe ends before the process has run for <see cref="Patience"/>.</summary>
+    /// <summary>Returns whether a probe ends before the process has run for <see cref="AnswerTimeout"/>.</summary>
     private async Task<bool> Ends(Task probe, CancellationToken stopping)
     {
         for (var step = 0; step < Steps && !probe.IsCompleted; step++)
         {
-            await probe.WaitAsync(Patience / Steps, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await probe.WaitAsync(AnswerTimeout / Steps, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             stopping.ThrowIfCancellationRequested();
         }
 

@@ -24,7 +24,7 @@ internal sealed class LedgerGrain(IChainStore chain, ICoinStore coins, IVoteStor
     private const int RepairReach = 2_000;
 
     /// <summary>How long callers wait for an answer by default. They wait for the supply six times as long.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10), LongPatience = 6 * Patience;
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(10), LongQueryTimeout = 6 * QueryTimeout;
 
     /// <summary>The number of blocks after a block that can confirm it: enough for each of 100 sealers to have had its turn.</summary>
     private const int MostConfirming = SealerHistory.Length;
@@ -39,27 +39,28 @@ internal sealed class LedgerGrain(IChainStore chain, ICoinStore coins, IVoteStor
 
     public async Task<Balance> GetBalance(Hash256 address)
     {
-        var balance = await Ask(Patience, end => coins.ReadBalance(address, end));
+        var balance = await Ask(QueryTimeout, end => coins.ReadBalance(address, end));
         return new Balance(balance.Tip?.Height ?? 0, ulong.CreateSaturating(balance.Total), balance.Immature, balance.Outputs);
     }
 
     public async Task<Unspent[]> GetUnspent(Hash256 address, OutPoint? after, int count) =>
-        [.. await Ask(Patience, end => coins.ReadUnspent(address, after, Math.Clamp(count, 1, MaxPage), end))];
+        [.. await Ask(QueryTimeout, end => coins.ReadUnspent(address, after, Math.Clamp(count, 1, MaxPage), end))];
 
     public async Task<KnownOutput[]> FindOutputs(OutPoint[] outputs)
     {
         if (outputs.Length > MaxPage) throw new ArgumentException($"{outputs.Length} outputs were requested; the maximum is {MaxPage}", nameof(outputs));
-        var found = await Ask(Patience, end => coins.ReadCoins(outputs, end));
+        var found = await Ask(QueryTimeout, end => coins.ReadCoins(outputs, end));
         return [.. outputs.Zip(found).Where(one => one.Second is not null).Select(one => new KnownOutput(one.First, one.Second!.Value.Coin.Amount, one.Second.Value.Coin.Address))];
     }
 
     public Task<AddressPayments> GetHistory(Hash256 address, TransactionPlace? before, int count) =>
-        Ask(Patience, end => coins.ReadHistory(address, before, Math.Clamp(count, 1, MaxPage), end));
+        Ask(QueryTimeout, end => coins.ReadHistory(address, before, Math.Clamp(count, 1, MaxPage), end));
 
     public async Task<BlockPayment[]> ListPayments(int start, int count, int perBlock) => [.. await Ask(
-        Patience, end => coins.ReadPayments(Math.Max(0, start), Math.Clamp(count, 1, MaxPage), Math.Clamp(perBlock, 1, MaxPayments), end))];
+        QueryTimeout,
+        end => coins.ReadPayments(Math.Max(0, start), Math.Clamp(count, 1, MaxPage), Math.Clamp(perBlock, 1, MaxPayments), end))];
 
-    public Task<Supply> GetSupply() => Ask(LongPatience, coins.ReadSupply);
+    public Task<Supply> GetSupply() => Ask(LongQueryTimeout, coins.ReadSupply);
 
     public async Task<FoundBlock?> FindBlock(Hash256 hash)
     {
@@ -164,7 +165,7 @@ internal sealed class LedgerGrain(IChainStore chain, ICoinStore coins, IVoteStor
 
     public async Task<FoundTransaction?> FindTransaction(Hash256 txid)
     {
-        for (var attempt = 0; attempt < MaxReads && await Ask(Patience, end => coins.FindTransaction(txid, end)) is { } found; attempt++)
+        for (var read = 0; read < MaxReads && await Ask(QueryTimeout, end => coins.FindTransaction(txid, end)) is { } found; read++)
         {
             var bytes = found.Bytes ?? (found.Height == 0 ? parameters.GenesisTransaction?.Bytes.ToArray() : null);
             if (bytes is null) return null;
@@ -214,7 +215,7 @@ internal sealed class LedgerGrain(IChainStore chain, ICoinStore coins, IVoteStor
     private async Task<(AvailableFunds Funds, bool IsConsistent)> ReadAvailable(Hash256 address)
     {
         var mempool = GrainFactory.GetGrain<IMempoolGrain>(0);
-        var balance = await Ask(Patience, end => coins.ReadBalance(address, end));
+        var balance = await Ask(QueryTimeout, end => coins.ReadBalance(address, end));
         var height = balance.Tip?.Height ?? 0;
         var (outputs, spent, isConsistent) = (new List<AvailableOutput>(), 0ul, true);
         PendingFunds pending;
@@ -222,7 +223,7 @@ internal sealed class LedgerGrain(IChainStore chain, ICoinStore coins, IVoteStor
         do
         {
             var last = page.Count == 0 ? null : page[^1];
-            page = await Ask(Patience, end => coins.ReadLargest(address, last, Payment.MaxInputs, end));
+            page = await Ask(QueryTimeout, end => coins.ReadLargest(address, last, Payment.MaxInputs, end));
             var mature = page.Where(one => !one.IsCoinbase || height + 1 - one.Height >= Constants.CoinbaseMaturity).ToArray();
             pending = await mempool.GetFunds(address, Array.ConvertAll(mature, one => one.Output));
             isConsistent &= pending.Tip == balance.Tip?.Hash;

@@ -23,7 +23,7 @@ namespace BloomCoin.Ledger.Blocks;
 /// </para>
 /// <para>
 /// Blocks that were judged by the outputs of an outdated chain may be judged wrongly, so every result is checked against the store's tip: a
-/// write applies only to the expected tip, and a refusal or a side branch is preceded by <see cref="StoredTip.IsCurrent"/>.
+/// write applies only to the expected tip, and a refusal or a side branch is preceded by <see cref="StoredTip.MatchesStore"/>.
 /// </para>
 /// </remarks>
 internal sealed class ChainWriter : IDisposable
@@ -136,7 +136,7 @@ internal sealed class ChainWriter : IDisposable
     /// <summary>Compares the tip with the store's, and publishes the store's if it differs.</summary>
     public Task CheckTip() => WithLock(async () =>
     {
-        if (!await Stored.IsCurrent() || await _finality.Fence.HasMoved()) await CatchUp();
+        if (!await Stored.MatchesStore() || await _finality.Fence.HasMoved()) await CatchUp();
         return Tip;
     });
 
@@ -227,7 +227,7 @@ internal sealed class ChainWriter : IDisposable
     /// </summary>
     private async Task<bool> IsNext(CandidateBlock candidate) =>
         candidate.Parent == Best.Hash && (candidate.Block is not { } block || _finality.Gate?.MaySeal(Stored, block) != false)
-        && await Stored.IsCurrent();
+        && await Stored.MatchesStore();
 
     private async Task<BranchRun?> JudgeAhead(Branch branch, CandidateBlock[] candidates)
     {
@@ -299,7 +299,7 @@ internal sealed class ChainWriter : IDisposable
         if (reason is not null)
         {
             // A store that has lost blocks makes even the final block look foreign, and the verdict would be remembered.
-            if (!await Stored.IsCurrent()) return await StartOver();
+            if (!await Stored.MatchesStore()) return await StartOver();
             await _finality.Branches.NoteRefused(Stored, branch, candidates);
             return new(0, false, Refusals.NotNews(branch?.Height + 1 ?? -1, first, reason));
         }
@@ -310,7 +310,7 @@ internal sealed class ChainWriter : IDisposable
             : await branch.Extend(candidates[..count], _parameters, _time.GetUtcNow(), Cores);
         if (!onTip && branch.HasCoins) _branches.Cache(branch, branch.Hash);
         if (run.Signatures.Any && !(await VerifyWithoutLock(run) && first.IsJudgedBy(_parameters))) return null;
-        if (!await (run.Blocks.Count > 0 ? Commit(branch, run, source, batch) : Stored.IsCurrent())) return await StartOver();
+        if (!await (run.Blocks.Count > 0 ? Commit(branch, run, source, batch) : Stored.MatchesStore())) return await StartOver();
 
         _finality.NoteStored(run.Blocks, batch?.IsSealedHere == true);
         var rest = candidates[run.Blocks.Count..];
@@ -365,7 +365,7 @@ internal sealed class ChainWriter : IDisposable
         }
         else
         {
-            return await Stored.IsCurrent() && await StoreBranch(branch, run);
+            return await Stored.MatchesStore() && await StoreBranch(branch, run);
         }
 
         if (fork is null) return false;

@@ -65,7 +65,7 @@ internal sealed class Refusals(ChainParameters parameters, ChainMetrics metrics,
     public BlockRefusal Refuse(int height, ReadOnlyMemory<CandidateBlock> candidates, RuleViolation violation)
     {
         var refused = candidates.Span[0];
-        var kind = MayBeLateAttempt(refused, violation) ? RefusalKind.NotNews : KindOf(violation);
+        var kind = MayBeLateRetryBlock(refused, violation) ? RefusalKind.NotNews : KindOf(violation);
         if (kind == RefusalKind.Condemned && refused.Hash is { } hash) Condemn(hash, candidates.Span[1..]);
         return new BlockRefusal(height, (int)violation.Rule, violation.Detail, kind, refused.Hash);
     }
@@ -119,7 +119,7 @@ internal sealed class Refusals(ChainParameters parameters, ChainMetrics metrics,
     /// <summary>
     /// Returns whether a block would be allowed if an amendment had not replaced the sealers. Its sender may not have adopted that yet.
     /// </summary>
-    private bool MayBeLateAttempt(CandidateBlock refused, RuleViolation violation)
+    private bool MayBeLateRetryBlock(CandidateBlock refused, RuleViolation violation)
     {
         if (violation.Fault is not (Fault.NoSealer or Fault.SealedTooSoon)) return false;
         if (refused.Block is not { Transactions: [var coinbase, ..] } block) return false;

@@ -54,7 +54,7 @@ internal sealed class StoredTip(
     /// better than the last, so the store never returns to an earlier one. Votes can take it back there, but only those of the writer with
     /// the newest epoch, which is compared too.
     /// </remarks>
-    public Task<bool> IsCurrent() => finality.Fence.IsAt(Best.Tip);
+    public Task<bool> MatchesStore() => finality.Fence.IsAt(Best.Tip);
 
     /// <summary>Publishes a branch that the store has made the best chain.</summary>
     public Task Advance(Branch best, TipChange change)

@@ -12,8 +12,8 @@ namespace BloomCoin.Ledger.Pool;
 /// </para>
 /// <para>
 /// While the store does not answer, calls arrive faster than they are judged, and their callers give up after ten seconds. So a call that waits for
-/// <see cref="Patience"/>, or that finds its line full, fails with a <see cref="LimitExceededException"/>, after which callers repeat it. When the store is back,
-/// only calls are left that somebody waits for.
+/// <see cref="TurnTimeout"/>, or that finds its line full, fails with a <see cref="LimitExceededException"/>, after which callers repeat
+/// it. When the store is back, only calls are left that somebody waits for.
 /// </para>
 /// </remarks>
 internal sealed class SubmitQueue(TimeProvider time)
@@ -28,7 +28,7 @@ internal sealed class SubmitQueue(TimeProvider time)
     public const int MaxWaitingBytes = 16 * 1024 * 1024;
 
     /// <summary>How long a call waits for its turn. Less than the time limits of all callers, which are 10 s or more.</summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+    public static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(5);
 
     private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing;
 
@@ -46,9 +46,9 @@ internal sealed class SubmitQueue(TimeProvider time)
     public bool IsEmpty => Clients.IsEmpty && Peers.IsEmpty;
 
     /// <summary>
-    /// Whether calls have waited without a break for <see cref="Patience"/>, so that they come faster than they are judged.
+    /// Whether calls have waited without a break for <see cref="TurnTimeout"/>, so that they come faster than they are judged.
     /// </summary>
-    public bool IsSaturated => !IsEmpty && time.GetElapsedTime(_busySince) >= Patience;
+    public bool IsSaturated => !IsEmpty && time.GetElapsedTime(_busySince) >= TurnTimeout;
 
     /// <summary>Adds a call and returns its report when it was judged.</summary>
     /// <exception cref="LimitExceededException">Too many transactions wait, or the call has waited too long. None of its transactions was judged.</exception>
@@ -57,8 +57,8 @@ internal sealed class SubmitQueue(TimeProvider time)
         var line = call.Source is null ? Clients : Peers;
         if (IsEmpty) _busySince = time.GetTimestamp();
         if (!line.TryAdd(call)) throw Busy($"{line.Transactions} transactions wait already");
-        await Judged().WaitAsync(Patience, time).ConfigureAwait(Quietly);
-        if (line.TryRemove(call)) throw Busy($"the transactions have waited for {Patience.TotalSeconds} s");
+        await Judged().WaitAsync(TurnTimeout, time).ConfigureAwait(Quietly);
+        if (line.TryRemove(call)) throw Busy($"the transactions have waited for {TurnTimeout.TotalSeconds} s");
         return await call.Report.Task;
 
         // WaitAsync on the report itself would take a detour through the thread pool.

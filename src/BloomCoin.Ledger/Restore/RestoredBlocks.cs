@@ -55,7 +55,7 @@ internal sealed class RestoredBlocks(ChainStorage storage, ChainParameters param
         return below;
 
         bool MayFollowStop(StoredBlock next) => stop is not { } block || next.Height <= block.Height
-            || AmendmentRules.IsAttempt(next.Block, next.Height, block, parameters.Definition!);
+            || AmendmentRules.IsRetryBlock(next.Block, next.Height, block, parameters.Definition!);
     }
 
     /// <summary>Checks the next blocks, up to a height at most, and returns the progress after them or with their fault.</summary>

@@ -66,7 +66,7 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
     /// <param name="bloom">The bloom.</param>
     /// <param name="oscillators">The oscillators in the last round of the bloom.</param>
     /// <param name="now">The time for the block's timestamp, unless the parent's demands a later one.</param>
-    /// <param name="end">The newest state of <see cref="Parent"/>, if it can make the block a stop block or an attempt.</param>
+    /// <param name="end">The newest state of <see cref="Parent"/>, if it can make the block a stop block or a retry block.</param>
     public Block Seal(
         BlockSelection? payments, uint nonce, Bloom bloom, KuramotoOscillators oscillators, DateTimeOffset now, ChainEnd? end = null)
     {

@@ -216,7 +216,7 @@ internal sealed class UnconfirmedHeaders(HeaderSource source, TimeProvider time)
     public const int MaxHeaders = 3 * IChainSegmentGrain.Heights;
 
     /// <summary>The time for an answer. A peer that exceeds it is not asked again in this round, so it delays the source's next request only once.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(2);
 
     private readonly List<(SyncCandidate Peer, Task<HeaderRange> Answer)> _asked = [];
 
@@ -235,7 +235,7 @@ internal sealed class UnconfirmedHeaders(HeaderSource source, TimeProvider time)
     public IReadOnlyList<HeaderRange>? Take(IEnumerable<SyncCandidate> candidates)
     {
         if (_asked.Count == 0 && source.Branch.IsGrowing) Ask(candidates);
-        if (InFlight.Any() && time.GetElapsedTime(_askedAt) < Patience) return null;
+        if (InFlight.Any() && time.GetElapsedTime(_askedAt) < AnswerTimeout) return null;
 
         var answers = _asked.TakeWhile(asked => IsComplete(asked.Answer)).ToList();
         _useless.UnionWith(_asked.Where(asked => !IsComplete(asked.Answer)).Select(asked => asked.Peer));

@@ -62,8 +62,8 @@ internal sealed class ChainAmendments(IVoteStore store, ChainParameters paramete
 
     /// <summary>Returns how many candidates on a stored parent may be stored next, or why the first one is refused.</summary>
     /// <remarks>
-    /// Above a stop block only attempts are stored. Other blocks there may be valid under the amended definition, and invalid under this
-    /// one, or the other way round. A run ends with a block that may be a stop block, because that decides about the next one.
+    /// Above a stop block only retry blocks are stored. Other blocks there may be valid under the amended definition, and invalid under
+    /// this one, or the other way round. A run ends with a block that may be a stop block, because that decides about the next one.
     /// </remarks>
     public async Task<(int Count, string? Refusal)> Screen(
         StopBlocks stops, NetworkDefinition network, BlockId final, BlockId parent, ReadOnlyMemory<CandidateBlock> candidates)
@@ -71,8 +71,8 @@ internal sealed class ChainAmendments(IVoteStore store, ChainParameters paramete
         if (await stops.Find(network, final, parent) is not { } stop)
             return (Math.Min(candidates.Length, Count((one, _) => !StopBlocks.MayCarry(one)) + 1), null);
 
-        var attempts = Count((one, i) => AmendmentRules.IsAttempt(one, parent.Height + 1 + i, stop, network));
-        if (attempts > 0 || candidates.Span[0].Violation is { Fault: not Fault.NoSealer }) return (Math.Max(attempts, 1), null);
+        var retries = Count((one, i) => AmendmentRules.IsRetryBlock(one, parent.Height + 1 + i, stop, network));
+        if (retries > 0 || candidates.Span[0].Violation is { Fault: not Fault.NoSealer }) return (Math.Max(retries, 1), null);
         RefusedHeight = Math.Max(RefusedHeight, parent.Height + 1);
         return (0, $"the amendment in block {stop.Height} is not final here yet");
 
@@ -83,7 +83,7 @@ internal sealed class ChainAmendments(IVoteStore store, ChainParameters paramete
     /// <summary>Returns what the block after a step must be (spec/amendments 2).</summary>
     public NextBlock FindNext(NetworkDefinition network, FinalityStep step, uint tipTimestamp, DateTimeOffset now) => new(
         step.Stop,
-        step.Stop is not { } stop || AmendmentRules.HasRoomForAttempt(step.Tip.Height + 1, stop, network),
+        step.Stop is not { } stop || AmendmentRules.HasRoomForRetryBlock(step.Tip.Height + 1, stop, network),
         FindApproved(network, step, tipTimestamp, now));
 
     private Proposal? FindApproved(NetworkDefinition network, FinalityStep step, uint tipTimestamp, DateTimeOffset now)
@@ -97,8 +97,8 @@ internal sealed class ChainAmendments(IVoteStore store, ChainParameters paramete
 }
 
 /// <summary>What amendments demand of the next block.</summary>
-/// <param name="Stop">The stop block of which it is an attempt; null if there is none.</param>
-/// <param name="HasRoom">False if no further attempt can follow.</param>
+/// <param name="Stop">The stop block of which it is a retry block; null if there is none.</param>
+/// <param name="HasRoom">False if no further retry block can follow.</param>
 /// <param name="Approved">What it must carry; null if no open proposal has a quorum.</param>
 internal sealed record NextBlock(BlockId? Stop, bool HasRoom, Proposal? Approved)
 {

@@ -95,7 +95,9 @@ internal sealed record FinalityChange(FinalityState Before, FinalityState After,
     /// <summary>Whether the miners must look at the chain again.</summary>
     public bool ConcernsMiners => After.Final != Before.Final || SealingChanged;
 
-    /// <summary>The heights whose blocks were final and no longer are; null if there are none. An amendment undoes only attempts.</summary>
+    /// <summary>
+    /// The heights whose blocks were final and no longer are; null if there are none. An amendment undoes only retry blocks.
+    /// </summary>
     public (int From, int To)? Undone =>
         StaysFinal < Before.Final.Height && StaysFinal != Adopted?.Height ? (StaysFinal.Value + 1, Before.Final.Height) : null;
 }

@@ -70,7 +70,7 @@ internal sealed class SealGate(
     /// </remarks>
     public bool MaySeal(StoredTip tip, Block block) =>
         FindHold(tip.Best.Timestamp) is null && (block.Sealer == key || !parameters.Definition!.HasVotes)
-        && (Stop is not { } stop || AmendmentRules.IsAttempt(block, tip.Best.Height + 1, stop, parameters.Definition!))
+        && (Stop is not { } stop || AmendmentRules.IsRetryBlock(block, tip.Best.Height + 1, stop, parameters.Definition!))
         && !voter.Early.Any(early => early.Parent == block.Header.PrevHash && early.Sealer == block.Sealer
             && BestChain.AreTwins(early.Timestamp, block.Header.Timestamp));
 

@@ -42,7 +42,7 @@ internal sealed partial class DatabaseWatch(
         var fault = probe.Fault is null ? calls.Check() : null;
         try
         {
-            if (fault is not null && await database.FindBlocker().WaitAsync(StoreWatch.Patience, time) is { } blocker)
+            if (fault is not null && await database.FindBlocker().WaitAsync(StoreWatch.AnswerTimeout, time) is { } blocker)
                 fault += $"; {blocker}";
         }
         finally

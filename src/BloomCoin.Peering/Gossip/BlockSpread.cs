@@ -40,8 +40,8 @@ public sealed class BlockSpread(int fanout, Random random)
 /// one if that does not deliver. It does not depend on sockets or messages, so the gateway and the simulation use the same code.
 /// </summary>
 /// <remarks>
-/// Headers cost their sender nothing. So a peer can delay a block by announcing it first, but only for <see cref="StartTimeout"/>, and the next peer is chosen
-/// at random: many connections of one attacker are not asked one after the other. Thread-safe.
+/// Headers cost their sender nothing. So a peer can delay a block by announcing it first, but only for <see cref="StartTimeout"/>, and the
+/// next peer is chosen at random: many connections of one attacker are not asked one after the other. Thread-safe.
 /// </remarks>
 /// <param name="isTrusted">Returns whether the operator trusts a peer. Such peers are asked before the others.</param>
 /// <param name="random">Chooses among the others.</param>

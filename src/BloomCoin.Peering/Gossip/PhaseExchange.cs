@@ -27,7 +27,7 @@ public sealed class PhaseExchange(SendLimits limits, TimeProvider time)
     /// The time in which an answer counts as expected (message_timeout, spec/wire-protocol 6.2). Expected messages do not count towards the peer's message
     /// limits. The peer is not disconnected after it, because peers may ignore heights that they do not know.
     /// </summary>
-    public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+    public static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The time after which an unchanged merge is sent or announced again. It would drop out of the peer's merge after 60 s (phase_ttl).</summary>
     public static readonly TimeSpan SendAgain = PhaseHistory.Ttl / 2;
@@ -138,7 +138,7 @@ public sealed class PhaseExchange(SendLimits limits, TimeProvider time)
         return isExpected;
     }
 
-    private bool IsOver(Expected messages) => messages.Count == 0 || time.GetElapsedTime(messages.Since) > Patience;
+    private bool IsOver(Expected messages) => messages.Count == 0 || time.GetElapsedTime(messages.Since) > AnswerTimeout;
 
     private bool IsWithin(long? since, TimeSpan span) => since is { } at && time.GetElapsedTime(at) < span;
 

@@ -4,7 +4,9 @@ using BloomCoin.Peering.Limits;
 namespace BloomCoin.Peering.Transactions;
 
 /// <summary>Transactions that wait for the mempool, in a line for each party. Not thread-safe.</summary>
-/// <remarks>In one line, the flood of a key would leave the others no room, and delay them. So the lines share each batch equally.</remarks>
+/// <remarks>
+/// In one line, the flood of a key would leave the others no room, and delay them. So the lines share each batch equally.
+/// </remarks>
 /// <param name="limit">The transactions at which a line is full.</param>
 internal sealed class ArrivalQueue(int limit)
 {
@@ -16,7 +18,9 @@ internal sealed class ArrivalQueue(int limit)
 
     public int Bytes { get; private set; }
 
-    /// <summary>Returns whether more may be requested from a party. Half of a line's bytes are left for what is requested already.</summary>
+    /// <summary>
+    /// Returns whether more may be requested from a party. Half of a line's bytes are left for what is requested already.
+    /// </summary>
     public bool HasRoom(Party party) => CountOf(party) < limit && _bytes.HeldBy(party) < Bounds.InboxBytes / 2 && _bytes.HasRoom(party);
 
     /// <summary>Adds a transaction. A requested one also joins a full line, within the line's bytes.</summary>

@@ -12,7 +12,9 @@ namespace BloomCoin.Peering.Transactions;
 /// </summary>
 public sealed class TransactionRelay
 {
-    /// <summary>The blocks behind a peer's claimed height from which on its transactions are not requested: inputs may be unknown.</summary>
+    /// <summary>
+    /// The blocks behind a peer's claimed height from which on its transactions are not requested: inputs may be unknown.
+    /// </summary>
     public const int FarBehind = 100;
 
     private readonly IRelayContext _context;

@@ -267,7 +267,9 @@ public sealed class TransactionRequests(Func<byte[], Task<byte[]?>> findUnknown,
             && (wanted.From.IsSilent || time.GetElapsedTime(Math.Max(wanted.Since, wanted.From.LastDelivery)) >= SilenceTimeout);
     }
 
-    /// <summary>Strangers take no turn from each other: thousands announce the same transactions, and their lines are slow by design.</summary>
+    /// <summary>
+    /// Strangers take no turn from each other: thousands announce the same transactions, and their lines are slow by design.
+    /// </summary>
     private bool IsTurnOver(WantedTransaction wanted) => wanted is { HasOthers: true, State: not WantedState.Delivered }
         && time.GetElapsedTime(wanted.TurnBegun) >= TurnTimeout && (wanted.From.Rank.IsChosen() || wanted.HasChosenOther);
 

@@ -267,7 +267,8 @@ public sealed class FetchingTests : IAsyncLifetime
         Assert.All(_gateway.Mempool.Submitted, batch => Assert.Equal(500, batch.Transactions.Count));
 
         _gateway.Mempool.Submitted.Clear();
-        taken = Enumerable.Range(0, 200).Count(number => inbox.TryAdd(PeerOf(number % 2 == 0 ? _first : _second), TestTransactions.Make(number, outputs: 2400)));
+        taken = Enumerable.Range(0, 200)
+            .Count(number => inbox.TryAdd(PeerOf(number % 2 == 0 ? _first : _second), TestTransactions.Make(number, outputs: 2400)));
         Assert.InRange(taken, 80, Bounds.InboxBytes / 96_000);
         await inbox.SubmitNext();
         Assert.InRange(_gateway.Mempool.Submitted.Single().Transactions.Count, 10, 11);

@@ -94,7 +94,7 @@ public sealed class ServingTests : IAsyncLifetime
         await _pair.Peer.ExpectPong();
         var asked = _gateway.Time.GetTimestamp();
         await UntilAnswered();
-        Assert.InRange(_gateway.Time.GetElapsedTime(asked), AnswerQueue.Patience / 2, AnswerQueue.Patience * 2);
+        Assert.InRange(_gateway.Time.GetElapsedTime(asked), AnswerQueue.RetryTimeout / 2, AnswerQueue.RetryTimeout * 2);
         Assert.Equal(Payload(Wire.MissingTx(held.Id())), await _pair.Peer.Expect(MessageType.NotFound));
 
         _gateway.Mempool.IsBroken = false;

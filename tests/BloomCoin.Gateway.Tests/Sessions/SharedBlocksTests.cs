@@ -106,7 +106,8 @@ public sealed class SharedBlocksTests : IDisposable
         return pair;
     }
 
-    private Task WaitForRoom(PeerRank rank = PeerRank.Stranger) => Copies.WaitForRoom(Block.Length, rank, key: null, CancellationToken.None);
+    private Task WaitForRoom(PeerRank rank = PeerRank.Stranger) =>
+        Copies.WaitForRoom(Block.Length, rank, key: null, CancellationToken.None);
 
     private static Hash256 Hash(int height) => new(ReferenceChain.Hash(height));
 }

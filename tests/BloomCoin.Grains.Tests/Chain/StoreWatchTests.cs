@@ -89,7 +89,7 @@ public sealed class StoreWatchTests : IAsyncDisposable
         {
             var active = _conditions.Active.Select(condition => ((ConditionKind?)condition.Kind, condition.Text));
             if (checks > 1 && active.SequenceEqual(kind is null ? [] : [(kind, text!)])) return true;
-            _time.Advance(StoreWatch.Patience);
+            _time.Advance(StoreWatch.AnswerTimeout);
             return false;
         });
     }

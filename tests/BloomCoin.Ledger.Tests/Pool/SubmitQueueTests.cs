@@ -35,7 +35,7 @@ public sealed class SubmitQueueTests
     {
         var (old, fresh) = (Call(1), Call(1));
         var waiting = _queue.Wait(old);
-        _time.Advance(SubmitQueue.Patience - TimeSpan.FromSeconds(1));
+        _time.Advance(SubmitQueue.TurnTimeout - TimeSpan.FromSeconds(1));
         _ = _queue.Wait(fresh);
         _time.Advance(TimeSpan.FromSeconds(1));
         await Assert.ThrowsAsync<LimitExceededException>(() => waiting);
@@ -48,7 +48,7 @@ public sealed class SubmitQueueTests
         var call = Call(1);
         var waiting = _queue.Wait(call);
         _queue.TakeNext();
-        _time.Advance(10 * SubmitQueue.Patience);
+        _time.Advance(10 * SubmitQueue.TurnTimeout);
         Assert.False(waiting.IsCompleted);
         call.Report.SetResult(Judged);
         Assert.Equal(Judged, await waiting);

@@ -78,6 +78,6 @@ public sealed class HoardingKeyTests
         var start = TimeProvider.System.GetTimestamp();
         await Eventually.True($"node {node} accepts the payment", () => network.Submit(node, payment));
         await network.AwaitFinal(Real, payment);
-        Report.Line($"{payment.Bytes.Length} bytes at node {node}: final after {TimeProvider.System.GetElapsedTime(start).TotalSeconds:0.0} s");
+        Report.Line($"{payment.Bytes.Length} bytes at node {node}: final after {TimeProvider.System.GetElapsedTime(start)}");
     }
 }

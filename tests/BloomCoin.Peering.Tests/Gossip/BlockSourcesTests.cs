@@ -25,6 +25,14 @@ public sealed class BlockSourcesTests
     }
 
     [Fact]
+    public void The_connections_of_one_key_have_one_turn()
+    {
+        var sources = new BlockSources<string>(_ => true, new Random(1)) { IdentityOf = peer => peer[0] };
+        foreach (var peer in new[] { "a1", "a2", "a3", "b1", "a4", "b2" }) sources.Add(First, peer);
+        Assert.Equal(("b1", null), (sources.Next(First), sources.Next(First)));
+    }
+
+    [Fact]
     public void After_four_peers_the_sync_takes_over()
     {
         foreach (var peer in new[] { "a", "b", "c", "e", "f" }) _sources.Add(First, peer);

@@ -118,7 +118,7 @@ public sealed class PhaseExchangeTests
     {
         _exchange.Sent(Merges.Make(7));
         _exchange.Sent(Merges.Make(7));
-        _time.Advance(PhaseExchange.Patience);
+        _time.Advance(PhaseExchange.AnswerTimeout);
         Assert.True(_exchange.TakeAcknowledgement(7));
         _time.Advance(TimeSpan.FromTicks(1));
         Assert.False(_exchange.TakeAcknowledgement(7));

@@ -17,7 +17,7 @@ public static class BackupCommand
     private const string Example = "bloom backup shop.backup";
 
     /// <summary>How long the node may take to copy and verify its database.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromHours(24);
+    private static readonly TimeSpan BackupTimeout = TimeSpan.FromHours(24);
 
     public static Command Create(CommandContext context, NodeOption node)
     {
@@ -84,7 +84,7 @@ public static class BackupCommand
         await using var file = new FileStream(path + ".partial", options);
         try
         {
-            await using (var backup = await node.Open("backup", Patience, cancellation)) await backup.CopyToAsync(file, cancellation);
+            await using (var backup = await node.Open("backup", BackupTimeout, cancellation)) await backup.CopyToAsync(file, cancellation);
             DurableFile.Flush(file);
             var label = await BackupLabel.Read(file, Stream.Null, cancellation);
             file.Close();

@@ -122,7 +122,8 @@ internal sealed class Cartel(World world, Links links, List<Machine> liars, List
         foreach (var node in honest.Where(node => node.Running is not null))
         {
             var tip = node.Database.State.Tip!;
-            Deliver(node, MessageType.Headers, Forger.Announce(tip.Stored.Block.Header with { PrevHash = world.NewHash() }, tip.Height + 2));
+            var invented = tip.Stored.Block.Header with { PrevHash = world.NewHash() };
+            Deliver(node, MessageType.Headers, Forger.Announce(invented, tip.Height + 2));
         }
 
         if (!_isGone) world.Time.Schedule(world.Between(0, 2), AnnounceNothing);

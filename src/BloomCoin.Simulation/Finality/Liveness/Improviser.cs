@@ -33,7 +33,8 @@ internal sealed class Improviser : IPuppeteer
         (_world, _liar, _others, _payers, _inventions) = (world, liar, others, payers, new Inventions(world, liar, payers));
         _connections = Draw(Bounds.ConnectionsPerKey, 1, 2, 7);
         _answers = new[] { MessageType.GetTx, MessageType.GetBlocks, MessageType.GetHeaders }.ToDictionary(
-            request => request, _ => world.Chance(0.4) ? default((TimeSpan, bool)?) : (world.Between(0, Draw(30, 0, 2)), world.Chance(0.5)));
+            request => request,
+            _ => world.Chance(0.4) ? default((TimeSpan, bool)?) : (world.Between(0, Draw(30, 0, 2)), world.Chance(0.5)));
         liar.IsMute = world.Chance(0.5);
         liar.Tell($"IMPROVISES on {_connections} connections, and answers {string.Join(", ", _answers)}");
         HoldConnections();
@@ -56,8 +57,8 @@ internal sealed class Improviser : IPuppeteer
             var txids = Hash256.Split(asked.Txids.Bytes).ToHashSet();
             var held = _payers.Newest.Where(payment => !isRefused && txids.Remove(payment.Id)).ToList();
             held.ForEach(payment => answer(MessageType.Tx, payment.Bytes.ToArray()));
-            if (txids.Count > 0)
-                answer(MessageType.NotFound, Connection.Encode(new NotFoundMessage(MessageType.Tx, new HashList(Hash256.Join([.. txids])))));
+            if (Hash256.Join([.. txids]) is { Length: > 0 } missing)
+                answer(MessageType.NotFound, Connection.Encode(new NotFoundMessage(MessageType.Tx, new HashList(missing))));
         });
     }
 

@@ -1,0 +1,53 @@
+using System.Text.RegularExpressions;
+
+namespace BloomCoin.Architecture.Tests;
+
+/// <summary>
+/// Checks that docs/limits.md says, for every table, queue and budget that peers can fill, why no peer can take it from a key of the
+/// network. A new one fails here until somebody has decided that.
+/// </summary>
+public sealed partial class SharesPageTests
+{
+    private const string Bounds = "src/BloomCoin.Peering/Bounds.cs";
+    private const RegexOptions Options = RegexOptions.Multiline | RegexOptions.ExplicitCapture;
+
+    private static readonly string[] Projects = ["Gateway", "Peering", "Ledger", "Grains"];
+
+    /// <summary>The containers themselves, which their owners stand for.</summary>
+    private static readonly string[] Containers = ["Bounds", "RecentMap", "SingleFlight"];
+
+    private static readonly string[] Protections = ["Own share", "Exempt", "Not shared", "By signer", "By fee", "Repeated", "Cache"];
+
+    private static readonly string[][] Rows =
+        [.. new MarkdownPage("docs/limits.md").Rows("").Where(row => row[0].Contains("<!-- in: ", StringComparison.Ordinal))];
+
+    private static IEnumerable<string> Listed => Rows.SelectMany(row => row[0].Split("<!-- in: ")[1].Split(" -->")[0].Split(", "));
+
+    [Fact]
+    public void Each_row_names_one_of_the_allowed_protections() =>
+        Assert.All(Rows, row => Assert.Contains(Protections, kind => row[1].StartsWith($"**{kind}.**", StringComparison.Ordinal)));
+
+    [Fact]
+    public void Each_bound_of_a_gateway_is_listed()
+    {
+        var bounds = Constant().Matches(File.ReadAllText(Path.Combine(Repository.Root.FullName, Bounds)))
+            .SelectMany(line => line.Groups["name"].Captures).Select(name => $"Bounds.{name}");
+        Assert.Equal(bounds.Order(), Listed.Where(name => name.StartsWith("Bounds.", StringComparison.Ordinal)).Distinct().Order());
+    }
+
+    [Fact]
+    public void Each_file_with_a_bounded_table_is_listed()
+    {
+        var files = Projects.SelectMany(project => Repository.Projects[$"BloomCoin.{project}"].Sources())
+            .ToLookup(file => file.Name.Split('.')[0], file => File.ReadAllText(file.FullName));
+        Assert.Empty(files.Where(texts => texts.Any(BoundedTable().IsMatch)).Select(texts => texts.Key).Except(Containers).Except(Listed));
+        Assert.DoesNotContain(Listed, name => !files.Contains(name.Split('.')[0]));
+    }
+
+    [GeneratedRegex(@"^ +public const int (?<name>\w+) = [^,;]+(, (?<name>\w+) = [^,;]+)*;", Options, 10_000)]
+    private static partial Regex Constant();
+
+    /// <summary>Matches the comment at the constant of a bound, and the use of a bounded container.</summary>
+    [GeneratedRegex(@"// Memory:|\b(RecentMap|RecentSet|SingleFlight)<|\b(Shares|MemoryBudget|KnownHashes) [_A-Z]", Options, 10_000)]
+    private static partial Regex BoundedTable();
+}
