@@ -59,7 +59,7 @@ internal sealed class KeyConditions(
             : null;
     }
 
-    private static string? DescribeWithholding(List<Hash256> keys) => keys switch
+    private static string? DescribeWithholding(IReadOnlyList<Hash256> keys) => keys switch
     {
         [] => null,
         [var key] => $"The key {key} keeps announcing payments that it does not deliver. Ask its owner to check that node",

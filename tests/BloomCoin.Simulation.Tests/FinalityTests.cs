@@ -29,6 +29,7 @@ public sealed class FinalityTests
         }
     }
 
+    // A seed fixes the faults, the shape and the nodes. Whether they lead to the named situation also depends on the timing of the code.
     [Theory, Trait("Needs", "Time")]
     [InlineData(302000941)]   // only a retired sealer has the stop block
     [InlineData(302000954)]   // a restored sealer knows a node that is shut out

@@ -157,7 +157,7 @@ internal sealed class HeaderScouts(SyncCandidates candidates, Func<SyncCandidate
                 Drop(longest, HeaderStep.Pause("other peers are waiting to be asked", ReplaceAfter));
             if (_scouts.Count < MaxAtOnce)
             {
-                next.Begin();
+                candidates.Begin(next);
                 _scouts.Add(start(next));
             }
         }
@@ -176,7 +176,7 @@ internal sealed class HeaderScouts(SyncCandidates candidates, Func<SyncCandidate
             if (step.Kind == HeaderStepKind.Fault) verdicts.Disconnect(scout.Candidate.Remote, PeerFault.InvalidHeader, step.Detail);
             else if (scout.Branch.IsProven)
             {
-                _scouts.Clear();
+                Clear();
                 return (scout, step);
             }
 
@@ -186,7 +186,11 @@ internal sealed class HeaderScouts(SyncCandidates candidates, Func<SyncCandidate
         return null;
     }
 
-    public void Clear() => _scouts.Clear();
+    public void Clear()
+    {
+        _scouts.Clear();
+        candidates.EndSearch();
+    }
 
     private List<SyncCandidate> Busy(SyncCandidate? followed)
     {

@@ -14,6 +14,12 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
     /// <summary>The time for which the peers of a round without progress are avoided.</summary>
     public static readonly TimeSpan Avoidance = TimeSpan.FromMinutes(5);
 
+    /// <summary>
+    /// The time after which a chosen peer that was passed over goes first. A sealer that always has news and answers slowly could otherwise
+    /// take every turn, and keep a sealer that has just started from voting.
+    /// </summary>
+    public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
+
     /// <summary>The time for which the last report of a gateway is valid.</summary>
     private static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(10);
 
@@ -25,6 +31,10 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
 
     private readonly Dictionary<string, Report> _gateways = [];
     private readonly Dictionary<Guid, SyncCandidate> _candidates = [];
+
+    /// <summary>The timestamps since which chosen peers have waited to be asked in the current search.</summary>
+    private readonly Dictionary<SyncCandidate, long> _waitsSince = [];
+
     private long _reports;
 
     /// <summary>The number of nodes; two trusted nodes that dial each other have two connections.</summary>
@@ -121,7 +131,7 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
 
         foreach (var peer in _candidates.Values.Select(one => one.Peer).Where(peer => !connections.Contains(peer.Connection)).ToList())
         {
-            _candidates.Remove(peer.Connection);
+            if (_candidates.Remove(peer.Connection, out var ended)) _waitsSince.Remove(ended);
             if (peer.IsChosen && Hash256.TryParse(peer.Name, out _)) _ended.Set(peer.Name!, Math.Min(TriesOfKey, CountEnded(peer) + 1));
         }
 
@@ -135,16 +145,33 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
     /// </remarks>
     /// <param name="height">The height of our tip.</param>
     /// <param name="busy">The peers with a request in flight, which are skipped.</param>
-    public SyncCandidate? Next(int height, IReadOnlyCollection<SyncCandidate> busy) => Askable(height)
-        .Where(candidate => !busy.Contains(candidate))
-        .OrderBy(candidate => candidate.IsAvoided)
-        .ThenByDescending(candidate => candidate.Peer.IsTrusted)
-        .ThenBy(candidate => candidate.Failures)
-        .ThenByDescending(candidate => candidate.HasNews(height))
-        .ThenByDescending(candidate => candidate.Proven)
-        .ThenBy(candidate => candidate.Arrival)
-        .ThenByDescending(candidate => candidate.Peer.ClaimedHeight)
-        .FirstOrDefault();
+    public SyncCandidate? Next(int height, IReadOnlyCollection<SyncCandidate> busy)
+    {
+        var (askable, now) = (Askable(height).Where(candidate => !busy.Contains(candidate)).ToList(), time.GetTimestamp());
+        foreach (var candidate in askable.Where(candidate => candidate.Peer.IsChosen)) _waitsSince.TryAdd(candidate, now);
+        return askable.OrderBy(candidate => candidate.IsAvoided)
+            .ThenBy(OverdueSince)
+            .ThenByDescending(candidate => candidate.Peer.IsTrusted)
+            .ThenBy(candidate => candidate.Failures)
+            .ThenByDescending(candidate => candidate.HasNews(height))
+            .ThenByDescending(candidate => candidate.Proven)
+            .ThenBy(candidate => candidate.Arrival)
+            .ThenByDescending(candidate => candidate.Peer.ClaimedHeight)
+            .FirstOrDefault();
+
+        long OverdueSince(SyncCandidate candidate) =>
+            _waitsSince.TryGetValue(candidate, out var since) && time.GetElapsedTime(since, now) >= LongestWait ? since : now;
+    }
+
+    /// <summary>Records that a peer is asked for its headers.</summary>
+    public void Begin(SyncCandidate candidate)
+    {
+        _waitsSince.Remove(candidate);
+        candidate.Begin();
+    }
+
+    /// <summary>Records that the search has ended, so that no peer is waiting for its turn.</summary>
+    public void EndSearch() => _waitsSince.Clear();
 
     /// <summary>Returns whether another peer with news can be asked for headers and is not silent itself.</summary>
     public bool AnyBeside(SyncCandidate source, int height) =>

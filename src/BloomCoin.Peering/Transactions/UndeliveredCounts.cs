@@ -44,7 +44,7 @@ public sealed class UndeliveredCounts
         }
     }
 
-    public List<Hash256> FindWithholding()
+    public IReadOnlyList<Hash256> FindWithholding()
     {
         using var locked = _lock.EnterScope();
         return [.. _failures.Where(key => key.Value >= Tolerated + (ExcusedByAccepted * _accepted)).Select(key => key.Key).Order()];

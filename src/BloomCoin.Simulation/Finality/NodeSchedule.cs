@@ -64,6 +64,7 @@ internal sealed class NodeSchedule : IDisposable
         foreach (var node in _nodes.Where(_ => setting.Has(Faults.OldVoters)))
             node.KnowsRounds = setting.Tactics == Tactics.None && _world.Chance(0.5);
         Topology.Connect(setting.Shape, _world, _nodes);
+        if (setting.Tactics == Tactics.Improvised && !setting.Has(Faults.Members)) MakeStranger(_nodes[^1]);
         _judge = new Judge(setting, _world, _nodes);
         links.OnStep = new ModelConditions(_world, _nodes).Check;
         links.OnVote = (silo, vote) =>
@@ -145,6 +146,12 @@ internal sealed class NodeSchedule : IDisposable
             if (!node.Seals && !_setting.Has(Faults.Members) && _world.Chance(0.7)) node.NodeKey = null;
             node.Tell($"HAS {node.Gateways} gateways, and {(node.NodeKey is { } key ? $"the key {key}" : "no key")}");
         }
+    }
+
+    private void MakeStranger(Machine reader)
+    {
+        (reader.NodeKey, reader.Seals) = (null, false);
+        foreach (var node in _nodes) node.Dials.Remove(reader);
     }
 
     private PrivateKey NewKey()

@@ -250,7 +250,7 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
         Assert.False(_gateway.Votes.FindOtherList(peer.Session)!.IsCurrent(0, _network.Definition!));
     }
 
-    [Theory, InlineData(RefusalKind.NotNews, true)]
+    [Theory, InlineData(RefusalKind.NotNews, true), InlineData(RefusalKind.NotNews, false)]
     [InlineData(RefusalKind.UnknownSealer, true), InlineData(RefusalKind.UnknownSealer, false)]
     public async Task A_refused_block_is_fetched_again_after_an_adoption_and_punished_only_without_one(RefusalKind kind, bool isAdopted)
     {
@@ -267,7 +267,8 @@ public sealed class AmendmentRelayTests : IAsyncDisposable
 
         await Eventually.True("the gateway waits for a proof", () => _gateway.Time.HasDelay(OtherDefinition.ProofTimeout));
         _gateway.Time.Advance(OtherDefinition.ProofTimeout);
-        Assert.Equal(DisconnectReason.InvalidBlock, (await peer.Ended).Reason);
+        if (kind == RefusalKind.NotNews) await Eventually.True("the sync can ask for it later", () => peer.Blocks.Announced == block.Hash);
+        else Assert.Equal(DisconnectReason.InvalidBlock, (await peer.Ended).Reason);
     }
 
     [Fact]

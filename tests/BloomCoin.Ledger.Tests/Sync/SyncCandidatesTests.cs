@@ -115,6 +115,21 @@ public sealed class SyncCandidatesTests
         Assert.Equal(trusted, Next(5));
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public void A_chosen_peer_that_has_waited_for_its_turn_comes_before_a_sealer_that_always_has_news(bool isChosen)
+    {
+        var (sealer, other) = (Peer(uint.MaxValue) with { IsTrusted = true, IsChosen = true }, Peer(5) with { IsChosen = isChosen });
+        Report(sealer, other);
+        _candidates.Begin(_candidates.Next(5, [])!);
+        Assert.Equal(sealer, Next(5));
+
+        _candidates.Begin(Candidate(uint.MaxValue));
+        _time.Advance(SyncCandidates.LongestWait);
+        Assert.Equal(isChosen ? other : sealer, Next(5));
+        _candidates.EndSearch();
+        Assert.Equal(sealer, Next(5));
+    }
+
     [Fact]
     public void A_peer_that_reconnects_comes_after_those_that_stayed_connected()
     {

@@ -49,7 +49,7 @@ public sealed class HoardingKeyTests
         await named;
         Assert.DoesNotContain(hoarding, connection => connection.IsCompleted);
         await leaving.CancelAsync();
-        await Task.WhenAll(hoarding).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.WhenAny(Task.WhenAll(hoarding));   // without their cancellation
     }
 
     private static Task Invent(Stranger peer, CancellationToken leaving) =>

@@ -129,9 +129,19 @@ internal sealed class UnaskedBlocks(IRelayContext context, IBlockHost host)
     {
         await redefined.WaitAsync(OtherDefinition.ProofTimeout, context.Time)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        if (redefined.IsCompleted) LeaveToSync(peer, hash);
-        else if (kind == RefusalKind.UnknownSealer) peer.Punish(reason);
-        else context.Log.UnaskedBlockLeft(peer.Address, reason);
+        if (redefined.IsCompleted)
+        {
+            LeaveToSync(peer, hash);
+        }
+        else if (kind == RefusalKind.UnknownSealer)
+        {
+            peer.Punish(reason);
+        }
+        else
+        {
+            peer.Announced = hash;   // the chain could stall without this block after a later adoption, and nobody would send it again
+            context.Log.UnaskedBlockLeft(peer.Address, reason);
+        }
     }
 
     private bool TryBegin(Hash256 hash)
