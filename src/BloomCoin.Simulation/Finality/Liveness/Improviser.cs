@@ -35,8 +35,9 @@ internal sealed class Improviser : IPuppeteer
         _answers = new[] { MessageType.GetTx, MessageType.GetBlocks, MessageType.GetHeaders }.ToDictionary(
             request => request,
             _ => world.Chance(0.4) ? default((TimeSpan, bool)?) : (world.Between(0, Draw(30, 0, 2)), world.Chance(0.5)));
-        liar.IsMute = world.Chance(0.5);
-        liar.Tell($"IMPROVISES on {_connections} connections, and answers {string.Join(", ", _answers)}");
+        liar.IsMute = world.Chance(0.8);   // otherwise its own node relays honestly beside the lies
+        var node = liar.IsMute ? "a mute node" : "an honest node";
+        liar.Tell($"IMPROVISES on {_connections} connections beside {node}, and answers {string.Join(", ", _answers)}");
         HoldConnections();
         foreach (var type in Inventions.Types)
         {
