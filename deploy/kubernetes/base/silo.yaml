@@ -110,7 +110,8 @@ spec:
               port: http
             periodSeconds: 5
             timeoutSeconds: 3
-            failureThreshold: 2
+            # All silos fail this probe while the chain moves to another pod, which takes up to 20 s. They must stay in their Services.
+            failureThreshold: 8
           securityContext: *confined
           volumeMounts: *mounts
       volumes:
