@@ -50,7 +50,7 @@ internal static class RunningSilos
 
     /// <summary>
     /// Keeps a silo on a copy of the database from joining the silos of the original, which the copy lists too. Those silos answer, but
-    /// write their signs of life elsewhere.
+    /// write their signs of life elsewhere. Declares the listed silos dead if none of them writes or answers.
     /// </summary>
     /// <exception cref="StartupException">A listed silo runs, and no silo writes to this database.</exception>
     public static async Task RequireSameDatabase(DbDataSource database, ClusterOptions cluster, Action<string> onWait, TimeProvider time)
@@ -61,7 +61,15 @@ internal static class RunningSilos
 
         // Watching comes first, because a silo logs a connection that says nothing.
         if (others.Exists(silo => MayRun(silo, time)) && await IsWrittenWithin(Silence)) return;
-        if (await FindAnswering() is not { } suspect || await IsWrittenWithin(2 * Silence)) return;
+        if (await FindAnswering() is not { } suspect)
+        {
+            // Orleans would wait 70 s for these silos. That does not matter for a silo of this machine, which returns at its address.
+            if (others.Exists(silo => silo.Host != Dns.GetHostName() && MayRun(silo, time)) && !await IsWrittenWithin(2 * Silence))
+                await DeclareDead(database, cluster, others);
+            return;
+        }
+
+        if (await IsWrittenWithin(2 * Silence)) return;
         onWait($"waiting up to a minute for the silo at {suspect} to write to this database");
         if (await IsWrittenWithin(LongestSilence) || await FindAnswering() is not { } running) return;
         throw new StartupException($"the database lists a silo at {running}, which runs but does not write to this database. If the "
@@ -120,6 +128,40 @@ internal static class RunningSilos
         catch (Exception exception) when (exception is SocketException or OperationCanceledException)
         {
             return exception is SocketException { SocketErrorCode: SocketError.ConnectionReset } ? silo : null;
+        }
+    }
+
+    /// <summary>Does what the other silos would have done, if one were left. A silo that has written meanwhile stays alive.</summary>
+    /// <remarks>A mistake costs a restart and no data: a silo ends when it reads that it is dead, and the store fences its writes.</remarks>
+    private static async Task DeclareDead(DbDataSource database, ClusterOptions cluster, List<Listed> silos)
+    {
+        await using var connection = await database.OpenConnectionAsync();
+        await using var transaction = await connection.BeginTransactionAsync();
+
+        // Like Orleans, lock the version first. Silos read the table again only when the version has risen.
+        await Run("UPDATE OrleansMembershipVersionTable SET Version = Version + 1, Timestamp = now() WHERE DeploymentId = $1", cluster.Id);
+        foreach (var (_, address, _, alive) in silos)
+        {
+            await Run(
+                "UPDATE OrleansMembershipTable SET Status = 6 "
+                + "WHERE DeploymentId = $1 AND Address = $2 AND Port = $3 AND Generation = $4 AND IAmAliveTime = $5",
+                cluster.Id, address.Endpoint.Address.ToString(), address.Endpoint.Port, address.Generation, alive);
+        }
+
+        await transaction.CommitAsync();
+
+        async Task Run(string sql, params object[] values)
+        {
+            await using var command = connection.CreateCommand();
+            command.CommandText = sql;
+            foreach (var value in values)
+            {
+                var parameter = command.CreateParameter();
+                parameter.Value = value;
+                command.Parameters.Add(parameter);
+            }
+
+            await command.ExecuteNonQueryAsync();
         }
     }
 

@@ -60,7 +60,7 @@ internal static class SiloMembership
         options.TableRefreshTimeout = TimeSpan.FromSeconds(2);
 
         // Silos ignore one whose last sign of life in the table is older than 70 s by their own clocks. After the loss of all silos, new ones at other addresses
-        // wait as long for the old ones.
+        // would wait as long for the old ones, so RunningSilos declares those dead.
         options.IAmAliveTablePublishTimeout = TimeSpan.FromSeconds(2);
         options.NumMissedTableIAmAliveLimit = 35;
 

@@ -40,6 +40,31 @@ public sealed class MismatchedSilosTests(PostgreSqlServer server)
         Assert.StartsWith(line, Assert.Single(refusal.Lines), StringComparison.Ordinal);
     }
 
+    /// <summary>As after the loss of all pods. Nothing listens on ports 1 and 2.</summary>
+    [Theory]
+    [InlineData(null, 0), InlineData(1, 2), InlineData(7, 2)]
+    public async Task A_newcomer_declares_the_listed_silos_dead_unless_one_writes_within_eight_seconds(int? writesAfter, long left)
+    {
+        var database = await server.CreateDatabase();
+        using var store = NodeStore.PostgreSql(database);
+        await using var storage = await store.Open();
+        await Execute(storage.Orleans, """
+            INSERT INTO OrleansMembershipVersionTable (DeploymentId) VALUES ('bloomcoin');
+            INSERT INTO OrleansMembershipTable
+            SELECT 'bloomcoin', '127.0.0.1', port, 1, 'silo', 'elsewhere', 3, 0, NULL, now(), now() FROM generate_series(1, 2) AS port
+            """);
+        var start = new DateTimeOffset((DateTime)(await Sql.Run(database, "SELECT max(IAmAliveTime) FROM OrleansMembershipTable"))!);
+        SkippedPauses time = null!;
+        time = new SkippedPauses(start, () => (time.GetUtcNow() - start).TotalSeconds >= writesAfter
+            ? Execute(storage.Orleans, "UPDATE OrleansMembershipTable SET IAmAliveTime = IAmAliveTime + '2 s' WHERE Port = 2")
+            : Task.CompletedTask);
+
+        await RunningSilos.RequireSameDatabase(storage.Orleans, new ClusterOptions(), Report.Line, time);
+
+        Assert.Equal(left, await Sql.Run(database, "SELECT count(*) FROM OrleansMembershipTable WHERE Status = 3"));
+        Assert.Equal(left == 0 ? 1 : 0, await Sql.Run(database, "SELECT Version FROM OrleansMembershipVersionTable"));
+    }
+
     [Fact]
     public async Task A_shared_setting_that_differs_is_logged_at_once_and_is_a_condition_after_the_time_of_a_rollout()
     {
