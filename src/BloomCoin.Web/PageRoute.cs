@@ -19,9 +19,10 @@ internal static class PageRoute
 
     public static void MapPage(this IEndpointRouteBuilder application)
     {
-        foreach (var path in PagePaths) application.MapGet(path, context => PageFile.Send(context, Page)).ExcludeFromDescription();
+        var pages = application.MapGroup("").ExcludeFromDescription().ForCustomers();
+        foreach (var path in PagePaths) pages.MapGet(path, context => PageFile.Send(context, Page));
         foreach (var name in PageFile.Names.Where(name => !name.EndsWith(".html", StringComparison.Ordinal)))
-            application.MapGet($"/{name}", context => PageFile.Send(context, name)).ExcludeFromDescription();
+            pages.MapGet($"/{name}", context => PageFile.Send(context, name));
     }
 }
 
@@ -40,6 +41,9 @@ internal static class PageFile
 
     /// <summary>The attributes that name the network and the symbol of its coins, and say whether its payments can have receipts.</summary>
     private const string Network = "data-network=\"\" data-symbol=\"BLOOM\" data-votes=\"false\"";
+
+    /// <summary>The link that would lead nowhere at the entrance.</summary>
+    private const string DashboardLink = "<a class=\"expert\" href=\"dashboard/\">Dashboard</a>";
 
     private const int TagLength = 8;
 
@@ -76,6 +80,7 @@ internal static class PageFile
         return Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(page)
             .Replace(Base, folders > 0 ? $"<base href=\"{string.Concat(Enumerable.Repeat("../", folders))}\">" : Base,
                 StringComparison.Ordinal)
+            .Replace(DashboardLink, Entrance.Admitted(context) ? "" : DashboardLink, StringComparison.Ordinal)
             .Replace(Network, attributes, StringComparison.Ordinal));
     }
 

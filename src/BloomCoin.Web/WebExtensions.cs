@@ -77,12 +77,14 @@ public static class WebExtensions
     {
         var settings = application.Services.GetRequiredService<WebSettings>();
         var hasProxies = settings.TrustedProxies.Count > 0;
+        application.UseEntranceCaller();
         if (hasProxies) application.UseForwardedHeaders();   // without a list of proxies it would trust all clients
 
         application.Use(HeadRequest.Convert);
         if (settings.IsLoopback)
         {
             application.Use((context, next) => IsLoopbackName(context.Request.Host) || (hasProxies && IsForwarded(context.Request))
+                || Entrance.Admitted(context)
                 ? next(context)
                 : TypedResults.Problem("this node accepts only requests for localhost, 127.0.0.1 and other loopback addresses", statusCode: StatusCodes.Status400BadRequest).ExecuteAsync(context));
         }
@@ -92,6 +94,7 @@ public static class WebExtensions
         application.UseMiddleware<StoppingNode>();
         application.Use(NodeProblems.RefuseForeignCharset);
         application.UseRouting();   // after the method of HEAD was changed
+        application.Use(Entrance.RefuseOtherRoutes);
         // The API page has a script of over 1 MB, which takes longer than the time limit on a slow link or a busy machine.
         application.UseWhen(context => !ApiDescription.IsPage(context), limited => limited.UseRequestTimeouts());
         application.UseAuthentication();
@@ -100,7 +103,7 @@ public static class WebExtensions
         application.UseMiddleware<AccessControl>();
         application.UseApiPage();
         // The first document of a process can take longer than the time limit on a busy machine.
-        application.MapOpenApi("/openapi/{documentName}.json").WithMetadata(ApiRate.Limited).DisableRequestTimeout();
+        application.MapOpenApi("/openapi/{documentName}.json").WithMetadata(ApiRate.Limited).DisableRequestTimeout().ForCustomers();
         application.MapApi();
         application.MapLive();
         application.MapPage();

@@ -3,6 +3,7 @@ using System.Net;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Web;
+using BloomCoin.Web.Access;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -21,12 +22,17 @@ internal sealed class NodeServer : IDisposable
 
     private NodeServer(WebApplication application) => _application = application;
 
-    public string Address => _application.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Single();
+    public string Address => Addresses.First();
+
+    /// <summary>The address of the entrance, if the server was started with one.</summary>
+    public string EntranceAddress => Addresses.ElementAt(1);
 
     public IServiceProvider Services => _application.Services;
 
     /// <summary>The log messages of level Warning and above, and those that say who changed something.</summary>
     public required IEnumerable<string> Log { get; init; }
+
+    private ICollection<string> Addresses => Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses;
 
     /// <param name="node">The node.</param>
     /// <param name="token">The token for restricted routes; null to allow them to this machine.</param>
@@ -37,14 +43,16 @@ internal sealed class NodeServer : IDisposable
     /// <param name="reasons">Returns why the node is degraded; empty while it is healthy.</param>
     /// <param name="network">The network; the devnet by default.</param>
     /// <param name="settings">Changes further settings.</param>
+    /// <param name="hasEntrance">Whether to open the entrance too. The server then maps /metrics, as a node does.</param>
     public static async Task<NodeServer> Start(IBloomClient node, string? token = null, string[]? trustedProxies = null, int requestsPerSecond = 100_000, int port = 0, bool hasDashboard = true, Func<string>? reasons = null, ChainParameters? network = null,
-        Func<WebSettings, WebSettings>? settings = null)
+        Func<WebSettings, WebSettings>? settings = null, bool hasEntrance = false)
     {
         var log = new Lines();
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders().AddProvider(log).SetMinimumLevel(LogLevel.Warning)
             .AddFilter("BloomCoin.Web.Access", LogLevel.Information);
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port));
+        if (hasEntrance) builder.WebHost.ConfigureKestrel(kestrel => kestrel.ListenAsEntrance(new IPEndPoint(IPAddress.Loopback, 0)));
 
         // The clock stands still, so that no service queries the node by itself: only the requests of a test do.
         builder.Services.AddSingleton<TimeProvider>(new FakeTimeProvider(TimeProvider.System.GetUtcNow()));
@@ -62,6 +70,7 @@ internal sealed class NodeServer : IDisposable
             if (context.Request.Query.ContainsKey("wait")) context.Request.QueryString = default;
             return next(context);
         });
+        if (hasEntrance) application.MapGet("/metrics", context => Task.CompletedTask);
         application.MapBloomCoinWeb();
         await application.StartAsync();
         return new NodeServer(application) { Log = log.Written };

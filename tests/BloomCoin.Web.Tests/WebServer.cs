@@ -79,7 +79,7 @@ internal sealed class WebServer : IDisposable
         public Task<SubmitReport> Submit(TransactionBatch transactions, CancellationToken cancellation = default) => throw new LimitExceededException("5000 transactions wait");
     }
 
-    private sealed class OnePeer : IPeersClient
+    internal sealed class OnePeer : IPeersClient
     {
         public Task<PeerList> List(PeerOrder order, bool descending, int count, CancellationToken cancellation = default) => Task.FromResult(new PeerList(
             [new PeerView("203.0.113.5:8333", false, "/test/", 1, 1, 0, null, null, 0, 0, TimeSpan.Zero, "gateway-1", 1)], 1, 0));

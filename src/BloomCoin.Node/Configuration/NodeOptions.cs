@@ -190,6 +190,13 @@ public sealed class HttpOptions
     public string Listen { get; init; } = "127.0.0.1:8080";
 
     /// <summary>
+    /// A second port, to which a proxy sends <see href="docs/security.md#an-entrance-for-customers">customers</see>. It serves only the
+    /// pages and the API, without the right to operate. Let only the proxy reach it: its <c>X-Forwarded-For</c> names the caller.
+    /// </summary>
+    [Endpoint, Description("an address and port, such as 127.0.0.1:8081")]
+    public string? Entrance { get; init; }
+
+    /// <summary>
     /// Whether to serve the <see href="docs/dashboard.md">Orleans dashboard</see>, which doubles the duration of an empty grain call. With
     /// false, the dashboards of other silos still show this silo, without the times of its calls.
     /// </summary>

@@ -14,6 +14,7 @@ using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Configuration;
 using BloomCoin.Peering;
 using BloomCoin.Web;
+using BloomCoin.Web.Access;
 using BloomCoin.Web.Api;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Orleans.Runtime.MembershipService;
@@ -152,7 +153,12 @@ internal sealed class NodeHost : IAsyncDisposable
         builder.Configuration.Sources.Clear();
         builder.Configuration.AddConfiguration(configuration);
         builder.Logging.AddBloomConsole(configuration.Bind<LoggingOptions>(LoggingOptions.Section));
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(EndpointAttribute.Parse(http.Listen)));
+        OrleansLog.AddTo(builder.Services);
+        builder.WebHost.ConfigureKestrel(kestrel =>
+        {
+            kestrel.Listen(EndpointAttribute.Parse(http.Listen));
+            if (http.Entrance is { } entrance) kestrel.ListenAsEntrance(EndpointAttribute.Parse(entrance));
+        });
         builder.Services.AddSingleton<IHostLifetime, Signals>();
         builder.Services.AddSingleton(TimeProvider.System);
         builder.Services.Configure<GatewayOptions>(configuration.GetSection(GatewayOptions.Section));

@@ -19,6 +19,9 @@ internal static class Ports
         [
             .. roles.HasFlag(SiloRoles.Gateway) ? [($"{GatewayOptions.Section}:{nameof(gateway.Listen)}", EndpointAttribute.Parse(gateway.Listen))] : Array.Empty<(string, IPEndPoint)>(),
             ($"{HttpOptions.Section}:{nameof(http.Listen)}", EndpointAttribute.Parse(http.Listen)),
+            .. http.Entrance is { } entrance
+                ? [($"{HttpOptions.Section}:{nameof(http.Entrance)}", EndpointAttribute.Parse(entrance))]
+                : Array.Empty<(string, IPEndPoint)>(),
             ($"{ClusterOptions.Section}:{nameof(cluster.SiloPort)}", new IPEndPoint(silo, cluster.SiloPort)),
             ($"{ClusterOptions.Section}:{nameof(cluster.ClientPort)}", new IPEndPoint(silo, cluster.ClientPort)),
         ];

@@ -69,13 +69,13 @@ internal static class Rights
     }
 
     /// <summary>
-    /// Returns the highest right that a request can have, given the page that sent it; null for none. A page of another site cannot read
-    /// the answer, but its request would still change the node: the browser runs on the operator's machine, or remembers a token as a
-    /// password. A link from another site may open a page.
+    /// Returns the highest right that a request can have, given its port and the page that sent it; null for none. A page of another site
+    /// cannot read the answer, but its request would still change the node: the browser runs on the operator's machine, or remembers a
+    /// token as a password. A link from another site may open a page.
     /// </summary>
     public static Right? HighestRightOf(HttpRequest request)
     {
-        if (!IsFromOtherSite(request)) return Right.Operate;
+        if (!IsFromOtherSite(request)) return Entrance.Admitted(request.HttpContext) ? Entrance.HighestRight : Right.Operate;
         return HttpMethods.IsGet(request.Method) && request.Headers["Sec-Fetch-Dest"] == "document" ? Right.Read : null;
     }
 

@@ -11,7 +11,7 @@ internal static class ApiRoutes
 
     public static void MapApi(this IEndpointRouteBuilder application)
     {
-        var api = application.MapGroup(ApiPath.Prefix).WithMetadata(ApiRate.Limited)
+        var api = application.MapGroup(ApiPath.Prefix).WithMetadata(ApiRate.Limited).ForCustomers()
             .ProducesProblem(StatusCodes.Status400BadRequest)
             .ProducesProblem(StatusCodes.Status429TooManyRequests)
             .ProducesProblem(StatusCodes.Status503ServiceUnavailable);
