@@ -77,6 +77,7 @@ public static class WebExtensions
     {
         var settings = application.Services.GetRequiredService<WebSettings>();
         var hasProxies = settings.TrustedProxies.Count > 0;
+        application.Use(UnquoteCallers);
         application.UseEntranceCaller();
         if (hasProxies) application.UseForwardedHeaders();   // without a list of proxies it would trust all clients
 
@@ -109,6 +110,14 @@ public static class WebExtensions
         application.MapPage();
         if (settings.HasDashboard) application.MapDashboard();
         if (settings is { HasDashboard: true, DashboardLinkToken: not null }) application.MapDashboardLogin();
+    }
+
+    /// <summary>ASP.NET reads X-Forwarded-For as a list of quoted texts, so a caller's open quote would hide what the proxy appends.</summary>
+    private static Task UnquoteCallers(HttpContext context, RequestDelegate next)
+    {
+        var (headers, name) = (context.Request.Headers, ForwardedHeadersDefaults.XForwardedForHeaderName);
+        if (headers.TryGetValue(name, out var callers)) headers[name] = callers.ToString().Replace("\"", "", StringComparison.Ordinal);
+        return next(context);
     }
 
     /// <summary>Keeps an <see cref="ApiRecord"/> from collecting a request's unknown members, which could fill the memory.</summary>

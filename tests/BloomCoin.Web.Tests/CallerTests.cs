@@ -79,6 +79,7 @@ public sealed class CallerTests
 
         // Values that the client sent come before the one that the proxy adds. Headers of other proxies are ignored.
         Assert.Equal(HttpStatusCode.TooManyRequests, await AskUntilRefused(web, "127.0.0.2", i => $"198.51.100.{i}, 203.0.113.9"));
+        Assert.Equal(HttpStatusCode.TooManyRequests, await AskUntilRefused(web, "127.0.0.2", i => $"198.51.100.{i}, \", 203.0.113.9"));
         Assert.Equal(HttpStatusCode.TooManyRequests, await AskUntilRefused(web, "127.0.0.3", i => $"198.51.100.{i}"));
     }
 

@@ -21,6 +21,7 @@ public sealed class EntranceTests
         var shop = new NamedToken("shop", "the secret of the shop", Right.Pay);
         using var server = await NodeServer.Start(SilentNode.Make().Client, Token, hasEntrance: true,
             settings: web => web with { Tokens = [shop], IsClosed = () => isClosed, DashboardLinkToken = Token });
+        var cookie = ("Cookie", $"bloom-dashboard-1={Uri.EscapeDataString(Token)}");
         List<string> served = [], refused = [];
         foreach (var route in RouteList.Of(server.Services).Append("GET /api/index.html"))
         {
@@ -28,7 +29,7 @@ public sealed class EntranceTests
             var isForOperators = own.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
                 || route is "GET /metrics" or "GET /dashboard/login";
 
-            using var answer = await Send(server.EntranceAddress, route, AsOperator, ("Cookie", $"bloom-dashboard-1={Uri.EscapeDataString(Token)}"));
+            using var answer = await Send(server.EntranceAddress, route, AsOperator, cookie);
 
             Assert.True(isForOperators == await IsRefused(answer), $"{route}: {answer.StatusCode}");
             if (!isForOperators) Assert.Equal((route, own.StatusCode), (route, answer.StatusCode));
@@ -73,7 +74,7 @@ public sealed class EntranceTests
         using var first = await Open("203.0.113.7");
         using var other = await Open("203.0.113.7, 203.0.113.8");
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.OK), (first.StatusCode, other.StatusCode));
-        foreach (var sent in (string[])["198.51.100.1", "127.0.0.1", "10.244.0.5, 2001:db8::1", "unknown", "\"", ""])
+        foreach (var sent in (string[])["198.51.100.1", "127.0.0.1", "10.244.0.5, 2001:db8::1", "unknown", "\"", "1.1.1.1, \"", ""])
         {
             using var again = await Open($"{sent}, 203.0.113.7");
             Assert.Equal((sent, HttpStatusCode.ServiceUnavailable), (sent, again.StatusCode));
