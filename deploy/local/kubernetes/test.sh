@@ -1,0 +1,151 @@
+# shellcheck shell=bash disable=SC2154,SC2034
+# Uses and disturbs the cluster while customers pay. They never repeat an acknowledged payment, and count what they find in final blocks.
+
+built=bin/Release/net10.0
+
+# check WHAT FUNCTION
+check() {
+    local start=$SECONDS
+    "$2"
+    printf 'ok  %4s s  %s\n' $((SECONDS - start)) "$1"
+}
+
+# status_of URL [OPTION...]: prints the status of an answer, whose body is then in $work/answer.
+status_of() { curl --silent --show-error --max-time 30 --output "$work/answer" --write-out '%{http_code}' "$@" || true; }
+
+# expect STATUS URL [OPTION...]
+expect() {
+    local status
+    status="$(status_of "${@:2}")"
+    [ "$status" = "$1" ] || fail "$2 answers $status instead of $1"
+}
+
+start_customers() {
+    kube delete pod customers --ignore-not-found >/dev/null
+    has_customers=true
+    kube create --filename "$root/deploy/local/kubernetes/customers.yaml" >/dev/null
+    kube wait pod/customers --for condition=Ready --timeout 5m >/dev/null
+    tar -c -f - -C "$root/src" BloomCoin.{Crowd,Client.Sample}/$built -C "$folder/network" treasury.key |
+        kube exec --stdin customers -- sh -c 'tar -x -f - && touch copied'
+    payments_go_on
+}
+
+phase_of_customers() { kube get pod customers --output 'jsonpath={.status.phase}'; }
+
+# Sets made, final and waits from the customers' newest report.
+read_report() {
+    kube logs customers >"$work/customers"
+    made=0 final=0 waits=''
+    [[ "$(grep '^payments: ' "$work/customers" | tail -n 1)" =~ ([0-9]+)\ made,\ ([0-9]+)\ final\;\ (.*) ]] || return 0
+    made="${BASH_REMATCH[1]}" final="${BASH_REMATCH[2]}" waits="${BASH_REMATCH[3]}"
+}
+
+has_more_final_than() {
+    read_report
+    [ "$(phase_of_customers)" = Running ] || fail "the customers have stopped: $(tail -n 1 "$work/customers")"
+    [ "$final" -gt "$1" ]
+}
+
+payments_go_on() {
+    read_report
+    eventually "further payments are final" has_more_final_than "$made"
+}
+
+have_customers_ended() { [[ "$(phase_of_customers)" =~ Succeeded|Failed ]]; }
+
+# The customers succeed if none of their payments is missing, and count a payment as often as it is final.
+count_payments() {
+    kube exec customers -- sh -c 'kill 1'
+    eventually "the customers have ended" have_customers_ended
+    read_report
+    [[ "$(phase_of_customers)" = Succeeded && "$made" -gt 0 && "$made" -eq "$final" ]] ||
+        fail "the customers made $made payments and found $final in final blocks: $(tail -n 1 "$work/customers")"
+}
+
+open_dashboard() {
+    expect 200 "$node/" --noproxy '*'
+    expect 401 "$node/dashboard/" --noproxy '*'
+    expect 200 "$node/dashboard/" --noproxy '*' --user "any:$BLOOM_TOKEN"
+    expect 200 "$node/dashboard/DashboardCounters" --noproxy '*' --user "any:$BLOOM_TOKEN"
+}
+
+query_grains() {
+    kube exec customers -- dotnet "BloomCoin.Client.Sample/$built/BloomCoin.Client.Sample.dll" --blocks=1 >"$work/query"
+    grep -q ', height [1-9]' "$work/query" || fail "the client has not printed the tip: $(<"$work/query")"
+}
+
+# silos [ROLE]: prints the pods of the silos, also those that are stopping.
+silos() { kube get pods --selector "app.kubernetes.io/component in (${1:-compute,gateway})" --output name; }
+
+has_pods() { [ "$(silos "$1" | wc -l)" -eq "$2" ]; }
+
+scale_gateways() {
+    local count
+    for count in 3 1; do
+        kube scale deployment/gateway --replicas $count >/dev/null
+        wait_for_silos
+    done
+    eventually "two gateways have stopped" has_pods gateway 1
+    payments_go_on
+}
+
+restart_silos() {
+    local deployment
+    for deployment in compute gateway; do
+        kube rollout restart deployment/$deployment >/dev/null
+        wait_for_silos
+    done
+    eventually "the former silos have stopped" has_pods compute,gateway 3
+    payments_go_on
+}
+
+# Only the silo with the chain reports its height.
+lose_chain() {
+    local pod
+    for pod in $(silos compute); do
+        open_tunnel "$pod"
+        expect 200 "$node/metrics" --noproxy '*'
+        grep -q '^bloom_chain_height' "$work/answer" || continue
+        kube delete "$pod" --force --grace-period 0 >/dev/null 2>&1 || fail "kubectl has not deleted $pod"
+        payments_go_on
+        wait_for_silos
+        return
+    done
+    fail "no compute silo has the chain"
+}
+
+run_job() {
+    local job="job/test-$1"
+    kube delete "$job" --ignore-not-found >/dev/null
+    kube create job "test-$1" --from "cronjob/$1" >/dev/null
+    kube wait "$job" --for 'jsonpath={.status.conditions[0].status}=True' --timeout 5m >/dev/null
+    [ "$(kube get "$job" --output 'jsonpath={.status.succeeded}')" = 1 ] || fail "the $1 has failed: $(kube logs "$job")"
+}
+
+back_up() { run_job backup; }
+
+# A restore forgets the payments after its backup, so this backup is of stopped silos. The customers go on trying meanwhile.
+restore() {
+    kube delete deployment compute gateway --cascade=foreground >/dev/null
+    run_job backup
+    run_job restore
+    start_silos
+    payments_go_on
+}
+
+test_cluster() {
+    [ -z "$entrance" ] || check "the entrance serves customers, and nothing of the operator's" open_entrance
+    check "customers make 20 payments a second" start_customers
+    check "the live view and the dashboard answer through the tunnel" open_dashboard
+    check "a client in a pod queries the grains" query_grains
+    [ -z "$entrance" ] || start_waiting
+    check "gateways scale to three, and back to one" scale_gateways
+    check "all silos restart one after the other" restart_silos
+    [ -z "$entrance" ] || check "the entrance has answered every waiting request meanwhile" count_waits
+    check "the pod with the chain is lost" lose_chain
+    check "a backup runs beside the silos" back_up
+    check "a backup is restored" restore
+    check "each acknowledged payment is final exactly once" count_payments
+    [ -z "$entrance" ] || check "a stream through the entrance has missed and repeated no payment" count_streamed
+    printf 'passed in %s s: %s payments; %s\n' "$SECONDS" "$final" "$waits"
+}
