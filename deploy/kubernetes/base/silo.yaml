@@ -108,10 +108,10 @@ spec:
             httpGet:
               path: /health/ready
               port: http
-            periodSeconds: 5
+            periodSeconds: 2
             timeoutSeconds: 3
             # All silos fail this probe while the chain moves to another pod, which takes up to 20 s. They must stay in their Services.
-            failureThreshold: 8
+            failureThreshold: 20
           securityContext: *confined
           volumeMounts: *mounts
       volumes:
