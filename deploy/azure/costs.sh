@@ -26,12 +26,17 @@ estimate_costs() {
         "\(with_nodes(.min)) \(with_nodes(.max) + $gateways * $bandwidth * 350 / 1e6 + (.logGbPerDay // 0) * 90 | ceil)"' <<<"$1"
 }
 
-# show_costs PARAMETERS GATEWAYS BANDWIDTH
+# show_costs PARAMETERS GATEWAYS BANDWIDTH ENTRANCE
 show_costs() {
     local costs usual worst
     costs="$(estimate_costs "$@")"
     read -r usual worst <<<"$costs"
     say "it costs an estimated $usual US dollars a month, or $((usual / 30)) a day, until you run deploy/azure/down"
-    say "at worst, peers keep $2 gateways sending $(($3 / 1000)) kB/s each, and it costs $worst a month"
+    if [ -z "$4" ]; then
+        say "at worst, peers keep $2 gateways sending $(($3 / 1000)) kB/s each, and it costs $worst a month"
+    else
+        say "with the entrance, the worst cost has no bound: everybody can download from $4, and nothing limits that traffic"
+        say "peers alone can keep $2 gateways sending $(($3 / 1000)) kB/s each, which makes it $worst a month"
+    fi
     say "\"What it costs\" in deploy/azure/README.md says how to change these limits, and how to keep floods of packets out"
 }

@@ -54,11 +54,14 @@ param addressSpace string = '10.20.0.0/16'
 param peerAddress bool = true
 
 // Landing zones demand security groups. Add other ports in modules/network.bicep.
-@description('Gives the subnets security groups, which admit from the Internet only port 8333. peerSources switches them on too.')
+@description('Gives the subnets security groups, which admit from the Internet only peers and customers. peerSources switches them on too.')
 param securityGroups bool = false
 
 @description('The IPv4 ranges from which the security group admits peers, besides operatorAddresses. Without it, everybody may connect.')
 param peerSources string[]?
+
+@description('Adds the Gateway API with its controller for customers, and lets the security groups admit ports 80 and 443.')
+param entrance bool = false
 
 @description('The password of the administrator of PostgreSQL, as whom the silos log in.')
 @minLength(16)
@@ -112,6 +115,7 @@ module network 'modules/network.bicep' = {
     peerAddress: peerAddress
     securityGroups: securityGroups || peerSources != null
     peerSources: peerSources == null ? [] : concat(peerSources ?? [], operatorAddresses)
+    entrance: entrance
   }
 }
 
@@ -130,6 +134,7 @@ module cluster 'modules/cluster.bicep' = {
     operatorAddresses: operatorAddresses
     system: systemPool
     isTrial: isTrial
+    entrance: entrance
     subnetId: network.outputs.nodeSubnetId
     logsId: monitoring.outputs.logsId
   }

@@ -16,6 +16,7 @@ param system pool
 
 @description('Lets silos run on the system pool, and leaves out what only a large cluster needs.')
 param isTrial bool
+param entrance bool
 param subnetId string
 param logsId string
 
@@ -85,6 +86,17 @@ resource cluster 'Microsoft.ContainerService/managedClusters@2026-08-01' = {
     }
     azureMonitorProfile: { metrics: { enabled: true } }
     workloadAutoScalerProfile: { keda: { enabled: true } }
+    // The application routing add-on with the class approuting-istio, and without its NGINX.
+    ingressProfile: entrance
+      ? {
+          gatewayAPI: { installation: 'Standard' }
+          webAppRouting: {
+            enabled: true
+            nginx: { defaultIngressControllerType: 'None' }
+            gatewayAPIImplementations: { appRoutingIstio: { mode: 'Enabled' } }
+          }
+        }
+      : null
     agentPoolProfiles: [
       {
         name: 'system'

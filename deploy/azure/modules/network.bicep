@@ -7,6 +7,7 @@ param addressSpace string
 @description('Creates a static public address for peers, which remains when the Kubernetes service is deleted.')
 param peerAddress bool
 param securityGroups bool
+param entrance bool
 
 @description('The ranges from which peers may connect. If empty, everybody may.')
 param peerSources string[]
@@ -30,6 +31,20 @@ var withinCluster = {
   destinationPortRange: '*'
 }
 
+var customers = {
+  name: 'customers'
+  properties: {
+    access: 'Allow'
+    direction: 'Inbound'
+    priority: 120
+    protocol: 'Tcp'
+    sourceAddressPrefix: 'Internet'
+    sourcePortRange: '*'
+    destinationAddressPrefix: '*'
+    destinationPortRanges: ['80', '443']
+  }
+}
+
 // AKS opens the ports of Services only in its own group, on the nodes' interfaces. Traffic must pass both groups.
 resource nodeRules 'Microsoft.Network/networkSecurityGroups@2026-03-01' = if (securityGroups) {
   name: '${name}-nodes'
@@ -51,6 +66,7 @@ resource nodeRules 'Microsoft.Network/networkSecurityGroups@2026-03-01' = if (se
           destinationPortRange: '8333'
         }
       }
+      ...(entrance ? [customers] : [])
     ]
   }
 }

@@ -81,7 +81,8 @@ public sealed class UpAndDownTests : IDisposable
     [Theory]
     [InlineData("up", "440 US dollars"), InlineData("up --size production", "2600 US dollars")]
     [InlineData("up", "300 kB/s each, and it costs 845 a month"), InlineData("up --size production", "it costs 89600 a month")]
-    [InlineData("up --size huge", "accepts trial")]
+    [InlineData("up --size huge", "accepts trial"), InlineData("up --entrance https://pay.example.org", "accepts a host name")]
+    [InlineData("up --entrance pay.example.org", "the worst cost has no bound")]
     [InlineData("up --group ../x", "--group accepts"), InlineData("up --address ::1", "IPv4"), InlineData("up --size", "--location REGION")]
     [InlineData("down --yes", "has created no cluster")]
     public async Task Without_a_yes_or_with_a_wrong_option_nothing_is_created(string command, string said)
@@ -114,6 +115,27 @@ public sealed class UpAndDownTests : IDisposable
 
         await _cloud.Refuse("up --yes", "another run of up or down");
         await _cloud.Refuse("down --yes", "another run of up or down");
+    }
+
+    [Fact]
+    public async Task An_entrance_is_added_only_after_a_warning_and_stays_in_later_runs()
+    {
+        await _cloud.Succeed("up --yes");
+        Assert.Null(_cloud.Parameter("entrance"));
+        await _cloud.Refuse("up --entrance shop.example.net", "the worst cost has no bound");
+        Assert.False(_cloud.Has(Kept("entrance")));
+
+        _cloud["renders"] = "";
+        await _cloud.Succeed("up --entrance shop.example.net", answer: "yes");
+        Assert.Contains("the worst cost has no bound", await _cloud.Succeed("up"), StringComparison.Ordinal);
+
+        Assert.Equal("true", _cloud.Parameter("entrance"));
+        Assert.Empty(MistakeTests.Findings(_cloud["manifests.yaml"]));
+        var manifests = new Manifests(_cloud["manifests.yaml"]);
+        var gateway = manifests.Single<ApiGateway>("entrance").Spec;
+        Assert.Equal(("approuting-istio", "shop.example.net"), (gateway.GatewayClassName, gateway.Listeners[0].Hostname));
+        Assert.Equal("bloomcoin", manifests.Single<HttpRoute>("entrance").Metadata.NamespaceProperty);
+        Assert.Equal("0.0.0.0:8081", Setting(manifests.WorkloadNamed("gateway"), "Http__Entrance"));
     }
 
     [Fact]

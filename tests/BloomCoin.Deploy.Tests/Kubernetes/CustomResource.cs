@@ -13,6 +13,8 @@ internal abstract class CustomResource : IKubernetesObject<V1ObjectMeta>
     public static readonly Dictionary<string, Type> Kinds = new(StringComparer.Ordinal)
     {
         ["secrets-store.csi.x-k8s.io/v1/SecretProviderClass"] = typeof(SecretProviderClass),
+        ["gateway.networking.k8s.io/v1/Gateway"] = typeof(ApiGateway),
+        ["gateway.networking.k8s.io/v1/HTTPRoute"] = typeof(HttpRoute),
         ["keda.sh/v1alpha1/ScaledObject"] = typeof(ScaledObject),
         ["keda.sh/v1alpha1/TriggerAuthentication"] = typeof(TriggerAuthentication),
         ["azmonitoring.coreos.com/v1/ServiceMonitor"] = typeof(ServiceMonitor),
