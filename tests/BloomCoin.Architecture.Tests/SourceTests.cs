@@ -45,8 +45,9 @@ public sealed partial class SourceTests
         where grain.Groups["name"].Value != Path.GetFileName(file.Key).Split('.')[0]
         select $"{file.Key}: {grain.Value}");
 
-    [Fact]
-    public void Logs_are_written_by_generated_methods_only() => Assert.Empty(Matching(DirectLog()));
+    [Fact]   // OrleansLog only passes on the messages of Orleans
+    public void Logs_are_written_by_generated_methods_only() =>
+        Assert.Equal(["src/BloomCoin.Node/Hosting/OrleansLog.cs: log.Log("], Matching(DirectLog()));
 
     [Theory]
     [InlineData("_logger.LogInformation(\"x\")", true)]

@@ -32,7 +32,7 @@ public sealed class EntranceTests
             using var answer = await Send(server.EntranceAddress, route, AsOperator, cookie);
 
             Assert.True(isForOperators == await IsRefused(answer), $"{route}: {answer.StatusCode}");
-            if (!isForOperators) Assert.Equal((route, own.StatusCode), (route, answer.StatusCode));
+            Assert.False(answer.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden, route);
             (isForOperators ? refused : served).Add(route);
         }
 

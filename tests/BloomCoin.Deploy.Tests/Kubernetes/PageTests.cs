@@ -13,7 +13,7 @@ namespace BloomCoin.Deploy.Tests.Kubernetes;
 [Trait("Needs", "Kubectl")]
 public sealed class PageTests
 {
-    private const string Aks = "deploy/kubernetes/overlays/aks";
+    private const string Aks = "deploy/kubernetes/overlays/aks", Entrance = "deploy/kubernetes/entrance", Issuer = $"{Entrance}/issuer.yaml";
 
     public static TheoryData<string> Commands =>
     [
@@ -24,6 +24,8 @@ public sealed class PageTests
     ];
 
     private static Manifests Local => Overlay.Local.Manifests;
+
+    private static Manifests Outside => new(Overlay.Render(RepositoryFile.Path(Entrance)));
 
     private static IEnumerable<string> Images => Local.Silos.SelectMany(silo => silo.Containers).Select(container => container.Image);
 
@@ -53,6 +55,26 @@ public sealed class PageTests
                 break;
             case ["kind", "load", "docker-image", var loaded]:
                 Assert.All(Images, image => Assert.Equal(loaded, image));
+                break;
+            case ["./dev", "kubernetes", .. var verb]:
+                Assert.Contains(
+                    $"{string.Join(' ', ["./dev kubernetes", .. verb])} [OPTIONS]",
+                    GuidePage.Run(RepositoryFile.Path("dev"), ["kubernetes", "help"]));
+                break;
+            case ["kubectl", "apply", "-k", Entrance] or ["kubectl", "--namespace", "bloomcoin-entrance", "get", "gateway", "entrance"]:
+                Assert.Equal("bloomcoin-entrance", Outside.Single<ApiGateway>("entrance").Metadata.NamespaceProperty);
+                break;
+            case ["kubectl", "label", "namespace", _, var label]:
+                Assert.Contains(label, Outside.Of<V1Namespace>().Single().Metadata.Labels.Select(one => $"{one.Key}={one.Value}"));
+                break;
+            case ["kubectl", "--namespace", "bloomcoin-entrance", "create", "secret", "tls", var secret, ..]:
+                Assert.Matches($@"certificateRefs:\s+- name: {secret}\n", File.ReadAllText(RepositoryFile.Path(Entrance, "gateway.yaml")));
+                break;
+            case ["kubectl", "--namespace", "bloomcoin-entrance", "annotate", "gateway", "entrance", var issuer]:
+                Assert.Equal($"Issuer/{issuer.Split('=')[1]}", StrictYaml.Title(File.ReadAllText(RepositoryFile.Path(Issuer))));
+                break;
+            case ["kubectl", "apply", "-f", Issuer]:
+                Assert.Contains("\n  namespace: bloomcoin-entrance\n", File.ReadAllText(RepositoryFile.Path(Issuer)));
                 break;
             case ["kubectl", "apply", "-k", var folder]:
                 Assert.Empty(MistakeTests.Findings(Overlay.Named(Path.GetFileName(folder)).Text));
