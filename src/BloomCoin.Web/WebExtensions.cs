@@ -112,7 +112,7 @@ public static class WebExtensions
         if (settings is { HasDashboard: true, DashboardLinkToken: not null }) application.MapDashboardLogin();
     }
 
-    /// <summary>ASP.NET reads X-Forwarded-For as a list of quoted texts, so a caller's open quote would hide what the proxy appends.</summary>
+    /// <summary>ASP.NET reads X-Forwarded-For as quoted texts, so a caller's open quote would hide what the proxy appends.</summary>
     private static Task UnquoteCallers(HttpContext context, RequestDelegate next)
     {
         var (headers, name) = (context.Request.Headers, ForwardedHeadersDefaults.XForwardedForHeaderName);

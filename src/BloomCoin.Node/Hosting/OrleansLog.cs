@@ -2,7 +2,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace BloomCoin.Node.Hosting;
 
-/// <summary>Lowers Orleans' error about a call that no silo can take to the level Debug. The settings can only hide a whole category.</summary>
+/// <summary>Lowers Orleans' error about a call that no silo can take to Debug. Settings can only hide a whole category.</summary>
 /// <remarks>
 /// Such calls are normal while a gateway waits for the first compute silo. The caller gets the same exception, and repeats the call or
 /// reports it.

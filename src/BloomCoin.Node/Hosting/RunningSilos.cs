@@ -132,7 +132,7 @@ internal static class RunningSilos
     }
 
     /// <summary>Does what the other silos would have done, if one were left. A silo that has written meanwhile stays alive.</summary>
-    /// <remarks>A mistake costs a restart and no data: a silo ends when it reads that it is dead, and the store fences its writes.</remarks>
+    /// <remarks>A mistake costs a restart and no data: a silo that reads that it is dead ends, and the store fences it.</remarks>
     private static async Task DeclareDead(DbDataSource database, ClusterOptions cluster, List<Listed> silos)
     {
         await using var connection = await database.OpenConnectionAsync();

@@ -21,7 +21,8 @@ internal readonly record struct CallerAccount(IPAddress Address, bool IsLocal)
     /// <summary>Returns the account of a request. The headers of trusted proxies are already applied.</summary>
     public static CallerAccount Of(HttpContext context) => new(
         AddressOf(context.Connection.RemoteIpAddress),
-        context.RequestServices.GetRequiredService<WebSettings>().IsLoopback && !IsForwarded(context.Request) && !Entrance.Admitted(context));
+        context.RequestServices.GetRequiredService<WebSettings>().IsLoopback && !IsForwarded(context.Request)
+            && !Entrance.Admitted(context));
 
     /// <summary>Returns an IPv4 address, or the /64 of an IPv6 address, because a client usually controls all addresses of its /64.</summary>
     internal static IPAddress AddressOf(IPAddress? remote)

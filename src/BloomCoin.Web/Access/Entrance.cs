@@ -29,7 +29,7 @@ public static class Entrance
     /// <summary>Lets the entrance serve a route or a group, except for the routes that need a higher right than a customer has.</summary>
     internal static TRoute ForCustomers<TRoute>(this TRoute route) where TRoute : IEndpointConventionBuilder => route.WithMetadata(Mark);
 
-    /// <summary>Takes the caller from the last address in X-Forwarded-For. The proxy writes that one, and the caller those before it.</summary>
+    /// <summary>Takes the caller from the last address in X-Forwarded-For. Only that one is written by the proxy.</summary>
     internal static void UseEntranceCaller(this IApplicationBuilder application)
     {
         var oneProxy = new ForwardedHeadersOptions { ForwardedHeaders = ForwardedHeaders.XForwardedFor, ForwardLimit = 1 };

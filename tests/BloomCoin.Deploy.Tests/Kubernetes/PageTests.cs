@@ -13,7 +13,8 @@ namespace BloomCoin.Deploy.Tests.Kubernetes;
 [Trait("Needs", "Kubectl")]
 public sealed class PageTests
 {
-    private const string Aks = "deploy/kubernetes/overlays/aks", Entrance = "deploy/kubernetes/entrance", Issuer = $"{Entrance}/issuer.yaml";
+    private const string Aks = "deploy/kubernetes/overlays/aks";
+    private const string Entrance = "deploy/kubernetes/entrance", Issuer = $"{Entrance}/issuer.yaml";
 
     public static TheoryData<string> Commands =>
     [

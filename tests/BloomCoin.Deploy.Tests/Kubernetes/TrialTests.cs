@@ -4,7 +4,7 @@ using k8s.Models;
 
 namespace BloomCoin.Deploy.Tests.Kubernetes;
 
-/// <summary>./dev kubernetes in a copy of the repository, with the file stand-in in place of kind, docker, kubectl, curl and bloom.</summary>
+/// <summary>./dev kubernetes in a copy of the repository, with stand-ins for kind, docker, kubectl, curl and bloom.</summary>
 [Trait("Needs", "Kubectl")]
 public sealed class TrialTests : IDisposable
 {
