@@ -48,6 +48,15 @@ public sealed class FinalityTests
     }
 
     [Fact, Trait("Needs", "Time")]
+    public void The_payments_of_a_stranger_become_final_beside_a_liar_that_has_drawn_to_hoard()
+    {
+        var (result, story) = Tell(FinalitySetting.Whole.Single(setting => setting.Name == "fast-improvised"), seed: 1000050);
+        Assert.Contains("IMPROVISES on 32 connections beside a mute node, and answers [GetTx, ]", story, StringComparison.Ordinal);
+        Assert.Contains("SENDS Mempool of 5000 to BCDE", story, StringComparison.Ordinal);
+        Assert.True(result.IsGood, story);
+    }
+
+    [Fact, Trait("Needs", "Time")]
     public void Without_rounds_the_rivals_of_one_liar_stop_all_payments()
     {
         var rivals = FinalitySetting.Whole.Single(setting => setting.Name == "rivals");
