@@ -14,7 +14,7 @@ public sealed partial class SharesPageTests
     private static readonly string[] Projects = ["Gateway", "Peering", "Ledger", "Grains"];
 
     /// <summary>The containers themselves, which their owners stand for.</summary>
-    private static readonly string[] Containers = ["Bounds", "RecentMap", "SingleFlight"];
+    private static readonly string[] Containers = ["Bounds", "CallsInFlight", "RecentMap", "SingleFlight"];
 
     private static readonly string[] Protections = ["Own share", "Exempt", "Not shared", "By signer", "By fee", "Repeated", "Cache"];
 
@@ -48,6 +48,7 @@ public sealed partial class SharesPageTests
     private static partial Regex Constant();
 
     /// <summary>Matches the comment at the constant of a bound, and the use of a bounded container.</summary>
-    [GeneratedRegex(@"// Memory:|\b(RecentMap|RecentSet|SingleFlight)<|\b(Shares|MemoryBudget|KnownHashes) [_A-Z]", Options, 10_000)]
+    [GeneratedRegex(
+        @"// Memory:|\b(RecentMap|RecentSet|SingleFlight)<|\b(Shares|CallsInFlight|MemoryBudget|KnownHashes) [_A-Z]", Options, 10_000)]
     private static partial Regex BoundedTable();
 }

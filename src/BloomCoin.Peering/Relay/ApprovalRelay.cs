@@ -30,7 +30,7 @@ public sealed class ApprovalRelay(IRelayHost host, VoteRelay votes)
 
     private readonly SeenVotes _seen = new(host.Time);
     private readonly Lock _lock = new();
-    private readonly Shares _inFlight = new(MaxInFlight, InFlightPerKey);
+    private readonly CallsInFlight _inFlight = new(MaxInFlight, InFlightPerKey);
 
     /// <summary>The open proposals. Replaced, never modified.</summary>
     private volatile OpenProposal[] _open = [];
@@ -103,12 +103,7 @@ public sealed class ApprovalRelay(IRelayHost host, VoteRelay votes)
     private async Task Count(Proposal received, RelayPeer source)
     {
         var party = Party.Of(source.Rank, source.Key);
-        lock (_lock)
-        {
-            if (!_inFlight.HasRoom(party)) return;
-            _inFlight.Add(party, 1);
-        }
-
+        if (!_inFlight.TryBegin(party)) return;
         try
         {
             await host.AddApprovals(received, source.Id);
@@ -119,7 +114,7 @@ public sealed class ApprovalRelay(IRelayHost host, VoteRelay votes)
         }
         finally
         {
-            lock (_lock) _inFlight.Add(party, -1);
+            _inFlight.End(party);
         }
     }
 

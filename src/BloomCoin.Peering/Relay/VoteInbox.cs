@@ -19,7 +19,7 @@ internal sealed class VoteInbox(IRelayHost host, Action<RelayPeer> delivered)
     /// The most calls that wait for the chain, and those that a key has beyond them. Further votes are dropped, and their senders repeat
     /// them.
     /// </summary>
-    // Tests: SharesTests.
+    // Tests: CallsInFlightTests.
     public const int MaxInFlight = 1000, InFlightPerKey = 32;
 
     /// <summary>The most messages with another list hash that are kept until the definition changes.</summary>
@@ -29,8 +29,7 @@ internal sealed class VoteInbox(IRelayHost host, Action<RelayPeer> delivered)
     /// <summary>Votes of new sealers often arrive just before this node has adopted their amendment.</summary>
     private readonly ConcurrentQueue<(RelayPeer Session, VoteSet Votes)> _early = [];
 
-    private readonly Lock _lock = new();
-    private readonly Shares _inFlight = new(MaxInFlight, InFlightPerKey);
+    private readonly CallsInFlight _inFlight = new(MaxInFlight, InFlightPerKey);
 
     private VoteScope Scope =>
         (host.Finality ?? new VoteScope(0, host.Network.GenesisHash, null, 0)) with { TipHeight = host.Tip.Height };
@@ -92,15 +91,10 @@ internal sealed class VoteInbox(IRelayHost host, Action<RelayPeer> delivered)
         }
 
         var party = Party.Of(session.Rank, session.Key);
-        lock (_lock)
-        {
-            if (!_inFlight.HasRoom(party) || !host.Seen.Record(votes, isQuorum)) return;
-            _inFlight.Add(party, 1);
-        }
-
+        if (!_inFlight.TryBegin(party)) return;
         try
         {
-            if (await host.AddVotes(votes, session.Id)) delivered(session);
+            if (host.Seen.Record(votes, isQuorum) && await host.AddVotes(votes, session.Id)) delivered(session);
         }
         catch (Exception exception)
         {
@@ -108,7 +102,7 @@ internal sealed class VoteInbox(IRelayHost host, Action<RelayPeer> delivered)
         }
         finally
         {
-            lock (_lock) _inFlight.Add(party, -1);
+            _inFlight.End(party);
         }
     }
 

@@ -38,7 +38,7 @@ internal sealed class ArrivalQueue(int limit)
     /// <summary>Removes the next transactions, and returns them in the order of their arrival, so that parents come first.</summary>
     /// <param name="maxCount">The most transactions.</param>
     /// <param name="maxBytes">The size at which the batch is full. Its last transaction may exceed it.</param>
-    public List<Arrival> Take(int maxCount, int maxBytes)
+    public List<Arrival> DequeueBatch(int maxCount, int maxBytes)
     {
         var batch = new List<Arrival>();
         var turns = new PriorityQueue<Line, (int Taken, long Arrival)>(_lines.Values.Select(line => (line, (0, line.Next))));

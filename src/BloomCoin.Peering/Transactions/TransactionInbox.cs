@@ -133,7 +133,7 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         ReadOnlySpan<ArrivalQueue> queues = [_chosen, _requested, _unasked];
         do _turn = (_turn + 1) % queues.Length;
         while (queues[_turn].Count == 0);
-        var batch = queues[_turn].Take(MaxBatch, MaxBatchBytes);
+        var batch = queues[_turn].DequeueBatch(MaxBatch, MaxBatchBytes);
         if (!HasEnough) _full.Reset();
         return batch;
     }

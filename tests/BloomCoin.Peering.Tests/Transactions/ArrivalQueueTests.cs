@@ -20,7 +20,7 @@ public sealed class ArrivalQueueTests
 
         var (honest, payment) = (Connect(0), Make(outputs));
         Assert.True(_queue.HasRoom(honest.Party) && _queue.TryAdd(honest, payment, isRequested: true));
-        Assert.Same(payment, _queue.Take(TransactionInbox.MaxBatch, TransactionInbox.MaxBatchBytes)[^1].Transaction);
+        Assert.Same(payment, _queue.DequeueBatch(TransactionInbox.MaxBatch, TransactionInbox.MaxBatchBytes)[^1].Transaction);
     }
 
     [Fact]
@@ -30,7 +30,7 @@ public sealed class ArrivalQueueTests
         var sent = Array.ConvertAll(senders, _ => Make(1));
         foreach (var (sender, transaction) in senders.Zip(sent)) Assert.True(_queue.TryAdd(sender, transaction, isRequested: false));
 
-        Assert.Equal(sent, _queue.Take(100, 100_000).Select(arrival => arrival.Transaction));
+        Assert.Equal(sent, _queue.DequeueBatch(100, 100_000).Select(arrival => arrival.Transaction));
         Assert.Equal((0, 0), (_queue.Count, _queue.Bytes));
     }
 
