@@ -20,19 +20,23 @@ public sealed partial class BenchmarkTests
     /// <summary>The benchmarks that have a smoke run, each as its name and what it needs.</summary>
     private static readonly Lazy<Task<string[]>> SmokeRuns = new(() => Run(List, Smoke));
 
-    public static async Task<TheoryData<string>> Names(bool needsPostgreSql) =>
+    public static async Task<TheoryData<string>> Names(string need) =>
     [
         .. from line in await SmokeRuns.Value
            let words = line.Split(' ')
-           where words.Contains("PostgreSQL") == needsPostgreSql
+           where (words.ElementAtOrDefault(1) ?? "") == need
            select words[0],
     ];
 
-    [Theory, MemberData(nameof(Names), false), Trait("Needs", "Time"), NeedsLinux("the signals and /proc, which benchmarks use")]
+    [Theory, MemberData(nameof(Names), ""), Trait("Needs", "Time"), NeedsLinux("the signals and /proc, which benchmarks use")]
     public Task A_benchmark_prints_its_table(string name) => AssertPrintsTable(name);
 
-    [Theory, MemberData(nameof(Names), true), Trait("Needs", "Time"), Trait("Needs", "PostgreSQL"), NeedsLinux("its PostgreSQL server")]
+    [Theory, MemberData(nameof(Names), "PostgreSQL"), Trait("Needs", "Time"), Trait("Needs", "PostgreSQL")]
+    [NeedsLinux("its PostgreSQL server")]
     public Task A_benchmark_with_PostgreSQL_prints_its_table(string name) => AssertPrintsTable(name);
+
+    [Theory, MemberData(nameof(Names), "NumPy"), Trait("Needs", "NumPy"), NeedsLinux("Debian's NumPy")]
+    public Task A_benchmark_with_NumPy_prints_its_table(string name) => AssertPrintsTable(name);
 
     [Fact]
     public async Task An_alias_selects_its_benchmark_once() =>

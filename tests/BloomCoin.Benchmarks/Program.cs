@@ -50,6 +50,7 @@ Benchmark[] benchmarks =
         await kernels.MeasureShort<ClaimBenchmark>();
         await kernels.MeasureShort<KuramotoBenchmark>();
     }, Smoke.Alone),
+    new("merge", MergeComparison.Run, Smoke.WithNumPy),
     new("costly-blocks", CostlyBlockBenchmark.Run, Smoke.Alone),
     new("phase-path", async () =>
     {
@@ -98,7 +99,7 @@ Benchmark[] chosen = names is [] ? offered : [.. names.Select(name => offered.Fi
 if (args.Contains(List))
 {
     foreach (var benchmark in chosen)
-        Console.WriteLine(Sizes.IsSmoke && benchmark.Smoke == Smoke.WithPostgreSql ? $"{benchmark.Name} PostgreSQL" : benchmark.Name);
+        Console.WriteLine(Sizes.IsSmoke && benchmark.SmokeNeed is { } need ? $"{benchmark.Name} {need}" : benchmark.Name);
     return 0;
 }
 

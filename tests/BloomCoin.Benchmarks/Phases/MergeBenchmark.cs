@@ -21,7 +21,7 @@ public class MergeBenchmark
     public void DoubleSinCos()
     {
         _merge.Clear();
-        for (var k = 0; k < PhaseRows.Count; k++) _merge.Add(_all.Rows.AsSpan(k * Oscillators.Count, Oscillators.Count), _all.Weights[k]);
+        _all.AddOneByOne(_merge);
     }
 
     [Benchmark(OperationsPerInvoke = PhaseRows.Count)]

@@ -17,4 +17,10 @@ internal sealed class PhaseRows
     public ushort[] Rows { get; } = new ushort[Count * Oscillators.Count];
 
     public float[] Weights { get; } = new float[Count];
+
+    /// <summary>Adds each contribution alone, which uses Math.SinCos in double precision.</summary>
+    public void AddOneByOne(CircularMerge merge)
+    {
+        for (var k = 0; k < Count; k++) merge.Add(Rows.AsSpan(k * Oscillators.Count, Oscillators.Count), Weights[k]);
+    }
 }
