@@ -22,6 +22,7 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
     private const int Reserve = 20;
 
     private static readonly TimeSpan Tick = TimeSpan.FromMilliseconds(50), LastWait = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(5);
 
     private readonly TimeProvider _time = TimeProvider.System;
     private readonly PrivateKey[] _keys = [.. Enumerable.Range(0, 100).Select(_ => PrivateKey.Generate())];
@@ -93,7 +94,8 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
     {
         using var timer = new PeriodicTimer(Tick);
         var (paid, due) = (_time.GetTimestamp(), 0.0);
-        for (var tick = 0; await timer.WaitForNextTickAsync(CancellationToken.None); tick++)
+        long? reported = null;
+        while (await timer.WaitForNextTickAsync(CancellationToken.None))
         {
             if (stop.IsCancellationRequested && (_open.Count == 0 || _time.GetElapsedTime(paid) > LastWait)) break;
             if (_coins.Count + _open.Count == 0) throw new InvalidDataException("the customers have spent their money");
@@ -104,7 +106,9 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
             }
 
             await Exchange();
-            if (tick % 200 == 0) Report();
+            if (reported is { } last && _time.GetElapsedTime(last) < ReportInterval) continue;
+            reported = _time.GetTimestamp();
+            Report();
         }
 
         Report();
