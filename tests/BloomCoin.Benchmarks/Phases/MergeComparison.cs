@@ -56,7 +56,7 @@ internal sealed class MergeComparison(ChildProcess python)
         }
 
         foreach (var own in times) own.Sort();
-        Console.WriteLine($"| a merge of {PhaseRows.Count} contributions | ns for each: median | least | median, relative to the last row |");
+        Console.WriteLine($"| a merge of {PhaseRows.Count} contributions | ns for each: median | least | relative to the last row |");
         Console.WriteLine("|---|---|---|---|");
         foreach (var (contestant, own) in contestants.Zip(times))
             Console.WriteLine($"| {contestant.Name} | {own[Turns / 2]:0.0} | {own[0]:0.0} | {own[Turns / 2] / times[^1][Turns / 2]:0.0} |");

@@ -21,7 +21,7 @@ def one_by_one(rows, weights):
 
 
 def as_matrix(rows, weights):
-    """The fastest form in NumPy: one batch in single precision, for which its sine and cosine use vector instructions."""
+    """Merges one batch in single precision, for which NumPy's sine and cosine use vector instructions."""
     angles = rows.astype(np.float32)
     angles *= np.float32(STEP)
     return np.arctan2(weights @ np.sin(angles), weights @ np.cos(angles))
