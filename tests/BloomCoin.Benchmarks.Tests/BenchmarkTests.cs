@@ -9,7 +9,7 @@ namespace BloomCoin.Benchmarks.Tests;
 /// <summary>Starts the program of <c>./dev bench</c>. The tests are in one class, so that only one benchmark runs at a time.</summary>
 public sealed partial class BenchmarkTests
 {
-    private const string Smoke = "--smoke", List = "--list";
+    private const string Smoke = "--smoke", List = "--list", Python = "BLOOM_BENCH_PYTHON";
 
     /// <summary>The output folder of this build below a project, such as bin/Release/net10.0.</summary>
     private static readonly string Output =
@@ -69,7 +69,9 @@ public sealed partial class BenchmarkTests
         var folder = Directory.CreateTempSubdirectory("bloom-bench-test-");   // BenchmarkDotNet writes into the working directory
         try
         {
-            await using var bench = ChildProcess.StartCommand("bench", ["dotnet", Program, .. arguments], folder.FullName);
+            // A child inherits none of the BLOOM variables, and ./dev names the Python that has NumPy in one.
+            (string, string)[] environment = Environment.GetEnvironmentVariable(Python) is { } python ? [(Python, python)] : [];
+            await using var bench = ChildProcess.StartCommand("bench", ["dotnet", Program, .. arguments], folder.FullName, environment);
 
             // A benchmark starts many nodes in turn, so the limit for a hang applies to each line.
             while (!bench.HasExited)

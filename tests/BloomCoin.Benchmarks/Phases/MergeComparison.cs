@@ -33,7 +33,8 @@ internal sealed class MergeComparison(ChildProcess python)
 
     private async Task Compare()
     {
-        var version = await Ask<string>(JsonSerializer.Serialize(_all));
+        var version = await python.ReadLine();   // fails with Python's own message if NumPy is missing
+        python.WriteLine(JsonSerializer.Serialize(_all));
         (string Name, Func<Task<Turn>> Run)[] contestants =
         [
             ($"NumPy {version}, one message at a time", () => InNumPy("one_by_one")),
@@ -86,12 +87,10 @@ internal sealed class MergeComparison(ChildProcess python)
         merge.Add(cosines, sines, PhaseRows.Count, weight);
     }
 
-    private Task<Turn> InNumPy(string merge) => Ask<Turn>(string.Create(CultureInfo.InvariantCulture, $"{merge} {SecondsOfTurn}"));
-
-    private async Task<T> Ask<T>(string line)
+    private async Task<Turn> InNumPy(string merge)
     {
-        python.WriteLine(line);
-        return JsonSerializer.Deserialize<T>(await python.ReadLine())!;
+        python.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{merge} {SecondsOfTurn}"));
+        return JsonSerializer.Deserialize<Turn>(await python.ReadLine())!;
     }
 
     /// <summary>The mean time of a merge in one turn, and the merged phases in radians.</summary>

@@ -1,6 +1,7 @@
-"""The merge of phases in NumPy, for MergeComparison. It answers each line of its input with one line of JSON.
+"""The merge of phases in NumPy, for MergeComparison. It begins by printing the version of NumPy.
 
-The first line has the contributions. Each further line names a way to merge them, and the seconds for which to repeat it.
+The first line of its input has the contributions. Each further line names a way to merge them, and the seconds for which to repeat it. The
+answer is one line of JSON.
 """
 import json
 import math
@@ -36,10 +37,10 @@ def measure(merge, rows, weights, seconds):
 
 
 def main():
+    print(np.__version__, flush=True)
     given = json.loads(input())
     weights = np.array(given['Weights'], np.float32)
     rows = np.array(given['Rows'], np.uint16).reshape(len(weights), -1)
-    print(json.dumps(np.__version__), flush=True)
     merges = {merge.__name__: merge for merge in (one_by_one, as_matrix)}
     for line in sys.stdin:
         name, seconds = line.split()
