@@ -23,7 +23,7 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
     internal const string Version020 = "240a8747", Version030 = "7463889c", Version040 = "a7249565", Version050 = "83de672f";
 
     /// <inheritdoc cref="Version020"/>
-    internal const string Version060 = "810952e5", Version070 = "12c96a2d";
+    internal const string Version060 = "810952e5", Version070 = "12c96a2d", Version080 = "79d53316";
 
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-upgrade-");
     private readonly PrivateKey _miner = PrivateKey.OfDevnet(), _customer = PrivateKey.Generate(), _shop = PrivateKey.Generate();
@@ -43,7 +43,7 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
         Assert.Equal(coinbase.Bytes.ToArray(), (await node.Chain.FindTransaction(coinbase.Id))!.Bytes);
     }
 
-    [Theory, InlineData(Version050), InlineData(Version060), InlineData(Version070)]
+    [Theory, InlineData(Version050), InlineData(Version060), InlineData(Version070), InlineData(Version080)]
     [Trait("Needs", "PostgreSQL")]
     public async Task Payments_are_confirmed_while_a_cluster_is_upgraded_silo_by_silo(string release)
     {
