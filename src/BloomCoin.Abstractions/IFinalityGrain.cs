@@ -84,6 +84,10 @@ public sealed record FinalityView(
     /// <summary>The payload of a NEED_BLOCK, of this sealer or of another one, that the gateways send; null if there is none.</summary>
     [Id(7)]
     public byte[]? BlockRequest { get; init; }
+
+    /// <summary>The node's ID; null before the writer's first step, and from a silo before version 0.9.0.</summary>
+    [Id(8)]
+    internal Hash256? NodeId { get; init; }
 }
 
 /// <summary>Votes that gateways send to their peers (spec/finality 3).</summary>
@@ -98,4 +102,11 @@ public sealed record VoteNews(
     /// <summary>A proposal that has got a new approval, with all that the node knows; null if there is none.</summary>
     [Id(4)]
     public Proposal? Approved { get; init; }
+
+    /// <summary>Whether it has the form of <see cref="RequestReports"/>.</summary>
+    internal bool RequestsReports => this is { Votes: [], Final: null, Approved: null };
+
+    /// <summary>Returns news that make a gateway dial its seeds, and report its peers at once.</summary>
+    /// <remarks>Gateways of version 0.8.0 know this form without any content, and earlier ones ignore it.</remarks>
+    internal static VoteNews RequestReports(VoteScope scope) => new(scope, [], null, null);
 }

@@ -64,7 +64,39 @@ public sealed record GatewayPeers([property: Id(0)] SiloAddress Gateway, [proper
 /// <param name="Address">Its host and port, as configured.</param>
 /// <param name="Name">Its <see cref="SyncPeer.Name"/>; null while it is not connected.</param>
 [GenerateSerializer, Immutable, Alias("sync.dialled.v1")]
-internal sealed record DialledPeer([property: Id(0)] string Address, [property: Id(1)] string? Name);
+internal sealed record DialledPeer([property: Id(0)] string Address, [property: Id(1)] string? Name)
+{
+    /// <summary>The reported connection to it; null while there is none, and from a gateway before version 0.9.0.</summary>
+    [Id(2)]
+    public Guid? Connection { get; init; }
+}
+
+/// <summary>What one connection says about the node behind it.</summary>
+/// <param name="Name">Its <see cref="SyncPeer.Name"/>.</param>
+/// <param name="Addresses">The configured peers and seeds as which it was dialled.</param>
+[GenerateSerializer, Immutable, Alias("sync.connected.v1")]
+internal sealed record ConnectedNode([property: Id(0)] string Name, [property: Id(1)] string[] Addresses)
+{
+    /// <summary>The node ID that it has proved; null if it has proved none.</summary>
+    [Id(2)]
+    public Hash256? Id { get; init; }
+
+    /// <summary>Whether it has an ID, and has not proved it yet.</summary>
+    [Id(3)]
+    public bool IsIdPending { get; init; }
+
+    /// <summary>The height of its final block when it proved its ID.</summary>
+    [Id(4)]
+    public uint FinalHeight { get; init; }
+
+    /// <summary>Its IP address.</summary>
+    [Id(5)]
+    public string? Host { get; init; }
+
+    /// <summary>Whether it has shown all its headers.</summary>
+    [Id(6)]
+    public bool IsExamined { get; init; }
+}
 
 /// <summary>A peer to sync from.</summary>
 /// <param name="Key">The key of its <see cref="IPeerGrain"/>.</param>
@@ -92,9 +124,13 @@ public sealed record SyncPeer(
     [Id(7)]
     public bool OffersFastSync { get; init; }
 
-    /// <summary>Identifies the node beyond its restarts: the key that it has proved, or else its address without the port.</summary>
+    /// <summary>The key that the peer has proved, or else its address without the port.</summary>
     [Id(8)]
     public string? Name { get; init; }
+
+    /// <summary>Who the peer is; null from a gateway before version 0.9.0.</summary>
+    [Id(9)]
+    internal ConnectedNode? Identity { get; init; }
 }
 
 /// <summary>The progress of the sync.</summary>
@@ -167,6 +203,10 @@ public sealed record SyncStatus(
     /// <summary>The trusted and dialled peers that have not shown all their headers. Only the chain's writer gets them.</summary>
     [Id(23)]
     internal string[]? Unexamined { get; init; }
+
+    /// <summary>The connections that are chosen or examined; null before version 0.9.0. Only the chain's writer gets them.</summary>
+    [Id(24)]
+    internal ConnectedNode[]? Nodes { get; init; }
 
     /// <summary>Returns why the node's answers may be out of date, as a clause for people; null if the node is current.</summary>
     /// <remarks>A single missing block does not count: every node lacks a block while it travels.</remarks>

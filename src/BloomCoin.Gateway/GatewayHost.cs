@@ -41,7 +41,7 @@ internal sealed class GatewayHost(
 
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
-        (context.Reach, context.ListDialled) = (conditions.GetReach, conditions.ListDialled);
+        context.Sealer.GetReach = conditions.GetReach;
         await TryOpen();
         await base.StartAsync(cancellationToken);
     }

@@ -31,8 +31,8 @@ internal sealed class KeyConditions(
         conditions.Report(ConditionKind.PaymentsWithheld, DescribeWithholding(transactions.Undelivered.FindWithholding()));
         var duplicate = FindDuplicate(keys);
         conditions.ReportFromPeers(ConditionKind.SealerKeyTwice, duplicate is null ? null : Describe(duplicate));
-        (var wasShared, context.IsKeyShared) = (context.IsKeyShared, duplicate?.MustYield == true);
-        if (context.IsKeyShared != wasShared) sessions.SignalChange();
+        (var wasShared, context.Sealer.IsKeyShared) = (context.Sealer.IsKeyShared, duplicate?.MustYield == true);
+        if (context.Sealer.IsKeyShared != wasShared) sessions.SignalChange();
     }
 
     private string? DescribeRefusal(NetworkKeys keys)

@@ -1,5 +1,4 @@
 using System.Net;
-using BloomCoin.Abstractions;
 using BloomCoin.Chain.Finality;
 using BloomCoin.Gateway.Blocks;
 using BloomCoin.Gateway.Connections;
@@ -8,6 +7,7 @@ using BloomCoin.Gateway.Outbound;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Gateway.Votes;
 using BloomCoin.Peering;
+using BloomCoin.Peering.Outbound;
 
 namespace BloomCoin.Gateway;
 
@@ -33,52 +33,33 @@ internal sealed class PeerConditions(
 
     private readonly long _started = context.Time.GetTimestamp();
 
-    /// <summary>What the sync was last told of <see cref="GetReach"/>.</summary>
-    private (bool, bool, bool) _reach;
+    /// <summary>What the sync was last told of <see cref="PeerReach.IsDialling"/>.</summary>
+    private bool _isDialling;
 
-    /// <inheritdoc cref="GatewayContext.Reach"/>
-    /// <remarks>Seeds are dialled through the address book, so any connected node stands for one of them.</remarks>
-    public (bool IsDialling, bool MissesPeers, bool MissesSeeds) GetReach()
+    /// <summary>Returns how far the gateway has come. A seed counts only while this gateway has dialled one of its addresses.</summary>
+    public PeerReach GetReach()
     {
-        var seeds = outbound.Seeds.Others.ToList();
         var hasFailedOnce = outbound.Seeds.Missing.Any(seed => !seed.IsRepeated);
-        var awaitsSeeds = seeds.Count > sessions.KnownNodes.Count(session => session.Rank.IsChosen())
-            && context.Time.GetElapsedTime(_started) < (hasFailedOnce ? MissingTimeout : Dialer.Timeout + Margin);
-        return (configured.IsDialling || awaitsSeeds, configured.Missing.Any(), CountMissing(seeds) > 0);
-    }
+        var areSeedsTried = context.Time.GetElapsedTime(_started) >= (hasFailedOnce ? MissingTimeout : Dialer.Timeout + Margin);
+        return new PeerReach(
+            [.. configured.Peers.Select(peer => Target(peer.Target, peer.Session, peer.WasTried) with { HasFailed = peer.Missing is not null })],
+            [.. outbound.Seeds.Others.Select(seed => Target(seed, outbound.FindSession(seed), areSeedsTried))]);
 
-    /// <inheritdoc cref="GatewayPeers.Dialled"/>
-    /// <remarks>
-    /// A seed without an outbound connection may have dialled this node. So such seeds are listed only while nodes are missing, and those
-    /// whose dials have failed come first.
-    /// </remarks>
-    public DialledPeer[] ListDialled()
-    {
-        var seeds = outbound.Seeds.Others.ToList();
-        var found = seeds.ConvertAll(seed => (Seed: seed, Session: sessions.KnownEstablished.FirstOrDefault(session =>
-            session.Outbound && outbound.Seeds.ResolvesTo(seed, session.Connection.Remote))));
-        var (absent, missing) = (found.Where(one => one.Session is null).Select(one => one.Seed).ToList(), CountMissing(seeds));
-        var failed = absent.Intersect(outbound.Seeds.Missing.Select(seed => seed.Name)).ToList();
-        var named = missing == 0 ? [] : failed.Count >= missing ? failed : absent;
-        var ofSeeds = found.Where(one => one.Session is not null || named.Contains(one.Seed))
-            .Select(one => (Target: one.Seed, one.Session?.Name));
-        return [.. configured.Peers.Concat(ofSeeds).Select(peer => new DialledPeer(NameOf(peer.Target), peer.Name))];
+        static DialTarget Target(DnsEndPoint address, PeerSession? session, bool wasTried) =>
+            new(NameOf(address), session?.Connection.Id, wasTried) { Node = session?.Node };
     }
 
     /// <summary>Updates the conditions. Called once a second.</summary>
     public void Beat()
     {
         if (admission.Others > 0 || sessions.AllEstablished.Any()) _alone = context.Time.GetTimestamp();
-        if (GetReach() is var reach && reach != _reach) sessions.SignalChange();
-        _reach = reach;
+        (var wasDialling, _isDialling) = (_isDialling, GetReach().IsDialling);
+        if (_isDialling != wasDialling) sessions.SignalChange();
         conditions.ReportFromPeers(ConditionKind.ClockDiffers, DescribeClock());
-        context.IsClockAhead = IsClockAhead();
+        context.Sealer.IsClockAhead = IsClockAhead();
         conditions.Report(ConditionKind.DefinitionOutdated, DescribeDefinition() ?? DescribeLists());
         conditions.Report(ConditionKind.PeerUnreachable, DescribeMissing());
     }
-
-    private int CountMissing(List<DnsEndPoint> seeds) =>
-        Math.Max(0, seeds.Count - Math.Max(sessions.Nodes.Take(seeds.Count).Count(), admission.Others));
 
     /// <summary>Only trusted peers count, because the answer keeps the sealer from sealing.</summary>
     private bool IsClockAhead() => ClockDifference.StopsSealer(

@@ -69,6 +69,10 @@ public sealed class PrivateKey : IDisposable
     public Vote RequestBlock(Hash256 genesisHash, uint time) =>
         new(Address, SignatureAlgorithm.Ed25519.Sign(_key, NewBlockRequest.GetSignedBytes(genesisHash, time)));
 
+    /// <summary>Signs a <see cref="NodeIdProof"/>.</summary>
+    public Vote ProveNodeId(Hash256 genesisHash, Hash256 challenge, uint finalHeight) =>
+        new(Address, SignatureAlgorithm.Ed25519.Sign(_key, NodeIdProof.GetSignedBytes(genesisHash, challenge, finalHeight)));
+
     /// <summary>Returns a text with the address. It does not contain the seed.</summary>
     public override string ToString() => $"the key of {Address}";
 

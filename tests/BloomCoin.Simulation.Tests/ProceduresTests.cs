@@ -1,4 +1,3 @@
-using BloomCoin.Simulation.Finality;
 using BloomCoin.Simulation.Finality.Procedures;
 
 namespace BloomCoin.Simulation.Tests;
@@ -14,30 +13,32 @@ public sealed class ProceduresTests
     [InlineData("1-open:Switch,DropKey,HandOver")]               // the key returns to a database that was down meanwhile
     [InlineData("1-open:HandOver,CutSpare,HandOver")]            // the key returns to a standby that is cut off
     [InlineData("3-open:HandOver,HandOver,CutQuorum,Switch")]    // the same, beside a sealer that lacks the key's votes
+    [InlineData("1-open:LoseDisk")]                              // the standby only dials in
+    [InlineData("1-open:AddSeed,Blackout")]                      // nodes share an address, and the backup has not met the seed
+    [InlineData("2-private:Switch,RemoveAddress,BackUp,RestoreOwn@Second")]   // the standby no longer proves its member key
     public void A_key_that_moves_neither_contradicts_itself_nor_stops_payments(string name)
     {
         var (result, story) = Tell(Procedure.Parse(name)!);
-        Assert.True(result is { IsHarmed: false, Case: null }, story);
+        Assert.True(result is { HasFailed: false, Case: null }, story);
     }
 
     [Theory, MemberData(nameof(Networks)), Trait("Needs", "Time")]
-    public void Each_step_and_some_long_sequences_end_well(int number)
+    public void Random_sequences_end_well_and_four_fifths_are_judged_whole(int number)
     {
-        var network = Procedure.Networks[number];
-        foreach (var procedure in network.Extend(1).Concat(Enumerable.Range(1, 3).Select(seed => network.Draw((10 * number) + seed))))
-        {
-            if (ProceduresScenario.Run(procedure).HasFailed) Assert.Fail($"{procedure}:\n{Tell(procedure).Story}");
-        }
+        var results = Enumerable.Range(5 * number, 5).Select(seed => ProceduresScenario.Run(Procedure.Networks[number].Draw(seed + 1))).ToList();
+        if (results.Find(result => result.HasFailed) is { } failed) Assert.Fail($"{failed.Procedure}:\n{Tell(failed.Procedure).Story}");
+        Assert.InRange(results.Count(result => result.Case is null), 4, 5);
     }
 
     [Theory, Trait("Needs", "Time")]
-    [InlineData("1-open:CutQuorum,Switch", FaultModel.Lost)]
-    [InlineData("1-private:LoseDisk", FaultModel.Empty)]
-    [InlineData("1-open:Switch,CutQuorum,Switch", FaultModel.Unmarked)]
-    public void The_cases_of_the_fault_model_do_revert_payments(string name, string named)
+    [InlineData("1-open:CutQuorum,Switch,Heal,RestoreOwn", FaultModel.Lost)]
+    [InlineData("1-open:LoseDisk@Shop,Crash@Spare,Crash@Kiosk,Crash@Shop,Crash,Restart@Spare,Restart@Kiosk,RestoreOwn", FaultModel.Unknown)]
+    [InlineData("1-private:CutQuorum,LoseDisk", FaultModel.Empty)]
+    [InlineData("1-open:Switch,CutSpare,Switch", FaultModel.Unmarked)]
+    public void The_cases_of_the_fault_model_do_revert_payments_and_the_rest_of_the_sequence_ends_well(string name, string named)
     {
         var (result, story) = Tell(Procedure.Parse(name)!);
-        Assert.True(result.Case == named && result.Fault?.EndsWith(Judge.Conflict, StringComparison.Ordinal) == true, story);
+        Assert.True(result is { HasFailed: false, Reverted: > 0 } && result.Case == named, $"{result}\n{story}");
     }
 
     [Fact]

@@ -52,6 +52,9 @@ internal sealed record FinalityState(BlockId Final, BlockId Anchor)
     /// <summary>Where the store lived when this state was written; null if that is not recorded, as by version 0.3.0.</summary>
     public string? Place { get; init; }
 
+    /// <summary>The secret from which the node's ID follows (spec/finality 4.3); null before the first step of version 0.9.0.</summary>
+    public Hash256? IdSeed { get; init; }
+
     /// <summary>The nodes that a sealer on this store asks after a start, and waits for after a restore; null if there are none.</summary>
     public IReadOnlyList<KnownNode>? KnownNodes { get; init; }
 

@@ -29,21 +29,7 @@ internal sealed class BlockHost(GatewayContext context, SessionRegistry sessions
 
     public void ReportCaughtUp(BlockPeer peer) => sessions.SignalPresence(((PeerBlocks)peer).Session);
 
-    public Task<int> ReportToSync(IEnumerable<SyncPeer> candidates)
-    {
-        var (isDialling, missesPeers, missesSeeds) = context.Reach();   // first, so that a peer that it counts is in the list
-        var dialled = context.ListDialled();
-        return Sync.Announce(new GatewayPeers(context.Silo, [.. candidates])
-        {
-            IsDialling = isDialling,
-            MissesPeers = missesPeers || missesSeeds,
-            HasConfiguredPeers = !missesPeers,
-            Dialled = dialled,
-            IsKeyShared = context.IsKeyShared,
-            IsClockAhead = context.IsClockAhead,
-            IsBlockRequested = context.IsBlockRequested(),
-        });
-    }
+    public Task<int> ReportToSync(IEnumerable<SyncPeer> candidates) => Sync.Announce(context.Sealer.CreateReport(context.Silo, candidates));
 
     /// <summary>
     /// Tells the sync that no peer of this gateway can be asked any more. If the call fails, the sync notices by its failing requests.

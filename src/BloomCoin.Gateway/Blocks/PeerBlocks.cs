@@ -51,14 +51,11 @@ internal sealed class PeerBlocks : BlockPeer
 
     public override PeerMerits Merits => Session.Merits;
 
-    public override SyncPeer Describe(uint height, Hash256? announced) =>
-        new(Session.Key, Session.Connection.Id, height, announced, Session.Rank.IsTrusted())
-        {
-            Node = Session.IsIdentified ? Session.Node : null,
-            Name = Session.Name,
-            IsChosen = Session.Rank.IsChosen(),
-            OffersFastSync = Session.OffersFastSync,
-        };
+    public override string Host => Session.Account;
+
+    public override string? Node => Session.IsIdentified ? Session.Node : null;
+
+    public override bool OffersFastSync => Session.OffersFastSync;
 
     public override BlockArrival Match(Hash256 hash, BlockMessage block)
     {

@@ -337,6 +337,7 @@ internal static class SendLanes
         MessageType.GetHeaders or MessageType.GetBlocks or MessageType.GetTx or MessageType.GetPhase or MessageType.GetAddr => SendLane.Control,
         MessageType.Votes or MessageType.GetVotes => SendLane.Control,   // a vote must not wait for the next block
         MessageType.GetAmendment or MessageType.NeedBlock or MessageType.Links => SendLane.Control,
+        MessageType.NodeId or MessageType.GetNodeId => SendLane.Control,
         MessageType.Block or MessageType.Headers or MessageType.Amendment => SendLane.Chain,
         MessageType.Approvals => SendLane.Bulk,
         MessageType.Tx or MessageType.Mempool or MessageType.Phase or MessageType.Coherence or MessageType.Addr => SendLane.Bulk,

@@ -60,15 +60,11 @@ internal sealed class ConfiguredPeers(GatewayContext context, SessionRegistry se
     private readonly OutboundConnector[] _connectors =
         [.. options.Value.Connect.Select(target => new OutboundConnector(HostAndPortAttribute.Parse(target), sessions, host, context))];
 
-    /// <summary>The peers that are not this node itself, each with its <see cref="PeerSession.Name"/> while it is connected.</summary>
-    public IEnumerable<(DnsEndPoint Target, string? Name)> Peers =>
-        _connectors.Where(connector => !connector.IsOwn).Select(connector => (connector.Target, connector.Name));
+    /// <summary>The peers that are not this node itself.</summary>
+    public IEnumerable<OutboundConnector> Peers => _connectors.Where(connector => !connector.IsOwn);
 
     /// <summary>The peers that are not connected, although they were dialled.</summary>
     public IEnumerable<MissingPeer> Missing => _connectors.Select(connector => connector.Missing).OfType<MissingPeer>();
-
-    /// <summary>Whether one of the peers was never connected, and has not failed often enough to count as absent.</summary>
-    public bool IsDialling => !Array.TrueForAll(_connectors, connector => connector.WasTried);
 
     public Task Run(CancellationToken stopping) => Loops.Join([.. _connectors.Select(connector => connector.Run(stopping))], stopping);
 }
@@ -79,13 +75,13 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sess
     private readonly OncePerMinute _logFailure = new(context.Time);
     private volatile MissingPeer? _missing;
     private volatile RedialPolicy? _policy;
-    private volatile string? _name;
+    private volatile PeerSession? _session;
     private volatile bool _isOwn;
 
     public DnsEndPoint Target => target;
 
-    /// <summary>The name of the connected peer; null while there is none.</summary>
-    public string? Name => _name;
+    /// <summary>The established session; null while there is none.</summary>
+    public PeerSession? Session => _session;
 
     /// <summary>Whether the target has turned out to be this node itself.</summary>
     public bool IsOwn => _isOwn;
@@ -109,7 +105,7 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sess
                 if (await DialAndHold(stopping) is not { } wait)
                 {
                     _isOwn = true;
-                    NoteReached(name: null);
+                    NoteReached(session: null);
                     context.Log.DialsItself(target.Host, target.Port);
                     return;
                 }
@@ -133,7 +129,7 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sess
         try
         {
             if (await Dial(stopping) is not { } socket) return null;
-            var held = await host.HoldOutbound(socket, onEstablished: session => NoteReached(session.Name), stopping: stopping);
+            var held = await host.HoldOutbound(socket, onEstablished: NoteReached, stopping: stopping);
             Miss(held.Established is null ? begun : context.Time.GetTimestamp(), held.Cause);
 
             // A proxy in front of a node that is down accepts the connection, and closes it without a word.
@@ -150,21 +146,22 @@ internal sealed class OutboundConnector(DnsEndPoint target, SessionRegistry sess
         }
         catch (Exception exception) when (exception is not OperationCanceledException)
         {
-            _name = null;
+            _session = null;
             context.Log.SessionFailed(exception);
         }
 
         return _policy!.EndAttempt(TimeSpan.Zero);
     }
 
-    private void NoteReached(string? name)
+    private void NoteReached(PeerSession? session)
     {
-        (_missing, _name) = (null, name);
+        (_missing, _session) = (null, session);
         _policy!.NoteReached();
         sessions.SignalChange();   // a sealer that has just started waits for this news
     }
 
-    private void Miss(long since, CloseCause cause) => (_missing, _name) = (new MissingPeer(target, _missing?.Since ?? since, cause), null);
+    private void Miss(long since, CloseCause cause) =>
+        (_missing, _session) = (new MissingPeer(target, _missing?.Since ?? since, cause), null);
 
     /// <summary>Connects to the first address of the target that answers; returns null if all of them are this node's own.</summary>
     private async Task<Socket?> Dial(CancellationToken stopping)

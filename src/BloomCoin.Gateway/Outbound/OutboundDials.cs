@@ -129,7 +129,13 @@ internal sealed class OutboundDials(
     public bool Begin(IPEndPoint address, OutboundKind kind, CancellationToken stopping)
     {
         var dial = new OutboundDial(address, kind) { Redefined = context.Network.Redefined };
-        if (!(kind == OutboundKind.Chosen ? MayChoose(address) : MayDial(address)) || !_dials.TryAdd(dial.Address, dial))
+        var isAllowed = kind switch
+        {
+            OutboundKind.Chosen => MayChoose(address),
+            OutboundKind.AwaitedSeed => !IsBanned(PeerAddress.AccountOf(address.Address)),
+            _ => MayDial(address),
+        };
+        if (!isAllowed || !_dials.TryAdd(dial.Address, dial))
         {
             BackOff(dial.Address, TimeSpan.Zero);
             return false;
@@ -233,7 +239,8 @@ internal sealed class OutboundDials(
     private async Task ReportWhenDue(OutboundDial dial)
     {
         if (dial.Session is not { EstablishedAt: { } established } session || dial.Kind == OutboundKind.Feeler) return;
-        var isHeld = dial.Kind == OutboundKind.Chosen && context.Time.GetElapsedTime(established) >= settings.WorthKeepingAfter;
+        var isHeld = dial.Kind is OutboundKind.Chosen or OutboundKind.AwaitedSeed
+            && context.Time.GetElapsedTime(established) >= settings.WorthKeepingAfter;
         var isDue = dial.Reported is not { } reported || isHeld != dial.IsKnownAsHeld
             || context.Time.GetElapsedTime(reported) >= settings.ReportEvery;
         if (!isDue) return;

@@ -54,6 +54,9 @@ internal sealed partial class OutboundPeers
     /// <summary>Ends the wait for the next beat.</summary>
     private volatile TaskCompletionSource _wake = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>Whether the next beat dials all seeds that are not connected.</summary>
+    private bool _areSeedsAwaited;
+
     public OutboundPeers(
         GatewayContext context, SessionRegistry sessions, SessionHost host, Admission admission, BanView bans, AddressRelay addresses,
         IOptions<GatewayOptions> options, ChainParameters chain, OutboundSettings settings)
@@ -65,10 +68,19 @@ internal sealed partial class OutboundPeers
         _allowsPrivate = options.Value.AllowPrivateAddresses ?? chain != ChainParameters.Mainnet;
         _dials = new OutboundDials(
             context, sessions, host, admission, bans, addresses, Seeds, options.Value, settings, freed: () => _wake.TrySetResult());
+        context.Sealer.NodesSought += (_, _) =>
+        {
+            Volatile.Write(ref _areSeedsAwaited, true);
+            _wake.TrySetResult();
+        };
     }
 
     /// <summary>The nodes from which this node gets its first addresses.</summary>
     public Seeds Seeds { get; }
+
+    /// <summary>Returns an established session that this gateway has dialled at an address of a seed; null if there is none.</summary>
+    public PeerSession? FindSession(DnsEndPoint seed) => _sessions.KnownEstablished
+        .FirstOrDefault(session => session is { Outbound: true, IsFeeler: false } && Seeds.ResolvesTo(seed, session.Connection.Remote));
 
     /// <summary>Runs until the gateway stops and the connections have ended.</summary>
     public async Task Run(CancellationToken stopping)
@@ -98,6 +110,7 @@ internal sealed partial class OutboundPeers
         try
         {
             await Beat(stopping);
+            if (Interlocked.Exchange(ref _areSeedsAwaited, false)) await DialAwaitedSeeds(stopping);
             await BeatPool(stopping);
         }
         catch (Exception exception) when (exception is not OperationCanceledException || !stopping.IsCancellationRequested)
@@ -174,6 +187,17 @@ internal sealed partial class OutboundPeers
         return !seeds.Any(_dials.Contains) && seeds.Where(seed => Routability.IsUsable(seed, _allowsPrivate))
             .Select(seed => seed.ToEndPoint()).Except(_dials.Query(isKept: false).Excluded)
             .Any(seed => _dials.MayChoose(seed) && _dials.Begin(seed, OutboundKind.Chosen, stopping));
+    }
+
+    /// <summary>Dials each seed, however many peers the node has. Only its own answer tells a sealer that it has the seed's chain.</summary>
+    private async Task DialAwaitedSeeds(CancellationToken stopping)
+    {
+        var found = (await Seeds.Resolve(stopping)).Where(address => Routability.IsUsable(address, _allowsPrivate))
+            .Select(address => address.ToEndPoint()).Except(_dials.Query(isKept: false).Excluded).ToList();
+        foreach (var seed in Seeds.Others.Where(seed => FindSession(seed) is null))
+        {
+            if (found.Find(address => Seeds.ResolvesTo(seed, address)) is { } next) _dials.Begin(next, OutboundKind.AwaitedSeed, stopping);
+        }
     }
 
     [LoggerMessage(3065, LogLevel.Warning, "The seed at {Address} is never dialled: {Reason}")]

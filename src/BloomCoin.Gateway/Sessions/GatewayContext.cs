@@ -56,22 +56,7 @@ internal sealed class GatewayContext : IRelayContext, IDisposable
 
     public bool HasFastBlocks => Network.MinBlockTime is not null;
 
-    /// <summary>
-    /// Returns how far the gateway has come with its configured peers and seeds. A sealer that may have forgotten waits for them.
-    /// </summary>
-    public Func<(bool IsDialling, bool MissesPeers, bool MissesSeeds)> Reach { get; set; } = () => (true, true, true);
-
-    /// <inheritdoc cref="Abstractions.GatewayPeers.Dialled"/>
-    public Func<Abstractions.DialledPeer[]?> ListDialled { get; set; } = () => null;
-
-    /// <inheritdoc cref="Abstractions.GatewayPeers.IsKeyShared"/>
-    public bool IsKeyShared { get; set; }
-
-    /// <inheritdoc cref="Abstractions.GatewayPeers.IsClockAhead"/>
-    public bool IsClockAhead { get; set; }
-
-    /// <inheritdoc cref="Abstractions.GatewayPeers.IsBlockRequested"/>
-    public Func<bool> IsBlockRequested { get; set; } = () => false;
+    public SealerSignals Sealer { get; } = new();
 
     /// <summary>The timestamp at which the definition of the network last changed; null if it never did.</summary>
     public long? RedefinedAt { get; set; }

@@ -8,7 +8,8 @@ namespace BloomCoin.Gateway.Sessions;
 /// <summary>Sends this node's VERSION, and remembers the key and the nonce that it has shown on the connection.</summary>
 /// <param name="Key">The key of the credential.</param>
 /// <param name="Nonce">The nonce.</param>
-internal sealed record OwnVersion(Hash256? Key, ulong Nonce)
+/// <param name="OffersNodeId">Whether it has <see cref="NodeServices.NodeId"/>.</param>
+internal sealed record OwnVersion(Hash256? Key, ulong Nonce, bool OffersNodeId)
 {
     /// <summary>The services that this node offers (spec/wire-protocol 3).</summary>
     public const NodeServices Services =
@@ -21,12 +22,14 @@ internal sealed record OwnVersion(Hash256? Key, ulong Nonce)
     public static OwnVersion Send(PeerConnection connection, GatewayContext context)
     {
         var (credential, nonce) = (connection.IsEncrypted ? context.Membership.Credential : null, context.Nonce);
+        var hasVotes = context.Network.Definition?.HasVotes == true;
         connection.Send(new VersionMessage
         {
             Version = VersionMessage.CurrentVersion,
             Services = Services | (context.Rates.AllowFastSync ? NodeServices.FastSync : NodeServices.None)
                 | (context.FastRates is null ? NodeServices.None : NodeServices.FastRelay | NodeServices.FlowControl)
-                | (PeerTls.IsAvailable ? NodeServices.Tls : NodeServices.None),
+                | (PeerTls.IsAvailable ? NodeServices.Tls : NodeServices.None)
+                | (hasVotes ? NodeServices.NodeId : NodeServices.None),
             Timestamp = (ulong)context.Time.GetUtcNow().ToUnixTimeSeconds(),
             Receiver = NetworkAddress.From(connection.Remote),
             Sender = context.ExternalAddress,
@@ -36,7 +39,7 @@ internal sealed record OwnVersion(Hash256? Key, ulong Nonce)
             GenesisHash = context.Identity.GenesisHash.Span,
             Credential = credential?.ToArray(),
         });
-        return new OwnVersion(credential?.Key, nonce);
+        return new OwnVersion(credential?.Key, nonce, hasVotes);
     }
 
     /// <summary>

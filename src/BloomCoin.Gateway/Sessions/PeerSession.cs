@@ -70,6 +70,9 @@ internal sealed class PeerSession : IFrameSink
     /// <summary>Whether amendments are exchanged with the peer: it understands them, and the network has votes.</summary>
     public bool KnowsAmendments => Peer?.Services.HasFlag(NodeServices.Amendments) == true && Context.Network.Definition?.HasVotes == true;
 
+    /// <inheritdoc cref="RelayPeer.KnowsNodeIds"/>
+    public bool KnowsNodeIds => Peer?.Services.HasFlag(NodeServices.NodeId) == true && _shown?.OffersNodeId == true;
+
     /// <summary>The last sign that the peer has another definition than this node; null if there was none.</summary>
     public OtherDefinition? OtherDefinition { get; private set; }
 
@@ -89,9 +92,6 @@ internal sealed class PeerSession : IFrameSink
 
     /// <summary>The address that budgets, scores and bans apply to: an IPv4 address, or the /64 of an IPv6 address.</summary>
     public string Account { get; }
-
-    /// <inheritdoc cref="SyncPeer.Name"/>
-    public string Name => Trust.Key?.ToString() ?? Account;
 
     /// <summary>The content of the peer's VERSION; null before it arrives.</summary>
     public PeerVersion? Peer { get; private set; }

@@ -13,17 +13,18 @@ internal sealed class FinalityFeature : IPeerFeature
 {
     private readonly RelayHost _host;
     private readonly SessionRegistry _sessions;
+    private readonly SealerSignals _sealer;
 
     /// <summary>Ends the wait for the next heartbeat.</summary>
     private readonly Signal _wake = new();
 
     public FinalityFeature(GatewayContext context, SessionRegistry sessions, SeenVotes seen)
     {
-        _sessions = sessions;
+        (_sessions, _sealer) = (sessions, context.Sealer);
         Peers = new(session => new SessionPeer(session, _host!));
         _host = new RelayHost(context, sessions, Peers, seen, _wake.Set);
         Relay = new FinalityRelay(_host);
-        context.IsBlockRequested = () => Relay.Votes.Requests.IsBlockRequested;
+        _sealer.IsBlockRequested = () => Relay.Votes.Requests.IsBlockRequested;
     }
 
     public PeerState<RelayPeer> Peers { get; }
@@ -43,6 +44,11 @@ internal sealed class FinalityFeature : IPeerFeature
         messages.OnRequest<ApprovalsMessage>((peer, approvals) => Relay.Approvals.OnApprovals(Peers[peer], approvals));
         messages.OnRequest<AmendmentMessage>((peer, proof) => Relay.Proofs.OnProof(Peers[peer], proof));
         messages.OnRequest<GetAmendmentMessage>((peer, asked) => Relay.Proofs.OnQuestion(Peers[peer], asked));
+        messages.OnRequest<GetNodeIdMessage>((peer, asked) => Relay.Ids.OnQuestion(Peers[peer], asked));
+        messages.OnRequest<NodeIdMessage>((peer, answer) =>
+        {
+            if (Relay.Ids.OnAnswer(Peers[peer], answer)) _sessions.SignalPresence(peer);
+        });
 
         // Strangers can connect in any number, so they get no more memory than for any other frame.
         messages.Filter(MessageType.Amendment, (peer, length, _) => length <= ReceiveBuffer.Ahead || peer.Rank.IsChosen());
@@ -52,7 +58,9 @@ internal sealed class FinalityFeature : IPeerFeature
     {
         Relay.Votes.OnNews(news.Scope, news.Votes, news.Final, news.Source);
         if (news.Approved is { } approved) Relay.Approvals.OnNews(approved, news.Source);
-        else if (news is { Votes: [], Final: null }) _sessions.SignalChange();   // a sealer that has just started waits for the heartbeat
+        if (!news.RequestsReports) return;
+        _sealer.SeekNodes();
+        _sessions.SignalChange();
     }
 
     public void OnEstablished(PeerSession peer)
@@ -68,6 +76,7 @@ internal sealed class FinalityFeature : IPeerFeature
     public void CheckDeadlines(PeerSession peer)
     {
         if (peer.KnowsAmendments) Relay.Proofs.CheckDeadlines(Peers[peer]);
+        if (peer.KnowsNodeIds) Relay.Ids.SendDue(Peers[peer]);
     }
 
     public void OnRedefined() => Relay.OnRedefined();
@@ -80,7 +89,7 @@ internal sealed class FinalityFeature : IPeerFeature
         {
             try
             {
-                await Relay.Votes.Refresh();
+                await Relay.Refresh();
             }
             catch (Exception exception)
             {

@@ -41,6 +41,14 @@ internal sealed class RelayHost(
 
     public Task<FinalityView> ReadView() => Votes.GetView();
 
+    public Task<Hash256?> ReadIdSeed() => context.Grains.GetGrain<INodeIdGrain>(0).GetIdSeed();
+
+    public Vote ProveNodeId(Hash256 seed, Hash256 challenge, uint finalHeight)
+    {
+        using var key = PrivateKey.FromSeed(seed.ToArray());
+        return key.ProveNodeId(Network.GenesisHash, challenge, finalHeight);
+    }
+
     public async Task<Proposal[]> ReadProposals() => (await Amendments.GetAmendments()).Open;
 
     public Task<bool> AddVotes(VoteSet votes, Guid source) => Votes.AddVotes(votes, source);

@@ -30,6 +30,8 @@ internal sealed class SessionPeer(PeerSession session, IRelayHost host) : RelayP
 
     public override bool KnowsAmendments => session.KnowsAmendments;
 
+    public override bool KnowsNodeIds => session.KnowsNodeIds;
+
     public override object? OtherDefinition => session.OtherDefinition;
 
     public override double GetQueueLoad(int moreBytes) => (double)(session.Connection.Unsent + moreBytes) / Bounds.UnsentPerPeer;
@@ -42,7 +44,14 @@ internal sealed class SessionPeer(PeerSession session, IRelayHost host) : RelayP
         session.Answers.Add(new QueuedAnswer(session.Connection, type, answer));
 
     public override void Violate(MessageType type, string rule) => session.Violate(
-        type, type is MessageType.Approvals or MessageType.Amendment ? ViolationKind.InvalidAmendment : ViolationKind.InvalidVotes, rule);
+        type,
+        type switch
+        {
+            MessageType.Approvals or MessageType.Amendment => ViolationKind.InvalidAmendment,
+            MessageType.NodeId => ViolationKind.WrongCredential,
+            _ => ViolationKind.InvalidVotes,
+        },
+        rule);
 
     public override void NoteOtherDefinition() => session.NoteOtherDefinition();
 

@@ -29,7 +29,8 @@ namespace BloomCoin.Grains.Chain;
 /// </remarks>
 [OnCompute, KeepAlive, Reentrant]
 internal sealed class ChainGrain
-    : Grain, IChainGrain, IFinalityGrain, IAmendmentGrain, IBlockRequestGrain, IVitalsGrain, IChainFeed, IChainView, IDisposable
+    : Grain, IChainGrain, IFinalityGrain, IAmendmentGrain, IBlockRequestGrain, INodeIdGrain, IVitalsGrain, IChainFeed, IChainView,
+        IDisposable
 {
     /// <summary>The time between two attempts to complete the history of addresses.</summary>
     private static readonly TimeSpan HistoryPeriod = TimeSpan.FromSeconds(10);
@@ -102,6 +103,8 @@ internal sealed class ChainGrain
         Voting is not null && AreSigned(votes) && await Voting.AddVotes(votes, source);
 
     public Task AddBlockRequest(byte[] request) => Voting?.AddBlockRequest(request) ?? Task.CompletedTask;
+
+    public Task<Hash256?> GetIdSeed() => Task.FromResult(Voting?.Votes.Id.Current?.Seed);
 
     public Task<FinalityView> GetView() => Task.FromResult(
         Voting?.GetView() ?? new FinalityView(new VoteScope(0, _parameters.GenesisHash, null, Writer.Tip.Height), [], true));

@@ -64,8 +64,7 @@ internal sealed class ReplicaHost(
 
     public void ExaminePeers() => Sync.Reconsider().Ignore();
 
-    /// <remarks>News without any content, which gateways before version 0.8.0 ignore.</remarks>
-    public void RequestReports() => gateways.PushVotes(new VoteNews(scope(), [], null, null));
+    public void RequestReports() => gateways.PushVotes(VoteNews.RequestReports(scope()));
 
     /// <remarks>An activation cannot end while a timer waits, and the sync stops together with the chain.</remarks>
     public Task<SyncStatus> ReadSync() => Sync.GetNews().WaitAsync(silo.ApplicationStopping);

@@ -31,6 +31,7 @@ internal sealed class ChainReplica : IChainLink, IDisposable
     private readonly IReplicaHost _host;
     private readonly ILogger _log;
     private volatile bool _isDisposed;
+    private Hash256? _loggedId;
 
     public ChainReplica(ReplicaSetup setup, IReplicaHost host, ILogger log)
     {
@@ -40,6 +41,7 @@ internal sealed class ChainReplica : IChainLink, IDisposable
         var votes = !mayVote ? null
             : new ChainVotes(setup.Chain, setup.Votes, parameters, key, time, setup.KnowsAmendments)
             {
+                Id = new OwnNodeId(setup.Random),
                 Miner = setup.Miner,
                 KnowsRounds = setup.KnowsRounds,
             };
@@ -130,6 +132,12 @@ internal sealed class ChainReplica : IChainLink, IDisposable
     {
         await Writer.Settle();
         if (Voting?.Votes is not { } votes) return;
+        if (Voting.Network.HasVotes && votes.Id.Current?.Id is { } id && id != _loggedId)
+        {
+            _loggedId = id;
+            _log.HasNodeId(id);
+        }
+
         if (votes.Voter.Wanted is { } wanted) _host.Fetch(wanted);
         await votes.Evidence.Save();
     }
@@ -189,6 +197,9 @@ internal sealed record ReplicaSetup(
 {
     /// <inheritdoc cref="ChainWriter.Cores"/>
     public Cores Cores { get; init; } = new();
+
+    /// <summary>Draws the secret of the node's ID. Only the simulation has a predictable one.</summary>
+    public Random Random { get; init; } = new UnpredictableRandom();
 
     /// <summary>False only where the simulation plays a node of version 0.3.0.</summary>
     public bool KnowsAmendments { get; init; } = true;

@@ -7,11 +7,16 @@ namespace BloomCoin.Ledger.Replica;
 /// <summary>Tells the votes what the sync knows of the peers. No step waits for that: the sync's silo may have failed.</summary>
 internal sealed class PeerSurvey(Voting voting, IReplicaHost host, TimeProvider time)
 {
+    private static readonly TimeSpan RequestPeriod = TimeSpan.FromSeconds(1);
+
     private readonly long _started = time.GetTimestamp();
     private PeerNews _news = PeerNews.None;
 
     /// <summary>The timestamp since which a gateway reports, so that other nodes can connect; null before that.</summary>
     private long? _listensSince;
+
+    /// <summary>The timestamp at which gateways that report were last asked to dial their seeds.</summary>
+    private long? _requestedAt;
 
     /// <summary>The time until the next run. Gateways report every two seconds, but a start and a wait delay blocks.</summary>
     public TimeSpan Pause => TimeSpan.FromSeconds(
@@ -31,16 +36,15 @@ internal sealed class PeerSurvey(Voting voting, IReplicaHost host, TimeProvider 
         {
             var sync = await host.ReadSync();
             if (sync.Dialled is not null || sync.HasTriedPeers) _listensSince ??= time.GetTimestamp();
-            if (isHeld && _listensSince is null) host.RequestReports();
+            if (isHeld && !sync.HasAllChains) RequestReports();
             _news = new PeerNews
             {
                 Contact = isHeld ? await JudgeContact(sync) : PeerContact.Trying,
                 AskedUnder = (network, wait),
-                HasTriedLongEnough = _listensSince is { } since && time.GetElapsedTime(since) >= VoteMemory.LongestTry,
-                Examined = sync.Examined ?? [],
+                HasTriedLongEnough = _listensSince is { } since
+                    && (time.GetElapsedTime(since) >= VoteMemory.LongestTry || voting.Votes.Miner is { IsKeyUnused: true }),
                 Dialled = sync.Dialled ?? [],
-                Unexamined = sync.Unexamined ?? [],
-                HasConfiguredPeers = sync.HasConfiguredPeers,
+                Nodes = sync.Nodes ?? NodesWithoutId.ListConnected(sync.Examined ?? [], sync.Unexamined ?? [], sync.Dialled ?? []),
                 IsBehind = sync.IsBehind,
                 IsClockAhead = sync.IsClockAhead,
                 IsKeyShared = sync.IsKeyShared,
@@ -50,14 +54,22 @@ internal sealed class PeerSurvey(Voting voting, IReplicaHost host, TimeProvider 
         catch (Exception) when (wait is null || !isHeld)
         {
             // The sync logs its own failures. Without it nothing is downloaded, and the next run asks again.
-            _news = new PeerNews { Examined = _news.Examined, IsKeyShared = _news.IsKeyShared };
+            _news = new PeerNews { Dialled = _news.Dialled, Nodes = _news.Nodes, IsKeyShared = _news.IsKeyShared };
         }
 
         await voting.ReportPeers(_news);
     }
 
+    private void RequestReports()
+    {
+        if (_requestedAt is { } last && time.GetElapsedTime(last) < RequestPeriod) return;
+        if (_listensSince is not null) _requestedAt = time.GetTimestamp();
+        host.RequestReports();
+    }
+
+    /// <remarks>A missing peer that no gateway names can neither answer nor be declared lost.</remarks>
     private async Task<PeerContact> JudgeContact(SyncStatus sync) =>
-        !sync.HasTriedPeers ? PeerContact.Trying
+        sync is { HasTriedPeers: false } or { HasAllChains: false, Dialled: null } ? PeerContact.Trying
         : sync.HasAllChains && (sync.Peers > 0 || !await host.HasAddresses()) ? PeerContact.Complete
         : PeerContact.Partial;
 }

@@ -40,4 +40,7 @@ internal static partial class ReplicaLog
 
     [LoggerMessage(2109, LogLevel.Information, "The network has adopted the amendment {Id}, which holds from height {Height} on")]
     public static partial void AmendmentAdopted(this ILogger log, Hash256 id, int height);
+
+    [LoggerMessage(2111, LogLevel.Information, "This node's ID is {Id}")]
+    public static partial void HasNodeId(this ILogger log, Hash256 id);
 }

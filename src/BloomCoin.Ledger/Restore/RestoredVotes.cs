@@ -126,7 +126,7 @@ internal sealed class RestoredVotes(ChainStorage storage, ChainParameters parame
     /// <summary>JSON can have null wherever the types have none.</summary>
     private static bool IsWhole(FinalityState? state) => state is { Prepares: not null, Used: not null, Restarts: not null }
         && !state.Prepares.Concat<object?>(state.Used).Concat(state.Restarts).Contains(null)
-        && (state.KnownNodes ?? []).All(node => node is { Name: not null } && !$"{node.Name}{node.Address}".Any(char.IsControl));
+        && (state.KnownNodes ?? []).All(node => node is { Name: not null } && !$"{node.Name}{node.Address}{node.Host}".Any(char.IsControl));
 
     private static bool IsRepair(NetworkDefinition network, BlockId parent) =>
         network.Amendments.All(proof => proof.Block != parent.Hash)

@@ -17,6 +17,9 @@ public sealed record MinerSettings(PrivateKey? Key, KuramotoProfile Profile, dou
     /// <summary>Whether a sealer that <see cref="MayHaveLostChain"/> waits for a peer's chain or for its operator.</summary>
     public bool GuardsEmptyStore { get; init; }
 
+    /// <summary>Whether this process has made the key, so that the sealer need not wait for nodes that have votes of it.</summary>
+    public bool IsKeyUnused { get; init; }
+
     /// <summary>Returns whether this sealer alone would make block 1 final for a network that is too old to have none.</summary>
     public bool MayHaveLostChain(NetworkDefinition network, int tipHeight, DateTimeOffset now) =>
         tipHeight == 0 && network.Sealers is [var founder] && founder == Key?.Address && !NetworkKeys.IsPublic(founder)

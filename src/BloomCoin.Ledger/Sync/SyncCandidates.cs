@@ -1,5 +1,6 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Ledger.Votes;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
@@ -95,6 +96,23 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
     public DialledPeer[]? ListDialled() => Reports.Select(report => report.Dialled).OfType<DialledPeer[]>().ToList() is { Count: > 0 } all
         ? [.. all.SelectMany(peers => peers).OrderBy(peer => peer.Name is null).DistinctBy(peer => peer.Address)]
         : null;
+
+    /// <inheritdoc cref="SyncStatus.Nodes"/>
+    public ConnectedNode[] ListNodes()
+    {
+        var dialled = Reports.SelectMany(report => report.Dialled ?? []).ToList();
+        return
+        [
+            .. from one in _candidates.Values
+               where one.IsExamined || one.Peer.IsChosen
+               let addresses = dialled.Where(at => at.Connection == one.Peer.Connection || NodesWithoutId.IsAt(one.Peer, at))
+               select (one.Peer.Identity ?? new ConnectedNode(one.Peer.Name ?? one.Peer.Key, [])) with
+               {
+                   IsExamined = one.IsExamined,
+                   Addresses = [.. addresses.Select(at => at.Address)],
+               },
+        ];
+    }
 
     /// <summary>Lets all peers be asked for their headers again, whatever they have announced.</summary>
     public void Reconsider()

@@ -125,8 +125,12 @@ internal sealed class SyncCoordinator
     };
 
     /// <summary>Returns the status with the names of the peers that a sealer may wait for.</summary>
-    public SyncStatus News(bool isRunning) =>
-        Status(isRunning) with { Dialled = _candidates.ListDialled(), Unexamined = _candidates.FindUnexamined() };
+    public SyncStatus News(bool isRunning) => Status(isRunning) with
+    {
+        Dialled = _candidates.ListDialled(),
+        Unexamined = _candidates.FindUnexamined(),
+        Nodes = _candidates.ListNodes(),
+    };
 
     /// <summary>Takes over a gateway's report of its peers.</summary>
     public void Update(GatewayPeers peers)

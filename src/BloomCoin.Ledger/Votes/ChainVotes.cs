@@ -7,6 +7,7 @@ using BloomCoin.Keys;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Peering;
 
 namespace BloomCoin.Ledger.Votes;
 
@@ -73,6 +74,8 @@ internal sealed class ChainVotes : IFinality
     public SealGate Gate { get; }
 
     public SealerRecovery Recovery { get; }
+
+    public OwnNodeId Id { get; init; } = new(new UnpredictableRandom());
 
     public ChainAmendments Amendments { get; }
 
@@ -155,8 +158,13 @@ internal sealed class ChainVotes : IFinality
         var state = _fence.IsUnsaved ? State : Parse(stored);
 
         // No call may fail before the doubt is noted, because the next comparison is not the first.
-        if (isFirst && stored.HasLeft(state.Place) && stored.PromotedFrom != state.Place) Recovery.Suspect(WaitCause.Moved);
-        if (stored.IsRestored) Recovery.Suspect(WaitCause.Restored);
+        var hasMoved = isFirst && stored.HasLeft(state.Place) && stored.PromotedFrom != state.Place;
+        if (hasMoved || stored.IsRestored)
+        {
+            Recovery.Suspect(stored.IsRestored ? WaitCause.Restored : WaitCause.Moved);
+            Id.Disown(state);
+        }
+
         await Amendments.Load();
         Voter.Reset(state);
     }
@@ -244,7 +252,8 @@ internal sealed class ChainVotes : IFinality
         var next = Amendments.FindNext(network, step, tip.Best.Timestamp, _time.GetUtcNow());
         next = next with { Round = FindContestedRound(step), RoundNumber = step.Round?.Number };
         Gate.Follow(pending.News, next, network.SealersAt(step.Tip.Height + 1));
-        Recovery.Apply(network, pending.Assessment, pending.News, AwaitsChain(step.Tip.Height));
+        Recovery.Apply(network, pending.Assessment, pending.News, step.Tip.Height, AwaitsChain(step.Tip.Height));
+        Id.Apply(step.State);
         (_published, _settledUnder, Amendments.Offered) = (step.State, network, null);
         var isNewTime = pending.NextStepAt != _nextStepAt || pending.NextStepAt - Uptime < TimerError;
         _nextStepAt = pending.NextStepAt;
@@ -290,12 +299,15 @@ internal sealed class ChainVotes : IFinality
         && !(step.State.Anchor == step.Tip && round == step.Tip.Height + 1 && step.Tip.Height == step.State.Final.Height + 1)
             ? round : null;
 
-    /// <summary>Adds what a later writer needs to notice that the store has moved, or that the file's members were edited.</summary>
+    /// <summary>Adds the node's ID, and what shows a later writer that the store has moved or the file's members were edited.</summary>
     private FinalityState Annotate(FinalityState state, NetworkDefinition network)
     {
         var place = _fence.Place ?? State.Place;
         var members = State.FileMembers ?? DefinitionCheck.NoteMembers(network, _parameters.FileDefinition!);
-        return state.Place == place && state.FileMembers == members ? state : state with { Place = place, FileMembers = members };
+        var seed = Id.ChooseSeed(State);
+        return (state.Place, state.FileMembers, state.IdSeed) == (place, members, seed)
+            ? state
+            : state with { Place = place, FileMembers = members, IdSeed = seed };
     }
 
     private FinalityState Parse(StoredFinality stored) => FinalityJson.Read(stored.State, _parameters.GenesisHash);

@@ -202,7 +202,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         var until = $"it has the chain of all other nodes that it knows{(goal == WaitGoal.Chains ? "" : ", for at most a minute")}. ";
         return until + (awaited.Count > 0
             ? $"It waits for: {string.Join(", ", awaited)}. Start these nodes, and connect this node to them. If one is lost for good, "
-                + $"name it with bloom lost, which {Risk} that node"
+                + $"or has got another database, name it with bloom lost, which {Risk} that node"
             : $"Start the other nodes, and connect this node to them. If this lasts although all of them run, or they are lost, run "
                 + $"bloom resume, which {Risk} unreachable nodes");
     }

@@ -21,21 +21,8 @@ internal sealed record PeerNews
     /// <inheritdoc cref="SyncStatus.Dialled"/>
     public IReadOnlyList<DialledPeer> Dialled { get; init; } = [];
 
-    /// <inheritdoc cref="SyncStatus.Unexamined"/>
-    public IReadOnlyList<string> Unexamined { get; init; } = [];
-
-    /// <summary>The configured peers and seeds that are not connected, and the chosen peers that have not shown their chains.</summary>
-    public IReadOnlyList<string> Silent =>
-    [
-        .. Dialled.Where(peer => peer.Name is null).Select(peer => peer.Address)
-            .Union(Unexamined.Select(name => FindAddress(name) ?? name)),
-    ];
-
-    /// <summary>The names of the connected nodes whose chains this node has.</summary>
-    public IReadOnlyList<string> Examined { get; init; } = [];
-
-    /// <inheritdoc cref="GatewayPeers.HasConfiguredPeers"/>
-    public bool HasConfiguredPeers { get; init; }
+    /// <summary>The connections that are chosen or examined.</summary>
+    public IReadOnlyList<ConnectedNode> Nodes { get; init; } = [];
 
     /// <summary>Whether this node is downloading blocks that a peer has. A block of its own would be for an old height.</summary>
     public bool IsBehind { get; init; }
@@ -53,14 +40,7 @@ internal sealed record PeerNews
     public bool IsBlockRequested { get; init; }
 
     /// <summary>Returns whether a node with a key is connected, and this node has its chain.</summary>
-    public bool IsConnected(Hash256 key) => Examined.Contains(key.ToString(), StringComparer.Ordinal);
-
-    /// <summary>Returns whether a configured peer or seed is connected, and this node has its chain.</summary>
-    public bool HasAnsweredAt(string? address) =>
-        Dialled.Any(peer => peer.Address == address && peer.Name is { } name && Examined.Contains(name));
-
-    /// <summary>Returns the configured peer or seed as which a connected node is dialled; null if it is none.</summary>
-    public string? FindAddress(string name) => Dialled.FirstOrDefault(peer => peer.Name == name)?.Address;
+    public bool IsConnected(Hash256 key) => key.ToString() is var name && Nodes.Any(peer => peer.IsExamined && peer.Name == name);
 
     /// <summary>Returns the news without a contact that is outdated. A new definition may admit more of the peers' blocks.</summary>
     public PeerNews Under(NetworkDefinition network, SealerWait? wait) =>

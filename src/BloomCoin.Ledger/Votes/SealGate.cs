@@ -34,7 +34,7 @@ internal sealed class SealGate(
     /// <summary>Takes over what a stored step has decided.</summary>
     public void Follow(PeerNews news, NextBlock next, IReadOnlyList<Hash256> sealers)
     {
-        if (!ReferenceEquals(news.Examined, _news.Examined)) _connected = [.. sealers.Where(news.IsConnected)];
+        if (!ReferenceEquals(news.Nodes, _news.Nodes)) _connected = [.. sealers.Where(news.IsConnected)];
         (_news, _next) = (news, next);
     }
 

@@ -20,6 +20,14 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     /// <summary>The nodes that the operator has declared lost. A start forgets them, because one may have had the key meanwhile.</summary>
     private readonly HashSet<string> _lost = [];
 
+    /// <summary>The operator's words for them. A repeated command must not drop a further node that has the same IP address.</summary>
+    private readonly HashSet<string> _declared = [];
+
+    private IReadOnlyList<AwaitedNode> _awaited = [];
+
+    /// <summary>The news from which the stored list of known nodes follows. Most steps bring none.</summary>
+    private (PeerNews? News, IReadOnlyList<KnownNode>? Known) _recorded;
+
     private volatile RecoveryStatus _status = new(Standing.Tries, [], MayLackBlocks: false);
 
     private WaitCause? _doubt;
@@ -49,11 +57,15 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     /// <summary>Lets the next step end the sealer's wait.</summary>
     public void Resume() => _isResumed = true;
 
-    /// <summary>Stops waiting for one node, and returns false if the sealer neither waits for it nor has stopped that already.</summary>
-    public bool DeclareLost(string node)
+    /// <summary>Stops waiting for one node. Returns false unless the word names exactly one awaited node, or has done so before.</summary>
+    public bool DeclareLost(string word)
     {
-        if (Status.Standing == Standing.Waits && Status.Awaited.Contains(node)) _lost.Add(node);
-        return _lost.Contains(node);
+        var labelled = _awaited.Where(node => node.Label == word).ToList();
+        var named = labelled.Count > 0 || _declared.Contains(word) ? labelled : [.. _awaited.Where(node => node.Aliases.Contains(word))];
+        if (Status.Standing != Standing.Waits || named is not [var only]) return _declared.Contains(word);
+        _lost.UnionWith(only.Identities);
+        _declared.Add(word);
+        return true;
     }
 
     /// <summary>Returns the state from which the next step is decided, and whether the sealer may vote in that step.</summary>
@@ -105,15 +117,20 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     }
 
     /// <summary>Takes over a step that is stored.</summary>
-    public void Apply(NetworkDefinition network, Assessment step, PeerNews news, bool awaitsChain)
+    public void Apply(NetworkDefinition network, Assessment step, PeerNews news, int tipHeight, bool awaitsChain)
     {
         var (state, standing) = (step.State, step.Memory.Standing);
         (_hasStarted, _hasTriedNodes, _doubt, _hasSeenOwnBlock, _isResumed) = (true, step.Memory.HasTriedNodes, null, false, false);
-        if (standing == Standing.Votes && state.SuspendedWait is null) _lost.Clear();
+        if (standing == Standing.Votes && state.SuspendedWait is null)
+        {
+            _lost.Clear();
+            _declared.Clear();
+        }
+
         var isHeld = key is { } own && standing is Standing.Tries or Standing.Waits && state.IsSealer(network, own);
-        var awaited = isHeld ? new Witnesses(network, state, news, _lost).ListAwaited() : [];
-        var mayLackBlocks = isHeld && (standing == Standing.Waits || awaited.Count > 0 || (awaitsChain && state.Wait is not null));
-        _status = new RecoveryStatus(standing, awaited, mayLackBlocks)
+        _awaited = isHeld ? new Witnesses(network, state, tipHeight, news, _lost).ListAwaited() : [];
+        var mayLackBlocks = isHeld && (standing == Standing.Waits || _awaited.Count > 0 || (awaitsChain && state.Wait is not null));
+        _status = new RecoveryStatus(standing, [.. _awaited.Select(node => node.Label)], mayLackBlocks)
         {
             IsKeyConnected = isHeld && network.HasVotes && news.IsConnected(key!.Value),
         };
@@ -138,16 +155,20 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     private async Task<Findings> Examine(NetworkDefinition network, FinalityState state, IBlockTree tree, PeerNews news)
     {
         var (own, lists) = (key!.Value, state.ScopeAt(tree.Tip).InCharge(network, tree.Tip.Height + 1));
-        var witnesses = new Witnesses(network, state, news, _lost);
+        var witnesses = new Witnesses(network, state, tree.Tip.Height, news, _lost);
 
         // A block with a quorum that the node lacks is in a chain that it has not got, whoever has answered.
-        var hasDialled = witnesses.HaveDialledAnswered && voter.Wanted is null && !news.HasRefusedBlocks;
+        var hasBlocks = voter.Wanted is null && !news.HasRefusedBlocks;
+
+        // A store that is new to the key may not know the nodes that dial it.
+        var isTrying = news.Contact == PeerContact.Trying
+            || (state.Wait?.Cause == WaitCause.NewKey && network.HasVotes && !news.HasTriedLongEnough && !witnesses.HaveSealersAnswered);
         var found = new Findings
         {
             Goal = SealerWait.GetGoal(own, lists),
-            Contact = hasDialled && witnesses.HaveKnownAnswered ? PeerContact.Complete
-                : news.Contact == PeerContact.Trying ? PeerContact.Trying : PeerContact.Partial,
-            HasChainsOfPeers = hasDialled && news.Examined.Count > 0,
+            Contact = isTrying ? PeerContact.Trying : hasBlocks && witnesses.HaveAnswered ? PeerContact.Complete : PeerContact.Partial,
+            HasChainsOfPeers = !isTrying && hasBlocks && !witnesses.IsOnlySealer && news.Nodes.Any(peer => peer.IsExamined)
+                && (witnesses.HaveDialledAnswered || witnesses.HaveSealersAnswered),
             HasTriedLongEnough = news.HasTriedLongEnough,
             IsKeyConnected = network.HasVotes && news.IsConnected(own),
             IsInCharge = lists.Any(list => list.Contains(own)),
@@ -180,17 +201,17 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     /// <summary>Returns the known nodes after a step. Where the other sealers are a quorum, a sealer needs only them.</summary>
     private IReadOnlyList<KnownNode>? Record(NetworkDefinition network, FinalityStep step, PeerNews news, DateTimeOffset now)
     {
+        var known = voter.State.KnownNodes;
+        if (ReferenceEquals(_recorded.News, news) && ReferenceEquals(_recorded.Known, known) && _lost.Count == 0) return known;
         var lists = step.State.ScopeAt(step.Tip).InCharge(network, step.Tip.Height + 1);
         var isSealer = key is { } own && network.MaySeal(own);
         var recordsAll = IsEveryNodeAWitness(lists) || (isSealer && lists.Count == 0);
         if (!recordsAll && !isSealer) return null;
-        var known = voter.State.KnownNodes;
-        if (known?.All(Matters) == false) known = [.. known.Where(Matters)];
-        var connected = news.Examined.Select(name => new KnownNode(name, now) { Address = news.FindAddress(name) });
-        return KnownNode.Update(known, [.. connected.Where(Matters)]);
-
-        bool Matters(KnownNode node) =>
-            !node.IsAmong(_lost) && (recordsAll || (Hash256.TryParse(node.Name, out var other) && network.MaySeal(other)));
+        var updated = KnownNodes.Update(known ?? [], news, new NetworkKeys(network, step.State.Final.Height), now)
+            .Where(node => !_lost.Contains(node.Identity) && (recordsAll || (node.Key is { } other && network.MaySeal(other))))
+            .Take(KnownNode.Limit).ToList();
+        _recorded = (news, updated.SequenceEqual(known ?? []) ? known : updated);
+        return _recorded.Known;
     }
 }
 

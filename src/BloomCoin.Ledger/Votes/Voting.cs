@@ -62,6 +62,7 @@ internal sealed class Voting(
             NeedsBlock = needsBlock,
             BlockRequest = needsBlock ? SignBlockRequest()
                 : _request is { } other && time.GetElapsedTime(other.At) < BlockRequestRelay.Lifetime ? other.Payload : null,
+            NodeId = votes.Id.Current?.Id,
             KnowsAmendments = true,
             NeedsProof = votes.Gate.Stop is not null,
             ProposalsVersion = votes.Amendments.Pool.Version,

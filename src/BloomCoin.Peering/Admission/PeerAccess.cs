@@ -32,6 +32,7 @@ public static class AccessRules
     {
         MessageType.Version or MessageType.Verack or MessageType.Ping or MessageType.Pong => true,
         MessageType.GetHeaders or MessageType.GetBlocks or MessageType.GetAmendment => present != PeerAccess.None,
+        MessageType.GetNodeId => present != PeerAccess.None,
         MessageType.Amendment => admitted == PeerAccess.Full,   // the proof tells the peer why it must leave
         _ => admitted == PeerAccess.Full && present == PeerAccess.Full,
     };
@@ -39,5 +40,5 @@ public static class AccessRules
     /// <summary>Returns whether a message of a peer is read. Others are skipped without a penalty.</summary>
     public static bool MayReceive(MessageType type, PeerAccess admitted) => admitted == PeerAccess.Full || type
         is MessageType.Version or MessageType.Verack or MessageType.Ping or MessageType.Pong
-        or MessageType.Headers or MessageType.Block or MessageType.NotFound or MessageType.Amendment;
+        or MessageType.Headers or MessageType.Block or MessageType.NotFound or MessageType.Amendment or MessageType.NodeId;
 }

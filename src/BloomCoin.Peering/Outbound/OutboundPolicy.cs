@@ -143,6 +143,9 @@ public enum OutboundKind
 
     /// <summary>A connection for the time of a sync (<see cref="ConnectionPool"/>).</summary>
     Pooled,
+
+    /// <summary>A permanent connection to a seed that a sealer has waited for. It does not count towards max_peers.</summary>
+    AwaitedSeed,
 }
 
 /// <summary>

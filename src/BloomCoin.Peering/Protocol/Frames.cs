@@ -258,6 +258,8 @@ public static class MessageCaps
         MessageType.GetAmendment => GetAmendmentMessage.MaxLength,
         MessageType.NeedBlock => NeedBlockMessage.MaxLength,
         MessageType.Links => LinksMessage.MaxLength,
+        MessageType.NodeId => NodeIdMessage.MaxLength,
+        MessageType.GetNodeId => GetNodeIdMessage.MaxLength,
         MessageType.Tx => TxMessage.MaxLength,
         MessageType.GetTx => GetTxMessage.MaxLength,
         MessageType.Mempool => MempoolMessage.MaxLength,

@@ -72,6 +72,12 @@ public enum MessageType : byte
     /// <summary>The sealers to which the sender is connected; see <see cref="LinksMessage"/>.</summary>
     Links = 0x1b,
 
+    /// <summary>The proof of the sender's node ID; see <see cref="NodeIdMessage"/>.</summary>
+    NodeId = 0x1c,
+
+    /// <summary>Requests that proof; see <see cref="GetNodeIdMessage"/>.</summary>
+    GetNodeId = 0x1d,
+
     /// <summary>One transaction; see <see cref="TxMessage"/>.</summary>
     Tx = 0x20,
 

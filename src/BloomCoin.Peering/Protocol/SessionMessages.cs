@@ -207,6 +207,9 @@ public enum NodeServices : ulong
     /// Bit 8: acknowledges announced transactions, and gives an address the budget of several connections (spec/wire-protocol 5.6).
     /// </summary>
     FlowControl = 1 << 8,
+
+    /// <summary>Bit 9: proves its node ID (spec/finality 4.3). Only such peers are sent GET_NODE_ID and NODE_ID.</summary>
+    NodeId = 1 << 9,
 }
 
 /// <summary>PING (0x42): tests whether the peer answers. Answered with a PONG of the same nonce; a peer that sends nothing for 90 s after it is disconnected.</summary>

@@ -5,7 +5,7 @@ public sealed class FinalityRelay
 {
     public FinalityRelay(IRelayHost host)
     {
-        Votes = new VoteRelay(host);
+        (Votes, Ids) = (new VoteRelay(host), new NodeIdExchange(host));
         (Proofs, Approvals) = (new ProofRelay(host, Votes), new ApprovalRelay(host, Votes));
     }
 
@@ -15,9 +15,19 @@ public sealed class FinalityRelay
 
     public ApprovalRelay Approvals { get; }
 
+    public NodeIdExchange Ids { get; }
+
+    /// <summary>Runs one heartbeat. Must not run concurrently.</summary>
+    public async Task Refresh()
+    {
+        await Votes.Refresh();
+        await Ids.Follow(Votes.View?.NodeId);
+    }
+
     public void OnEstablished(RelayPeer peer)
     {
         Votes.OnEstablished(peer);
+        Ids.SendDue(peer);
         if (peer.KnowsAmendments) peer.Proofs.Ask();
         Approvals.OnEstablished(peer);
     }

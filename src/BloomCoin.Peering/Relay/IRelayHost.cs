@@ -20,10 +20,16 @@ public interface IRelayHost : IRelayContext
     /// <inheritdoc cref="SignatureVerifier"/>
     bool Verifies(Hash256 key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature);
 
-    /// <summary>Calls <see cref="VoteRelay.Refresh"/> without waiting for the end of its period.</summary>
+    /// <summary>Calls <see cref="FinalityRelay.Refresh"/> without waiting for the end of its period.</summary>
     void RefreshSoon();
 
     Task<FinalityView> ReadView();
+
+    /// <summary>Returns the secret of this node's ID; null while the replica has none.</summary>
+    Task<Hash256?> ReadIdSeed();
+
+    /// <summary>Signs a <see cref="NodeIdProof"/> with that secret.</summary>
+    Vote ProveNodeId(Hash256 seed, Hash256 challenge, uint finalHeight);
 
     Task<Proposal[]> ReadProposals();
 

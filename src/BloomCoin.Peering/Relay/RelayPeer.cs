@@ -9,6 +9,7 @@ namespace BloomCoin.Peering.Relay;
 public abstract class RelayPeer(IRelayHost host, SendLimits limits) : ILinkedPeer
 {
     private PeerProofs? _proofs;
+    private PeerIds? _ids;
     private int _requested;
 
     public SendLimits Limits => limits;
@@ -36,6 +37,9 @@ public abstract class RelayPeer(IRelayHost host, SendLimits limits) : ILinkedPee
 
     public abstract bool KnowsAmendments { get; }
 
+    /// <summary>Whether both ends prove their node IDs.</summary>
+    public abstract bool KnowsNodeIds { get; }
+
     /// <summary>A new object after each <see cref="NoteOtherDefinition"/>; null before the first.</summary>
     public abstract object? OtherDefinition { get; }
 
@@ -58,6 +62,8 @@ public abstract class RelayPeer(IRelayHost host, SendLimits limits) : ILinkedPee
     internal int CommittedHeight { get; set; }
 
     internal PeerProofs Proofs => _proofs ?? Interlocked.CompareExchange(ref _proofs, new(this, host), null) ?? _proofs;
+
+    internal PeerIds Ids => _ids ?? Interlocked.CompareExchange(ref _ids, new(), null) ?? _ids;
 
     /// <summary>Returns the share of the send queue that would be used with some more bytes.</summary>
     public abstract double GetQueueLoad(int moreBytes);

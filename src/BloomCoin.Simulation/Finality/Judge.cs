@@ -50,13 +50,21 @@ internal sealed class Judge
     /// </summary>
     public TermId? Emergency { get; set; }
 
-    /// <summary>Checks a vote that leaves an honest node. One whose database has gone back may have forgotten another.</summary>
+    /// <summary>Judges the sealers whose databases have gone back; null if their votes are not checked, and nothing is excused.</summary>
+    public IExcuses? Excuses { get; init; }
+
+    /// <summary>Whether each machine keeps one key, so that an amendment which removes the key shuts the machine out.</summary>
+    public bool HasFixedKeys { get; init; } = true;
+
+    /// <summary>Checks a vote that leaves an honest node.</summary>
     public void CheckVote(Machine node, NetworkDefinition network, VoteSet vote)
     {
-        if (node.IsFaulty || node.Database.Setbacks > 0) return;
+        if (node.IsFaulty || (node.Database.Setbacks > 0 && Excuses is null)) return;
         var (kind, height, block, list) = vote.Ballot;
         var slot = (node.Key.Address, kind, height, list);
-        if (!_votes.TryAdd(slot, block) && _votes[slot] != block) _world.Fail($"{node.Name} has voted twice at height {height}");
+        if (_votes.TryGetValue(slot, out var earlier) && earlier != block && Excuses?.ExcusesVote(slot.Address, earlier) != true)
+            _world.Fail($"{node.Name} has voted twice at height {height}");
+        _votes[slot] = block;
         var stored = node.Stored;
         var isForgotten = stored.Restarts is [.., var restart] && restart.List != list;
         if (!isForgotten && !((kind == VoteKind.Prepare ? stored.OwnPrepare : stored.OwnCommit)?.Ballot.Height >= height))
@@ -144,7 +152,7 @@ internal sealed class Judge
     /// <summary>Marks the nodes that a new amendment shuts out or admits.</summary>
     private void FollowMembers(AmendmentProof proof)
     {
-        if (_proofs.Exists(known => known.Block == proof.Block)) return;
+        if (!HasFixedKeys || _proofs.Exists(known => known.Block == proof.Block)) return;
         _proofs.Add(proof);
         var network = AmendmentRules.Complete(_nodes[0].Files[0], _proofs);
         var admitted = network.Members?.Concat(network.SealersAt(int.MaxValue));
@@ -167,9 +175,14 @@ internal sealed class Judge
         var known = _finals.GetValueOrDefault(isRestarted, final.Chain[0]);
         var (lower, higher) = final.Height <= known.Height ? (final, known) : (known, final);
         if (!higher.Contains(lower))
-            _world.Fail($"{who} calls block {final.Height} final, but {known.Height}, {known.Hash}, {Conflict}");
-        else if (higher != known) CheckCoins(higher);
+        {
+            if (Excuses?.ExcusesRevert([.. known.Chain.Where(block => !final.Contains(block))]) == true) higher = final;
+            else _world.Fail($"{who} calls block {final.Height} final, but {known.Height}, {known.Hash}, {Conflict}");
+        }
+
+        if (higher != known) CheckCoins(higher);
         _finals[isRestarted] = higher;
+        Excuses?.NoteFinal(higher);
     }
 
     /// <summary>Checks without the node's rules that each final payment spends outputs that exist, and that no other one spends.</summary>
@@ -197,4 +210,17 @@ internal sealed class Judge
         var faults = Enumerable.Reverse(node.Files).Select(file => FindFault(receipt, AmendmentRules.Complete(file, proofs)));
         if (faults.All(fault => fault is not null)) _world.Fail($"the receipt of {node.Name} for block {block.Height}: {faults.First()}");
     }
+}
+
+/// <summary>Tells the <see cref="Judge"/> which harm the fault model admits.</summary>
+internal interface IExcuses
+{
+    /// <summary>Notes the highest block that is final anywhere.</summary>
+    void NoteFinal(LinkedBlock block);
+
+    /// <summary>Returns whether a key may contradict its earlier vote for a block.</summary>
+    bool ExcusesVote(Hash256 key, Hash256 earlier);
+
+    /// <summary>Returns whether some final blocks, the lowest first, may be reverted.</summary>
+    bool ExcusesRevert(IReadOnlyList<LinkedBlock> blocks);
 }

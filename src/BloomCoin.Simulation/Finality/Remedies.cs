@@ -57,10 +57,23 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
         {
             // The backup of another node names the neighbours of that node.
             var awaited = silo.Votes.Recovery.Status.Awaited;
-            Connect(silo, other => awaited.Contains(other.Name) || awaited.Contains($"{other.NodeKey}")
-                || (awaited.Contains(other.Address) && !node.Dials.Contains(other)));
+            Connect(silo, other => awaited.Any(entry => Names(entry, other)));
+
+            // An old backup also names databases that are gone.
+            foreach (var entry in awaited.Where(entry => nodes.Exists(other => Names(entry, other) && IsReplaced(other, silo))))
+            {
+                node.Tell($"IS TOLD that {entry} is lost");
+                silo.Begin(() => silo.Voting.DeclareLost(entry));
+            }
         }
     }
+
+    private static bool Names(string entry, Machine node) =>
+        entry.Split('@')[^1] is var place && (place == node.Address || place == node.Host || place == $"{node.NodeKey}");
+
+    private static bool IsReplaced(Machine other, Silo waiting) => !other.IsLeft
+        || (other.Database is { Setbacks: > 0 } or { Place: > 0 }
+            && (other == waiting.Machine || waiting.Connections.Exists(one => one.Remote == other)));
 
     /// <summary>Runs <c>bloom connect</c>.</summary>
     private void Connect(Silo silo, Func<Machine, bool> isWanted)

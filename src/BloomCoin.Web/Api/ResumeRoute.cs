@@ -30,6 +30,6 @@ internal static class ResumeRoute
         return report.IsLost ? TypedResults.Ok(new LostFacts(name, report.Awaited))
             : Problem.Missing(report.Awaited.Length == 0
                 ? "the node has no sealer that waits for another node"
-                : $"the sealer waits for no node of that name, but for {string.Join(", ", report.Awaited)}");
+                : $"the sealer waits for no single node of that name, but for {string.Join(", ", report.Awaited)}");
     }
 }

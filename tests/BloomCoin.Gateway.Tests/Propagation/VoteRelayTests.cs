@@ -194,17 +194,17 @@ public sealed class VoteRelayTests : IAsyncDisposable
         await Reach(Votes(VoteKind.Commit, 1, 0, 1));
         var (hub, now) = (await Connect(), (uint)_gateway.Time.GetUtcNow().ToUnixTimeSeconds());
         await Deliver(hub, Request(key: 3, now, now), Request(key: 0, now - 61, now - 61), Request(key: 0, now + 61, now + 61));
-        Assert.False(_gateway.Context.IsBlockRequested());
+        Assert.False(_gateway.Context.Sealer.IsBlockRequested());
 
         await Deliver(hub, Request(key: 0, now, now));
-        Assert.True(_gateway.Context.IsBlockRequested());
+        Assert.True(_gateway.Context.Sealer.IsBlockRequested());
         _gateway.Time.Advance(BlockRequestRelay.Lifetime);
         await Deliver(hub, Request(key: 0, now, now));
-        Assert.False(_gateway.Context.IsBlockRequested());
+        Assert.False(_gateway.Context.Sealer.IsBlockRequested());
 
         await hub.Peer.Send(Request(key: 0, now + 1, signed: now));
         await Eventually.True("the forger is disconnected", () => !hub.Connection.IsOpen);
-        Assert.False(_gateway.Context.IsBlockRequested());
+        Assert.False(_gateway.Context.Sealer.IsBlockRequested());
 
         byte[] Request(int key, uint time, uint signed) =>
             Wire.Frame(MessageType.NeedBlock, NeedBlockMessage.Encode(time, Keys[key].RequestBlock(_network.GenesisHash, signed)));

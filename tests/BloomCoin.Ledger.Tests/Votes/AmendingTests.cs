@@ -230,7 +230,7 @@ public sealed class AmendingTests
         await node.Restart(key);
         await node.Meet(PeerContact.Trying);
 
-        await node.Meet(PeerContact.Complete, new PeerNews { Examined = ["hub"] });
+        await node.Meet(PeerContact.Complete, new PeerNews { Nodes = Connected.Named("hub") });
 
         Assert.Equal(waits, node.Writer.End.IsSealingHeld);
     }

@@ -94,14 +94,14 @@ public sealed class ForgettingTests
     public async Task A_start_tries_the_known_nodes_first_and_is_not_current_meanwhile()
     {
         await using var node = await VotingScene.Start("a", quorum: 1);
-        await Hear(node, new PeerNews { Examined = ["standby"] });
+        await Hear(node, new PeerNews { Nodes = Connected.Named("standby") });
         await node.Restart(triesNodes: false);
-        await node.Voting.ReportPeers(new PeerNews { Contact = PeerContact.Complete, AskedUnder = (node.Network.Definition, null) });
+        var alone = new PeerNews { Contact = PeerContact.Complete, AskedUnder = (node.Network.Definition, null) };
+        await node.Voting.ReportPeers(alone);
         Assert.Equal((true, true), (node.Writer.End.IsSealingHeld, node.Writer.End.MayLackBlocks));
         Assert.False(await node.Voting.Resume());
 
-        await node.Voting.ReportPeers(
-            new PeerNews { Contact = PeerContact.Complete, AskedUnder = (node.Network.Definition, null), Examined = ["standby"] });
+        await node.Voting.ReportPeers(alone with { Nodes = Connected.Named("standby") });
         Assert.Equal((false, false), (node.Writer.End.IsSealingHeld, node.Writer.End.MayLackBlocks));
     }
 
@@ -129,7 +129,7 @@ public sealed class ForgettingTests
         await node.Commit(blocks[0], "bc");   // the key may have voted on top of it, at another node
 
         await node.Restart();
-        await Hear(node, new PeerNews { Examined = ["hub"] });
+        await Hear(node, new PeerNews { Nodes = Connected.Named("hub") });
         Assert.Empty(node.OwnVotes);
         Assert.True(node.Writer.End.MayLackBlocks);
     }
@@ -148,7 +148,7 @@ public sealed class ForgettingTests
         await using var node = await VotingScene.Start("b", quorum: 1);
         await node.Restart(key: null);
         await node.Commit((await node.Add(node.Genesis, "b"))[0], "b");
-        await Hear(node, new PeerNews { Examined = ["10.0.0.1", "shop"], Dialled = [new("sealer:8333", "10.0.0.1")] });
+        await Hear(node, new PeerNews { Nodes = NodesWithoutId.ListConnected(["10.0.0.1", "shop"], [], [new("sealer:8333", "10.0.0.1")]) });
         var alone = new PeerNews { Dialled = [new("sealer:8333", null)] };
         await node.Restart('b');
         Assert.Contains("It waits for: sealer:8333, shop. ", await node.Read(ConditionKind.SealerWaits));   // before any gateway reports
@@ -158,7 +158,7 @@ public sealed class ForgettingTests
         Assert.Equal(["shop"], (await node.Voting.DeclareLost("sealer:8333")).Awaited);
 
         await node.Restart('b');
-        await node.Meet(PeerContact.Partial, alone with { Examined = ["shop"] });
+        await node.Meet(PeerContact.Partial, alone with { Nodes = Connected.Named("shop") });
         Assert.True(node.Writer.End.IsSealingHeld);
         Assert.True((await node.Voting.DeclareLost("sealer:8333")).IsLost);
         Assert.False(node.Writer.End.IsSealingHeld);
@@ -282,37 +282,71 @@ public sealed class ForgettingTests
     public async Task The_only_sealer_waits_for_the_nodes_that_were_connected_in_the_week_before_its_backup(int days, bool waits)
     {
         await using var node = await VotingScene.Start("a", quorum: 1);
-        await Hear(node, new PeerNews { Examined = ["shop", "bank"] });
+        await Hear(node, new PeerNews { Nodes = Connected.Named("shop", "bank") });
         node.Time.Advance(TimeSpan.FromDays(days));
-        await Hear(node, new PeerNews { Examined = ["bank"] });
+        await Hear(node, new PeerNews { Nodes = Connected.Named("bank") });
         await node.Open(await node.BackUp());
         await node.Restart();
         node.Time.Advance(TimeSpan.FromDays(30));
 
-        await Hear(node, new PeerNews { Examined = ["bank"] });
+        await Hear(node, new PeerNews { Nodes = Connected.Named("bank") });
         Assert.Equal(waits, node.Writer.End.IsSealingHeld);
-        await Hear(node, new PeerNews { Examined = ["bank", "shop"] });
+        await Hear(node, new PeerNews { Nodes = Connected.Named("bank", "shop") });
         Assert.False(node.Writer.End.IsSealingHeld);
     }
 
-    [Theory]
-    [InlineData("ab", "b", false, false), InlineData("ab", "", true, true)]
-    [InlineData("a", "", true, false), InlineData("a", "", false, true)]
-    public async Task After_a_removal_a_restored_sealer_waits_for_the_keys_that_remain_and_the_only_one_for_its_configured_peers(
-        string sealers, string examined, bool hasConfiguredPeers, bool waits)
+    [Fact]
+    public async Task The_id_outlasts_restarts_and_keys_and_a_restored_or_copied_store_gets_a_new_one()
     {
-        await using var node = await VotingScene.Start("abc", quorum: 3);
-        await Hear(node, new PeerNews { Examined = ["a keyless reader", $"{node.Keys("c")[0]}"] });
-        var parent = (await node.Add(node.Genesis, "b"))[0];
-        node.Network.Redefine(node.Network.Definition! with { Members = [] });
-        await node.Redefine(new SealerChange(2, node.Keys(sealers)) { Quorum = sealers.Length, Parent = parent.Hash });
+        await using var node = await VotingScene.Start();
+        List<Hash256?> ids = [node.Voting.GetView().NodeId];
+        foreach (var key in (char?[])['a', null, 'b'])
+        {
+            await node.Restart(key);
+            Assert.Equal(ids[0], node.Voting.GetView().NodeId);
+        }
+
+        foreach (var isMarked in (bool[])[true, false])
+        {
+            await node.Open(isMarked ? await node.BackUp() : node.Replicate());
+            await node.Restart(key: null);
+            ids.Add(node.Voting.GetView().NodeId);
+            await node.Restart(key: null);
+            Assert.Equal(ids[^1], node.Voting.GetView().NodeId);
+        }
+
+        Assert.Equal(3, ids.OfType<Hash256>().Distinct().Count());
+    }
+
+    [Fact]
+    public async Task An_ip_address_or_a_key_declares_a_node_lost_if_it_names_only_one_and_a_repetition_drops_no_other()
+    {
+        await using var node = await VotingScene.Start("a", quorum: 1);
+        var key = Connected.HashOf('c');
+        await Hear(node, new PeerNews { Nodes = [Connected.Peer('1'), Connected.Peer('2'), Connected.Peer('3', key)] });
         await node.Open(await node.BackUp());
-        await node.Restart();
+        await node.Restart(triesNodes: false);
+        Assert.False((await node.Voting.DeclareLost(Connected.Router)).IsLost);
+        Assert.Equal(2, (await node.Voting.DeclareLost($"{key}")).Awaited.Length);
 
-        var news = new PeerNews { Examined = [.. node.Keys(examined).Select(key => $"{key}")], HasConfiguredPeers = hasConfiguredPeers };
-        await node.Meet(PeerContact.Partial, news);
+        await node.Meet(PeerContact.Trying, new PeerNews { Nodes = [Connected.Peer('2')] });
+        Assert.Empty((await node.Voting.DeclareLost(Connected.Router)).Awaited);
+        await node.Meet(PeerContact.Trying);
+        var again = await node.Voting.DeclareLost(Connected.Router);
+        Assert.Equal((true, $"2222222222222222@{Connected.Router}"), (again.IsLost, Assert.Single(again.Awaited)));
+    }
 
-        Assert.Equal(waits, node.Writer.End.IsSealingHeld);
+    [Theory, InlineData("a", "", true), InlineData("abc", "b", true), InlineData("abc", "bc", false)]
+    public async Task An_empty_store_tries_as_long_as_a_restart_unless_all_other_sealers_answer(string keys, string answering, bool tries)
+    {
+        await using var node = await VotingScene.Start(keys, quorum: (keys.Length / 2) + 1);
+        await node.Empty();
+        var news = new PeerNews { Nodes = Connected.Named([.. node.Keys(answering).Select(key => $"{key}")]) };
+        await node.Voting.ReportPeers(news with { Contact = PeerContact.Complete, AskedUnder = (node.Network.Definition, node.State.Wait) });
+        Assert.Equal(tries, node.Writer.End.IsSealingHeld);
+
+        await Hear(node, news);
+        Assert.False(node.Writer.End.IsSealingHeld);
     }
 
     [Theory, InlineData('b', "c", false), InlineData('b', "cb", true), InlineData('a', "c", true)]
@@ -323,11 +357,11 @@ public sealed class ForgettingTests
         await node.Restart(key);
         await node.Add(node.Genesis, sealers);
         await node.Meet(PeerContact.Complete);   // it is alone
-        await node.Meet(PeerContact.Partial, new PeerNews { Examined = ["hub"] });
+        await node.Meet(PeerContact.Partial, new PeerNews { Nodes = Connected.Named("hub") });
         Assert.Empty(node.OwnVotes);
 
         await node.Restart(key);
-        await Hear(node, new PeerNews { Examined = ["hub"] });
+        await Hear(node, new PeerNews { Nodes = Connected.Named("hub") });
 
         Assert.Equal(waits, !node.OwnVotes.Any());
     }

@@ -150,7 +150,7 @@ public sealed class RoundTests : IAsyncLifetime
     public async Task Status_tells_a_late_sealer_from_a_missing_one()
     {
         await using var node = await VotingScene.Start("abcd", quorum: 3);
-        await node.Meet(PeerContact.Complete, new PeerNews { Examined = [$"{node.Keys("d")[0]}"] });
+        await node.Meet(PeerContact.Complete, new PeerNews { Nodes = Connected.Named($"{node.Keys("d")[0]}") });
         await node.Prepare((await node.Add(node.Genesis, "b"))[0], "b");
         await node.Read(ConditionKind.FinalityStalled);
         node.Time.Advance(TimeSpan.FromMinutes(1));

@@ -161,7 +161,7 @@ public sealed class VotingTests
         Assert.StartsWith($"Blocks become final without a vote of {node.Name('c')}.", await node.Read(ConditionKind.SealerNotVoting));
         Assert.Null(await node.Read(ConditionKind.SealerLate));
 
-        await node.Meet(PeerContact.Complete, new PeerNews { Examined = [$"{node.Keys("c")[0]}"] });
+        await node.Meet(PeerContact.Complete, new PeerNews { Nodes = Connected.Named($"{node.Keys("c")[0]}") });
         Assert.Null(await node.Read(ConditionKind.SealerNotVoting));
         Assert.Contains($"Running, but late: {node.Name('c')}.", await node.Read(ConditionKind.SealerLate));
         Assert.DoesNotContain("remove", await node.Read(ConditionKind.SealerLate));

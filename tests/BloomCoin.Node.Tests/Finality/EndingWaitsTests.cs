@@ -40,6 +40,7 @@ public sealed class EndingWaitsTests
             : all with { Sealers = [.. all.Sealers.Skip(1)], Members = [all.Sealers[A]] });
         foreach (var node in network.All) await Start(network, node);
         await network.Pay(network.All);
+        await Eventually.True("C knows whose addresses it dials", async () => await network.CountKnownNodes(C) == 2);
         string[] removal = wasSealer ? ["--remove", Key(network, A), "--quorum", "2"] : ["--remove-member", Key(network, A)];
         await Amend(network, wasSealer ? network.All : [B, C], [.. removal, "--yes"]);
         await network.Pay(B, C);

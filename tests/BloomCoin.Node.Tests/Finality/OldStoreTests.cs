@@ -95,7 +95,7 @@ public sealed class OldStoreTests
         Assert.Contains("name it with bloom lost", line, StringComparison.Ordinal);
         await network.Start(Sealer);
         await Eventually.True("it accepts the rival", () => network.Submit(Sealer, y));
-        await network.AwaitReason(Sealer, $"It waits for: {network.Files.Keys[Shop].Address}");
+        await network.AwaitReason(Sealer, "@127.0.0.1. Start these nodes");
 
         await network.Start(Shop);
         await network.AwaitFinal(network.All, x);

@@ -2,6 +2,7 @@ using System.Runtime.Versioning;
 using System.Text.RegularExpressions;
 using BloomCoin.Api;
 using BloomCoin.Chain;
+using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Peering;
 
@@ -43,13 +44,13 @@ public sealed partial class StandbyTests
 
         await site.AwaitVoting(standby);
         await network.Pay(site.Nodes[1..]);
+        if (sealers == 2) await site.RestoreSecond();
 
         await site.Start(First, hasKey: false);
         await network.Pay(site.Nodes);
         await site.AwaitRecord(First);
         await site.Start(standby, hasKey: false);
         await site.Start(First, hasKey: true);
-        if (sealers == 1) await site.DropFormerName();
         await site.AwaitVoting(First);
 
         if (sealers == 3) await network.Stop(1);   // so that the key's votes are needed
@@ -152,13 +153,18 @@ public sealed partial class StandbyTests
         public Task AwaitVoting(int node) => Eventually.True($"node {node} votes", async () =>
             !await Network.IsSealingHeld(node) && !Network.ConditionsOf(node).Contains(ConditionKind.SealerWaits));
 
-        /// <summary>The first node may have recorded the standby by the sealer's key, which the standby no longer proves.</summary>
-        public Task DropFormerName() => Eventually.True("the first node waits for no former name", async () =>
+        /// <summary>The second sealer has known the standby by another key. With the lost address removed, it waits for nobody.</summary>
+        public async Task RestoreSecond()
         {
-            if ((await Network.TipOf(First)).Hash == (await Network.TipOf(Standby)).Hash)
-                await Bloom.Run(Network[First], "lost", $"{Network.Files.Keys[First].Address}", "--yes");
-            return !await Network.IsSealingHeld(First);
-        });
+            await Network.Stop(1);
+            await using var backup = SqliteBackup.Copy(Network.Stores[1].Directory).Database;
+            await SqliteBackup.Restore(Network.Stores[1].Directory, database => backup.CopyToAsync(database));
+            var settings = SettingsOf(1, hasKey: true);
+            Network[1] = await HostedNode.Start(
+                settings with { More = [.. settings.More, $"--Bloom:Gateway:Connect:0=127.0.0.1:{_ports[Standby].Gateway}"] });
+            await AwaitVoting(1);
+            await Start(1, hasKey: true);
+        }
 
         public async Task<string> ReadAwaited(int node)
         {

@@ -17,6 +17,7 @@ internal sealed record Codec(
         Of<PhaseMessage>(), Of<GetPhaseMessage>(), Of<CoherenceMessage>(), Of<AddrMessage>(), Of<GetAddrMessage>(),
         Of<PingMessage>(), Of<PongMessage>(), Of<VotesMessage>(), Of<GetVotesMessage>(),
         Of<ApprovalsMessage>(), Of<AmendmentMessage>(), Of<GetAmendmentMessage>(), Of<NeedBlockMessage>(), Of<LinksMessage>(),
+        Of<NodeIdMessage>(), Of<GetNodeIdMessage>(),
     }.ToDictionary(codec => codec.Type);
 
     private static Codec Of<TMessage>()

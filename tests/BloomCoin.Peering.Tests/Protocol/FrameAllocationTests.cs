@@ -93,6 +93,8 @@ public sealed class FrameAllocationTests
         MessageType.Amendment => AmendmentMessage.TryRead(frame.Payload, out _, out _),
         MessageType.GetAmendment => GetAmendmentMessage.TryRead(frame.Payload, out _, out _),
         MessageType.NeedBlock => NeedBlockMessage.TryRead(frame.Payload, out _, out _),
+        MessageType.NodeId => NodeIdMessage.TryRead(frame.Payload, out _, out _),
+        MessageType.GetNodeId => GetNodeIdMessage.TryRead(frame.Payload, out _, out _),
         MessageType.Links => LinksMessage.TryRead(frame.Payload, out var message, out _) && Walk(message.Keys),
         MessageType.Tx => TxMessage.TryRead(frame.Payload, out _, out _),
         MessageType.GetTx => GetTxMessage.TryRead(frame.Payload, out var message, out _) && Walk(message.Txids),

@@ -17,6 +17,15 @@ public abstract class BlockPeer(RelayPeer link)
     /// <summary>The peer's name in the log.</summary>
     public abstract string Address { get; }
 
+    /// <summary>The peer's IPv4 address, or the /64 of its IPv6 address.</summary>
+    public abstract string Host { get; }
+
+    /// <inheritdoc cref="SyncPeer.Node"/>
+    public abstract string? Node { get; }
+
+    /// <inheritdoc cref="SyncPeer.OffersFastSync"/>
+    public abstract bool OffersFastSync { get; }
+
     /// <summary>True if this node opened the connection.</summary>
     public abstract bool IsOutbound { get; }
 
@@ -49,7 +58,24 @@ public abstract class BlockPeer(RelayPeer link)
     }
 
     /// <summary>Describes the peer for the sync.</summary>
-    public abstract SyncPeer Describe(uint height, Hash256? announced);
+    public SyncPeer Describe(uint height, Hash256? announced)
+    {
+        var (name, proved) = (link.Key?.ToString() ?? Host, link.KnowsNodeIds ? link.Ids.Proved : null);
+        return new SyncPeer(Address, link.Id, height, announced, link.Rank.IsTrusted())
+        {
+            Node = Node,
+            Name = name,
+            IsChosen = link.Rank.IsChosen(),
+            OffersFastSync = OffersFastSync,
+            Identity = new ConnectedNode(name, [])
+            {
+                Id = proved?.Id,
+                IsIdPending = link.KnowsNodeIds && proved is null,
+                FinalHeight = proved?.FinalHeight ?? 0,
+                Host = Host,
+            },
+        };
+    }
 
     /// <summary>Gives a block to the request that waits for it, or else counts it against the peer's limit.</summary>
     public abstract BlockArrival Match(Hash256 hash, BlockMessage block);

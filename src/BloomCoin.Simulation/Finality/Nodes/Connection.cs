@@ -33,7 +33,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
         (_own, _other, _back) = (own, other, this);
         (Id, EstablishedAt, Clock) = (Node.Links.NewConnectionId(), own.Time.GetTimestamp(), new PeerClock(own.Time));
         Key = isEncrypted ? Remote.NodeKey : null;
-        (Role, _access, IsOutbound) = (own.Keys.RoleOf(Key), AccessRules.Judge(own.Keys, Key), Node.Dials.Contains(Remote));
+        (Role, _access, IsOutbound) = (own.Keys.RoleOf(Key), AccessRules.Judge(own.Keys, Key), Node.Dials.Union(Node.Seeds).Contains(Remote));
         Nonce = other.Silo.Nonce;
         (Blocks, Payments) = (new BlockLink(this, own) { ClaimedHeight = (uint)other.Tip.Height }, new PaymentLink(this, own));
         Clock.Told((ulong)(other.Time.GetUtcNow() + clockLead).ToUnixTimeSeconds());
@@ -88,7 +88,10 @@ internal sealed class Connection : RelayPeer, IPeerLink
 
     public override object? OtherDefinition => _otherDefinition;
 
-    public string Name => field ??= Key?.ToString() ?? Remote.Name;
+    public override bool KnowsNodeIds => HasNode && Silo.Amending is not null && _other.Silo.Amending is not null;
+
+    /// <inheritdoc cref="SyncPeer.Node"/>
+    public string? Identity => Key is null ? null : field ??= $"{Key}:{Nonce}";
 
     private Silo Silo => _own.Silo;
 
@@ -134,6 +137,7 @@ internal sealed class Connection : RelayPeer, IPeerLink
     public void CheckDeadlines()
     {
         _own.Relay.Proofs.CheckDeadlines(this);
+        _own.Relay.Ids.SendDue(this);
         _own.Payments.RequestInventory(Payments);
         if (!_other.Silo.IsUp || _own.Keys.RoleOf(Key) != Role || AccessRules.Judge(_own.Keys, Key) != _access) Close();
     }
@@ -328,6 +332,12 @@ internal sealed class Connection : RelayPeer, IPeerLink
             case MessageType.Links:
                 votes.Votes.Audience.Links.OnLinks(this, Read<LinksMessage>(payload));
                 break;
+            case MessageType.GetNodeId:
+                votes.Ids.OnQuestion(this, Read<GetNodeIdMessage>(payload));
+                break;
+            case MessageType.NodeId:
+                if (votes.Ids.OnAnswer(this, Read<NodeIdMessage>(payload))) _own.ReportSoon();
+                break;
             case MessageType.Approvals:
                 votes.Approvals.OnApprovals(this, Read<ApprovalsMessage>(payload));
                 break;
@@ -360,12 +370,11 @@ internal sealed class BlockLink(Connection connection, Gateway gateway) : BlockP
 
     public override PeerMerits Merits { get; } = new(gateway.Time);
 
-    public override SyncPeer Describe(uint height, Hash256? announced) => new(Address, Link.Id, height, announced, Link.Rank.IsTrusted())
-    {
-        Name = connection.Name,
-        IsChosen = Link.Rank.IsChosen(),
-        OffersFastSync = true,
-    };
+    public override string Host { get; } = connection.Remote.Host;
+
+    public override string? Node => connection.Identity;
+
+    public override bool OffersFastSync => true;
 
     public override BlockArrival Match(Hash256 hash, BlockMessage block) => gateway.Drops() ? BlockArrival.OverLimit : BlockArrival.Pushed;
 

@@ -3,6 +3,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Keys;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Gossip;
@@ -35,6 +36,9 @@ internal sealed class Links
 
     /// <summary>Sees every vote that a node casts.</summary>
     public Action<Silo, VoteSet>? OnVote { get; set; }
+
+    /// <summary>Sees every node that is about to store a vote of its own.</summary>
+    public Action<Silo>? OnSigned { get; set; }
 
     /// <summary>Sees every step of finality that a database has stored, with its definition and the state before it.</summary>
     public Action<Machine, NetworkDefinition, FinalityState, FinalityStep>? OnStep { get; set; }
@@ -69,7 +73,7 @@ internal sealed class Gateway : IRelayHost, IBlockHost, ITransactionHost
         Blocks = new BlockRelay(this, this, Relay.Votes.Audience, GossipStrategies.DefaultFanout);
         Payments = new TransactionRelay(this, this, bandwidth: 0);
         foreach (var loop in Payments.Run(CancellationToken.None)) silo.Begin(() => loop);
-        silo.Every(VoteRelay.Period, Relay.Votes.Refresh);
+        silo.Every(VoteRelay.Period, Relay.Refresh);
         silo.Every(Second, Beat);
         silo.Begin(RunHeartbeat);
         silo.Begin(FollowDefinition);
@@ -122,8 +126,7 @@ internal sealed class Gateway : IRelayHost, IBlockHost, ITransactionHost
 
     private World World => Silo.Process.World;
 
-    private List<Dialler> Diallers =>
-        Node.Dials.ConvertAll(peer => _diallers.GetValueOrDefault(peer) ?? (_diallers[peer] = new Dialler(this, peer)));
+    private List<Dialler> Diallers => [.. Node.Dials.Union(Node.Seeds).Select(DiallerOf)];
 
     public bool Drops() => World.Chance(Node.Links.DropRate);
 
@@ -138,12 +141,20 @@ internal sealed class Gateway : IRelayHost, IBlockHost, ITransactionHost
 
     public void ReportSoon() => _changed.Set();
 
-    public void RefreshSoon() => Silo.Begin(Relay.Votes.Refresh);
+    public void RefreshSoon() => Silo.Begin(Relay.Refresh);
 
     /// <remarks>Nobody forges a signature here, and verifying them would take most of the time.</remarks>
     bool IRelayHost.Verifies(Hash256 key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature) => true;
 
     Task<FinalityView> IRelayHost.ReadView() => Task.FromResult(Silo.Voting.GetView());
+
+    Task<Hash256?> IRelayHost.ReadIdSeed() => Task.FromResult(Silo.Votes.Id.Current?.Seed);
+
+    Vote IRelayHost.ProveNodeId(Hash256 seed, Hash256 challenge, uint finalHeight)
+    {
+        using var key = PrivateKey.FromSeed(seed.ToArray());
+        return key.ProveNodeId(Network.GenesisHash, challenge, finalHeight);
+    }
 
     Task<Proposal[]> IRelayHost.ReadProposals() => Task.FromResult(Silo.Amending?.GetView().Open ?? []);
 
@@ -184,18 +195,14 @@ internal sealed class Gateway : IRelayHost, IBlockHost, ITransactionHost
             .Select(one => (one.Key!.Value, one.Nonce));
         var leads = Connections.Where(one => one.Role != KeyRole.Stranger).DistinctBy(one => (one.Key, one.Nonce))
             .Select(one => new PeerLead(one.Key, one.Clock.CertainLead!.Value)).ToList();
-        var missesPeers = Diallers.Exists(dialler => !dialler.IsConnected);
-        Silo.Report(new GatewayPeers(_address, [.. peers])
+        var reach = new PeerReach(Node.Dials.ConvertAll(peer => DiallerOf(peer).Target), Node.Seeds.ConvertAll(peer => DiallerOf(peer).Target));
+        Silo.Report(reach.AddTo(new GatewayPeers(_address, [.. peers])
         {
-            IsDialling = Diallers.Exists(dialler => !dialler.Policy.WasTried),
-            MissesPeers = missesPeers,
-            HasConfiguredPeers = !missesPeers,
-            Dialled = [.. Diallers.Select(dialler => dialler.Describe())],
             IsKeyShared = DuplicateKey.Find(sealers, Node.NodeKey, Silo.Nonce, Time.GetUtcNow()).Any(key => key.MustYield),
             IsClockAhead = ClockDifference.StopsSealer(
                 leads, Network.Rules.MaxSecondsAhead * Second, SealerList.At(Network.Definition!, Tip.Height + 1)),
             IsBlockRequested = Relay.Votes.Requests.IsBlockRequested,
-        });
+        }));
         return Task.FromResult(Tip.Height);
     }
 
@@ -204,6 +211,8 @@ internal sealed class Gateway : IRelayHost, IBlockHost, ITransactionHost
     Task<byte[]> ITransactionHost.FindUnknown(byte[] txids) => Silo.Pool.FindUnknown(txids);
 
     Task<byte[]> ITransactionHost.GetInventory(int count) => Silo.Pool.GetInventory(count);
+
+    private Dialler DiallerOf(Machine peer) => _diallers.GetValueOrDefault(peer) ?? (_diallers[peer] = new Dialler(this, peer));
 
     private Task Beat()
     {
@@ -239,7 +248,7 @@ internal sealed class Gateway : IRelayHost, IBlockHost, ITransactionHost
     }
 }
 
-/// <summary>Opens a link to one configured peer whenever the node's own <see cref="RedialPolicy"/> says so.</summary>
+/// <summary>Opens a link to one configured peer or seed whenever the node's own <see cref="RedialPolicy"/> says so.</summary>
 internal sealed class Dialler(Gateway gateway, Machine peer)
 {
     private TimeSpan _due;
@@ -248,6 +257,10 @@ internal sealed class Dialler(Gateway gateway, Machine peer)
     public RedialPolicy Policy { get; } = new(gateway.Silo.Process.World.Random, gateway.Time);
 
     public bool IsConnected => _held?.IsOpen == true;
+
+    public DialTarget Target => IsConnected
+        ? new(peer.Address, _held!.Id, Policy.WasTried) { Node = _held.Identity }
+        : new(peer.Address, null, Policy.WasTried) { HasFailed = true };
 
     private World World => gateway.Silo.Process.World;
 
@@ -264,8 +277,6 @@ internal sealed class Dialler(Gateway gateway, Machine peer)
         else if (isDue && !IsListening) _due = World.Time.Elapsed + Policy.EndUnansweredAttempt();
         else if (isDue) Pause(connected: TimeSpan.Zero);
     }
-
-    public DialledPeer Describe() => new(peer.Address, IsConnected ? _held!.Name : null);
 
     public void OnRedefined()
     {

@@ -16,7 +16,7 @@ internal sealed class Machine
     public Machine(World world, Links links, int number, PrivateKey key, NetworkDefinition file)
     {
         (_world, Links, Number, Key, Files, Genesis) = (world, links, number, key, [file], ChainParameters.Sealed(file).GenesisHash);
-        NodeKey = key.Address;
+        (NodeKey, Host) = (key.Address, Name);
         world.Story?.Name(key.Address, Name);
         world.Time.Schedule(world.Between(0, 0.5), Supervise);
     }
@@ -25,9 +25,12 @@ internal sealed class Machine
 
     public string Name => ((char)('A' + Number)).ToString();
 
-    public string Address => $"{Name}:8333";
+    /// <summary>Its IP address, which other machines may share.</summary>
+    public string Host { get; set; }
 
-    public PrivateKey Key { get; }
+    public string Address => $"{Host}:{8330 + Number}";
+
+    public PrivateKey Key { get; set; }
 
     /// <summary>The key that it shows to its peers; null if it has none.</summary>
     public Hash256? NodeKey { get; set; }
@@ -42,6 +45,8 @@ internal sealed class Machine
 
     /// <summary>Its configured peers.</summary>
     public List<Machine> Dials { get; } = [];
+
+    public List<Machine> Seeds { get; } = [];
 
     public int Gateways { get; set; } = 1;
 

@@ -44,8 +44,12 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         _miner = new(machine.Seals ? key : null, KuramotoProfile.Standard, RoundsPerSecond, GossipInterval: TimeSpan.FromSeconds(1));
         var setup = new ReplicaSetup(_store, _store, _store, parameters, Time, verified, new(meters, Time), Conditions, _log, _miner);
         setup = setup with { Cores = cores, KnowsAmendments = !machine.IsOld, KnowsRounds = machine.KnowsRounds && !machine.IsOld };
-        _replica = new ChainReplica(setup, this, _log);
-        Votes.OnSaving = (network, before, step) => _store.OnSaved = () => machine.Links.OnStep?.Invoke(machine, network, before, step);
+        _replica = new ChainReplica(setup with { Random = process.World.Random }, this, _log);
+        Votes.OnSaving = (network, before, step) =>
+        {
+            if (step.Votes.Count > 0) machine.Links.OnSigned?.Invoke(this);
+            _store.OnSaved = () => machine.Links.OnStep?.Invoke(machine, network, before, step);
+        };
         _sync = new SyncCoordinator(FindPeer, _replica, _store, parameters, Time, _log);
         Nonce = ((ulong)Time.GetUtcNow().ToUnixTimeSeconds() << 32) | (uint)process.World.Random.Next();
         Pool = new Mempool(

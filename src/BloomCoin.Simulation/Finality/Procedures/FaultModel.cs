@@ -1,54 +1,115 @@
+using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Simulation.Finality.Nodes;
 using BloomCoin.Simulation.Finality.Stores;
 
 namespace BloomCoin.Simulation.Finality.Procedures;
 
 /// <summary>
-/// The cases in which consensus.md admits that a moving key can revert final payments. They are decided by what has truly happened, and
-/// never by what a node believes.
+/// The cases in which consensus.md admits that a sealer can revert final payments. They are decided by what has truly happened, and never
+/// by what a node believes: for each block that a sealer lacks when it begins to vote. A case excuses the loss of that block alone.
 /// </summary>
-/// <param name="nodes">All machines.</param>
-/// <param name="list">The sealers.</param>
-/// <param name="areLinked">Returns whether two machines can reach each other.</param>
-internal sealed class FaultModel(List<Machine> nodes, SealerList list, Func<Machine, Machine, bool> areLinked)
+internal sealed class FaultModel(Sites sites) : IExcuses
 {
     public const string Lost = "only lost nodes have the payments";
-    public const string Unknown = "the only sealer knows no node that has the payments";
+    public const string Unknown = "the sealer neither knows nor reaches a node that has the payments";
     public const string Empty = "a database without a final block reaches no node that has the payments";
     public const string Unmarked = "the key returns to an unmarked database, which reaches no node that has the payments";
 
-    /// <summary>The highest block that a quorum has prepared. It may be final on a machine that is lost.</summary>
-    private LinkedBlock? _top;
+    /// <summary>No harm: the block never was final, and no machine has a vote of the key for it any more.</summary>
+    private const string Traceless = "";
 
-    /// <summary>The first case that has applied; null while none has.</summary>
+    private readonly List<(Hash256 Key, LinkedBlock Block)> _voted = [];
+
+    /// <summary>The case of each block that a key has voted for and forgotten; null where none applies.</summary>
+    private readonly Dictionary<(Hash256 Key, Hash256 Block), string?> _forgotten = [];
+
+    private readonly HashSet<Hash256> _reverted = [];
+    private LinkedBlock? _final;
+
+    /// <summary>The first case that has excused any harm; null while none has.</summary>
     public string? Case { get; private set; }
 
-    /// <summary>Follows the writes of a database.</summary>
-    public void Watch(Machine node) => node.Database.Written += before =>
-    {
-        if (ReferenceEquals(before.Finality, node.Database.State.Finality) || AnchorOf(node) is not { } anchor) return;
-        if (anchor.Height > (_top?.Height ?? 0)) _top = anchor;
-    };
+    /// <summary>The number of final blocks whose loss was excused.</summary>
+    public int Reverted => _reverted.Count;
 
-    /// <summary>Looks at the holder while it runs with the key. Call it after each change of machines or links.</summary>
-    /// <param name="holder">The holder.</param>
-    /// <param name="isBlank">Whether the key has come to a database without a final block, and has not voted there.</param>
-    /// <param name="lost">The machines that the operator has declared lost in this start of the holder.</param>
-    public void Examine(Site holder, bool isBlank, IReadOnlyCollection<Machine> lost)
+    private SealerList List => SealerList.At(sites.File, 1)!;
+
+    public void NoteVote(Site site, VoteSet vote)
     {
-        // Where one sealer may lie, the others remember for it.
-        if (Case is not null || list.MayLie > 0 || HasTop(holder.Node)) return;
-        var witnesses = nodes.FindAll(HasTop);
-        var known = witnesses.FindAll(node => holder.Node.Dials.Contains(node) || holder.Met.Contains(node));
-        var isHeard = known.Exists(node => !node.IsStopped && areLinked(node, holder.Node)
-            && (holder.Node.Dials.Contains(node) || node.Dials.Contains(holder.Node)));
-        if (isBlank) Case = isHeard ? null : Empty;
-        else if (holder.IsDeceived) Case = isHeard ? null : Unmarked;
-        else if (list.Sealers.Count == 1) Case = known.Count == 0 ? Unknown : known.TrueForAll(lost.Contains) ? Lost : null;
+        if (site.Node.Database.State.Blocks.GetValueOrDefault(vote.Ballot.Block) is { } block) _voted.Add((site.Node.Key.Address, block));
     }
 
-    private static LinkedBlock? AnchorOf(Machine node) => node.Database.State.Blocks.GetValueOrDefault(node.Stored.Anchor.Hash);
+    public void NoteFinal(LinkedBlock block) => _final = block;
 
-    private bool HasTop(Machine node) => _top is null || AnchorOf(node)?.Contains(_top) == true;
+    /// <summary>Decides the cases. Call it when a sealer is free to vote, before its first vote is stored.</summary>
+    public void Examine(Site site)
+    {
+        if (site.Startup.IsOver) return;
+        foreach (var (key, block) in _voted.Where(one => one.Key == site.Node.Key.Address))
+        {
+            if (site.Node.Database.State.Tip!.Contains(block)) _forgotten.Remove((key, block.Hash));
+            else _forgotten[(key, block.Hash)] = _forgotten.GetValueOrDefault((key, block.Hash)) ?? FindCase(site, block);
+        }
+
+        site.Store.Met.ExceptWith(site.Startup.Lost);
+        (site.Startup.IsOver, site.Store.IsUnmarked) = (true, true);
+    }
+
+    /// <summary>Returns whether a machine has the highest block that was final anywhere.</summary>
+    public bool HasAllPayments(Site site) => _final is null || HasPrepared(site, _final);
+
+    public bool ExcusesVote(Hash256 key, Hash256 earlier)
+    {
+        var found = _reverted.Contains(earlier) ? Traceless : _forgotten.GetValueOrDefault((key, earlier));
+        if (found != Traceless) Case ??= found;
+        return found is not null;
+    }
+
+    public bool ExcusesRevert(IReadOnlyList<LinkedBlock> blocks)
+    {
+        // Where one sealer may lie, the others remember for it.
+        if (List.MayLie > 0 || sites.Sealers.Find(one => CasesOf(one) is [_, ..] all && !all.Exists(string.IsNullOrEmpty)) is not { } sealer)
+            return false;
+        Case ??= CasesOf(sealer)[0];
+        _reverted.UnionWith(blocks.Select(block => block.Hash));
+        WriteOff(blocks[0], sealer.Copy().Marked());
+        return true;
+
+        List<string?> CasesOf(Site site) =>
+            [.. blocks.Select(block => (site.Node.Key.Address, block.Hash)).Where(_forgotten.ContainsKey).Select(one => _forgotten[one])];
+    }
+
+    private static bool HasPrepared(Site site, LinkedBlock block) =>
+        site.Node.Database.State.Blocks.GetValueOrDefault(site.Node.Stored.Anchor.Hash)?.Contains(block) == true;
+
+    private static bool HasVote(Site site, Hash256 key, LinkedBlock block) =>
+        (site.Node.Running?.Votes.Voter.GetGreeting() ?? []).Append(site.Node.Stored.OwnPrepare)
+            .Any(votes => votes?.Ballot.Block == block.Hash && votes.Keys.Contains(key));
+
+    private string? FindCase(Site site, LinkedBlock block)
+    {
+        var witnesses = sites.All.FindAll(other => HasPrepared(other, block) || HasVote(other, site.Node.Key.Address, block));
+        if (witnesses.Count == 0) return _final?.Contains(block) != true ? Traceless : List.Sealers.Count == 1 ? Lost : null;
+        if (witnesses.Contains(site)) return null;
+        var known = witnesses.FindAll(other => site.Dials(other) || site.Store.Met.Contains(other.Store));
+        if (site.Store.IsUnmarked) return known.Exists(site.Startup.InReach.Contains) ? null : Unmarked;
+        if (witnesses.Exists(site.Startup.InReach.Contains)) return null;
+        if (site.Startup.IsBlank) return Empty;
+        if (List.MayFail > 0) return null;
+        return known.Count == 0 ? Unknown : known.TrueForAll(other => site.Startup.Lost.Contains(other.Store)) ? Lost : null;
+    }
+
+    /// <summary>Replaces each database and backup that has a reverted block, so that the rest of the sequence can be judged.</summary>
+    private void WriteOff(LinkedBlock block, Backup backup)
+    {
+        foreach (var site in sites.All)
+        {
+            if (site.Backup.State.Tip?.Contains(block) == true) site.Backup = backup;
+            if (!HasPrepared(site, block)) continue;
+            site.Node.Tell($"IS RESTORED, because it has the reverted block {block.Height}");
+            site.Node.Crash(TimeSpan.FromSeconds(1));
+            site.Replace(backup);
+            (site.Startup, site.MayHaveForgotten) = (new Startup([], IsBlank: false), true);
+        }
+    }
 }

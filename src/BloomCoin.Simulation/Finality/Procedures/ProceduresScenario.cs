@@ -14,8 +14,8 @@ internal sealed class ProceduresScenario : IScenario
     public string Name => "procedures";
 
     public string Description => """
-        Moves a sealer's key between two machines, restores them and cuts links: all short sequences of such steps, and long random ones.
-        Exits with 1, and tells the story, if final payments conflict or payments stay stopped in a case that the fault model omits.
+        Moves and replaces keys, restores nodes and cuts links: all short sequences of such steps, and long random ones. Exits with 1, and
+        tells the story, if payments stay stopped, or if votes or final payments conflict beyond what the fault model admits.
         """;
 
     public int DefaultRuns => 20;
@@ -48,13 +48,13 @@ internal sealed class ProceduresScenario : IScenario
 
     private static Table Tabulate(RehearsalResult[] results)
     {
-        var table = new Table().AddColumns("network", "sequences", "unsafe", "stuck", "in a named case", "harmed there");
+        var table = new Table().AddColumns("network", "sequences", "unsafe", "stuck", "excused in part", "random ones judged whole");
         foreach (var runs in results.GroupBy(result => result.Procedure.Name))
         {
+            var random = runs.Where(run => run.Procedure.Seed != 0).ToList();
             table.AddRow(
-                runs.Key, Count(_ => true), Count(run => run is { HasFailed: true, Fault: not null }),
-                Count(run => run is { HasFailed: true, Fault: null }), Count(run => run.Case is not null),
-                Count(run => run is { Case: not null, IsHarmed: true }));
+                runs.Key, Count(_ => true), Count(run => run.Fault is not null), Count(run => run.Stuck is not null),
+                Count(run => run.Case is not null), Invariant($"{random.Count(run => run.Case is null)} of {random.Count}"));
 
             string Count(Func<RehearsalResult, bool> holds) => Invariant($"{runs.Count(holds)}");
         }
@@ -67,6 +67,6 @@ internal sealed class ProceduresScenario : IScenario
         using var rehearsal = new Rehearsal(procedure, tellsStory: true);
         var result = rehearsal.Run();
         HasFailed |= result.HasFailed;
-        return new Text($"The story of {procedure}\n{rehearsal.Story}\n{(result.Case is null ? "" : $"A named case: {result.Case}\n")}");
+        return new Text($"The story of {procedure}\n{rehearsal.Story}\n{(result.Case is null ? "" : $"Excused: {result.Case}\n")}");
     }
 }

@@ -1,45 +1,92 @@
 using BloomCoin.Chain;
+using BloomCoin.Chain.Finality;
 using BloomCoin.Simulation.Finality.Nodes;
 using BloomCoin.Simulation.Finality.Stores;
 
 namespace BloomCoin.Simulation.Finality.Procedures;
 
-/// <summary>One of the two machines between which the key moves, with what truly has happened to its database.</summary>
-/// <param name="node">The machine.</param>
-/// <param name="memberKey">The key that it proves without the sealer's; null on an open network.</param>
-internal sealed class Site(Machine node, Hash256? memberKey)
+/// <summary>A machine, with what truly has happened to it and to its databases.</summary>
+internal sealed class Site
 {
-    public Machine Node => node;
-
-    public Hash256? MemberKey => memberKey;
-
-    /// <summary>The machines that have been connected to the node of this database for long enough to be recorded.</summary>
-    public HashSet<Machine> Met { get; private set; } = [];
-
-    /// <summary>Whether the key has been on the other machine, and nothing has happened here since that could tell the database.</summary>
-    public bool IsDeceived { get; set; }
-
-    public (StoreState State, Machine[] Met) Backup { get; private set; }
-
-    public void BackUp() => Backup = (node.Database.State, [.. Met]);
-
-    public void Restore((StoreState State, Machine[] Met) backup) => Replace(backup.State with { IsRestored = true }, backup.Met);
-
-    public void LoseDisk() => Replace(new StoreState(), []);
-
-    /// <summary>Starts the stopped machine.</summary>
-    /// <param name="hasKey">Whether the silo of its chain has the sealer's key.</param>
-    /// <param name="mines">Whether the silo of its miner has the key.</param>
-    public void Start(bool hasKey, bool mines)
+    public Site(Machine node, Hash256? memberKey)
     {
-        node.Tell(hasKey ? "STARTS with the key" : mines ? "STARTS, and only its miner has the key" : "STARTS without the key");
-        (node.Seals, node.OnlyMines, node.NodeKey) = (hasKey, mines && !hasKey, hasKey ? node.Key.Address : memberKey);
-        node.Start();
+        (Node, MemberKey, Stores) = (node, memberKey, [new Store(this, [])]);
+        BackUp();
     }
 
-    private void Replace(StoreState state, Machine[] met)
+    public Machine Node { get; }
+
+    /// <summary>The key that it proves without a sealer's; null if it has none.</summary>
+    public Hash256? MemberKey { get; set; }
+
+    /// <summary>All databases that it has had, oldest first.</summary>
+    public List<Store> Stores { get; }
+
+    public Store Store => Stores[^1];
+
+    public Backup Backup { get; set; } = null!;
+
+    /// <summary>Whether the operator has given it up. It may come back all the same.</summary>
+    public bool IsLost { get; set; }
+
+    /// <summary>Whether it has got its key or its database since the network last was whole.</summary>
+    public bool MayHaveForgotten { get; set; }
+
+    /// <summary>Its last start.</summary>
+    public Startup Startup { get; set; } = new([], IsBlank: false);
+
+    public bool RunsWithKey => Node is { IsStopped: false, Seals: true };
+
+    public bool Votes => RunsWithKey && Node.Running?.Votes.Recovery.Status.Standing == Standing.Votes;
+
+    public Backup Copy() => new(Node.Database.State, [.. Store.Met]);
+
+    public void BackUp() => Backup = Copy().Marked();
+
+    /// <summary>Gives the stopped machine another database.</summary>
+    public void Replace(Backup backup)
     {
-        node.Database.Replace(state);
-        (Met, IsDeceived) = ([.. met], false);
+        Node.Database.Replace(backup.State);
+        Stores.Add(new Store(this, backup.Met));
     }
+
+    /// <summary>Returns whether another machine is among its configured peers and seeds.</summary>
+    public bool Dials(Site other) => Node.Dials.Contains(other.Node) || Node.Seeds.Contains(other.Node);
+}
+
+/// <summary>One database of a machine. A restored or copied one is another.</summary>
+internal sealed class Store(Site site, IEnumerable<Store> met)
+{
+    public Site Site => site;
+
+    /// <summary>The databases whose nodes have been connected for long enough to be recorded.</summary>
+    public HashSet<Store> Met { get; } = [.. met];
+
+    /// <summary>The addresses and the node ID by which an operator recognises its node.</summary>
+    public HashSet<string> Names { get; } = [];
+
+    /// <summary>Whether its sealer has voted, and nothing has happened here since that could make the sealer wait.</summary>
+    public bool IsUnmarked { get; set; }
+
+    public bool IsGone => site.Store != this || site.IsLost;
+}
+
+/// <summary>The contents of a database, and the databases that it has met.</summary>
+internal sealed record Backup(StoreState State, Store[] Met)
+{
+    public static readonly Backup Empty = new(new StoreState(), []);
+
+    public Backup Marked() => this with { State = State with { IsRestored = true } };
+}
+
+/// <summary>The circumstances of one start of a machine.</summary>
+/// <param name="InReach">The machines that could connect to it ever since.</param>
+/// <param name="IsBlank">Whether nothing in its database says that its key may have voted.</param>
+internal sealed record Startup(HashSet<Site> InReach, bool IsBlank)
+{
+    /// <summary>The databases that the operator has declared lost.</summary>
+    public HashSet<Store> Lost { get; } = [];
+
+    /// <summary>Whether its sealer has begun to vote.</summary>
+    public bool IsOver { get; set; }
 }

@@ -1,15 +1,12 @@
 namespace BloomCoin.Simulation.Finality.Procedures;
 
-/// <summary>
-/// What an operator does with the first sealer's key, or what happens to it. The <i>holder</i> is the machine that was last given the key,
-/// and the <i>spare</i> is the other one: at first the standby.
-/// </summary>
+/// <summary>What an operator does, or what happens. A step that speaks of "the node" can be taken at any <see cref="Role"/>.</summary>
 internal enum Step
 {
-    /// <summary>The holder crashes, and stays down.</summary>
+    /// <summary>The node crashes, and stays down.</summary>
     Crash,
 
-    /// <summary>The holder starts with the key.</summary>
+    /// <summary>The node starts, a sealer with its key.</summary>
     Restart,
 
     /// <summary>The holder starts without the key.</summary>
@@ -27,10 +24,10 @@ internal enum Step
     /// <summary>The spare starts without the key, as a standby.</summary>
     StartSpare,
 
-    /// <summary>Both machines are backed up. Each has a backup from the beginning.</summary>
+    /// <summary>All machines are backed up. Each has a backup from the beginning.</summary>
     BackUp,
 
-    /// <summary>The holder starts on its own backup.</summary>
+    /// <summary>The node starts on its own backup.</summary>
     RestoreOwn,
 
     /// <summary>The holder starts on the backup of the spare.</summary>
@@ -39,7 +36,7 @@ internal enum Step
     /// <summary>The spare starts as a standby on the backup of the holder.</summary>
     FillSpare,
 
-    /// <summary>The holder starts on an empty database.</summary>
+    /// <summary>The node starts on an empty database.</summary>
     LoseDisk,
 
     /// <summary>The holder and just enough sealers for a quorum are cut off from all other nodes.</summary>
@@ -50,61 +47,67 @@ internal enum Step
 
     /// <summary>All links work again.</summary>
     Heal,
+
+    /// <summary>All nodes stop dialling the spare if it is lost.</summary>
+    RemoveAddress,
+
+    /// <summary>A further node starts, and the sealers and the spare get it as a seed.</summary>
+    AddSeed,
+
+    /// <summary>The kiosk starts on a plain copy of the shop's database.</summary>
+    CopyShop,
+
+    /// <summary>The node starts at another IP address.</summary>
+    NewAddress,
+
+    /// <summary>The node, which is no sealer, starts with a new key. A private network admits that key instead of the former one.</summary>
+    NewMemberKey,
+
+    /// <summary>An amendment replaces the holder's key.</summary>
+    ReplaceKey,
+
+    /// <summary>The operators start the votes anew, with the highest final block as <c>parent</c>.</summary>
+    Repair,
+
+    /// <summary>All machines fail one by one under payments. The node, a sealer, is restored, and they return in another order.</summary>
+    Blackout,
 }
 
-/// <summary>One run of the search.</summary>
-/// <param name="Sealers">The number of sealers. The quorum is their majority.</param>
-/// <param name="IsPrivate">Whether the standby and the shop are members. On an open network they have no key.</param>
-/// <param name="Steps">The steps, in order.</param>
-/// <param name="Seed">Determines the delays. With 0, each step has time to take effect; otherwise, some follow at once.</param>
-internal sealed record Procedure(int Sealers, bool IsPrivate, IReadOnlyList<Step> Steps, int Seed = 0)
+/// <summary>The machines.</summary>
+internal enum Role
 {
-    public const int MaxSealers = 4;
+    /// <summary>The machine that was last given the first sealer's key.</summary>
+    Holder,
 
-    /// <summary>All networks, without steps.</summary>
-    public static IReadOnlyList<Procedure> Networks { get; } =
-    [
-        .. from sealers in Enumerable.Range(1, MaxSealers)
-           from isPrivate in (bool[])[false, true]
-           select new Procedure(sealers, isPrivate, []),
-    ];
+    /// <summary>The other machine for that key: at first the standby.</summary>
+    Spare,
 
-    /// <summary>Reads the result of <see cref="ToString"/>; null if the text is none.</summary>
-    public static Procedure? Parse(string text)
+    Shop,
+
+    /// <summary>A second shop.</summary>
+    Kiosk,
+
+    /// <summary>A node that joins later.</summary>
+    Seed,
+
+    /// <summary>The second sealer.</summary>
+    Second,
+
+    Third,
+
+    Fourth,
+}
+
+/// <summary>A step at one node, written as in <c>Crash@Shop</c>.</summary>
+internal sealed record Order(Step Step, Role Node = Role.Holder)
+{
+    public bool IsPossible => Step switch
     {
-        if (text.Split(':') is not [var name, var list, .. var rest] || Networks.FirstOrDefault(one => one.Name == name) is not { } network)
-            return null;
-        var steps = list.Split(',');
-        var seed = 0;
-        return steps.All(Enum.GetNames<Step>().Contains) && (rest is [] || (rest is [var number] && int.TryParse(number, out seed)))
-            ? network with { Steps = [.. steps.Select(Enum.Parse<Step>)], Seed = seed }
-            : null;
-    }
-
-    /// <summary>Names the network, as in <c>3-private</c>.</summary>
-    public string Name => FormattableString.Invariant($"{Sealers}-{(IsPrivate ? "private" : "open")}");
-
-    /// <summary>Returns all sequences of up to a number of steps, except those with a step that changes nothing.</summary>
-    public IEnumerable<Procedure> Extend(int length) => length == 0 ? [] :
-        from step in Enum.GetValues<Step>()
-        where Matters(step)
-        let longer = this with { Steps = [.. Steps, step] }
-        from procedure in longer.Extend(length - 1).Prepend(longer)
-        select procedure;
-
-    /// <summary>Returns a random sequence of 4 to 12 steps.</summary>
-    public Procedure Draw(int seed)
-    {
-        var random = new Random(seed);
-        return this with { Steps = random.GetItems(Enum.GetValues<Step>(), random.Next(4, 13)), Seed = seed };
-    }
-
-    public override string ToString() => FormattableString.Invariant($"{Name}:{string.Join(",", Steps)}{(Seed == 0 ? "" : $":{Seed}")}");
-
-    private bool Matters(Step step) => step switch
-    {
-        Step.Heal => Steps.LastOrDefault(earlier => earlier is Step.CutQuorum or Step.CutSpare or Step.Heal, Step.Heal) != Step.Heal,
-        Step.BackUp or Step.Crash or Step.DropKey or Step.CutQuorum or Step.CutSpare => Steps is not [.., var last] || last != step,
-        _ => true,
+        Step.Crash or Step.Restart or Step.RestoreOwn or Step.LoseDisk or Step.NewAddress => true,
+        Step.NewMemberKey => Node is > Role.Holder and < Role.Second,
+        Step.Blackout => Node is Role.Holder or >= Role.Second,
+        _ => Node == Role.Holder,
     };
+
+    public override string ToString() => Node == Role.Holder ? $"{Step}" : $"{Step}@{Node}";
 }
