@@ -1,7 +1,6 @@
 using System.Data.Common;
 using System.Net;
 using System.Net.NetworkInformation;
-using System.Net.Sockets;
 using BloomCoin.Node.Configuration;
 using Orleans.Runtime.MembershipService.SiloMetadata;
 
@@ -21,8 +20,8 @@ internal static class RunningSilos
     /// <summary>By how much the clock of another machine may differ.</summary>
     private static readonly TimeSpan ClockMargin = TimeSpan.FromSeconds(70);
 
-    /// <summary>How long a running silo may write nothing. After a failover, its write to the former primary takes 45 s to fail.</summary>
-    private static readonly TimeSpan LongestSilence = TimeSpan.FromMinutes(1);
+    /// <summary>How long a running silo may write nothing. After failed writes, Orleans pauses for up to two minutes.</summary>
+    private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(130);
 
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(3);
 
@@ -53,7 +52,7 @@ internal static class RunningSilos
     /// write their signs of life elsewhere. Declares the listed silos dead if none of them writes or answers.
     /// </summary>
     /// <exception cref="StartupException">A listed silo runs, and no silo writes to this database.</exception>
-    public static async Task RequireSameDatabase(DbDataSource database, ClusterOptions cluster, Action<string> onWait, TimeProvider time)
+    public static async Task RequireSameDatabase(DbDataSource database, ClusterOptions cluster, Action<string> report, TimeProvider time)
     {
         var (own, start) = (new IPEndPoint(SiloMembership.AddressOf(cluster), cluster.SiloPort), time.GetTimestamp());
         var listed = (await Read(database)).ToHashSet();
@@ -61,23 +60,29 @@ internal static class RunningSilos
 
         // Watching comes first, because a silo logs a connection that says nothing.
         if (others.Exists(silo => MayRun(silo, time)) && await IsWrittenWithin(Silence)) return;
-        if (await FindAnswering() is not { } suspect)
+        var suspect = await FindAnswering();
+
+        // Orleans would wait 70 s for these silos. That does not matter for a silo of this machine, which returns at its address.
+        var wouldDelay = others.Exists(silo => silo.Host != Dns.GetHostName() && MayRun(silo, time));
+        if ((wouldDelay || suspect is not null) && await IsWrittenWithin(2 * Silence)) return;
+
+        // One missed answer is no proof of death.
+        suspect ??= await FindAnswering();
+        if (suspect is null)
         {
-            // Orleans would wait 70 s for these silos. That does not matter for a silo of this machine, which returns at its address.
-            if (others.Exists(silo => silo.Host != Dns.GetHostName() && MayRun(silo, time)) && !await IsWrittenWithin(2 * Silence))
-                await DeclareDead(database, cluster, others);
+            if (!wouldDelay || await IsWrittenWithin(TimeSpan.Zero)) return;
+            foreach (var silo in await DeclareDead(database, cluster, others))
+                report($"declared the silo at {silo.Address.Endpoint} dead: it does not answer, and last wrote at {silo.Alive:u}");
             return;
         }
 
-        if (await IsWrittenWithin(2 * Silence)) return;
-        onWait($"waiting up to a minute for the silo at {suspect} to write to this database");
-        if (await IsWrittenWithin(LongestSilence) || await FindAnswering() is not { } running) return;
+        report($"waiting up to {LongestSilence.TotalSeconds:0} s for the silo at {suspect} to write to this database");
+        if (await IsWrittenWithin(LongestSilence) || (await FindAnswering() ?? await FindAnswering()) is not { } running) return;
         throw new StartupException($"the database lists a silo at {running}, which runs but does not write to this database. If the "
             + "database is a copy, keep this silo away from the original's silos and peers, and run DELETE FROM OrleansMembershipTable "
             + "in the copy. Otherwise stop that silo, or give both the same Bloom:Storage:ConnectionString");
 
-        async Task<IPEndPoint?> FindAnswering() =>
-            Array.Find(await Task.WhenAll(others.Select(silo => IfAnswering(silo.Address.Endpoint))), silo => silo is not null);
+        Task<IPEndPoint?> FindAnswering() => SiloProbe.FindAnswering(others.Select(silo => silo.Address.Endpoint), cluster.Id);
 
         async Task<bool> IsWrittenWithin(TimeSpan limit)
         {
@@ -113,44 +118,31 @@ internal static class RunningSilos
     private static bool MayRun(Listed silo, TimeProvider time) =>
         time.GetUtcNow() - silo.Alive < (silo.Host == Dns.GetHostName() ? Silence : ClockMargin);
 
-    /// <summary>Returns the address if a process there greets or closes a connection. A paused process does neither.</summary>
-    private static async Task<IPEndPoint?> IfAnswering(IPEndPoint silo)
-    {
-        using var limit = new CancellationTokenSource(AnswerTimeout, TimeProvider.System);
-        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
-        try
-        {
-            await socket.ConnectAsync(silo, limit.Token);
-            socket.Shutdown(SocketShutdown.Send);
-            await socket.ReceiveAsync(new byte[1], limit.Token);
-            return silo;
-        }
-        catch (Exception exception) when (exception is SocketException or OperationCanceledException)
-        {
-            return exception is SocketException { SocketErrorCode: SocketError.ConnectionReset } ? silo : null;
-        }
-    }
-
     /// <summary>Does what the other silos would have done, if one were left. A silo that has written meanwhile stays alive.</summary>
     /// <remarks>A mistake costs a restart and no data: a silo that reads that it is dead ends, and the store fences it.</remarks>
-    private static async Task DeclareDead(DbDataSource database, ClusterOptions cluster, List<Listed> silos)
+    /// <returns>The silos that it has declared dead.</returns>
+    private static async Task<List<Listed>> DeclareDead(DbDataSource database, ClusterOptions cluster, List<Listed> silos)
     {
         await using var connection = await database.OpenConnectionAsync();
         await using var transaction = await connection.BeginTransactionAsync();
 
         // Like Orleans, lock the version first. Silos read the table again only when the version has risen.
         await Run("UPDATE OrleansMembershipVersionTable SET Version = Version + 1, Timestamp = now() WHERE DeploymentId = $1", cluster.Id);
-        foreach (var (_, address, _, alive) in silos)
+        var declared = new List<Listed>();
+        foreach (var silo in silos)
         {
-            await Run(
+            var (_, address, _, alive) = silo;
+            var rows = await Run(
                 "UPDATE OrleansMembershipTable SET Status = 6 "
                 + "WHERE DeploymentId = $1 AND Address = $2 AND Port = $3 AND Generation = $4 AND IAmAliveTime = $5",
                 cluster.Id, address.Endpoint.Address.ToString(), address.Endpoint.Port, address.Generation, alive);
+            if (rows > 0) declared.Add(silo);
         }
 
         await transaction.CommitAsync();
+        return declared;
 
-        async Task Run(string sql, params object[] values)
+        async Task<int> Run(string sql, params object[] values)
         {
             await using var command = connection.CreateCommand();
             command.CommandText = sql;
@@ -161,7 +153,7 @@ internal static class RunningSilos
                 command.Parameters.Add(parameter);
             }
 
-            await command.ExecuteNonQueryAsync();
+            return await command.ExecuteNonQueryAsync();
         }
     }
 

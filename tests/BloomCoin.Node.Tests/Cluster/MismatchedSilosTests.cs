@@ -40,29 +40,51 @@ public sealed class MismatchedSilosTests(PostgreSqlServer server)
         Assert.StartsWith(line, Assert.Single(refusal.Lines), StringComparison.Ordinal);
     }
 
-    /// <summary>As after the loss of all pods. Nothing listens on ports 1 and 2.</summary>
+    /// <summary>
+    /// Two silos of other machines are listed. A proxy holds the address of each, and closes connections until its silo answers.
+    /// After an outage of the database, the rows are old, and living silos take up to two minutes to write again.
+    /// </summary>
     [Theory]
-    [InlineData(null, 0), InlineData(1, 2), InlineData(7, 2)]
-    public async Task A_newcomer_declares_the_listed_silos_dead_unless_one_writes_within_eight_seconds(int? writesAfter, long left)
+    [InlineData(0, null, null, 0), InlineData(0, 1, null, 2), InlineData(0, 7, null, 2)]
+    [InlineData(0, 30, 7, 2), InlineData(180, 122, 0, 2), InlineData(3600, null, null, 2)]
+    public async Task A_newcomer_declares_recent_silos_dead_unless_one_writes_or_answers_within_eight_seconds(
+        int age, int? writesAfter, int? answersAfter, long left)
     {
         var database = await server.CreateDatabase();
         using var store = NodeStore.PostgreSql(database);
         await using var storage = await store.Open();
-        await Execute(storage.Orleans, """
-            INSERT INTO OrleansMembershipVersionTable (DeploymentId) VALUES ('bloomcoin');
-            INSERT INTO OrleansMembershipTable
-            SELECT 'bloomcoin', '127.0.0.1', port, 1, 'silo', 'elsewhere', 3, 0, NULL, now(), now() FROM generate_series(1, 2) AS port
-            """);
-        var start = new DateTimeOffset((DateTime)(await Sql.Run(database, "SELECT max(IAmAliveTime) FROM OrleansMembershipTable"))!);
+        var start = TimeProvider.System.GetUtcNow();
         SkippedPauses time = null!;
-        time = new SkippedPauses(start, () => (time.GetUtcNow() - start).TotalSeconds >= writesAfter
-            ? Execute(storage.Orleans, "UPDATE OrleansMembershipTable SET IAmAliveTime = IAmAliveTime + '2 s' WHERE Port = 2")
+        using var first = new LoopbackServer(_ => Task.CompletedTask);
+        using var second = new LoopbackServer(
+            socket => IsPast(answersAfter) ? socket.SendAsync(SiloProbeTests.Greeting) : Task.CompletedTask);
+        await List(storage.Orleans, start.AddSeconds(-age), first.Port, second.Port);
+        time = new SkippedPauses(start, () => IsPast(writesAfter)
+            ? Execute(storage.Orleans, $"UPDATE OrleansMembershipTable SET IAmAliveTime = IAmAliveTime + '2 s' WHERE Port = {second.Port}")
             : Task.CompletedTask);
+        var lines = new List<string>();
 
-        await RunningSilos.RequireSameDatabase(storage.Orleans, new ClusterOptions(), Report.Line, time);
+        await RunningSilos.RequireSameDatabase(storage.Orleans, new ClusterOptions(), lines.Add, time);
 
         Assert.Equal(left, await Sql.Run(database, "SELECT count(*) FROM OrleansMembershipTable WHERE Status = 3"));
         Assert.Equal(left == 0 ? 1 : 0, await Sql.Run(database, "SELECT Version FROM OrleansMembershipVersionTable"));
+        Assert.Equal(2 - left, lines.Count(line => line.StartsWith("declared the silo at 127.0.0.1:", StringComparison.Ordinal)));
+
+        bool IsPast(int? seconds) => (time.GetUtcNow() - start).TotalSeconds >= seconds;
+    }
+
+    /// <summary>Orleans itself removes a silo whose row is this old.</summary>
+    [Fact, Trait("Needs", "Time")]
+    public async Task A_silo_starts_although_a_proxy_accepts_connections_for_one_that_died_long_ago()
+    {
+        using var store = NodeStore.PostgreSql(await server.CreateDatabase());
+        using var proxy = new LoopbackServer(_ => Task.CompletedTask);
+        await using (var storage = await store.Open())
+            await List(storage.Orleans, TimeProvider.System.GetUtcNow().AddHours(-1), proxy.Port);
+
+        await using var node = await NodeProcess.Start(new NodeSettings(store));
+
+        Assert.Equal(node.Ports.Silo, await Sql.Run(store.Database!, "SELECT Port FROM OrleansMembershipTable WHERE Status = 3"));
     }
 
     [Fact]
@@ -88,6 +110,13 @@ public sealed class MismatchedSilosTests(PostgreSqlServer server)
         watch.Check();
         Assert.Equal(ConditionKind.SiloSettingsDiffer, Assert.Single(conditions.Active).Kind);
     }
+
+    private static Task List(DbDataSource database, DateTimeOffset alive, params int[] ports) => Execute(database, $"""
+        INSERT INTO OrleansMembershipVersionTable (DeploymentId) VALUES ('bloomcoin');
+        INSERT INTO OrleansMembershipTable
+        SELECT 'bloomcoin', '127.0.0.1', port, 1, 'silo', 'elsewhere', 3, 0, NULL, '{alive:u}', '{alive:u}'
+        FROM unnest(ARRAY[{string.Join(',', ports)}]) AS port
+        """);
 
     private static async Task Execute(DbDataSource database, string sql)
     {

@@ -3,6 +3,7 @@ using BloomCoin.Node.Configuration;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Finality;
 using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Node.Tests.Tls;
 using Npgsql;
 
 namespace BloomCoin.Node.Tests.Cluster;
@@ -59,18 +60,21 @@ public sealed class WrongServerTests
         Assert.Equal(1L, await Sql.Run(promoted, "SELECT epoch FROM tip"));
     }
 
-    [Fact]
-    public async Task A_silo_on_a_copy_is_refused_while_a_silo_of_the_original_runs()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_silo_on_a_copy_is_refused_while_a_silo_of_the_original_runs(bool hasTls)
     {
         await using var primary = PostgreSqlServer.Own();
         using var store = NodeStore.PostgreSql(await primary.CreateDatabase());
-        await using var production = await NodeProcess.Start(new NodeSettings(store));
+        using var authority = new TestAuthority("cluster");
+        await using var production = await NodeProcess.Start(hasTls ? TlsCluster.Silo(store, authority.Issue("silo")) : new(store));
+        await using var proxy = new Link(() => production.Process.HasExited ? null : production.Ports.Silo);
         var (standby, copy) = await PostgreSqlServer.StandbyOf(store.Database!);
         await using var second = standby;
         await Sql.Run(copy, "SELECT pg_promote()");
+        await Sql.Run(copy, $"UPDATE OrleansMembershipTable SET Port = {proxy.Address.Split(':')[1]}");
 
         var refusal = await Assert.ThrowsAsync<StartupException>(Start);
-        Assert.StartsWith($"the database lists a silo at 127.0.0.1:{production.Ports.Silo}, which runs", refusal.Lines.Single());
+        Assert.StartsWith($"the database lists a silo at {proxy.Address}, which runs", refusal.Lines.Single());
 
         production.Process.Kill();
         await production.Process.Exit();
