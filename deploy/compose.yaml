@@ -28,7 +28,10 @@ x-environment: &environment
 services:
   postgres:
     image: postgres:17
+    # The settings of docs/postgresql.md, with sizes for a laptop.
+    command: [postgres, -c, shared_buffers=256MB, -c, max_wal_size=2GB, -c, checkpoint_timeout=30min, -c, wal_compression=lz4]
     environment:
+      POSTGRES_INITDB_ARGS: --data-checksums
       POSTGRES_USER: bloomcoin
       POSTGRES_DB: bloomcoin
       POSTGRES_PASSWORD: bloomcoin
@@ -36,7 +39,7 @@ services:
       # Over TCP, because the server that prepares the database listens only on a socket.
       test: [CMD, pg_isready, --host=127.0.0.1, --username=bloomcoin]
       interval: 2s
-      retries: 30
+      retries: 150   # recovery after a crash can take minutes
     restart: unless-stopped
     volumes: ["postgres:/var/lib/postgresql/data"]
     networks:

@@ -33,16 +33,22 @@ start_postgres() {
     if [ ! -d "$data" ]; then
         mkdir -p "$data"
         [ "$(id -u)" -ne 0 ] || chown postgres "$data"
-        (cd / && "${as_postgres[@]}" "$bin/initdb" -D "$data" -U postgres -A trust -E UTF8 --locale=C) >>"$folder/logs/postgres.log" 2>&1 ||
+        (cd / && "${as_postgres[@]}" "$bin/initdb" -D "$data" -U postgres -A trust -E UTF8 --locale=C --data-checksums) \
+            >>"$folder/logs/postgres.log" 2>&1 ||
             fail "PostgreSQL's files could not be made in $data: see $folder/logs/postgres.log"
     fi
     [ -f "$password_file" ] || require_password "$data" "$bin"
     serve_postgres "$data" "$bin"
-    until_true 30 postgres_accepts "$data" "$bin" || fail "PostgreSQL did not start: see $folder/logs/postgres.log"
+    until_true 120 postgres_accepts "$data" "$bin" || fail "PostgreSQL did not start: see $folder/logs/postgres.log"
 }
 
+# The settings of docs/postgresql.md, with sizes for a laptop. Not every build of PostgreSQL has lz4.
 serve_postgres() (
-    cd / && launch postgres "${as_postgres[@]}" "$2/postgres" -D "$1" -k "$1" -p "$port" -c listen_addresses=127.0.0.1 -c max_connections=250
+    local compression=lz4
+    cd / || exit
+    "${as_postgres[@]}" "$2/postgres" -C wal_compression -D "$1" -c wal_compression=lz4 >/dev/null 2>&1 || compression=on
+    launch postgres "${as_postgres[@]}" "$2/postgres" -D "$1" -k "$1" -p "$port" -c listen_addresses=127.0.0.1 -c max_connections=250 \
+        -c shared_buffers=256MB -c max_wal_size=2GB -c checkpoint_timeout=30min -c "wal_compression=$compression"
 )
 
 # After kill -9, child processes of the old server use the data folder for another moment, and a new server exits at once. Then it is started again.

@@ -105,6 +105,7 @@ public sealed class ComposeTests
             [YamlMember(Alias = "environment")] public Dictionary<string, string> Environment { get; set; } = [];
             [YamlMember(Alias = "healthcheck")] public Dictionary<string, object> Healthcheck { get; set; } = [];
             [YamlMember(Alias = "entrypoint")] public List<string> Entrypoint { get; set; } = [];
+            [YamlMember(Alias = "command")] public List<string> Command { get; set; } = [];
             [YamlMember(Alias = "user")] public string User { get; set; } = "";
             [YamlMember(Alias = "logging")] public Dictionary<string, string> Logging { get; set; } = [];
             [YamlMember(Alias = "network_mode")] public string NetworkMode { get; set; } = "";

@@ -43,6 +43,18 @@ public sealed class LocalOverlayTests
         Assert.InRange((silos * Login.MaxPoolSize) + ReservedConnections, 1, int.Parse(setting.Split('=')[1], System.Globalization.CultureInfo.InvariantCulture));
     }
 
+    [Fact]
+    public void The_buffers_and_the_log_of_the_database_fit_its_memory_and_its_disk()
+    {
+        var disk = Manifests.Single<V1StatefulSet>("postgres").Spec.VolumeClaimTemplates.Single().Spec.Resources.Requests["storage"];
+
+        Assert.Equal(Postgres.Resources.Limits["memory"].ToDecimal() / 4, Bytes("shared_buffers"));
+        Assert.InRange(Bytes("max_wal_size"), 1, disk.ToDecimal() / 2);
+
+        static decimal Bytes(string name) => new ResourceQuantity(
+            Postgres.Args.Select(argument => argument.Split('=')).Single(setting => setting[0] == name)[1].Replace('B', 'i')).ToDecimal();
+    }
+
     /// <summary>Returns the number of pods during an upgrade, which adds one to each Deployment.</summary>
     private static int Pods(Workload workload, Func<V2HorizontalPodAutoscalerSpec, int> scaled) =>
         (workload.Replicas ?? scaled(Manifests.Single<V2HorizontalPodAutoscaler>(workload.Name).Spec)) + (workload.IsSilo ? 1 : 0);

@@ -27,9 +27,11 @@ spec:
       containers:
         - name: postgres
           image: postgres:17
+          # docs/postgresql.md explains the settings. The sizes fit the memory limit and the claim below.
           # Each silo opens up to 30 connections (Maximum Pool Size). During an upgrade there are up to 3 compute silos and 11 gateways.
-          # The keep-alives end the sessions of pods that have vanished.
-          args: [-c, max_connections=450, -c, tcp_keepalives_idle=30, -c, tcp_keepalives_interval=10, -c, tcp_keepalives_count=3]
+          args: [
+            -c, max_connections=450, -c, tcp_keepalives_idle=30, -c, tcp_keepalives_interval=10, -c, tcp_keepalives_count=3,
+            -c, shared_buffers=256MB, -c, max_wal_size=2GB, -c, checkpoint_timeout=30min, -c, wal_compression=lz4]
           env:
             - name: POSTGRES_USER
               value: bloomcoin
@@ -40,6 +42,8 @@ spec:
                 secretKeyRef:
                   name: postgres
                   key: password
+            - name: POSTGRES_INITDB_ARGS
+              value: --data-checksums
             - name: PGDATA
               value: /var/lib/postgresql/data/pgdata
           ports:
@@ -56,7 +60,7 @@ spec:
           resources:
             requests:
               cpu: 100m
-              memory: 256Mi
+              memory: 384Mi
             limits:
               cpu: "2"
               memory: 1Gi
