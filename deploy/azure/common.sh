@@ -4,6 +4,9 @@ set -euo pipefail
 shopt -s inherit_errexit
 umask 077
 
+# shellcheck source=deploy/kubernetes/waits.sh
+. "$(dirname "${BASH_SOURCE[0]}")/../kubernetes/waits.sh"
+
 say() { printf '%s: %s\n' "${0##*/}" "$*" >&2; }
 
 fail() {
@@ -20,6 +23,8 @@ az() {
     done
     command az "${arguments[@]}" | tr -d '\r'
 }
+
+register() { narrate "the provider Microsoft.$1 is registered" true az provider register --namespace "Microsoft.$1" --wait; }
 
 # Prints the comment at the top of the script, and exits with a code.
 usage() {

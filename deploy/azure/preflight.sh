@@ -56,7 +56,7 @@ check_region() {
 read_offers() {
     local provider sizes quotas database
     # A new subscription shows no quotas and offers before this. It is free.
-    for provider in Compute DBforPostgreSQL; do az provider register --namespace "Microsoft.$provider" --wait >&2; done
+    for provider in Compute DBforPostgreSQL; do register "$provider" >&2; done
     sizes="$(az vm list-skus --location "$1" --resource-type virtualMachines --all --output json)"
     quotas="$(az vm list-usage --location "$1" --output json)"
     database="$(az postgres flexible-server list-skus --location "$1" --only-show-errors --output json)"

@@ -126,23 +126,21 @@ digest_of_vault() { printf '%s\n' "${in_vault[@]}" | LC_ALL=C sort | digest; }
 has_cluster_secrets() {
     local secret copy
     for secret in "${!in_vault[@]}"; do
-        copy="$(kubectl --namespace bloomcoin get secret "${copies[$secret]%/*}" --output json |
+        copy="$(kube get secret "${copies[$secret]%/*}" --output json |
             jq --raw-output --arg key "${copies[$secret]#*/}" '.data[$key] | @base64d' | digest)" || return
-        [ "$copy" = "${in_vault[$secret]}" ] || return
+        [ "$copy" = "${in_vault[$secret]}" ] || { echo "secret/${copies[$secret]%/*} still has the old $secret" && return 1; }
     done
 }
 
 # Restarts the silos if the vault has changed since they started, whoever has changed it.
 follow_vault() {
     if digest_of_vault | cmp --silent - "$folder/started-with"; then return; fi
-    say "waiting until the secrets of the vault have reached the cluster"
-    retry has_cluster_secrets ||
-        fail "the cluster still has old secrets; see why: KUBECONFIG=$KUBECONFIG kubectl --namespace bloomcoin events"
+    await "the secrets of the vault have reached the cluster" poll has_cluster_secrets
     if [ -f "$folder/restart-together" ]; then
         say "restarting all silos at once, because new silos cannot join those with the old certificate"
-        kubectl --namespace bloomcoin delete pods --selector 'app.kubernetes.io/component in (compute, gateway)'
+        await "the old silos have stopped" kube delete pods --selector 'app.kubernetes.io/component in (compute, gateway)'
     else
-        kubectl --namespace bloomcoin rollout restart deployment/compute deployment/gateway
+        kube rollout restart deployment/compute deployment/gateway
     fi
     digest_of_vault | save started-with
     rm -f "$folder/restart-together"
@@ -151,7 +149,7 @@ follow_vault() {
 # For deploy/kubernetes/client/pod-with-tls.yaml.
 share_client_certificate() {
     [ -f "$folder/tls/app.crt" ] && is_uploaded cluster-ca "$folder/tls/ca.crt" || return 0
-    kubectl --namespace bloomcoin create secret generic bloomcoin-client-tls --dry-run=client --output yaml \
+    kube create secret generic bloomcoin-client-tls --dry-run=client --output yaml \
         "--from-file=$folder/tls/"{app.crt,app.key,ca.crt} >"$work/client.yaml"
-    kubectl --namespace bloomcoin apply --filename "$work/client.yaml"
+    kube apply --filename "$work/client.yaml"
 }

@@ -32,6 +32,7 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
     /// <summary>The change of each payment that is not final, and when the payment was made.</summary>
     private readonly Dictionary<Hash256, (OwnedCoin Change, long Made)> _open = [];
     private readonly Durations _untilFinal = new();
+    private TimeSpan _slowestSinceReport;
     private int _gateway, _height;
     private long _made, _final;
     private ulong _feeRate;
@@ -115,7 +116,13 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
         return _open.Count == 0;
     }
 
-    private void Report() => Console.WriteLine($"payments: {_made} made, {_final} final; {_untilFinal}");
+    /// <summary>Prints the longest wait that has ended since the last report, and the totals. Scripts read both lines.</summary>
+    private void Report()
+    {
+        Console.WriteLine($"lately: the slowest took {(long)_slowestSinceReport.TotalMilliseconds} ms");
+        Console.WriteLine($"payments: {_made} made, {_final} final; {_untilFinal}");
+        _slowestSinceReport = TimeSpan.Zero;
+    }
 
     private void Spend(OwnedCoin coin)
     {
@@ -173,7 +180,9 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
             _final++;
             if (!_open.Remove(payment.Id, out var open)) continue;
             _coins.Enqueue(open.Change);
-            _untilFinal.Add(_time.GetElapsedTime(open.Made));
+            var wait = _time.GetElapsedTime(open.Made);
+            _untilFinal.Add(wait);
+            if (wait > _slowestSinceReport) _slowestSinceReport = wait;
         }
     }
 

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2154,SC2034
 # Creates the cluster, the image and the network, and starts the silos of overlays/local.
 
 # The annotation by which a namespace names the network that this script has created for it.
@@ -16,15 +16,25 @@ choose_cluster() {
         folder="$root/data/kubernetes/kind" kind_name="$own"
         kubectl=(kubectl --kubeconfig "$folder/kubeconfig" --context "kind-$own" --namespace bloomcoin)
     fi
-    require kubectl https://kubernetes.io/docs/tasks/tools/
-    if [[ -z "$context" || (-z "$image" && "$verb" != down) ]]; then
-        require kind https://kind.sigs.k8s.io
-        require docker https://docs.docker.com/get-docker/
-        docker info >/dev/null || fail "Docker does not run, or you may not use it"
+}
+
+# quote_commands ARGUMENT...: sets the commands for the user. A new terminal has neither this folder, nor this PATH and KUBECONFIG.
+quote_commands() {
+    local settings='' files file
+    if [[ -n "$context" && -n "${KUBECONFIG-}" ]]; then
+        IFS=: read -r -a files <<<"$KUBECONFIG"
+        for file in "${files[@]}"; do settings+="${file:+:$(absolute "$file")}"; done
+        settings="KUBECONFIG=$(quoted "${settings#:}") "
+    fi
+    pasted_kube="$settings$(quoted "$(absolute "$(type -P kubectl)")" "${kubectl[@]:1}")"
+    pasted_again="$settings$(quoted "$root/dev" kubernetes "$@")"
+    pasted_down="$settings$(quoted "$root/dev" kubernetes down)${context:+ --context $(quoted "$context")}"
+    if $has_policies; then
+        database_advice="if postgres-0 is ready, the cluster may enforce network policies wrongly. Try: $pasted_again --no-policies"
     fi
 }
 
-require() { command -v "$1" >/dev/null || fail "$1 is missing; $2 says how to install it"; }
+absolute() { if [[ "$1" == /* ]]; then echo "$1"; else echo "$PWD/$1"; fi; }
 
 kube() { "${kubectl[@]}" "$@"; }
 
@@ -57,15 +67,31 @@ create_network() {
     mv "$work/trial" "$folder/network"
 }
 
-# The tag names the content, so that another image replaces the pods.
+# An old image of .NET can crash on a newer processor. Unlike docker build --pull, this goes on without a network.
+pull_base_images() {
+    local dotnet base
+    dotnet="$(sed -n 's/^ARG DOTNET=//p' "$root/Dockerfile")"
+    sed -n "s/[$]{DOTNET}/$dotnet/; s/^FROM \([^ ]*\).*/\1/p" "$root/Dockerfile" | uniq | while read -r base; do
+        docker pull "$base" </dev/null || say "cannot pull $base, so the build takes the one that Docker has"
+    done
+}
+
+# The tag names the content, so that only another image replaces the pods. An attestation would give each build another id.
 build_image() {
     local id
     say "building the image; the first time, this takes some minutes"
-    docker build --tag bloomcoin:dev "$root"
+    pull_base_images
+    BUILDX_NO_DEFAULT_ATTESTATIONS=1 docker build --tag bloomcoin:dev "$root" ||
+        fail "the build has failed. Code 137 means too little memory. With code 132 on Apple M4 or M5, try Docker Desktop"
     id="$(docker image inspect --format '{{.Id}}' bloomcoin:dev)"
     image="bloomcoin:dev-${id:7:12}"
     docker tag bloomcoin:dev "$image"
-    kind load docker-image "$image" bloomcoin:dev --name "$kind_name"
+    narrate "kind has loaded the image" true load_image
+}
+
+# Docker from a snap may not write to temporary folders, so it gets a pipe.
+load_image() {
+    docker save "$image" bloomcoin:dev | cat >"$work/image.tar" && kind load image-archive "$work/image.tar" --name "$kind_name"
 }
 
 # Renders a copy of the overlay, so that the repository does not change.
@@ -84,19 +110,22 @@ components: [../../components/reading-clients${entrance:+, ../../components/entr
 patches:
   - patch: '{ apiVersion: v1, kind: Namespace, metadata: { name: bloomcoin, annotations: { $mark: "$(network_id)" } } }'
 END
-    kubectl kustomize "$overlays/trial" | sed "s|image: bloomcoin:dev$|image: $image|" >"$work/manifests.yaml"
+    $has_policies || cat >>"$overlays/trial/kustomization.yaml" <<'END'
+  - target: { kind: NetworkPolicy }
+    patch: '{ apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: { name: any }, $patch: delete }'
+END
+    kubectl kustomize "$overlays/trial" >"$work/rendered.yaml" || fail "this kubectl cannot render the manifests; is it older than 1.30?"
 }
 
 wait_for_silos() {
-    local deployment
-    for deployment in compute gateway; do
-        kube rollout status "deployment/$deployment" --timeout 10m >/dev/null ||
-            fail "the silos are not ready; see why: ${kubectl[*]} describe pods"
-    done
+    roll_out compute 600
+    roll_out gateway 600
 }
 
 start_silos() {
+    sed "s|image: bloomcoin:dev$|image: $image|" "$work/rendered.yaml" >"$work/manifests.yaml"
     kube apply --filename "$work/manifests.yaml" >/dev/null
+    $has_policies || kube delete networkpolicies --all >/dev/null
     wait_for_silos
 }
 
@@ -107,6 +136,7 @@ open_tunnel() {
     "${kubectl[@]}" port-forward --address 127.0.0.1 "$1" :8080 >"$work/tunnel" &
     tunnel=$!
     eventually "the tunnel to $1 is open" is_tunnel_open
+    is_tunnel_open   # sets node in this shell
 }
 
 is_tunnel_open() {
@@ -116,34 +146,37 @@ is_tunnel_open() {
 }
 
 # pay URL KEY: pays a coin to a key, and returns when that is final.
-pay() { BLOOM_NODE="$1" bloom pay "$folder/network/treasury.key" "$2" 1 --wait >/dev/null; }
+pay() { BLOOM_NODE="$1" await "a payment at $1 is final" bloom pay "$folder/network/treasury.key" "$2" 1 --wait; }
 
 start_cluster() {
     mkdir -p "$folder"
     [ -n "$context" ] || create_kind_cluster
     check_namespace
-    [ -n "$image" ] || build_image
+    check_server
     $has_namespace || create_network
-    SECONDS=0
-    say "starting PostgreSQL and the silos"
     render
+    [ -n "$image" ] || build_image
+    SECONDS=0 has_started=true
+    say "starting PostgreSQL and the silos"
     start_silos
     open_tunnel deployment/compute
-    pay "$node" "$folder/network/treasury.key" || fail "no payment has become final; see why: ${kubectl[*]} logs deployment/compute"
+    pay "$node" "$folder/network/treasury.key"
     say "a payment is final, $SECONDS s after the start"
 }
 
 show_next_steps() {
+    local key="$folder/network/treasury.key"
     cat <<END
 
 The cluster runs. Open a tunnel to it, and leave that running:
 
- $(printf ' %q' "${kubectl[@]}") port-forward deployment/compute 8080
+  $pasted_kube port-forward deployment/compute 8080
 
   live view   http://127.0.0.1:8080/
   dashboard   http://127.0.0.1:8080/dashboard, with any user name and the password $BLOOM_TOKEN
-  pay         ./dev bloom pay ${folder#"$root/"}/network/treasury.key ADDRESS 1.5 --wait
-  delete it   ./dev kubernetes down${context:+ --context $context}
+  pay         $(quoted "$root/dev" bloom pay "$key" "$key" 1.5 --wait)
+              pays yourself; any address can take the place of the second key
+  delete it   $pasted_down
 END
     [ -z "$entrance" ] || printf '\nCustomers open %s/wallet and %s/till.\n' "$entrance" "$entrance"
 }
@@ -154,6 +187,6 @@ delete_cluster() {
         kind delete cluster --name "$own" --kubeconfig "$folder/kubeconfig"
     else
         check_namespace
-        if $has_namespace; then kube delete namespace bloomcoin; fi
+        if $has_namespace; then await "the namespace is deleted" kube delete namespace bloomcoin; fi
     fi
 }

@@ -1,7 +1,12 @@
 # shellcheck shell=bash disable=SC2154,SC2034
 # The checks of ./dev kubernetes test --entrance, which use the cluster as a customer does. SSL_CERT_FILE can name a CA of your own.
 
-is_entrance_open() { [ "$(status_of "$entrance/wallet" 2>/dev/null)" = 200 ]; }
+is_entrance_open() {
+    local status
+    status="$(status_of "$entrance/wallet")"
+    [ "$status" = 000 ] || echo "the status is $status"
+    [ "$status" = 200 ]
+}
 
 open_entrance() {
     local path
@@ -32,7 +37,7 @@ follow_payments() {
 
 streamed() { grep -c '"state":"final"' "$work/stream" || true; }
 
-has_streamed_both() { [ "$(streamed)" -ge 2 ]; }
+has_streamed_both() { echo "it has $(streamed)" && [ "$(streamed)" -ge 2 ]; }
 
 count_streamed() {
     eventually "$entrance/wallet answers" is_entrance_open

@@ -3,11 +3,31 @@
 
 built=bin/Release/net10.0
 
+# The seconds by which scaling or a rollout may delay a payment: "When pods are lost" in deploy/kubernetes/README.md.
+promised_wait=20
+
 # check WHAT FUNCTION
 check() {
     local start=$SECONDS
     "$2"
     printf 'ok  %4s s  %s\n' $((SECONDS - start)) "$1"
+}
+
+# disturb WHAT FUNCTION [SECONDS]: a check that also prints the longest wait of a payment, and fails if that is above a limit.
+disturb() {
+    local start=$SECONDS before slowest took
+    before="$(wc -l <"$work/customers")"
+    "$2"
+    payments_go_on   # ends with a report from after the step
+    payments_go_on   # ends when the payments of that report are final
+    slowest="$(tail -n "+$((before + 1))" "$work/customers" | sed -n 's/^lately: .* \([0-9]*\) ms$/\1/p' | sort -n | tail -n 1)"
+    [ -n "$slowest" ] || fail "the customers have not reported how long their payments took"
+    took="the slowest payment took $((slowest / 1000)).$((slowest % 1000 / 100)) s"
+    if [ $# -gt 2 ] && ((slowest > $3 * 1000)); then
+        { tail -n "+$((before + 1))" "$work/customers" | grep '^trying again' || true; } >"$work/progress"
+        give_up "$1, but $took, which is more than the $3 s that deploy/kubernetes/README.md promises"
+    fi
+    printf 'ok  %4s s  %s; %s\n' $((SECONDS - start)) "$1" "$took"
 }
 
 # status_of URL [OPTION...]: prints the status of an answer, whose body is then in $work/answer.
@@ -21,28 +41,31 @@ expect() {
 }
 
 start_customers() {
-    kube delete pod customers --ignore-not-found >/dev/null
+    await "the former customers are deleted" kube delete pod customers --ignore-not-found --timeout 5m
     has_customers=true
     kube create --filename "$root/deploy/local/kubernetes/customers.yaml" >/dev/null
-    kube wait pod/customers --for condition=Ready --timeout 5m >/dev/null
+    await "pod/customers is ready" kube wait pod/customers --for condition=Ready --timeout 5m
     tar -c -f - -C "$root/src" BloomCoin.{Crowd,Client.Sample}/$built -C "$folder/network" treasury.key |
         kube exec --stdin customers -- sh -c 'tar -x -f - && touch copied'
     payments_go_on
 }
 
+stop_customers() { kube exec customers -- sh -c 'kill 1'; }
+
 phase_of_customers() { kube get pod customers --output 'jsonpath={.status.phase}'; }
 
-# Sets made, final and waits from the customers' newest report.
+# Sets made and final from the customers' newest report.
 read_report() {
     kube logs customers >"$work/customers"
-    made=0 final=0 waits=''
-    [[ "$(grep '^payments: ' "$work/customers" | tail -n 1)" =~ ([0-9]+)\ made,\ ([0-9]+)\ final\;\ (.*) ]] || return 0
-    made="${BASH_REMATCH[1]}" final="${BASH_REMATCH[2]}" waits="${BASH_REMATCH[3]}"
+    made=0 final=0
+    [[ "$(grep '^payments: ' "$work/customers" | tail -n 1)" =~ ([0-9]+)\ made,\ ([0-9]+)\ final ]] || return 0
+    made="${BASH_REMATCH[1]}" final="${BASH_REMATCH[2]}"
 }
 
 has_more_final_than() {
     read_report
     [ "$(phase_of_customers)" = Running ] || fail "the customers have stopped: $(tail -n 1 "$work/customers")"
+    tail -n 1 "$work/customers"
     [ "$final" -gt "$1" ]
 }
 
@@ -55,7 +78,7 @@ have_customers_ended() { [[ "$(phase_of_customers)" =~ Succeeded|Failed ]]; }
 
 # The customers succeed if none of their payments is missing, and count a payment as often as it is final.
 count_payments() {
-    kube exec customers -- sh -c 'kill 1'
+    stop_customers
     eventually "the customers have ended" have_customers_ended
     read_report
     [[ "$(phase_of_customers)" = Succeeded && "$made" -gt 0 && "$made" -eq "$final" ]] ||
@@ -86,7 +109,6 @@ scale_gateways() {
         wait_for_silos
     done
     eventually "two gateways have stopped" has_pods gateway 1
-    payments_go_on
 }
 
 restart_silos() {
@@ -96,7 +118,6 @@ restart_silos() {
         wait_for_silos
     done
     eventually "the former silos have stopped" has_pods compute,gateway 3
-    payments_go_on
 }
 
 # Only the silo with the chain reports its height.
@@ -118,19 +139,18 @@ run_job() {
     local job="job/test-$1"
     kube delete "$job" --ignore-not-found >/dev/null
     kube create job "test-$1" --from "cronjob/$1" >/dev/null
-    kube wait "$job" --for 'jsonpath={.status.conditions[0].status}=True' --timeout 5m >/dev/null
-    [ "$(kube get "$job" --output 'jsonpath={.status.succeeded}')" = 1 ] || fail "the $1 has failed: $(kube logs "$job")"
+    await "$job has ended" kube wait "$job" --for 'jsonpath={.status.conditions[0].status}=True' --timeout 5m
+    [ "$(kube get "$job" --output 'jsonpath={.status.succeeded}')" = 1 ] || give_up "the $1 has failed: $(kube logs "$job")"
 }
 
 back_up() { run_job backup; }
 
 # A restore forgets the payments after its backup, so this backup is of stopped silos. The customers go on trying meanwhile.
 restore() {
-    kube delete deployment compute gateway --cascade=foreground >/dev/null
+    await "the silos have stopped" kube delete deployment compute gateway --cascade=foreground --timeout 10m
     run_job backup
     run_job restore
     start_silos
-    payments_go_on
 }
 
 test_cluster() {
@@ -139,13 +159,16 @@ test_cluster() {
     check "the live view and the dashboard answer through the tunnel" open_dashboard
     check "a client in a pod queries the grains" query_grains
     [ -z "$entrance" ] || start_waiting
-    check "gateways scale to three, and back to one" scale_gateways
-    check "all silos restart one after the other" restart_silos
+    read_report
+    disturb "gateways scale to three, and back to one" scale_gateways $promised_wait
+    disturb "all silos restart one after the other" restart_silos $promised_wait
     [ -z "$entrance" ] || check "the entrance has answered every waiting request meanwhile" count_waits
-    check "the pod with the chain is lost" lose_chain
-    check "a backup runs beside the silos" back_up
-    check "a backup is restored" restore
+    disturb "the pod with the chain is lost" lose_chain
+    disturb "a backup runs beside the silos" back_up
+    disturb "all silos stop, and a backup is restored" restore
     check "each acknowledged payment is final exactly once" count_payments
     [ -z "$entrance" ] || check "a stream through the entrance has missed and repeated no payment" count_streamed
-    printf 'passed in %s s: %s payments; %s\n' "$SECONDS" "$final" "$waits"
+    has_customers=false
+    kube delete pod customers --wait=false >/dev/null
+    printf 'passed in %s s: %s payments, each final once\n' "$SECONDS" "$final"
 }

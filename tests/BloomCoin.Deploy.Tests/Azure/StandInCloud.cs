@@ -70,7 +70,7 @@ internal sealed class StandInCloud : IDisposable
             environment:
             [
                 ("PATH", $"{PathOf("bin")}:{Environment.GetEnvironmentVariable("PATH")}"), ("BLOOM", "bloom"),
-                ("CLOUD", _root.FullName), ("XDG_DATA_HOME", PathOf("home")),
+                ("CLOUD", _root.FullName), ("XDG_DATA_HOME", PathOf("home")), ("BLOOM_QUIET_SECONDS", Has("stuck") ? "1" : ""),
             ]);
         await script.Exit(TimeSpan.FromMinutes(5));
         return await script.ExitAndLines();

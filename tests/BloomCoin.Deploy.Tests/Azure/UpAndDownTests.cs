@@ -127,7 +127,11 @@ public sealed class UpAndDownTests : IDisposable
 
         _cloud["renders"] = "";
         await _cloud.Succeed("up --entrance shop.example.net", answer: "yes");
-        Assert.Contains("the worst cost has no bound", await _cloud.Succeed("up"), StringComparison.Ordinal);
+        var agent = Assert.IsType<V1ConfigMap>(StrictYaml.Read(_cloud["agent"])).Data["log-data-collection-settings"];
+        Assert.Matches(@"stdout]\nenabled = true\nexclude_namespaces = .*""bloomcoin-entrance""", agent);
+        _cloud["agent"] = "the operator's own";
+        Assert.Matches("(?s)the worst cost has no bound.*until your own ConfigMap", await _cloud.Succeed("up"));
+        Assert.Equal("the operator's own", _cloud["agent"]);
 
         Assert.Equal("true", _cloud.Parameter("entrance"));
         Assert.Empty(MistakeTests.Findings(_cloud["manifests.yaml"]));
@@ -188,6 +192,20 @@ public sealed class UpAndDownTests : IDisposable
 
         _cloud["no-identity"] = "";
         Assert.Contains("The cluster runs", await _cloud.Succeed("up"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("group create .*main.bicep", "the resources exist.* s:   cluster-abc is being deployed")]
+    [InlineData("rollout status", "deployment/compute is ready.* s:   pod/compute-1: event: FailedMount.*  event: FailedMount")]
+    [InlineData("wait scaledobject", "scaledobject/gateway is ready.* s:   the state of scaledobject/gateway")]
+    public async Task A_long_wait_prints_its_reasons_and_its_failure_says_how_to_go_on(string call, string said)
+    {
+        _cloud["stuck"] = call;
+
+        var (code, lines) = await _cloud.Run("up --yes --group shop --address 198.51.100.1");
+
+        Assert.Equal(1, code);
+        Assert.Matches($"(?s)waiting until {said}.*/up --group shop --address 198.51.100.1\n.*/down --group shop", lines);
     }
 
     [Fact]
@@ -294,7 +312,7 @@ public sealed class UpAndDownTests : IDisposable
         _cloud["flaky"] = "az account show\naz group exists\naz group show\n";
         Assert.NotEqual(0, (await _cloud.Run("down", answer: "bloomcoin")).Code);
         File.Delete(_cloud.PathOf("flaky"));
-        await _cloud.Refuse("up --yes", "run deploy/azure/down");
+        await _cloud.Refuse("up --yes", "/deploy/azure/down --group bloomcoin");
 
         await _cloud.Succeed("down");
 

@@ -123,6 +123,10 @@ public sealed class PageTests
             case ["az", "keyvault", "secret", "set", .. var arguments]:
                 Assert.Contains(arguments[Array.IndexOf(arguments, "--name") + 1], Overlay.Aks.Manifests.Single<SecretProviderClass>("bloomcoin").ObjectNames());
                 break;
+            case ["helm", "install", "cert-manager", .. var options]:
+                Assert.Contains("crds.enabled=true", options);   // issuer.yaml needs both
+                Assert.Contains("config.gatewayAPI.enabled=true", options);
+                break;
             case ["kind", "create", "cluster"] or ["az", "network", ..]:
                 break;
             default:

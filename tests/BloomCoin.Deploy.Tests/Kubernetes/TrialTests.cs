@@ -20,6 +20,9 @@ public sealed class TrialTests : IDisposable
         var standIn = RepositoryFile.Path("tests", "BloomCoin.Deploy.Tests", "Kubernetes", "stand-in");
         foreach (var program in Programs) File.CreateSymbolicLink(_copy.Path(program), standIn);
         foreach (var name in (string[])["Crowd", "Client.Sample"]) _copy.Write($"src/BloomCoin.{name}/bin/Release/net10.0/program", "");
+        foreach (var file in (string[])["objects.yaml", "events.yaml"])
+            File.Copy(Path.Combine(Path.GetDirectoryName(standIn)!, file), _copy.Path(file));
+        File.Copy(RepositoryFile.Path("Dockerfile"), _copy.Path("Dockerfile"));
         _copy.Write("image", new string('a', 64));
     }
 
@@ -44,7 +47,7 @@ public sealed class TrialTests : IDisposable
         Assert.Contains($"kind create cluster --name bloomcoin {kubeconfig}", Calls);
         Assert.All(ClusterCalls, call => Assert.StartsWith($"kubectl {kubeconfig} --context kind-bloomcoin ", call));
         Assert.Matches("network new .* --coins 1000000 --min-block-time 200ms", Read("calls"));
-        Assert.Matches("^dev bloom pay .* --wait$", Calls[^1]);
+        Assert.Matches("(?m)^dev bloom pay .* --wait$", Read("calls"));
         Assert.Empty(MistakeTests.Findings(Read("manifests.yaml")));
         Assert.All(Applied.Silos, silo => Assert.Equal("read", silo.Silo.Env.Single(one => one.Name == Rights).Value));
         var network = Read("data/kubernetes/kind/network/network.json");
@@ -52,7 +55,7 @@ public sealed class TrialTests : IDisposable
         _copy.Write("image", new string('b', 64));
         await Run(0, "");
 
-        Assert.Contains("kind load docker-image bloomcoin:dev-bbbbbbbbbbbb bloomcoin:dev --name bloomcoin", Calls);
+        Assert.Equal("bloomcoin:dev-bbbbbbbbbbbb bloomcoin:dev\n", Read("loaded"));
         Assert.All(Applied.Silos.SelectMany(silo => silo.Containers), one => Assert.Equal("bloomcoin:dev-bbbbbbbbbbbb", one.Image));
         Assert.Contains(Applied.Of<V1ConfigMap>(), map => map.Data.Values.Contains(network));
 
@@ -60,6 +63,102 @@ public sealed class TrialTests : IDisposable
         await Run(0, "");
 
         Assert.NotEqual(network, Read("data/kubernetes/kind/network/network.json"));
+    }
+
+    [Fact]
+    public async Task A_second_run_applies_the_same_manifests_also_offline_and_after_a_missed_deadline()
+    {
+        await Run(0, "");
+        Assert.Matches("(?s)docker pull [^ ]*/sdk:.*docker pull [^ ]*/runtime-deps:.*docker build", Read("calls"));
+        var first = Read("manifests.yaml");
+        _copy.Write("offline", "");
+        _copy.Write("overdue", "");
+
+        Assert.Contains("cannot pull", await Run(0, ""));
+
+        Assert.Equal(first, Read("manifests.yaml"));
+    }
+
+    [Theory]
+    [InlineData("kind-version", "v0.24.0", "kind 0.25 or later"), InlineData("kind-version", "v0.9.0-alpha+1", "kind 0.25 or later")]
+    [InlineData("kind-version", "unknown", "cannot read the version"), InlineData("server", "v1.29.14-eks-1", "Kubernetes 1.30 or later")]
+    [InlineData("size", "8 4100000000", "has 8 and 3910 MiB"), InlineData("size", "1 8200000000", "needs 2 cores")]
+    [InlineData("client", "podman version 5.6.1", "not Podman"), InlineData("client", "docker version 5.6.1", "not Podman")]
+    [InlineData("engine", "Podman Engine", "not Podman"), InlineData("apis", "apps/v1", "needs the Gateway API")]
+    public async Task What_would_fail_after_the_build_is_refused_before_it_and_can_still_be_deleted(string file, string text, string said)
+    {
+        _copy.Write(file, text);
+
+        Assert.Contains(said, await Run(1, "--entrance https://pay.example.org"));
+
+        Assert.DoesNotMatch("docker pull|docker build| apply ", Read("calls"));
+        await Run(0, "down");
+    }
+
+    [Fact]
+    public async Task The_printed_commands_work_in_another_folder_and_without_the_PATH()
+    {
+        var lines = (await Run(0, "--context 'my own' --image x", ("KUBECONFIG", _copy.Path("my config")))).Split('\n');
+        _copy.Write("calls", "");
+
+        var tunnel = lines.Single(line => line.Contains(" port-forward ", StringComparison.Ordinal));
+        Assert.Contains($@"KUBECONFIG={_copy.Root}/my\ config {_copy.Path("bin/kubectl")} ", tunnel);
+        foreach (var line in lines.Where(line => line.Contains(_copy.Root, StringComparison.Ordinal)))
+            GuidePage.Run("env", ["-i", $"CLUSTER={_copy.Root}", "PATH=/bin", "sh", "-c", line.Split("  ")[^1]], "/");
+
+        Assert.Equal(3, Calls.Length);
+        Assert.Equal("kubectl --context my own --namespace bloomcoin port-forward deployment/compute 8080", Calls[0]);
+        Assert.All(Calls[1].Split(' ')[3..5], key => Assert.True(File.Exists(key), key));
+    }
+
+    [Theory]
+    [InlineData("rollout status", "deployment/compute is ready"), InlineData("wait pod/customers", "pod/customers is ready")]
+    public async Task A_long_wait_prints_each_new_reason_and_its_failure_prints_events_logs_and_the_way_on(string call, string what)
+    {
+        _copy.Write("stuck", call);
+
+        var lines = await Run(1, $"test {Named}", ("BLOOM_QUIET_SECONDS", "1"));
+
+        string[] meanwhile =
+        [
+            "pod/customers: customers waits: ErrImagePull: not found", "pod/customers: customers waits: ImagePullBackOff",
+            "pod/large: has no node: 0/1 nodes are available: 1 Insufficient memory", "persistentvolumeclaim/data: event: FailedBinding",
+            "pod/crashing: migrate has ended with code 2", "pod/crashing: log: the last 1 of migrate", "pod/leaving: is stopping",
+            "pod/starting: silo runs, but is not ready", "pod/evicted: is Failed: low on disk", "deployment/gateway: exceeded quota",
+        ];
+        var wait = lines[lines.IndexOf($" s: waiting until {what}", StringComparison.Ordinal)..].Split('\n');
+        Assert.All(meanwhile, text => Assert.Single(wait, line => line.Contains($" s:   {text}", StringComparison.Ordinal)));
+        string[] afterwards =
+        [
+            "  event: Pulling", "  log: the last 15 of migrate", "its registry", "more memory", "get storageclasses",
+            $"{Named} --no-policies", $"gave up waiting until {what}", $"To go on: {_copy.Path("dev")} kubernetes test {Named}",
+        ];
+        Assert.All(afterwards, text => Assert.Contains(text, lines));
+        Assert.DoesNotMatch("harmless|no value|PodInitializing", lines);
+        Assert.DoesNotMatch("(?s)create --filename.* delete pod ", Read("calls"));
+    }
+
+    [Theory]
+    [InlineData("scale", 1, "back to one, but"), InlineData("rollout restart", 1, "one after the other, but")]
+    [InlineData("delete pod/compute", 0, "the chain is lost;"), InlineData("delete deployment", 0, "is restored;")]
+    public async Task A_slow_payment_counts_for_its_own_step_and_fails_only_scaling_and_restarts(string call, int code, string step)
+    {
+        _copy.Write("slow", call);
+
+        var lines = (await Run(code, $"test {Named}")).Split('\n');
+
+        Assert.Contains(step, Assert.Single(lines, line => line.Contains("took 20.1 s", StringComparison.Ordinal)));
+        Assert.Contains("| scaling, or a rollout | at most 20 s |", GuidePage.Kubernetes.Text);
+    }
+
+    [Fact]
+    public async Task A_trial_without_policies_also_loses_those_of_an_earlier_run()
+    {
+        await Run(0, $"--no-policies {Named} --entrance https://pay.example.org");
+
+        Assert.Empty(Applied.Of<V1NetworkPolicy>());
+        Assert.Equal(2, Applied.Silos.Count());
+        Assert.Contains(" delete networkpolicies --all", Read("calls"));
     }
 
     [Fact]
@@ -137,12 +236,16 @@ public sealed class TrialTests : IDisposable
 
     private string Read(string file) => File.ReadAllText(_copy.Path(file));
 
-    private async Task<string> Run(int code, string arguments)
+    private async Task<string> Run(int code, string arguments, params (string, string)[] variables)
     {
         _copy.Write("calls", "");
         await using var script = ChildProcess.StartCommand(
             "trial", ["bash", "-c", $"exec bash \"$0\" {arguments}", _copy.Path("deploy/local/kubernetes/run")],
-            environment: [("PATH", $"{_copy.Path("bin")}:{Environment.GetEnvironmentVariable("PATH")}"), ("CLUSTER", _copy.Root)]);
+            environment:
+            [
+                ("PATH", $"{_copy.Path("bin")}:{Environment.GetEnvironmentVariable("PATH")}"), ("CLUSTER", _copy.Root),
+                ("KUBECONFIG", ""), ("KIND_EXPERIMENTAL_PROVIDER", ""), .. variables,
+            ]);
         await script.Exit(TimeSpan.FromMinutes(5));
         var (actual, lines) = await script.ExitAndLines();
         Assert.True(code == actual, lines);
