@@ -41,6 +41,13 @@ jobs:
         run: |
           sudo git config --system --add safe.directory "$PWD"
           sudo env CI=true "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" "XDG_CACHE_HOME=$RUNNER_TEMP/cache" bash .ci/run ${{ matrix.part }}
+      - name: Keep the reports and the logs
+        if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: reports-${{ matrix.part }}-${{ github.run_attempt }}
+          path: TestResults
+          retention-days: 14
 
   portable:
     strategy:
@@ -58,7 +65,14 @@ jobs:
           global-json-file: global.json
       # The job test runs the analyzers, and the tests that need Linux.
       - run: dotnet build --configuration Release -p:RunAnalyzers=false
-      - run: dotnet test --configuration Release --no-build
+      - run: dotnet test --configuration Release --no-build --report-xunit-xml --results-directory TestResults
+      - name: Keep the reports and the logs
+        if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: reports-${{ matrix.system }}-${{ github.run_attempt }}
+          path: TestResults
+          retention-days: 14
 
   # A job of its own, so that an advisory hides no result of the tests.
   audit:

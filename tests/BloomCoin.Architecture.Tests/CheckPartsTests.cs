@@ -48,6 +48,24 @@ public sealed partial class CheckPartsTests : IDisposable
     }
 
     [Fact]
+    public async Task A_failed_run_keeps_its_report_and_the_logs_of_the_failed_tests()
+    {
+        WriteScript("dotnet", """
+            [ "$1" = test ] || exit 0
+            cd "$BLOOM_TEST_REPORTS" || exit 1
+            printf '<test name="Good" result="Pass"><output>a sound node</output></test>' >report.xml
+            printf '<test name="Bad" result="Fail"><output>--- node\n1 &lt; 2</output></test>' >>report.xml
+            printf 'Test run summary:\n  failed: 1\n  succeeded: 1\n'
+            exit 2
+            """);
+        var (code, lines) = await Run(Path.Combine(Repository.Root.FullName, "dev"), "test");
+
+        Assert.Equal((2, "1 passed, 1 failed"), (code, lines[^1]));
+        var kept = Assert.Single(_folder.GetFiles("report.xml", SearchOption.AllDirectories)).DirectoryName!;
+        Assert.Equal(["=== Bad", "--- node", "1 < 2"], await File.ReadAllLinesAsync(Path.Combine(kept, "failed.log")));
+    }
+
+    [Fact]
     public void The_workflow_runs_every_part() => Assert.Contains(
         $"part: [{string.Join(", ", Parts)}]", File.ReadAllText(Path.Combine(Repository.Root.FullName, ".github/workflows/ci.yml")));
 
@@ -125,6 +143,7 @@ public sealed partial class CheckPartsTests : IDisposable
             RedirectStandardError = true,
         };
         start.Environment["PATH"] = $"{_folder.FullName}:{start.Environment["PATH"]}";
+        start.Environment["BLOOM_TEST_RESULTS"] = Path.Combine(_folder.FullName, "results");
         using var process = Process.Start(start)!;
         var texts = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
         await process.WaitForExitAsync();

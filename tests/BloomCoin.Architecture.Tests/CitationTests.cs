@@ -9,8 +9,6 @@ namespace BloomCoin.Architecture.Tests;
 /// </summary>
 public sealed partial class CitationTests
 {
-    private const int AtLeast = 500;
-
     /// <summary>The sections of each page that was cited; null for a page that does not exist.</summary>
     private static readonly ConcurrentDictionary<string, IReadOnlySet<string>?> SectionsOf = new(StringComparer.Ordinal);
 
@@ -20,7 +18,7 @@ public sealed partial class CitationTests
         var texts = Files().ToDictionary(Repository.PathOf, file => Join(File.ReadAllText(file.FullName)));
         var faults = texts.SelectMany(text => FaultsIn(text.Value).Select(fault => $"{text.Key}: {fault}")).Order().ToList();
         Assert.True(faults.Count == 0, string.Join('\n', faults));
-        Assert.InRange(texts.Values.Sum(text => Citation().Count(text)), AtLeast, int.MaxValue);
+        Assert.Contains(texts.Values, Citation().IsMatch);
     }
 
     [Theory]

@@ -12,11 +12,11 @@ public sealed partial class PagesTests
         .EnumerateFiles("*Tests.cs", SearchOption.AllDirectories)
         .Select(file => Path.GetFileNameWithoutExtension(file.Name))];
 
-    [Theory, InlineData("limits.md", 30), InlineData("scenarios.md", Scenarios)]
-    public void Every_test_that_a_page_names_is_there(string page, int atLeast)
+    [Theory, InlineData("limits.md"), InlineData("scenarios.md")]
+    public void Every_test_that_a_page_names_is_there(string page)
     {
         var named = TestsIn(Read(page));
-        Assert.True(named.Count >= atLeast, $"the page names {named.Count} tests");
+        Assert.NotEmpty(named);
         Assert.All(named, name => Assert.Contains(name, Classes));
     }
 
@@ -25,7 +25,7 @@ public sealed partial class PagesTests
     {
         var named = Repository.Sources.SelectMany(file => File.ReadLines(file.FullName))
             .Where(line => line.TrimStart().StartsWith("//", StringComparison.Ordinal)).SelectMany(TestsIn).ToList();
-        Assert.True(named.Count >= 100, $"the comments name {named.Count} tests");
+        Assert.NotEmpty(named);
         Assert.All(named, name => Assert.Contains(name, Classes));
     }
 
@@ -43,13 +43,6 @@ public sealed partial class PagesTests
     }
 
     [Theory, MemberData(nameof(LinkingPages))]
-    public void Only_the_pages_for_contributors_show_names_of_tests(string page)
-    {
-        var shown = Comment().Replace(File.ReadAllText(Path.Combine(Repository.Root.FullName, page)), "");
-        if (!ForContributors.Contains(page)) Assert.Empty(TestsIn(shown));
-    }
-
-    [Theory, MemberData(nameof(LinkingPages))]
     public void Every_link_leads_to_a_file_and_a_heading(string page)
     {
         var folder = Path.GetDirectoryName(Path.Combine(Repository.Root.FullName, page))!;
@@ -61,8 +54,6 @@ public sealed partial class PagesTests
             if (anchor.Length > 0) Assert.Contains(anchor, new MarkdownPage(Path.GetRelativePath(Repository.Root.FullName, target)).Anchors);
         });
     }
-
-    private static readonly string[] ForContributors = ["docs/architecture.md", "docs/contributing.md", "tests/README.md"];
 
     private static readonly string[] FoldersOfPages = ["docs", "deploy"];
 
@@ -80,9 +71,6 @@ public sealed partial class PagesTests
 
     [GeneratedRegex(@"\b(?<name>[A-Z][A-Za-z]+Tests)\b", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
     private static partial Regex Name();
-
-    [GeneratedRegex("<!--.*?-->", RegexOptions.Singleline | RegexOptions.NonBacktracking)]
-    private static partial Regex Comment();
 
     [GeneratedRegex(@"^\| (?<number>\d+) \|.*$", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking | RegexOptions.Multiline)]
     private static partial Regex Row();

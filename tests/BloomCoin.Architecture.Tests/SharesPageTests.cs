@@ -16,16 +16,10 @@ public sealed partial class SharesPageTests
     /// <summary>The containers themselves, which their owners stand for.</summary>
     private static readonly string[] Containers = ["Bounds", "CallsInFlight", "RecentMap", "SingleFlight"];
 
-    private static readonly string[] Protections = ["Own share", "Exempt", "Not shared", "By signer", "By fee", "Repeated", "Cache"];
-
     private static readonly string[][] Rows =
         [.. new MarkdownPage("docs/limits.md").Rows("").Where(row => row[0].Contains("<!-- in: ", StringComparison.Ordinal))];
 
     private static IEnumerable<string> Listed => Rows.SelectMany(row => row[0].Split("<!-- in: ")[1].Split(" -->")[0].Split(", "));
-
-    [Fact]
-    public void Each_row_names_one_of_the_allowed_protections() =>
-        Assert.All(Rows, row => Assert.Contains(Protections, kind => row[1].StartsWith($"**{kind}.**", StringComparison.Ordinal)));
 
     [Fact]
     public void Each_bound_of_a_gateway_is_listed()

@@ -52,7 +52,8 @@ public sealed class ClientPageTests : IDisposable
         var projects = samples.Select((_, number) => $"<Project Path=\"{number}/sample{number}.csproj\" />");
         await File.WriteAllTextAsync($"{_folder}/samples.slnx", $"<Solution>{string.Concat(projects)}</Solution>");
         await using var build = ChildProcess.StartCommand(
-            "build", ["dotnet", "build", "-v", "quiet", "-m:1", "-p:UseAppHost=false", "--disable-build-servers"], _folder.FullName);
+            "build", ["dotnet", "build", "-v", "quiet", "-m:1", "-p:UseAppHost=false", "-p:RunAnalyzers=false", "--disable-build-servers"],
+            _folder.FullName);
         var (code, lines) = await build.ExitAndLines();
         Assert.True(code == 0, lines);
     }
