@@ -54,7 +54,8 @@ public sealed partial class CheckPartsTests : IDisposable
             [ "$1" = test ] || exit 0
             cd "$BLOOM_TEST_REPORTS" || exit 1
             printf '<test name="Good" result="Pass"><output>a sound node</output></test>' >report.xml
-            printf '<test name="Bad" result="Fail"><output>--- node\n1 &lt; 2</output></test>' >>report.xml
+            printf '<test name="Bad" result="Fail"><traits><trait name="Needs" /></traits>' >>report.xml
+            printf '<output>--- node\n1 &lt; 2</output></test>' >>report.xml
             printf 'Test run summary:\n  failed: 1\n  succeeded: 1\n'
             exit 2
             """);
