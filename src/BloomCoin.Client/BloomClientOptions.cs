@@ -64,7 +64,7 @@ public sealed class BloomClientOptions
 }
 
 /// <summary>Reports all invalid options at once, each with its key, its value and what is accepted.</summary>
-internal sealed class BloomClientOptionsValidator(TimeProvider time) : IValidateOptions<BloomClientOptions>
+internal sealed class BloomClientOptionsValidator : IValidateOptions<BloomClientOptions>
 {
     public ValidateOptionsResult Validate(string? name, BloomClientOptions options)
     {
@@ -88,7 +88,7 @@ internal sealed class BloomClientOptionsValidator(TimeProvider time) : IValidate
         // A number without a unit is parsed as days; the ranges reject it.
         Check(nameof(options.ConnectTimeout), options.ConnectTimeout, TimeSpan.FromMinutes(5));
         Check(nameof(options.ResponseTimeout), options.ResponseTimeout, TimeSpan.FromMinutes(10));
-        TlsIdentity.Read(options.Tls, BloomClientOptions.TlsSection, TlsSide.Client, time, out var tlsFaults);
+        TlsIdentity.Read(options.Tls, BloomClientOptions.TlsSection, TlsSide.Client, TimeProvider.System, out var tlsFaults);
         faults.AddRange(tlsFaults);
         return faults.Count == 0 ? ValidateOptionsResult.Success : ValidateOptionsResult.Fail(faults);
 

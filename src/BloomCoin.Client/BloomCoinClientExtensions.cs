@@ -33,18 +33,20 @@ public static class BloomCoinClientExtensions
     /// no node answers within <see cref="BloomClientOptions.ConnectTimeout"/>.
     /// </summary>
     /// <remarks>
-    /// Call it after the application has added a silo or an Orleans client of its own. A client that names one of the node's gateways gets
-    /// the settings of this one.
+    /// Call it after the application has added a silo or an Orleans client of its own. A client that leads to the node is shared: it gets
+    /// the settings of this one, and its filters and its TLS apply to all calls.
     /// </remarks>
     public static IServiceCollection AddBloomCoinClient(this IServiceCollection services, IConfiguration configuration)
     {
         services.AddClientOptions(configuration);
         if (services.Has<SeparateConnection>() || services.Has<OpenConnections>()) return services;
         if (services.Has<ILocalSiloDetails>()) return services.AddSeparateClient(configuration, waitsForNode: false);
-        if (services.Has<IGatewayListProvider>()) return OwnClient.AddTo(services.AddSeparateClient(configuration, waitsForNode: false));
+        if (services.Has<IGatewayListProvider>()) return services.AddSeparateClient(configuration, waitsForNode: false).AddSharing();
 
-        services.Configure<LoggerFilterOptions>(logging => LogOnlyErrors(logging, prefix: ""));
-        return services.AddConnection(configuration).AddBloomClient(RetriesOf, TimeoutOf);
+        services.Configure<LoggerFilterOptions>(logging => QuietLog.Apply(logging, prefix: ""));
+        services.AddConnection(configuration);
+        services.TryAddSingleton<IBloomClient>(host => CreateClient(host, host, host.GetRequiredService<IGrainFactory>()));
+        return services;
     }
 
     /// <summary>
@@ -61,7 +63,11 @@ public static class BloomCoinClientExtensions
     public static IServiceCollection AddBloomCoinSiloClient(this IServiceCollection services)
     {
         services.AddSingleton<OpenConnections>();   // stays empty: a silo has no client connections
-        return services.AddBloomClient(Retries, _ => SiloTimeout);
+        services.TryAddSingleton(provider => new NodeCalls(
+            Retries(provider), provider.GetRequiredService<OpenConnections>(), SiloTimeout, provider.GetRequiredService<TimeProvider>()));
+        services.TryAddSingleton<Outages>();
+        services.TryAddSingleton<IBloomClient, BloomClient>();
+        return services;
 
         // Without Polly's registry, whose telemetry would cost as much as a call within the silo.
         static ResiliencePipeline Retries(IServiceProvider provider)
@@ -76,29 +82,28 @@ public static class BloomCoinClientExtensions
 
     private static IServiceCollection AddClientOptions(this IServiceCollection services, IConfiguration configuration)
     {
-        services.AddOptions<BloomClientOptions>()
-            .Bind(configuration.GetSection(BloomClientOptions.Section), binder => binder.ErrorOnUnknownConfiguration = true)
-            .ValidateOnStart();
+        services.AddOptions<BloomClientOptions>().Configure(options => ClientSettings.Bind(configuration, options)).ValidateOnStart();
+        services.AddSingleton<IOptionsChangeTokenSource<BloomClientOptions>>(
+            new ConfigurationChangeTokenSource<BloomClientOptions>(configuration));
         services.TryAddSingleton<IValidateOptions<BloomClientOptions>, BloomClientOptionsValidator>();
-        services.TryAddSingleton(TimeProvider.System);
+        services.TryAddSingleton(TimeProvider.System);   // applications rely on finding one
         return services;
     }
 
     private static IServiceCollection AddSeparateClient(this IServiceCollection services, IConfiguration configuration, bool waitsForNode)
     {
-        services.Configure<LoggerFilterOptions>(logging => LogOnlyErrors(logging, SeparateConnection.LogPrefix));
-        services.TryAddSingleton(host => new SeparateConnection(host, new ServiceCollection().AddConnection(configuration), waitsForNode));
+        services.Configure<LoggerFilterOptions>(logging => QuietLog.Apply(logging, SeparateConnection.LogPrefix));
+        services.TryAddSingleton(host => new SeparateConnection(host, new ServiceCollection().AddConnection(configuration), waitsForNode)
+        {
+            IsNeeded = () => host.GetService<OwnClient>() is not { IsShared: true },
+        });
         services.AddHostedService(host => host.GetRequiredService<SeparateConnection>());
-        services.TryAddSingleton<Outages>();
         services.TryAddSingleton<IBloomClient>(host =>
         {
-            var (connection, time) = (host.GetRequiredService<SeparateConnection>(), host.GetRequiredService<TimeProvider>());
-            var own = connection.Services;
-            var calls = new NodeCalls(RetriesOf(own), own.GetRequiredService<OpenConnections>(), TimeoutOf(own), time)
-            {
-                WhyUnconnected = connection.WhyUnconnected,
-            };
-            return new BloomClient(own.GetRequiredService<IGrainFactory>(), calls, time, host.GetRequiredService<Outages>(), waitsForNode);
+            var ours = host.GetRequiredService<SeparateConnection>();
+            return ours.IsNeeded()
+                ? CreateClient(host, ours.Services, ours.Services.GetRequiredService<IGrainFactory>(), ours.WhyUnconnected, waitsForNode)
+                : CreateClient(host, ours.Services, host.GetRequiredService<IGrainFactory>());
         });
         return services;
     }
@@ -112,7 +117,7 @@ public static class BloomCoinClientExtensions
             client.Services.AddSingleton<IClientConnectionRetryFilter, ConnectDeadline>();
             client.AddOutgoingGrainCallFilter<ClientToken>();
             client.Services.AddSingleton<ConnectDiagnostics>();
-            client.Services.AddSingleton<OpenConnections>();
+            client.Services.AddSingleton(_ => new OpenConnections(TimeProvider.System));
             client.Services.AddSingleton<IConfigureOptions<ClientConnectionOptions>, ClientTls>();
             client.Services.AddSingleton<IConfigureOptions<ClientConnectionOptions>, ClientConnections>();
             client.Services.Configure<ClusterOptions>(cluster =>
@@ -126,33 +131,17 @@ public static class BloomCoinClientExtensions
                 (connection, bloom) => connection.OpenConnectionTimeout = AttemptTimeout(bloom.Value.ConnectTimeout));
             client.Services.Configure<SocketConnectionOptions>(NoticeIdleLoss);
         });
-        return services.AddResiliencePipeline(CallRetries.Name, (pipeline, context) =>
-            CallRetries.Configure(pipeline, context.ServiceProvider.GetRequiredService<TimeProvider>()));
+        return services.AddResiliencePipeline(CallRetries.Name, pipeline => CallRetries.Configure(pipeline, TimeProvider.System));
     }
 
-    private static ResiliencePipeline RetriesOf(IServiceProvider services) =>
-        services.GetRequiredService<ResiliencePipelineProvider<string>>().GetPipeline(CallRetries.Name);
-
-    private static TimeSpan TimeoutOf(IServiceProvider services) =>
-        services.GetRequiredService<IOptions<BloomClientOptions>>().Value.ResponseTimeout;
-
-    private static IServiceCollection AddBloomClient(this IServiceCollection services, Func<IServiceProvider, ResiliencePipeline> retries, Func<IServiceProvider, TimeSpan> timeout)
+    /// <summary>Creates a client that keeps real time, as its node does. On the stopped clock of a test, no pause would end.</summary>
+    private static BloomClient CreateClient(
+        IServiceProvider host, IServiceProvider ours, IGrainFactory grains, Func<string?>? whyUnconnected = null, bool waitsForNode = false)
     {
-        services.TryAddSingleton(provider => new NodeCalls(
-            retries(provider), provider.GetRequiredService<OpenConnections>(), timeout(provider), provider.GetRequiredService<TimeProvider>()));
-        services.TryAddSingleton<Outages>();
-        services.TryAddSingleton<IBloomClient, BloomClient>();
-        return services;
-    }
-
-    /// <summary>
-    /// Orleans and Polly log each connection and each call, and each failure several times; the application gets the last one as an exception. The rules
-    /// come first, so those of the application replace them, as in <c>Logging:LogLevel:Orleans</c>.
-    /// </summary>
-    private static void LogOnlyErrors(LoggerFilterOptions logging, string prefix)
-    {
-        foreach (var library in new[] { "Orleans", "Polly" })
-            logging.Rules.Insert(0, new LoggerFilterRule(providerName: null, prefix + library, LogLevel.Error, filter: null));
+        var (time, timeout) = (TimeProvider.System, host.GetRequiredService<IOptions<BloomClientOptions>>().Value.ResponseTimeout);
+        var retries = ours.GetRequiredService<ResiliencePipelineProvider<string>>().GetPipeline(CallRetries.Name);
+        var calls = new NodeCalls(retries, ours.GetRequiredService<OpenConnections>(), timeout, time) { WhyUnconnected = whyUnconnected };
+        return new BloomClient(grains, calls, time, new Outages(time, host.GetRequiredService<ILogger<Outages>>()), waitsForNode);
     }
 
     /// <summary>

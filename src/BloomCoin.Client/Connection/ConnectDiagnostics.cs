@@ -34,21 +34,25 @@ internal sealed class ConnectDiagnostics(IOptions<BloomClientOptions> options)
 }
 
 /// <summary>Retries to connect until <see cref="BloomClientOptions.ConnectTimeout"/> has passed, so that a client may start before its node.</summary>
-internal sealed class ConnectDeadline(IOptions<BloomClientOptions> options, TimeProvider time, ConnectDiagnostics diagnostics) : IClientConnectionRetryFilter
+internal sealed class ConnectDeadline(IOptions<BloomClientOptions> options, ConnectDiagnostics diagnostics) : IClientConnectionRetryFilter
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(250);
 
-    private readonly long _start = time.GetTimestamp();
+    private readonly long _start = TimeProvider.System.GetTimestamp();
+
+    /// <summary>The application's own filter, which can prolong the wait; null if it has none.</summary>
+    public IClientConnectionRetryFilter? Afterwards { get; init; }
 
     public async Task<bool> ShouldRetryConnectionAttempt(Exception exception, CancellationToken cancellationToken)
     {
         var limit = options.Value.ConnectTimeout;
-        if (time.GetElapsedTime(_start) + Pause >= limit)
+        if (TimeProvider.System.GetElapsedTime(_start) + Pause >= limit)
         {
+            if (Afterwards is not null && await Afterwards.ShouldRetryConnectionAttempt(exception, cancellationToken)) return true;
             throw new NodeUnreachableException(Describe(limit, exception), exception);
         }
 
-        await Task.Delay(Pause, time, cancellationToken);
+        await Task.Delay(Pause, TimeProvider.System, cancellationToken);
         return true;
     }
 

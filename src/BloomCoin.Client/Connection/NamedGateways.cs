@@ -31,7 +31,7 @@ internal sealed class NamedGateways(IOptions<BloomClientOptions> options, IOptio
         return _last = found.Count > 0 ? found : _last;   // keep the last addresses while the name service fails
     }
 
-    private static async Task<IPAddress[]> Resolve(string host)
+    public static async Task<IPAddress[]> Resolve(string host)
     {
         try
         {

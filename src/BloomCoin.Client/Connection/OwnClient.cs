@@ -1,64 +1,78 @@
-using System.Net;
-using BloomCoin.Client.Tls;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Orleans.Configuration;
 using Orleans.Messaging;
 
 namespace BloomCoin.Client.Connection;
 
-/// <summary>Gives the application's own Orleans client the settings for the node, if it names one of the node's gateways.</summary>
-/// <remarks>This is decided when the host is built, because code can name the node after the services were added.</remarks>
-internal sealed class OwnClient(IOptions<StaticGatewayListProviderOptions> own, IOptions<BloomClientOptions> node, SeparateConnection ours)
-    : IOutgoingGrainCallFilter
+/// <summary>Decides whether the application's own Orleans client leads to the node, and so is shared.</summary>
+/// <remarks>This is decided at the start, because code can name the node after the services were added. Tests: SetUpTests.</remarks>
+internal sealed partial class OwnClient
 {
-    private readonly ClientToken _token = new(node);
+    private readonly IServiceProvider _host;
+    private readonly BloomClientOptions _node;
+    private readonly Lazy<bool> _isShared;
 
-    private readonly bool _namesNode = node.Value.ConnectionString is null && node.Value.Addresses().Any(gateway =>
-        own.Value.Gateways.Exists(uri => uri.Port == gateway.Port && Normalize(uri.DnsSafeHost) == Normalize(gateway.Host)));
-
-    /// <summary>The services of the library's own connection, if they apply to the application's client; otherwise null.</summary>
-    private IServiceProvider? Lender => _namesNode ? ours.Services : null;
-
-    public static IServiceCollection AddTo(IServiceCollection services)
+    public OwnClient(
+        IServiceProvider host, IOptions<StaticGatewayListProviderOptions> own, IOptions<BloomClientOptions> node, SeparateConnection ours,
+        QuietLog log)
     {
-        services.AddSingleton<OwnClient>().AddSingleton<IOutgoingGrainCallFilter>(host => host.GetRequiredService<OwnClient>());
-        Lend<ClusterOptions>(services, (cluster, from) =>
-            (cluster.ClusterId, cluster.ServiceId) = (Read<ClusterOptions>(from).ClusterId, Read<ClusterOptions>(from).ServiceId));
-        Lend<ClientMessagingOptions>(services, (calls, from) => calls.ResponseTimeout = Read<ClientMessagingOptions>(from).ResponseTimeout);
-        Lend<ClientConnectionOptions>(services, (connection, from) => Create<ClientTls>(from).Configure(connection));
-        Replace<IGatewayListProvider>(services, Create<NamedGateways>);
-        Replace<IClientConnectionRetryFilter>(services, Create<ConnectDeadline>);
-        return services;
-    }
-
-    public Task Invoke(IOutgoingGrainCallContext context) => _namesNode ? _token.Invoke(context) : context.Invoke();
-
-    private static void Lend<T>(IServiceCollection services, Action<T, IServiceProvider> copy)
-        where T : class => services.AddOptions<T>().Configure<OwnClient>((options, client) =>
+        (_host, _node, Ours) = (host, node.Value, ours.Services);
+        NamesNode = _node.ConnectionString is null && _node.Addresses().Any(gateway => own.Value.Gateways.Exists(uri =>
+            uri.Port == gateway.Port && IsSameHost(uri.DnsSafeHost, gateway.Host)));
+        _isShared = new(() =>
         {
-            if (client.Lender is { } from) copy(options, from);
+            if (!NamesNode && !FindsNode()) return false;
+            log.Begin();
+            return true;
         });
-
-    /// <summary>Replaces a service for a client that names the node. Any other client keeps the one that it has.</summary>
-    private static void Replace<T>(IServiceCollection services, Func<IServiceProvider, T> create)
-        where T : class
-    {
-        var former = services.LastOrDefault(service => service.ServiceType == typeof(T) && !service.IsKeyedService);
-        if (former is not null) services.Remove(former);
-        services.AddSingleton<T>(host => host.GetRequiredService<OwnClient>().Lender is { } from ? create(from) : (T)(former switch
-        {
-            { ImplementationType: { } type } => ActivatorUtilities.CreateInstance(host, type),
-            { ImplementationFactory: { } factory } => factory(host),
-            _ => former?.ImplementationInstance!,
-        }));
     }
 
-    private static T Create<T>(IServiceProvider services) => ActivatorUtilities.CreateInstance<T>(services);
+    /// <summary>The services of the library's own connection, which have the settings for the node.</summary>
+    public IServiceProvider Ours { get; }
 
-    private static T Read<T>(IServiceProvider services)
-        where T : class => services.GetRequiredService<IOptions<T>>().Value;
+    /// <summary>Whether the client's fixed list has a gateway of the node.</summary>
+    public bool NamesNode { get; }
 
-    private static string Normalize(string host) =>
-        host.Equals("localhost", StringComparison.OrdinalIgnoreCase) ? IPAddress.Loopback.ToString() : host.ToUpperInvariant();
+    /// <summary>Whether the client names the node, or finds it by its own means, such as a membership table.</summary>
+    public bool IsShared => _isShared.Value;
+
+    private bool IsSameHost(string one, string other) => one.Equals(other, StringComparison.OrdinalIgnoreCase)
+        || Ask(async () => (await NamedGateways.Resolve(one)).Intersect(await NamedGateways.Resolve(other)).Any());
+
+    /// <remarks>Equal ids prove nothing, because all nodes have the same by default. A client with other ids is not asked.</remarks>
+    private bool FindsNode()
+    {
+        var (own, node) = (IdsOf(_host), IdsOf(Ours));
+        if (own.ClusterId != node.ClusterId && own.ServiceId != node.ServiceId) return false;
+        var (theirs, ours) = (_host.GetRequiredService<IGatewayListProvider>(), Ours.GetRequiredService<IGatewayListProvider>());
+        return Ask(async () => (await List(theirs)).Intersect(await List(ours)).Any());
+
+        static ClusterOptions IdsOf(IServiceProvider services) => services.GetRequiredService<IOptions<ClusterOptions>>().Value;
+
+        static async Task<IEnumerable<string>> List(IGatewayListProvider provider)
+        {
+            await provider.InitializeGatewayListProvider();
+            return (await provider.GetGateways()).Select(gateway => gateway.Authority);
+        }
+    }
+
+    /// <summary>Blocks, because a container creates its services synchronously. Without an answer, the clients stay apart.</summary>
+    private bool Ask(Func<Task<bool>> question)
+    {
+        try
+        {
+            return Task.Run(question).WaitAsync(_node.ConnectTimeout, TimeProvider.System).GetAwaiter().GetResult();
+        }
+        catch (Exception failure)
+        {
+            var log = _host.GetRequiredService<ILogger<OwnClient>>();
+            LogUndecided(log, failure);
+            return false;
+        }
+    }
+
+    [LoggerMessage(5003, LogLevel.Warning, "The gateways of the application's Orleans client could not be compared with the node's")]
+    private static partial void LogUndecided(ILogger log, Exception failure);
 }

@@ -17,7 +17,7 @@ internal sealed partial class SeparateConnection : IHostedService, IClientConnec
     private readonly CancellationTokenSource _stopping = new();
     private readonly ServiceProvider _services;
     private readonly BloomClientOptions _options;
-    private readonly TimeProvider _time;
+    private readonly TimeProvider _time = TimeProvider.System;
     private readonly ILogger _log;
     private readonly bool _waitsForNode;
     private volatile string? _whyUnconnected = "the client has not connected yet";
@@ -30,7 +30,7 @@ internal sealed partial class SeparateConnection : IHostedService, IClientConnec
     public SeparateConnection(IServiceProvider host, IServiceCollection own, bool waitsForNode)
     {
         var options = host.GetRequiredService<IOptions<BloomClientOptions>>();
-        (_options, _time, _waitsForNode) = (options.Value, host.GetRequiredService<TimeProvider>(), waitsForNode);
+        (_options, _waitsForNode) = (options.Value, waitsForNode);
         _log = host.GetRequiredService<ILogger<SeparateConnection>>();
         own.AddSingleton(options).AddSingleton(_time).AddMetrics();
         own.AddSingleton<ILoggerFactory>(_ => new PrefixedLogs(host.GetRequiredService<ILoggerFactory>()));
@@ -41,11 +41,15 @@ internal sealed partial class SeparateConnection : IHostedService, IClientConnec
 
     public IServiceProvider Services => _services;
 
+    /// <summary>Returns false if the application's own client is shared. This one then only lends its settings.</summary>
+    public required Func<bool> IsNeeded { get; init; }
+
     /// <summary>Returns why the first connection is still missing; null after it. Orleans restores later connections by itself.</summary>
     public string? WhyUnconnected() => _whyUnconnected;
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
+        if (!IsNeeded()) return Task.CompletedTask;
         if (!_waitsForNode) return Connect(cancellationToken);
         _connecting = ConnectInBackground(_stopping.Token);
         return Task.CompletedTask;

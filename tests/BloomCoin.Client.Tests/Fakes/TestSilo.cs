@@ -26,7 +26,9 @@ internal sealed class TestSilo : IAsyncDisposable
     /// <param name="cluster">The cluster id.</param>
     /// <param name="clientPort">The client port, for example that of a stopped silo; a free one by default.</param>
     /// <param name="without">The class of a grain that it does not host.</param>
-    public static async Task<TestSilo> Start(FakeNode node, string cluster = "bloomcoin", int? clientPort = null, Type? without = null)
+    /// <param name="adjust">Changes the silo.</param>
+    public static async Task<TestSilo> Start(
+        FakeNode node, string cluster = "bloomcoin", int? clientPort = null, Type? without = null, Action<ISiloBuilder>? adjust = null)
     {
         var (siloPort, gatewayPort) = (ReservedPorts.Take(), clientPort ?? ReservedPorts.Take());
         var builder = Host.CreateEmptyApplicationBuilder(new() { DisableDefaults = true });
@@ -35,6 +37,7 @@ internal sealed class TestSilo : IAsyncDisposable
         {
             silo.UseLocalhostClustering(siloPort, gatewayPort, serviceId: "bloomcoin", clusterId: cluster);
             if (without is not null) silo.Services.PostConfigure<GrainTypeOptions>(grains => grains.Classes.Remove(without));
+            adjust?.Invoke(silo);
         });
         var host = builder.Build();
         await host.StartAsync();

@@ -3,6 +3,7 @@ using BloomCoin.Client.Tests.Fakes;
 using BloomCoin.Testing.Processes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Client.Tests.Silo;
 
@@ -93,6 +94,42 @@ public sealed class OwnOrleansTests
             builder.Services.AddBloomCoinClient(builder.Configuration);
             return builder.Build();
         }
+    }
+
+    [Fact]
+    public async Task The_retry_filter_of_a_shared_client_decides_after_the_deadline()
+    {
+        var (port, asked) = (ReservedPorts.Take(), 0);
+        var builder = Host.CreateEmptyApplicationBuilder(
+            new() { Args = [$"--Bloom:Client:Gateways=127.0.0.1:{port}", "--Bloom:Client:ConnectTimeout=00:00:01"] });
+        builder.UseOrleansClient(own => own.UseLocalhostClustering(port).UseConnectionRetryFilter((_, _) => Task.FromResult(++asked < 2)));
+        builder.Services.AddBloomCoinClient(builder.Configuration);
+        using var host = builder.Build();
+
+        await Assert.ThrowsAsync<Client.Connection.NodeUnreachableException>(() => host.StartAsync());
+        Assert.Equal(2, asked);
+    }
+
+    [Theory, InlineData(true, false), InlineData(false, false), InlineData(false, true)]
+    public async Task An_application_whose_clock_stands_still_reaches_a_late_node_and_repeats_a_lost_call(bool isInBackground, bool shares)
+    {
+        var (port, calls) = (ReservedPorts.Take(), 0);
+        var builder = Host.CreateEmptyApplicationBuilder(
+            new() { Args = [$"--Bloom:Client:Gateways=127.0.0.1:{port}", "--Bloom:Client:ConnectTimeout=00:02:00"] });
+        builder.Services.AddSingleton<TimeProvider>(new FakeTimeProvider());
+        if (shares) builder.UseOrleansClient(orleans => orleans.UseLocalhostClustering(port));
+        if (isInBackground) builder.Services.AddBloomCoinBackgroundClient(builder.Configuration);
+        else builder.Services.AddBloomCoinClient(builder.Configuration);
+        using var host = builder.Build();
+        var starting = host.StartAsync();
+        var chain = new FakeNode(LinkedBlocks.Build(5));
+        await using var node = await TestSilo.Start(chain, clientPort: port, adjust: silo => silo.AddIncomingGrainCallFilter(call =>
+            call.Grain is IChainGrain && Interlocked.Increment(ref calls) == 1 ? throw new TimeoutException() : call.Invoke()));
+        await starting.WaitAsync(Testing.Eventually.Limit);
+
+        var tip = await host.Services.GetRequiredService<IBloomClient>().Chain.GetTip().WaitAsync(Testing.Eventually.Limit);
+        Assert.Equal(await chain.GetTip(CancellationToken.None), tip);
+        await host.StopAsync().WaitAsync(Testing.Eventually.Limit);
     }
 
     [Fact]
