@@ -29,7 +29,8 @@ namespace BloomCoin.Grains.Chain;
 /// </remarks>
 [OnCompute, KeepAlive, Reentrant]
 internal sealed class ChainGrain
-    : Grain, IChainGrain, IFinalityGrain, IAmendmentGrain, IBlockRequestGrain, IVitalsGrain, IChainFeed, IChainView, IDisposable
+    : Grain, IChainGrain, IFinalityGrain, IAmendmentGrain, IBlockRequestGrain, IVitalsGrain, IChainFeed, IChainView, ILocalWriter,
+        IDisposable
 {
     /// <summary>The time between two attempts to complete the history of addresses.</summary>
     private static readonly TimeSpan HistoryPeriod = TimeSpan.FromSeconds(10);
@@ -62,6 +63,12 @@ internal sealed class ChainGrain
         _replica = new ChainReplica(setup, _host, log);
     }
 
+    ChainTip ILocalWriter.Tip => Writer.Tip;
+
+    ChainEnd ILocalWriter.End => Writer.End;
+
+    uint ILocalWriter.TipTimestamp => Writer.Stored.Best.Timestamp;
+
     private ChainWriter Writer => _replica.Writer;
 
     private Voting? Voting => _replica.Voting;
@@ -93,6 +100,16 @@ internal sealed class ChainGrain
     public Task<AppendReport> AppendGathered(BlockBatch blocks) => Writer.Append(blocks);
 
     public Task<AppendReport> Offer(BlockBatch block, Guid? source) => Writer.Offer(block, source);
+
+    public Task<TimeSpan> GetAge(Hash256 block) => Task.FromResult(Writer.GetAge(block));
+
+    public Task WaitForSlowBlocks() => Writer.WaitForSlowBlocks();
+
+    public Task NoteAccepted(Hash256 block, DateTimeOffset[] accepted)
+    {
+        _flow.NoteAccepted(block, accepted);
+        return Task.CompletedTask;
+    }
 
     public Task<int> FindCondemned(byte[] hashes) => _replica.FindCondemned(hashes);
 
@@ -188,8 +205,7 @@ internal sealed class ChainGrain
             ServiceProvider.GetRequiredService<ChainMetrics>().Show(Writer, () => _replica.Watch.Pace),
             Voting is null ? null : ServiceProvider.GetRequiredService<FinalityMetrics>().Show(Voting),
             ServiceProvider.GetRequiredService<FinalityMetrics>().Show(_activity),
-            ServiceProvider.GetRequiredService<LocalChain>().Writer.Show(() => Writer),
-            ServiceProvider.GetRequiredService<LocalChain>().Flow.Show(() => _flow),
+            ServiceProvider.GetRequiredService<LocalChain>().Writer.Show(() => this),
         ];
     }
 

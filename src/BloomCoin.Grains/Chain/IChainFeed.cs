@@ -25,4 +25,16 @@ internal interface IChainFeed : IGrainWithIntegerKey
     /// <summary>Like <see cref="IChainGrain.Append"/>, for the tens of thousands of blocks that a sync gathers far below the tip.</summary>
     [Alias("append-gathered"), ResponseTimeout("00:03:00")]
     Task<AppendReport> AppendGathered(BlockBatch blocks);
+
+    /// <summary>Returns the time since a block arrived; zero if that is not known. Since 0.9.0, like the following methods.</summary>
+    [Alias("age")]
+    Task<TimeSpan> GetAge(Hash256 block);
+
+    /// <summary>Waits, for up to a second, for blocks that are slow to store.</summary>
+    [Alias("slow-blocks")]
+    Task WaitForSlowBlocks();
+
+    /// <summary>Reports when the pool had accepted the payments of a block.</summary>
+    [Alias("accepted")]
+    Task NoteAccepted(Hash256 block, DateTimeOffset[] accepted);
 }

@@ -4,6 +4,7 @@ using BloomCoin.Grains.Dashboard;
 using BloomCoin.Grains.Events;
 using BloomCoin.Grains.Hosting;
 using BloomCoin.Ledger;
+using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Pool;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Peering;
@@ -20,7 +21,7 @@ namespace BloomCoin.Grains.Chain;
 /// because the mempool decides itself whose turn it is.
 /// </remarks>
 [OnCompute, KeepAlive, Reentrant]
-internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoolView, IMempoolHost, IDisposable
+internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoolView, IMempoolHost, ILocalPool, IDisposable
 {
     /// <summary>The longest wait for work. It bounds the delay after a lost notification, and that of a deactivation.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
@@ -29,6 +30,7 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
     private readonly FinalTraces _finalTraces;
     private readonly WriterFence _fence;
     private readonly LocalChain _local;
+    private readonly ChainLink _chain;
     private readonly GatewayClient _gateways;
     private readonly EventPublisher _events;
     private readonly SiloConditions _conditions;
@@ -51,14 +53,15 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
     {
         (_fence, _local, _gateways, _events, _conditions, _time) = (fence, local, gateways, events, conditions, time);
         (_upkeep, _blockTime, _stopping) = (limits.Upkeep, network.BlockTime, silo.ApplicationStopping);
+        _chain = new ChainLink(local, GrainFactory, time);
         _mempool = new Mempool(this, store, fence, coins, chain, signatures, verified, network, limits, metrics, time, random, log)
         {
-            OnConfirmed = (block, accepted) => local.Flow.Value?.NoteAccepted(block, accepted),
+            OnConfirmed = _chain.NoteAccepted,
         };
         _finalTraces = new FinalTraces(_mempool.Traces, GrainFactory, log);
     }
 
-    private IChainGrain Chain => field ??= GrainFactory.GetGrain<IChainGrain>(0);
+    bool ILocalPool.HasPayments => _mempool.HasPayments;
 
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
@@ -67,7 +70,7 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
         // The timer's first tick loads the stored transactions, which can take longer than an activation may.
         this.RegisterGrainTimer(_mempool.Upkeep, new GrainTimerCreationOptions(TimeSpan.Zero, _upkeep) { KeepAlive = true });
         this.RegisterGrainTimer(_mempool.Retry, new GrainTimerCreationOptions(_blockTime, _blockTime));
-        (_shown, _shared) = (_mempool.ShowMetrics(), _local.Mempool.Show(() => _mempool));
+        (_shown, _shared) = (_mempool.ShowMetrics(), _local.Mempool.Show(() => this));
     }
 
     public override Task OnDeactivateAsync(DeactivationReason reason, CancellationToken cancellationToken)
@@ -109,7 +112,7 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
     public async Task OnTip()
     {
         WakeMiners();
-        await _mempool.FollowTip(readsStore: _local.Writer.Value is null);
+        await _mempool.FollowTip(readsStore: !_chain.IsLocal);
         _finalTraces.Wake(_stopping);
     }
 
@@ -122,16 +125,17 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
 
-        var (version, end) = (_version, _local.End ?? await Chain.GetEnd());
-        return new MiningWork(version, end, _hasPayments) { TipAge = _local.Writer.Value?.GetAge(end.Tip.Hash) ?? TimeSpan.Zero };
+        var (version, end) = (_version, await _chain.GetEnd());
+        return new MiningWork(version, end, _hasPayments) { TipAge = await _chain.GetAge(end.Tip.Hash) };
     }
 
     async Task<MempoolSummary> IMempoolView.GetState() => MempoolSummary.Of(await List(MempoolSummary.Listed));
 
-    // Without a writer on this silo, it asks the grain: a cached tip could lack the block that a client has just added.
-    async ValueTask<ChainTip> IMempoolHost.ReadTip() => _local.Writer.Value?.Tip ?? await Chain.GetTip();
+    void ILocalPool.Enqueue(TipChange change) => _mempool.Enqueue(change);
 
-    Task IMempoolHost.WaitForSlowBlocks() => _local.Writer.Value?.WaitForSlowBlocks() ?? Task.CompletedTask;
+    ValueTask<ChainTip> IMempoolHost.ReadTip() => _chain.GetTip();
+
+    Task IMempoolHost.WaitForSlowBlocks() => _chain.WaitForSlowBlocks();
 
     void IMempoolHost.Announce(TransactionNews news) => _gateways.PushTransactions(news);
 

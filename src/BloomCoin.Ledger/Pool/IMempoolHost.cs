@@ -9,7 +9,7 @@ internal interface IMempoolHost
     /// <summary>Returns the tip of the chain's writer.</summary>
     ValueTask<ChainTip> ReadTip();
 
-    /// <summary>Waits briefly while a block is slow in this process. New payments would take the processor from that block.</summary>
+    /// <summary>Waits briefly while a block is slow. New payments would take the processor or the database from it. Never fails.</summary>
     Task WaitForSlowBlocks();
 
     /// <summary>Announces transactions to peers.</summary>

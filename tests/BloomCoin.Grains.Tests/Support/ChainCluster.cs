@@ -142,8 +142,7 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
     public async Task<IServiceProvider> AddGateway(IncomingGrainCallFilterDelegate? filter = null)
     {
         _nextRoles.Enqueue(SiloRoles.Gateway);
-        _nextFilter = filter;
-        return (await Add()).ServiceProvider;
+        return (await Add(filter: filter)).ServiceProvider;
     }
 
     /// <summary>Stops the silo and starts another on the same store.</summary>
@@ -173,6 +172,9 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
     /// <inheritdoc cref="FailingStore.Before"/>
     public void BeforeStoreCall(string method, Func<Task> before) => _store.Before[method] = before;
 
+    /// <inheritdoc cref="FailingStore.Held"/>
+    public void HoldBlocks(Task until) => _store.Held = until;
+
     /// <summary>Returns the silo of the sync, and places the sockets of new peers on another one.</summary>
     public async Task<SiloAddress> SeparateSyncFromSockets()
     {
@@ -189,10 +191,10 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
     /// <summary>The live silos.</summary>
     public IEnumerable<InProcessSiloHandle> Silos => _silos.Silos.Where(silo => silo.IsActive);
 
-    /// <summary>Starts another silo, which may have a sealer's key.</summary>
-    public async Task<InProcessSiloHandle> Add(PrivateKey? key = null)
+    /// <summary>Starts another silo, which may have a sealer's key, and a filter of the calls that it receives.</summary>
+    public async Task<InProcessSiloHandle> Add(PrivateKey? key = null, IncomingGrainCallFilterDelegate? filter = null)
     {
-        _nextKey = key;
+        (_nextKey, _nextFilter) = (key, filter);
         var added = await _silos.StartAdditionalSiloAsync();
         await AwaitAcquaintance();
         return added;
