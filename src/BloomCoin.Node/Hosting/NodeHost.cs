@@ -1,27 +1,17 @@
 using System.Data.Common;
-using System.Net;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using BloomCoin.Chain;
-using BloomCoin.Client;
 using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
-using BloomCoin.Grains.Chain;
-using BloomCoin.Grains.Peers;
-using BloomCoin.Ledger.Restore;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Configuration;
 using BloomCoin.Peering;
-using BloomCoin.Web;
-using BloomCoin.Web.Access;
-using BloomCoin.Web.Api;
-using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Orleans.Runtime.MembershipService;
 
 namespace BloomCoin.Node.Hosting;
 
-/// <summary>Composes a node from its configuration, storage, silo, gateway and HTTP server.</summary>
+/// <summary>Checks the configuration, opens the storage, and starts the node that <see cref="NodeComposition"/> builds.</summary>
 internal sealed class NodeHost : IAsyncDisposable
 {
     private readonly ChainStorage _storage;
@@ -109,8 +99,7 @@ internal sealed class NodeHost : IAsyncDisposable
 
             var check = await NodeStorage.CheckRestored(configuration, storage, parameters);
             var previous = await SiloMembership.NewestGeneration(storage.Orleans, cluster, CancellationToken.None);
-            var application = Compose(
-                configuration, node.Roles, cluster, previous, tls, gateway, http, parameters, storage, check, plan, key, adjust);
+            var application = new NodeComposition(configuration, parameters, storage, check, plan, key).Build(previous, tls, adjust);
             LogTls(application.Logger, cluster, tls);
             if (mining.KeyFile is not null && plan.Settings.Key is not null && ClientAccess.BypassesTokens(cluster, http))
                 application.Logger.ClientsMayOperate(cluster.ClientPort);
@@ -137,119 +126,10 @@ internal sealed class NodeHost : IAsyncDisposable
         }
     }
 
-    private static WebApplication Compose(
-        IConfiguration configuration, SiloRoles roles, ClusterOptions cluster, int previousGeneration, TlsIdentity? tls, GatewayOptions gateway, HttpOptions http,
-        ChainParameters parameters, ChainStorage storage, RestoreCheck? restored, MiningPlan mining,
-        NodeKey key, Action<IServiceCollection>? adjust)
-    {
-        var builder = WebApplication.CreateSlimBuilder(new WebApplicationOptions
-        {
-            EnvironmentName = NodeConfiguration.Environment,
-
-            // By default the host reads settings in the working directory, and watches every folder below it for changes, the database included.
-            ContentRootPath = AppContext.BaseDirectory,
-            Args = ["--hostBuilder:reloadConfigOnChange=false"],
-        });
-        builder.Configuration.Sources.Clear();
-        builder.Configuration.AddConfiguration(configuration);
-        builder.Logging.AddBloomConsole(configuration.Bind<LoggingOptions>(LoggingOptions.Section));
-        OrleansLog.AddTo(builder.Services);
-        builder.WebHost.ConfigureKestrel(kestrel =>
-        {
-            kestrel.Listen(EndpointAttribute.Parse(http.Listen));
-            if (http.Entrance is { } entrance) kestrel.ListenAsEntrance(EndpointAttribute.Parse(entrance));
-        });
-        builder.Services.AddSingleton<IHostLifetime, Signals>();
-        builder.Services.AddSingleton(TimeProvider.System);
-        builder.Services.Configure<GatewayOptions>(configuration.GetSection(GatewayOptions.Section));
-        builder.Services.Configure<GossipOptions>(configuration.GetSection(GossipOptions.Section));
-        builder.AddBloomTelemetry(configuration.Bind<TelemetryOptions>(TelemetryOptions.Section), parameters, roles, cluster.SiloName);
-        if (gateway.AllowPrivateAddresses is { } allowPrivate) builder.Services.AddSingleton(new AddressBookSettings(allowPrivate));
-        builder.UseOrleans(silo =>
-        {
-            var shared = SharedSettings.In(configuration, parameters, key.Key?.Address);
-            SiloSetup.Configure(silo, roles, cluster, previousGeneration, tls, parameters, storage, mining.Settings.Key?.Address, shared);
-            ClientAccess.Configure(silo, cluster, http);
-            if (http.Dashboard || storage.DataDirectory is null)
-                SiloSetup.AddDashboard(silo, timesCalls: http.Dashboard, showsLog: builder.Environment.IsDevelopment());
-        });
-
-        // What calls grains is registered after the silo, so that it starts later and stops earlier.
-        builder.Services.AddSingleton<SyncLag>().AddHealthChecks()
-            .AddCheck<ReadyCheck>("ready", tags: [NodeHealth.Transient], timeout: ReadyCheck.Timeout)
-            .AddCheck<ConditionsCheck>("conditions")
-            .AddCheck<SyncLag>("sync", tags: [NodeHealth.Transient]).AddCheck<LiveCheck>(LiveCheck.Name);
-        builder.Services.AddBloomCoinSiloClient();
-        builder.Services.AddSingleton(storage.State).AddSingleton(configuration.Bind<StorageOptions>(StorageOptions.Section))
-            .AddHostedService<DatabaseWatch>();
-        if (restored is not null) builder.Services.AddSingleton(restored).AddHostedService<RestoreWatch>();
-        StoreCalls? calls = null;
-        var (local, link) = (new LocalChain(), new DashboardLink(http));
-        builder.Services.AddSingleton(local).AddSingleton(link).AddBloomCoinWeb(new WebSettings(
-            IPAddress.IsLoopback(EndpointAttribute.Parse(http.Listen).Address), http.Token,
-            [.. http.TrustedProxies.Select(proxy => NetworkListAttribute.Parse(proxy))], http.Dashboard, http.RequestsPerSecond)
-        {
-            CopyDatabase = storage.DataDirectory is { } folder ? () => SqliteBackup.Copy(folder, damage => calls!.Damage = damage) : null,
-            DashboardLinkToken = link.Token,
-            Tokens = [.. http.Tokens.Select(token => new NamedToken(token.Key, token.Value.Token!, token.Value.Rights!.Value))],
-            MaxStreams = http.MaxStreams,
-            MaxStreamsPerAddress = http.MaxStreamsPerAddress,
-            IsClosed = () => !http.Public && parameters.Definition?.Members is not null,
-            ReadLocalEnd = () => local.End,
-            ReadCheckedHeight = () => restored?.CheckedHeight,
-        });
-        builder.Services.AddSingleton(mining).AddSingleton(mining.Settings).AddSingleton(key);
-        if (roles.HasFlag(SiloRoles.Compute)) builder.Services.AddHostedService<MinerHost>();
-        if (parameters != ChainParameters.Mainnet && parameters != ChainParameters.Devnet)
-        {
-            var file = configuration.Bind<NodeOptions>(NodeOptions.Section).Network;
-            builder.Services.AddHostedService(services => ActivatorUtilities.CreateInstance<DefinitionWatch>(services, file));
-        }
-
-        adjust?.Invoke(builder.Services);
-        var application = builder.Build();
-        calls = application.Services.GetRequiredService<StoreMetrics>().Calls;
-        application.MapHealthChecks("/health/live", new() { Predicate = check => check.Name == LiveCheck.Name }).AllowAnonymous();
-        application.MapHealthChecks("/health/ready", new HealthCheckOptions { ResponseWriter = ReadyCheck.WriteReason }).AllowAnonymous();
-        application.MapBloomMetrics();
-        application.MapBloomCoinWeb();
-        return application;
-    }
-
     /// <summary>Logs how the silo's ports are protected.</summary>
     private static void LogTls(ILogger log, ClusterOptions cluster, TlsIdentity? tls)
     {
         if (tls is not null) log.TlsEnabled(tls.Certificate.Subject, tls.Expires);
         else if (cluster.AdvertisedAddress is not null) log.TlsDisabled(cluster.SiloPort, cluster.ClientPort, ClusterOptions.TlsSection);
-    }
-
-    /// <summary>
-    /// Stops the node gracefully on SIGINT, SIGTERM or SIGQUIT. A signal during the start takes effect when the node has started, because the
-    /// framework's own lifetime would cancel the start: this prints stack traces and leaves a silo that the others must first declare dead. A second
-    /// signal during the start terminates the process at once.
-    /// </summary>
-    /// <remarks>SIGHUP counts too. Under nohup it stays ignored, because .NET installs no handler for a signal that is.</remarks>
-    private sealed class Signals(IHostApplicationLifetime lifetime) : IHostLifetime, IDisposable
-    {
-        private readonly List<PosixSignalRegistration> _registered = [];
-        private bool _isRequested;
-
-        public Task WaitForStartAsync(CancellationToken cancellationToken)
-        {
-            foreach (var signal in (PosixSignal[])[PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGQUIT, PosixSignal.SIGHUP])
-                _registered.Add(PosixSignalRegistration.Create(signal, Stop));
-            return Task.CompletedTask;
-        }
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public void Dispose() => _registered.ForEach(registration => registration.Dispose());
-
-        private void Stop(PosixSignalContext context)
-        {
-            context.Cancel = !_isRequested || lifetime.ApplicationStarted.IsCancellationRequested;
-            _isRequested = true;
-            lifetime.ApplicationStarted.Register(lifetime.StopApplication);   // runs immediately if the node has started
-        }
     }
 }
