@@ -153,6 +153,7 @@ internal sealed class HeaderScouts(SyncCandidates candidates, Func<SyncCandidate
     {
         if (_scouts.TrueForAll(scout => scout.Age >= AskAnotherAfter) && candidates.Next(height, Busy(followed)) is { } next)
         {
+            candidates.NoteWaiting(height, Busy(followed));
             if (_scouts.Count == MaxAtOnce && _scouts.Find(scout => scout.Age >= ReplaceAfter) is { } longest)
                 Drop(longest, HeaderStep.Pause("other peers are waiting to be asked", ReplaceAfter));
             if (_scouts.Count < MaxAtOnce)

@@ -147,9 +147,8 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
     /// <param name="busy">The peers with a request in flight, which are skipped.</param>
     public SyncCandidate? Next(int height, IReadOnlyCollection<SyncCandidate> busy)
     {
-        var (askable, now) = (Askable(height).Where(candidate => !busy.Contains(candidate)).ToList(), time.GetTimestamp());
-        foreach (var candidate in askable.Where(candidate => candidate.Peer.IsChosen)) _waitsSince.TryAdd(candidate, now);
-        return askable.OrderBy(candidate => candidate.IsAvoided)
+        var now = time.GetTimestamp();
+        return Askable(height).Except(busy).OrderBy(candidate => candidate.IsAvoided)
             .ThenBy(OverdueSince)
             .ThenByDescending(candidate => candidate.Peer.IsTrusted)
             .ThenBy(candidate => candidate.Failures)
@@ -161,6 +160,13 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
 
         long OverdueSince(SyncCandidate candidate) =>
             _waitsSince.TryGetValue(candidate, out var since) && time.GetElapsedTime(since, now) >= LongestWait ? since : now;
+    }
+
+    /// <summary>Starts the <see cref="LongestWait"/> of the chosen peers that could be asked now, unless it has begun.</summary>
+    public void NoteWaiting(int height, IReadOnlyCollection<SyncCandidate> busy)
+    {
+        var now = time.GetTimestamp();
+        foreach (var candidate in Askable(height).Except(busy).Where(one => one.Peer.IsChosen)) _waitsSince.TryAdd(candidate, now);
     }
 
     /// <summary>Records that a peer is asked for its headers.</summary>

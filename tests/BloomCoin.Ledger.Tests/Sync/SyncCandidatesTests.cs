@@ -121,7 +121,9 @@ public sealed class SyncCandidatesTests
         var (sealer, other) = (Peer(uint.MaxValue) with { IsTrusted = true, IsChosen = true }, Peer(5) with { IsChosen = isChosen });
         Report(sealer, other);
         _candidates.Begin(_candidates.Next(5, [])!);
-        Assert.Equal(sealer, Next(5));
+        _time.Advance(SyncCandidates.LongestWait);
+        Assert.Equal(sealer, Next(5));   // the question alone starts no wait
+        _candidates.NoteWaiting(5, []);
 
         _candidates.Begin(Candidate(uint.MaxValue));
         _time.Advance(SyncCandidates.LongestWait);
