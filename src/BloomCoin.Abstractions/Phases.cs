@@ -26,6 +26,9 @@ public sealed record PhaseBatch([property: Id(0)] int Height, [property: Id(1)] 
 
     /// <summary>The contribution at <paramref name="index"/>.</summary>
     public PhaseContribution this[int index] => new(Blob.AsSpan(index * PhaseContribution.Size, PhaseContribution.Size));
+
+    /// <summary>Creates the message for a height's grain. It only counts the new contributions, so its indexer must not be used.</summary>
+    internal static PhaseBatch OfSum(int height, int added, PhaseSum sum) => new(height, added, []) { Sum = sum };
 }
 
 /// <summary>The partial merge of the trusted peers of one silo for one height. It replaces the silo's previous one.</summary>
@@ -78,6 +81,9 @@ public readonly ref struct PhaseContribution
     /// <summary>Bytes of the phases.</summary>
     public const int PhasesLength = Oscillators.Count * sizeof(ushort);   // 126
 
+    /// <summary>The <see cref="Network"/> of trusted peers and of this node's miners.</summary>
+    internal const ulong Trusted = 0;
+
     private const int NetworkOffset = sizeof(ulong);
     private const int CoherenceOffset = NetworkOffset + sizeof(ulong);
     private const int PhasesOffset = CoherenceOffset + sizeof(float);
@@ -97,6 +103,9 @@ public readonly ref struct PhaseContribution
 
     /// <summary>The network prefix of an untrusted peer, whose phases are not merged; 0 for a trusted peer or a miner of this node.</summary>
     public ulong Network => BinaryPrimitives.ReadUInt64LittleEndian(_bytes[NetworkOffset..]);
+
+    /// <summary>Whether the phases are merged. Those of other peers are only shown.</summary>
+    internal bool IsTrusted => Network == Trusted;
 
     /// <summary>The order parameter that the peer claims for its phases. After verification it is the weight of the contribution.</summary>
     public float Coherence => BinaryPrimitives.ReadSingleLittleEndian(_bytes[CoherenceOffset..]);
@@ -201,7 +210,7 @@ public sealed record PhaseContributor(
     public string? Gateway { get; init; }
 
     /// <summary>True for a miner of this node and for a trusted peer. Only their phases are merged.</summary>
-    public bool IsTrusted => Network == 0;
+    public bool IsTrusted => Network == PhaseContribution.Trusted;
 }
 
 /// <summary>

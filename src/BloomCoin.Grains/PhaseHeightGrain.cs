@@ -71,7 +71,7 @@ internal sealed class PhaseHeightGrain : Grain, IPhaseHeightGrain, IPhaseHeightV
     public Task<MergedPhases> ContributeOwn(string miner, float coherence, byte[] phases)
     {
         Span<byte> contribution = stackalloc byte[PhaseContribution.Size];
-        PhaseContribution.Write(contribution, PhaseContribution.PeerOf(miner), network: 0, coherence, phases);
+        PhaseContribution.Write(contribution, PhaseContribution.PeerOf(miner), PhaseContribution.Trusted, coherence, phases);
         _contributions.Put(new PhaseContribution(contribution), miner);
         return Task.FromResult(MergeAndPublish(isOwn: true)!);   // it contains at least this contribution
     }
@@ -93,8 +93,8 @@ internal sealed class PhaseHeightGrain : Grain, IPhaseHeightGrain, IPhaseHeightV
     /// <summary>Merges the sums of the gateways with the phases of this node's miners. Returns no merge if nobody contributes.</summary>
     private (MergedPhases? Merged, double Weight) Merge()
     {
-        var own = _contributions.Merge(Height);
         var (sums, count) = _contributions.Merge();
+        var own = count == 0 ? null : MergedPhases.Of(Height, count, sums);
         count += _sums.AddTo(sums);
         return (count == 0 ? null : MergedPhases.Of(Height, count, sums) with { Own = own }, sums.Weight);
     }

@@ -1,6 +1,5 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Ledger.Sealing;
-using BloomCoin.Peering.Admission;
 using BloomCoin.Phases;
 using Microsoft.Extensions.Hosting;
 
@@ -59,7 +58,7 @@ internal sealed class SiloPhases(IGrainFactory grains, ILocalSiloDetails silo, T
     {
         for (var i = 0; i < valid.Count; i++)
         {
-            if (valid[i].Network == NetworkGroup.None) return null;
+            if (valid[i].IsTrusted) return null;
         }
 
         lock (_lock)
@@ -166,6 +165,6 @@ internal sealed record PhaseSnapshot(SiloAddress Silo, long Sequence, int Height
     public PhaseBatch Sum(CircularMerge merge)
     {
         using (Rows) Rows.MergeInto(merge);
-        return new PhaseBatch(Height, Added, []) { Sum = PhaseSum.Of(Silo, Sequence, Rows.Contributors, merge) };
+        return PhaseBatch.OfSum(Height, Added, PhaseSum.Of(Silo, Sequence, Rows.Contributors, merge));
     }
 }
