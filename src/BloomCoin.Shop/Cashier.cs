@@ -40,7 +40,7 @@ internal sealed class Cashier(BloomWallet wallet, Orders orders)
             }
             catch (NodeException failure)
             {
-                // The follower outlasts an outage by itself, but throws if the node does not answer at first.
+                // The follower outlasts an outage and tells OnNote of it, but throws if the node does not answer at first.
                 Console.WriteLine(failure.Message);
                 await Task.Delay(RetryPause, TimeProvider.System, stop);
             }

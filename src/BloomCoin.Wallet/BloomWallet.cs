@@ -26,13 +26,22 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
 
     /// <summary>Creates a wallet that uses the HTTP API of a node.</summary>
     public BloomWallet(NodeApi node, PrivateKey key, IPaymentJournal journal)
-        : this(new HttpWalletNode(node), key, journal) => Time = node.Time;
+        : this(new HttpWalletNode(node), key, journal) => (Time, OnNote) = (node.Reader.Time, node.OnNote);
 
     /// <summary>The clock for pauses and time limits.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     /// <summary>Receives a line whenever a payment has to wait, joins coins or is made again, and if the journal may be lost.</summary>
-    public Action<string>? OnNote { get; init; }
+    /// <remarks>Over HTTP, it also receives the lines of <see cref="NodeApi.OnNote"/>, which is its default.</remarks>
+    public Action<string>? OnNote
+    {
+        get;
+        init
+        {
+            field = value;
+            if (value is not null) (node as HttpWalletNode)?.SendNotesTo(value);
+        }
+    }
 
     /// <inheritdoc cref="Pay(string, WalletOrder, CancellationToken)"/>
     public Task<Payout> Pay(string id, Payee payee, CancellationToken cancellation = default) =>
@@ -98,7 +107,10 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
         ?? throw PaymentRecord.Damaged(id);
 
     /// <summary>Returns what happens to the payments to the key's address, each with its payer, and waits for more.</summary>
-    /// <remarks>After a lost connection it continues where it was. Nothing is missed, but an event can come twice.</remarks>
+    /// <remarks>
+    /// After a lost connection it continues where it was, and over HTTP tells <see cref="OnNote"/> why. Nothing is missed, but an event
+    /// can come twice.
+    /// </remarks>
     /// <param name="after">The position of the last event; "0" for the first payment of all; null for those that are not final yet.</param>
     /// <param name="cancellation">Ends the enumeration.</param>
     /// <exception cref="NodeException">The node does not answer at first, or its chain does not have the position.</exception>

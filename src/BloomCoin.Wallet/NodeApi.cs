@@ -1,38 +1,25 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using BloomCoin.Chain;
+using BloomCoin.Wallet.Reading;
 
 namespace BloomCoin.Wallet;
 
 /// <summary>The HTTP API of a node (docs/http.md). Every failure is a <see cref="NodeException"/>.</summary>
-/// <remarks>Requests that exceed the node's rate limit wait and are sent again.</remarks>
+/// <remarks>docs/payments.md has the time limits, and says which requests are repeated or follow a redirect.</remarks>
 public sealed class NodeApi : IDisposable
 {
     /// <summary>The environment variable with the node's token. It is no option, because other users of a machine can read command lines.</summary>
     public const string TokenVariable = "BLOOM_TOKEN";
 
-    /// <summary>The header of a node that is not current.</summary>
-    internal const string BehindHeader = "Bloom-Behind";
-
-    private const string Prefix = "api/v1/", Binary = "application/octet-stream", SymbolHeader = "Bloom-Symbol";
-
-    private const int MaxAttempts = 30;
-
-    /// <summary>How long to wait for an answer to begin, and then for its end. The node itself limits most requests to 10 s.</summary>
-    private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(15);
+    /// <summary>How many bytes of a body get one more second, for a slow link and for the node to verify blocks.</summary>
+    private const int BytesPerSecond = 10_000;
 
     /// <summary>How long to wait for an answer of a node that is one of several.</summary>
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
-
-    private readonly Uri _node;
-    private readonly bool _hasToken;
-    private readonly TimeProvider _time;
-    private readonly HttpClient _http;
 
     /// <summary>Connects with the token in the environment variable BLOOM_TOKEN, if there is one.</summary>
     /// <param name="node">The address, such as http://127.0.0.1:8080/.</param>
@@ -44,7 +31,7 @@ public sealed class NodeApi : IDisposable
     /// <inheritdoc cref="NodeApi(Uri, string, TimeProvider, HttpMessageHandler)"/>
     /// <remarks>A proxy in the environment is used for other machines only. Finding it would also cost time.</remarks>
     public NodeApi(Uri node, string? token, TimeProvider time)
-        : this(node, token, time, new SocketsHttpHandler { UseProxy = !node.IsLoopback, ConnectTimeout = AnswerTimeout })
+        : this(node, token, time, CreateHandler(node))
     {
     }
 
@@ -56,34 +43,46 @@ public sealed class NodeApi : IDisposable
     /// </param>
     public NodeApi(Uri node, string? token, TimeProvider time, HttpMessageHandler handler)
     {
-        (_node, _hasToken, _time) = (node.AbsolutePath.EndsWith('/') ? node : new Uri($"{node}/"), token is not null, time);
-        _http = new HttpClient(handler) { BaseAddress = new Uri(_node, Prefix), Timeout = Timeout.InfiniteTimeSpan };
-        if (token is not null) _http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", token);
+        var http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
+        Reader = new NodeReader(http, node.AbsolutePath.EndsWith('/') ? node : new Uri($"{node}/"), time)
+        {
+            Token = token is null ? null : new AuthenticationHeaderValue("Bearer", token),
+        };
     }
 
+    private NodeApi(NodeReader reader) => Reader = reader;
+
     /// <summary>Receives the symbol of the network's coins with each answer of a network that has one of its own.</summary>
-    public Action<string>? OnSymbol { get; init; }
+    public Action<string>? OnSymbol { get => Reader.OnSymbol; init => Reader = Reader with { OnSymbol = value }; }
+
+    /// <summary>Receives a line whenever a request is repeated, a stream is lost or back, or the node has another address.</summary>
+    public Action<string>? OnNote { get => Reader.OnNote; init => Reader = Reader with { OnNote = value }; }
 
     /// <summary>Whether a follower of payments waits for a node that is down at the start, as it does during later outages.</summary>
     public bool WaitsForNode { get; init; }
 
     /// <summary>The blocks that the node knew that it lacked at its last answer; 0 unless it is catching up.</summary>
-    public int BlocksBehind { get; private set; }
+    public int BlocksBehind => Reader.Lag.Blocks;
 
-    /// <summary>Why the node's last answer, or its open stream of payments, may be out of date; null if the node is current.</summary>
-    public string? WhyNotCurrent { get; internal set; }
+    /// <summary>Why the node's last answer, or its stream of payments, may be out of date; null if the node is current.</summary>
+    /// <remarks>While a follower of payments reconnects, this is the last failure.</remarks>
+    public string? WhyNotCurrent => Reader.Lag.Reason;
 
     /// <summary>The address of the node.</summary>
-    public Uri Address => _node;
+    public Uri Address => Reader.Node;
 
-    internal TimeProvider Time => _time;
+    /// <inheritdoc cref="NodeReader.LimitTime"/>
+    internal TimeProvider LimitTime { get => Reader.LimitTime; init => Reader = Reader with { LimitTime = value }; }
+
+    internal NodeReader Reader { get; private init; }
 
     /// <summary>Returns whether the node answers soon.</summary>
     public async Task<bool> Answers(CancellationToken cancellation)
     {
         try
         {
-            using var answer = await Send(HttpMethod.Get, "tip", null, ProbeTimeout, cancellation);
+            var tip = new NodeRequest("tip", AnswerType.Json) { Timeout = ProbeTimeout };
+            await (Reader with { WaitsIfUnavailable = false }).Read(tip, ApiJson.Default.TipFacts, cancellation);
             return true;
         }
         catch (NodeException)
@@ -93,11 +92,8 @@ public sealed class NodeApi : IDisposable
     }
 
     /// <summary>Returns the answer of a route, such as "tip", or of the <c>next</c> path of a page.</summary>
-    public async Task<T> Get<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellation)
-    {
-        using var answer = await Send(HttpMethod.Get, path, null, AnswerTimeout, cancellation);
-        return await Read(answer, type, cancellation);
-    }
+    public Task<T> Get<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellation) =>
+        Reader.Read(new NodeRequest(path, AnswerType.Json), type, cancellation);
 
     /// <summary>Returns the answer of a route; null if the item does not exist.</summary>
     public async Task<T?> Find<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellation)
@@ -123,34 +119,46 @@ public sealed class NodeApi : IDisposable
         for (var at = path; at is not null;)
         {
             var page = await Get(at, type, cancellation);
+            if (page is ApiRecord && type.Properties.FirstOrDefault(member => member.Name == "next")?.Get?.Invoke(page) is string named
+                && named == at)
+                throw new NodeException($"{Address} repeats a page of a list: a proxy or cache ignores the query");
             yield return page;
             at = next(page);
         }
     }
 
     /// <summary>Returns the body of an answer with bytes. Disposing it closes the connection.</summary>
-    public Task<Stream> Open(string path, CancellationToken cancellation) => Open(path, AnswerTimeout, cancellation);
+    /// <remarks>
+    /// A read throws an <see cref="IOException"/> if the connection is lost or silent for 30 s. Check that the content is whole, because
+    /// a proxy can end it early without an error.
+    /// </remarks>
+    public Task<Stream> Open(string path, CancellationToken cancellation) => Open(path, NodeReader.AnswerTimeout, cancellation);
 
     /// <summary>Returns the body of an answer that may take a while to begin.</summary>
     public async Task<Stream> Open(string path, TimeSpan timeout, CancellationToken cancellation)
     {
-        var answer = await Send(HttpMethod.Get, path, null, timeout, cancellation);
-        return await answer.Content.ReadAsStreamAsync(cancellation);
+        var body = await Reader.Open(new NodeRequest(path, AnswerType.Of(path)) { Timeout = timeout }, cancellation);
+        body.FailsAsStream = true;
+        return body;
     }
 
-    public async Task<TAnswer> Post<TBody, TAnswer>(
+    public Task<TAnswer> Post<TBody, TAnswer>(
         string path, TBody body, JsonTypeInfo<TBody> bodyType, JsonTypeInfo<TAnswer> answerType, CancellationToken cancellation)
     {
-        using var answer = await Send(HttpMethod.Post, path, () => JsonContent.Create(body, bodyType), AnswerTimeout, cancellation);
-        return await Read(answer, answerType, cancellation);
+        var request = new NodeRequest(path, AnswerType.Json) { Method = HttpMethod.Post, Body = () => JsonContent.Create(body, bodyType) };
+        return Reader.Read(request, answerType, cancellation);
     }
 
-    /// <summary>Sends bytes. There is no time limit, because the node may need long for large blocks.</summary>
-    public async Task<T> Post<T>(string path, ReadOnlyMemory<byte> body, JsonTypeInfo<T> type, CancellationToken cancellation)
+    /// <summary>Sends bytes. The answer may take 30 s, and 100 s more for each megabyte.</summary>
+    public Task<T> Post<T>(string path, ReadOnlyMemory<byte> body, JsonTypeInfo<T> type, CancellationToken cancellation)
     {
-        using var answer = await Send(
-            HttpMethod.Post, path, () => new ReadOnlyMemoryContent(body) { Headers = { ContentType = new MediaTypeHeaderValue(Binary) } }, Timeout.InfiniteTimeSpan, cancellation);
-        return await Read(answer, type, cancellation);
+        var request = new NodeRequest(path, AnswerType.Json)
+        {
+            Method = HttpMethod.Post,
+            Body = () => new ReadOnlyMemoryContent(body) { Headers = { ContentType = new MediaTypeHeaderValue(AnswerType.Binary) } },
+            Timeout = (2 * NodeReader.AnswerTimeout) + TimeSpan.FromSeconds(body.Length / BytesPerSecond),
+        };
+        return Reader.Read(request, type, cancellation);
     }
 
     /// <summary>Submits a signed transaction. Submitting it again is harmless.</summary>
@@ -163,112 +171,26 @@ public sealed class NodeApi : IDisposable
         Hash256 address, string? after = null, CancellationToken cancellation = default) =>
         new HttpWalletNode(this).Follow(address, after, cancellation);
 
-    public async Task Delete(string path, CancellationToken cancellation) =>
-        (await Send(HttpMethod.Delete, path, null, AnswerTimeout, cancellation)).Dispose();
-
-    public async Task<T> Delete<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellation)
+    public async Task Delete(string path, CancellationToken cancellation)
     {
-        using var answer = await Send(HttpMethod.Delete, path, null, AnswerTimeout, cancellation);
-        return await Read(answer, type, cancellation);
+        await using var body = await Reader.Open(new NodeRequest(path, AnswerType.Json) { Method = HttpMethod.Delete }, cancellation);
+
+        // Only the route for peers has a body. Any other one is from a proxy.
+        if (body.Answer.StatusCode != HttpStatusCode.NoContent) await Reader.Read(body, ApiJson.Default.DisconnectedFacts, cancellation);
     }
 
-    public void Dispose() => _http.Dispose();
+    public Task<T> Delete<T>(string path, JsonTypeInfo<T> type, CancellationToken cancellation) =>
+        Reader.Read(new NodeRequest(path, AnswerType.Json) { Method = HttpMethod.Delete }, type, cancellation);
+
+    public void Dispose() => Reader.Http.Dispose();
 
     /// <summary>Describes a failure while the body of an answer was read.</summary>
-    public NodeException Lost(Exception failure) => new($"the connection to {_node} was lost: {failure.Message}", failure);
+    public NodeException Lost(Exception failure) => NodeException.Lost(Address, failure);
 
-    /// <summary>Reads the body of an answer. A connection can die in the middle of it without a sign.</summary>
-    internal async Task<T> ReadInTime<T>(Func<CancellationToken, Task<T>> read, CancellationToken cancellation)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(AnswerTimeout);
-        try
-        {
-            return await read(limit.Token);
-        }
-        catch (Exception failure) when (failure is HttpRequestException or IOException)
-        {
-            throw Lost(failure);
-        }
-        catch (OperationCanceledException late) when (!cancellation.IsCancellationRequested)
-        {
-            throw new NodeException($"the answer of {_node} did not end within {AnswerTimeout.TotalSeconds:0} s", late);
-        }
-    }
+    internal static HttpMessageHandler CreateHandler(Uri node) =>
+        new SocketsHttpHandler { UseProxy = !node.IsLoopback, ConnectTimeout = NodeReader.AnswerTimeout, AllowAutoRedirect = false };
 
-    /// <summary>Sends a request and returns its successful answer as soon as its headers have arrived.</summary>
-    private async Task<HttpResponseMessage> Send(
-        HttpMethod method, string path, Func<HttpContent>? body, TimeSpan timeout, CancellationToken cancellation)
-    {
-        for (var attempt = 1; ; attempt++)
-        {
-            using var request = new HttpRequestMessage(method, RelativeToPrefix(path)) { Content = body?.Invoke() };
-            var answer = await Send(request, timeout, cancellation);
-            if (answer.Headers.TryGetValues(SymbolHeader, out var symbols) && symbols.First() is var symbol && symbol.All(char.IsAsciiLetterOrDigit)) OnSymbol?.Invoke(symbol);
-            ReadLag(answer);
-            if (answer.IsSuccessStatusCode) return answer;
-            using (answer)
-            {
-                if (answer.StatusCode != HttpStatusCode.TooManyRequests || answer.Headers.RetryAfter?.Delta is not { } pause || attempt == MaxAttempts)
-                    throw NodeException.Of(answer, await ReadProblem(answer, cancellation), _node, _hasToken);
-                await Task.Delay(pause, _time, cancellation);
-            }
-        }
-    }
-
-    private async Task<HttpResponseMessage> Send(HttpRequestMessage request, TimeSpan timeout, CancellationToken cancellation)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(timeout);
-        try
-        {
-            return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
-        }
-        catch (HttpRequestException failure)
-        {
-            throw NodeException.Of(failure, _node);
-        }
-        catch (OperationCanceledException late) when (!cancellation.IsCancellationRequested)
-        {
-            throw new NodeException($"no node answers at {_node} within {timeout.TotalSeconds:0} s", late);
-        }
-    }
-
-    private void ReadLag(HttpResponseMessage answer)
-    {
-        var isBehind = answer.Headers.TryGetValues(BehindHeader, out var values);
-        if (!isBehind && !answer.IsSuccessStatusCode && answer.StatusCode != HttpStatusCode.NotFound) return;   // it may be from a proxy
-        BlocksBehind = int.TryParse(values?.First(), CultureInfo.InvariantCulture, out var blocks) ? blocks : 0;
-        WhyNotCurrent = !isBehind ? null
-            : answer.Headers.TryGetValues("Bloom-Behind-Reason", out var reasons) ? reasons.First()
-            : FormattableString.Invariant($"the node is at least {blocks} blocks behind");
-    }
-
-    /// <summary>The node's paths begin with its own prefix, before which a proxy may add another one.</summary>
-    private static string RelativeToPrefix(string path) => path.StartsWith("/" + Prefix, StringComparison.Ordinal) ? path[(Prefix.Length + 1)..] : path;
-
-    private async Task<T> Read<T>(HttpResponseMessage answer, JsonTypeInfo<T> type, CancellationToken cancellation)
-    {
-        try
-        {
-            return await ReadInTime(limit => answer.Content.ReadFromJsonAsync(type, limit), cancellation) ?? throw new JsonException();
-        }
-        catch (JsonException failure)
-        {
-            throw new NodeException($"there is no BloomCoin node at {_node}: {answer.RequestMessage?.RequestUri?.AbsolutePath} is not answered with the expected JSON", failure);
-        }
-    }
-
-    private async Task<ProblemFacts?> ReadProblem(HttpResponseMessage answer, CancellationToken cancellation)
-    {
-        if (answer.Content.Headers.ContentType?.MediaType != "application/problem+json") return null;
-        try
-        {
-            return await ReadInTime(limit => answer.Content.ReadFromJsonAsync(ApiJson.Default.ProblemFacts, limit), cancellation);
-        }
-        catch (Exception failure) when (failure is JsonException or NodeException)
-        {
-            return null;
-        }
-    }
+    /// <summary>Returns a view that shares this object's connections, and must not be disposed.</summary>
+    internal NodeApi With(Action<string>? onNote, bool waitsIfUnavailable = true) =>
+        new(Reader with { OnNote = onNote, WaitsIfUnavailable = waitsIfUnavailable }) { WaitsForNode = WaitsForNode };
 }

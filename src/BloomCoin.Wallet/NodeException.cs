@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Authentication;
+using BloomCoin.Wallet.Reading;
 
 namespace BloomCoin.Wallet;
 
@@ -14,6 +15,9 @@ public sealed class NodeException : Exception
 
     /// <summary>The outcome when the network or a full mempool wants a higher fee.</summary>
     internal const string FeeTooLow = "FeeTooLow";
+
+    /// <summary>The least pause before a request is repeated, and the pause for a busy node before 0.9.0, which names none.</summary>
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromSeconds(1), BusyPause = TimeSpan.FromSeconds(2);
 
     public NodeException()
     {
@@ -45,14 +49,37 @@ public sealed class NodeException : Exception
     /// <summary>Whether a node that is not current has answered 503 in place of a "no".</summary>
     internal bool IsPremature { get; private init; }
 
+    /// <summary>Whether the node or a proxy has answered 429.</summary>
+    internal bool IsOverRate { get; private init; }
+
+    /// <summary>Whether the node has as many streams, exports or backups open as it allows.</summary>
+    internal bool IsBusy { get; private init; }
+
+    /// <summary>Whether a redirect names another address of the node, without which the request cannot succeed.</summary>
+    internal bool HasMoved { get; init; }
+
+    /// <summary>How long to wait after a passing refusal; null if the answer does not say.</summary>
+    internal TimeSpan? RetryAfter { get; private init; }
+
+    internal static NodeException Lost(Uri node, Exception failure) =>
+        new($"the connection to {node} was lost: {failure.Message}", failure);
+
     /// <summary>Describes an error that the node or a proxy in front of it has answered.</summary>
     /// <param name="answer">The answer.</param>
     /// <param name="problem">The body; null if it has another form.</param>
     /// <param name="node">The address of the node.</param>
     /// <param name="hasToken">Whether the request had a token.</param>
-    internal static NodeException Of(HttpResponseMessage answer, ProblemFacts? problem, Uri node, bool hasToken)
+    /// <param name="now">The time, for an answer without a date.</param>
+    /// <param name="detour">The end of a message that names a redirect; empty if there was none.</param>
+    internal static NodeException Of(
+        HttpResponseMessage answer, ProblemFacts? problem, Uri node, bool hasToken, DateTimeOffset now, string detour)
     {
-        var status = (int)answer.StatusCode;
+        var (status, path) = ((int)answer.StatusCode, answer.RequestMessage?.RequestUri?.AbsolutePath);
+        var isBusy = status == 503 && problem?.Detail?.StartsWith("too many open requests", StringComparison.Ordinal) == true;
+        var pause = status is 429 or 503 && answer.Headers.RetryAfter is { } after
+            ? after.Delta ?? after.Date - (answer.Headers.Date ?? now)
+            : isBusy ? BusyPause : null;
+        if (pause < ShortestPause) pause = ShortestPause;
         var message = answer.StatusCode switch
         {
             HttpStatusCode.Forbidden when problem is { Right: { } right } =>
@@ -64,15 +91,22 @@ public sealed class NodeException : Exception
             _ when problem?.Detail is { } detail => detail.ReplaceLineEndings(" ").TrimEnd('.'),
             HttpStatusCode.InternalServerError when problem is not null => "the node failed; its log has the details",
             HttpStatusCode.ServiceUnavailable when problem is not null => "the node did not answer in time",   // version 0.2.0 gives no reason
+            _ when problem is null && answer.Content.Headers.ContentType?.MediaType == AnswerType.Problem =>
+                $"the answer of {node} to {path}, with the status {status}, did not arrive whole",
+            _ when status is 401 or 403 or 407 or 413 or 429 => $"a proxy at {node} refuses {path}: {status} {answer.ReasonPhrase}",
             HttpStatusCode.BadGateway or HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout => $"a proxy at {node} does not reach the node: {status} {answer.ReasonPhrase}",
-            _ => $"there is no BloomCoin node at {node}: {answer.RequestMessage?.RequestUri?.AbsolutePath} is answered with {status} {answer.ReasonPhrase}",
+            _ => $"there is no BloomCoin node at {node}: {path} is answered with {status} {answer.ReasonPhrase}",
         };
-        return new NodeException(message)
+        if (pause > NodeReader.LongestPause) message += $"; try again in {pause.Value.TotalMinutes:0} minutes";
+        return new NodeException(problem is null ? message + detour : message)
         {
             Status = problem is null ? HttpStatusCode.BadGateway : answer.StatusCode,
             Outcome = problem?.Outcome,
             Rival = problem?.Rival,
-            IsPremature = answer.StatusCode == HttpStatusCode.ServiceUnavailable && answer.Headers.Contains(NodeApi.BehindHeader),
+            IsPremature = answer.StatusCode == HttpStatusCode.ServiceUnavailable && answer.Headers.Contains(NodeLag.Header),
+            IsOverRate = answer.StatusCode == HttpStatusCode.TooManyRequests,
+            IsBusy = isBusy,
+            RetryAfter = pause,
         };
     }
 

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Http;
+using BloomCoin.Wallet.Reading;
 
 namespace BloomCoin.Cli.Blocks;
 
@@ -10,6 +11,12 @@ public sealed class BlockExport(NodeApi node, IProgress<TransferStep> progress)
     private FileChain _written = new(0, 0, default);
     private int _moved;
 
+    /// <summary>Whether to replace the content of the file. It is kept until the first block has arrived.</summary>
+    public bool Overwrites { get; init; }
+
+    /// <summary>The number of blocks that this export has written.</summary>
+    public int Exported => _moved;
+
     /// <summary>Exports up to the tip or until cancelled. Either way the file contains only complete blocks.</summary>
     /// <param name="file">A file that is empty or contains the beginning of the chain, or a pipe, which gets the whole chain.</param>
     /// <param name="tip">The height of the last block to export.</param>
@@ -18,19 +25,19 @@ public sealed class BlockExport(NodeApi node, IProgress<TransferStep> progress)
     {
         try
         {
-            if (file.CanSeek && !await SkipWritten(file, tip, cancellation))
+            if (file.CanSeek && !Overwrites && !await SkipWritten(file, tip, cancellation))
                 return new ExportResult.Refused("the file does not contain the beginning of the node's best chain; use --overwrite to replace it");
 
             while (_written.Next <= tip)
             {
                 var before = _written.Next;
-                await Transfer(file, tip, cancellation);
-                if (_written.Next > tip) break;
+                if (await Transfer(file, tip, cancellation) is not { } failure) break;
 
                 // The node closes the connection when its chain is reorganised, and when it stops.
                 if (!await _written.IsOnBestChain(node, cancellation))
                     return new ExportResult.Refused($"the node's best chain changed below height {_written.Next} during the export; export again with --overwrite");
-                if (_written.Next == before) throw new NodeException($"the node did not return block {before}");
+                if (_written.Next == before) throw new NodeException($"block {before} is missing: {failure.Message}", failure);
+                node.OnNote?.Invoke($"{failure.Message}; continuing with block {_written.Next}");
             }
 
             return new ExportResult.Done(_moved);
@@ -52,16 +59,27 @@ public sealed class BlockExport(NodeApi node, IProgress<TransferStep> progress)
         return true;
     }
 
-    /// <summary>Writes blocks until the connection ends.</summary>
-    private async Task Transfer(Stream file, int tip, CancellationToken cancellation)
+    /// <summary>Writes blocks until the connection ends. Returns why that was before the tip; null if it was not.</summary>
+    private async Task<NodeException?> Transfer(Stream file, int tip, CancellationToken cancellation)
     {
-        await using var body = await node.Open($"blocks/raw?start={_written.Next}", cancellation);
+        await using var body = await OpenRest(cancellation);
         var reader = new BlockFileReader(body);
         var prefix = new byte[BlockFileReader.PrefixLength];
-        while (_written.Next <= tip && await Moves(reader, cancellation))
+        while (_written.Next <= tip)
         {
+            try
+            {
+                if (!await reader.Read(cancellation)) return body.Incomplete();
+            }
+            catch (NodeException lost)
+            {
+                return lost;
+            }
+
             var block = reader.Current!.Value;
-            if (block.Length < BlockHeader.Length || BlockHeader.Read(block.Span).PrevHash != _written.Last) return;
+            if (block.Length < BlockHeader.Length || BlockHeader.Read(block.Span).PrevHash != _written.Last)
+                return new NodeException($"{node.Address} has sent a block that does not continue the chain");
+            if (Overwrites && _moved == 0 && file is { CanSeek: true, Length: > 0 }) file.SetLength(0);
             BinaryPrimitives.WriteInt32LittleEndian(prefix, block.Length);
             await file.WriteAsync(prefix, CancellationToken.None);   // without cancellation, so that the file ends with a complete block
             await file.WriteAsync(block, CancellationToken.None);
@@ -69,19 +87,12 @@ public sealed class BlockExport(NodeApi node, IProgress<TransferStep> progress)
             _moved++;
             progress.Report(new(_written.Next, _moved, (double)_written.Next / (tip + 1)));
         }
+
+        return null;
     }
 
-    private static async Task<bool> Moves(BlockFileReader reader, CancellationToken cancellation)
-    {
-        try
-        {
-            return await reader.Read(cancellation);
-        }
-        catch (Exception lost) when (lost is IOException or HttpRequestException)
-        {
-            return false;
-        }
-    }
+    private Task<AnswerBody> OpenRest(CancellationToken cancellation) =>
+        node.Reader.Open(new($"blocks/raw?start={_written.Next}", AnswerType.Bytes), cancellation);
 
     /// <summary>
     /// Returns whether the rest of the file is the beginning of the next block, as an interrupted export leaves it. Only then may it be overwritten.
@@ -92,9 +103,9 @@ public sealed class BlockExport(NodeApi node, IProgress<TransferStep> progress)
         if (rest == 0) return true;
         if (_written.Next > tip) return false;
 
-        await using var body = await node.Open($"blocks/raw?start={_written.Next}", cancellation);
+        await using var body = await OpenRest(cancellation);
         var reader = new BlockFileReader(body);
-        if (!await Moves(reader, cancellation)) return false;
+        if (!await reader.Read(cancellation)) throw body.Incomplete();
         byte[] expected = [.. BitConverter.GetBytes(reader.Current!.Value.Length), .. reader.Current.Value.Span];
         if (rest > expected.Length) return false;
 

@@ -18,12 +18,12 @@ public static class BlockFile
         ? (Console.OpenStandardInput(), null)
         : Open("read", path, () => new FileStream(path, new FileStreamOptions { Share = FileShare.ReadWrite, BufferSize = Buffer, Options = FileOptions.SequentialScan }));
 
-    /// <summary>Opens a file for writing. Keeps its content unless <paramref name="overwrite"/> is true. The stream of a pipe cannot seek.</summary>
-    public static (Stream? File, string? Fault) OpenWrite(string path, bool overwrite) => IsOutput(path)
+    /// <summary>Opens a file for writing, and keeps its content. The stream of a pipe cannot seek.</summary>
+    public static (Stream? File, string? Fault) OpenWrite(string path) => IsOutput(path)
         ? (new BufferedStream(Console.OpenStandardOutput(), Buffer), null)
         : Open("write", path, () =>
         {
-            var mode = overwrite ? FileMode.Create : FileMode.OpenOrCreate;
+            var mode = FileMode.OpenOrCreate;
             var pipe = new FileStream(path, mode, FileAccess.Write, FileShare.Read, Buffer);   // a pipe that is also open for reading never ends
             if (!pipe.CanSeek) return pipe;
             pipe.Dispose();

@@ -8,6 +8,9 @@ internal sealed class ColumnOptions
 {
     public const string Advice = "name a column, or its number, with --address-column, --amount-column or --ignore-column";
 
+    /// <summary>Numbers do not help here, because the row of names is found by a name.</summary>
+    public const string AdviceForOtherNames = "if the columns have other names, give these with --address-column and --amount-column";
+
     public Option<string?> Address { get; } = new("--address-column")
     {
         Description = "The name or number of the table's column with the addresses.",

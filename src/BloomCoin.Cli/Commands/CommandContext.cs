@@ -19,6 +19,12 @@ public sealed record CommandContext(ITransferView View, TextWriter Output, TextW
     /// <summary>The clock.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>The clock for the time limits of requests.</summary>
+    public TimeProvider LimitTime { get; init; } = TimeProvider.System;
+
+    /// <summary>Creates what sends the requests to a node.</summary>
+    public Func<Uri, HttpMessageHandler> CreateHandler { get; init; } = NodeApi.CreateHandler;
+
     /// <summary>The terminal; null if the output is redirected.</summary>
     public IAnsiConsole? Screen { get; init; }
 

@@ -81,7 +81,13 @@ public static class NodeCommand
         return Open(context, nodes[^1]);
     }
 
-    private static NodeApi Open(CommandContext context, Uri node) => new(node, TokenFor(context, node), context.Time) { OnSymbol = symbol => context.Symbol = symbol };
+    private static NodeApi Open(CommandContext context, Uri node) =>
+        new(node, TokenFor(context, node), context.Time, context.CreateHandler(node))
+        {
+            LimitTime = context.LimitTime,
+            OnSymbol = symbol => context.Symbol = symbol,
+            OnNote = line => context.Error.WriteLine($"bloom: {line}"),
+        };
 
     /// <summary>Returns the token from the environment. In the container of a node, this is the node's own setting, which is meant for no other machine.</summary>
     private static string? TokenFor(CommandContext context, Uri node) =>

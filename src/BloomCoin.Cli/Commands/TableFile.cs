@@ -27,6 +27,8 @@ internal static class TableFile
     public static int Refuse(this PayeeFile table, CommandContext context, string path)
     {
         foreach (var fault in table.Faults) context.End(ExitCode.Unusable, $"{path}: {fault}");
+        if (table.Faults is [var only] && only.StartsWith("no row names the columns", StringComparison.Ordinal))
+            return context.End(ExitCode.Unusable, ColumnOptions.AdviceForOtherNames);
         return table.Ambiguities.Count > 0 ? context.End(ExitCode.Unusable, ColumnOptions.Advice) : ExitCode.Unusable;
     }
 

@@ -12,7 +12,7 @@ public sealed class WatchModel
     private readonly CoherenceHistory _coherences = new();
     private NodeSnapshot? _node;
     private TimeSpan _answered;
-    private string? _failure;
+    private volatile string? _failure;
 
     /// <summary>Adds an answer of the node.</summary>
     /// <param name="snapshot">The state that the node returned.</param>
@@ -25,7 +25,10 @@ public sealed class WatchModel
     }
 
     /// <summary>Adds a failed query.</summary>
-    public void Fail(Exception failure) => _failure = failure.Message.ReplaceLineEndings(" ").TrimEnd();
+    public void Fail(Exception failure) => Fail(failure.Message);
+
+    /// <summary>Adds why a query has no answer yet. Any thread may call it.</summary>
+    public void Fail(string reason) => _failure = reason.ReplaceLineEndings(" ").TrimEnd();
 
     /// <summary>Returns the state to show.</summary>
     /// <param name="at">The time since the start of the watch.</param>

@@ -16,13 +16,14 @@ public sealed class Watcher(NodeApi node, TimeProvider time, TimeSpan interval)
         // Cancels a pending query at the end.
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var (model, start) = (new WatchModel(), time.GetTimestamp());
+        var polled = node.With(onNote: model.Fail);   // a line on standard error would break the picture
         Task<NodeSnapshot>? answer = null;
         try
         {
             var tick = NextTick();
             while (true)
             {
-                answer ??= NodeSnapshot.Read(node, end.Token);
+                answer ??= NodeSnapshot.Read(polled, end.Token);
                 await Task.WhenAny(answer, tick);
                 cancellation.ThrowIfCancellationRequested();
                 if (answer.IsCompleted)

@@ -89,15 +89,28 @@ internal sealed class PaymentRun
             }
             catch (NodeException failure) when (_record.Parts.Count > 0)
             {
-                var isForbidden = failure is { IsRefusal: true, Outcome: null };
-                if (isForbidden || (++failures >= MinFailures && (isOver || _time.GetElapsedTime(answered) >= FailureTimeout)))
+                if (IsLasting(failure) || (++failures >= MinFailures && (isOver || _time.GetElapsedTime(answered) >= FailureTimeout)))
                     throw Undecided(failure);
+                if (failure.Outcome is null) hasWaited = await PrepareRetry(failure, cancellation);
             }
 
             var elapsed = _time.GetElapsedTime(begun);
             if (elapsed >= LongestPause) await _notes.ExplainWait(cancellation);
             if (!hasWaited) await Task.Delay(NextPause(elapsed), _time, cancellation);
         }
+    }
+
+    /// <summary>Returns whether asking again soon cannot help.</summary>
+    private static bool IsLasting(NodeException failure) =>
+        failure is { IsRefusal: true, Outcome: null } or { HasMoved: true } || failure.RetryAfter > FailureTimeout;
+
+    /// <summary>Says why the node is asked again. Returns true after the pause that the answer has asked for, if any.</summary>
+    private async Task<bool> PrepareRetry(NodeException failure, CancellationToken cancellation)
+    {
+        _notes.Write($"{failure.Message}; trying again");
+        if (failure.RetryAfter is not { } pause) return false;
+        await Task.Delay(pause < FailureTimeout ? pause : FailureTimeout, _time, cancellation);
+        return true;
     }
 
     /// <summary>Makes one round, and returns whether every payee then has a transaction that the node has.</summary>
@@ -139,9 +152,9 @@ internal sealed class PaymentRun
             var isFinal = await _node.WaitUntilFinal(open.Transaction.Id, LongestPause, cancellation);
             if (isFinal && _toldFinal.Add(open.Transaction.Id)) return true;
         }
-        catch (NodeException)
+        catch (NodeException failure)
         {
-            return false;   // the next round meets the failure, if it lasts
+            return await PrepareRetry(failure, cancellation);   // the next round meets the failure, if it lasts
         }
 
         return _canNodeWait = _time.GetElapsedTime(asked) >= LongestPause / 2;
@@ -223,10 +236,10 @@ internal sealed class PaymentRun
             }
             catch (NodeException failure)
             {
-                if (failure.IsRefusal || attempt == ReceiptAttempts) return part with { WhyNoReceipt = failure.Message };
+                if (failure.IsRefusal || IsLasting(failure) || attempt == ReceiptAttempts)
+                    return part with { WhyNoReceipt = failure.Message };
+                if (!await PrepareRetry(failure, cancellation)) await Task.Delay(LongestPause, _time, cancellation);
             }
-
-            await Task.Delay(LongestPause, _time, cancellation);
         }
     }
 
@@ -247,7 +260,7 @@ internal sealed class PaymentRun
         {
             { Outcome: not null } =>
                 (PaymentFailure.Vanished, $"transaction {txid} has vanished, and {failure.Message}; another node may still have it"),
-            { IsRefusal: true } => (PaymentFailure.NoAnswer, $"{failure.Message}; the node may have accepted transaction {txid}"),
+            _ when IsLasting(failure) => (PaymentFailure.NoAnswer, $"{failure.Message}; the node may have accepted transaction {txid}"),
             _ => (PaymentFailure.NoAnswer, $"no answer from the node, which may have accepted transaction {txid}"),
         };
         return new PaymentException(message, failure) { Failure = kind, Undecided = txid, Payees = _record.Covered };

@@ -17,6 +17,9 @@ internal static partial class HistoryTable
 {
     private const string Type = "text/csv";
 
+    /// <summary>The last line on request, and the header that promises it. A proxy can end a table after any row.</summary>
+    private const string EndLine = "end", EndHeader = "Bloom-End";
+
     private const int Page = 500;
 
     private static readonly Form History = new(
@@ -38,9 +41,12 @@ internal static partial class HistoryTable
                 [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address,
                 [Description("Write decimal commas, and semicolons between the cells, as spreadsheets in many countries expect.")]
                 bool? comma,
-                [Description("The first day in UTC, such as 2026-03-01.")] string? from,
-                [Description("The last day in UTC, such as 2026-03-31.")] string? to) =>
-                Get(tables, form, node, mempool, context, address, comma == true, StatementPeriod.Parse(from, to)))
+                [Description("The first day in UTC, such as 2026-03-01, or the first second, such as 2026-01-01T00:00:00+01:00.")]
+                string? from,
+                [Description("The last day in UTC, such as 2026-03-31, or the last second, such as 2026-12-31T23:59:59+01:00.")]
+                string? to,
+                [Description("Add the line \"end\" after the last row, which shows a program that the table is whole.")] bool? end) =>
+                Get(tables, form, node, mempool, context, address, comma == true, StatementPeriod.Parse(from, to), end == true))
             .WithDescription("In UTF-8, newest first, with times in UTC. Each row has the balance after it.")
             .WithTags("Addresses").Produces(StatusCodes.Status200OK, contentType: Type).DisableRequestTimeout();
     }
@@ -54,7 +60,7 @@ internal static partial class HistoryTable
 
     private static async Task<IResult> Get(
         OpenStreams tables, Form form, IBloomClient node, PendingTransactions mempool, HttpContext context, string address, bool hasComma,
-        StatementPeriod? period)
+        StatementPeriod? period, bool marksEnd)
     {
         var cancellation = context.RequestAborted;
         if (!AddressText.TryParse(address, out var owner, out var fault)) return Problem.Malformed($"{address} {fault}");
@@ -74,6 +80,7 @@ internal static partial class HistoryTable
         if (tables.Enter(context) is { } refusal) return refusal;
 
         var pending = await AddressHistory.FindPending(node, waiting, owner, newest, cancellation);
+        if (marksEnd) context.Response.Headers[EndHeader] = EndLine;
         return TypedResults.Stream(Write, Type, $"bloom-{owner.ToString()[..8]}{form.Suffix}.csv");
 
         async Task Write(Stream body)
@@ -86,7 +93,23 @@ internal static partial class HistoryTable
             };
             await table.WriteCells(form.Columns);
             foreach (var row in pending) await table.Write(row);
-            if (!await WriteBlocks(node, owner, newest, final, table, cancellation)) context.Abort();   // nothing else tells the client now
+            if (!await WriteBlocks(node, owner, newest, final, table, cancellation) || !await WriteBalance(table))
+                context.Abort();   // nothing else tells the client now
+            else if (marksEnd)
+                await table.WriteCells([EndLine]);
+        }
+
+        // A statement without payments has the balance at the end of its period, or at the tip if no block has come after the period.
+        async Task<bool> WriteBalance(Writer table)
+        {
+            if (table.HasRows || form != Statement) return true;
+            if ((end is null ? await StatementPeriod.FindTime(node.Chain, tip, cancellation) : period.Last) is not { } time) return false;
+            var height = (end?.Height - 1) ?? tip;
+            table.Balance = newest.TakeWhile(row => row.Place.Height > height)
+                .Aggregate((Int128)balance, (sum, row) => sum - row.Received + row.Sent);
+            var state = (end?.Height ?? tip) <= final ? "final" : "in a block";
+            await table.WriteLine(UtcTime.Format(time), height < 0 ? null : height, state, new(["balance", "", TextCell(""), ""], 0));
+            return true;
         }
     }
 
@@ -167,6 +190,8 @@ internal static partial class HistoryTable
         /// <summary>The balance after the next line, which is older than those written so far.</summary>
         public Int128 Balance { get; set; }
 
+        public bool HasRows { get; private set; }
+
         public async Task Write(HistoryFacts row)
         {
             var state = row switch
@@ -176,12 +201,19 @@ internal static partial class HistoryTable
                 { Contested: true } => "contested",
                 _ => "pending",
             };
-            var (time, block) = (row.Time.Replace('T', ' ').TrimEnd('Z'), row.Height?.ToString(CultureInfo.InvariantCulture) ?? "");
+            var isInside = period.Contains(row);
             foreach (var line in form.List(row))
             {
-                if (period.Contains(row)) await WriteCells([time, block, state, .. line.Cells, Format(line.Amount), Format(Balance)]);
+                if (isInside) await WriteLine(row.Time, row.Height, state, line);
                 Balance -= line.Amount;
             }
+        }
+
+        public Task WriteLine(string time, int? height, string state, Line line)
+        {
+            HasRows = true;
+            var block = height?.ToString(CultureInfo.InvariantCulture) ?? "";
+            return WriteCells([time.Replace('T', ' ').TrimEnd('Z'), block, state, .. line.Cells, Format(line.Amount), Format(Balance)]);
         }
 
         public Task WriteCells(string[] cells) => text.WriteLineAsync(string.Join(hasComma ? ';' : ',', cells));

@@ -5,38 +5,56 @@ using BloomCoin.Client;
 
 namespace BloomCoin.Web.Api;
 
-/// <summary>The days of a statement, in UTC. Both belong to the period.</summary>
-internal sealed record StatementPeriod(DateOnly First, DateOnly Last)
+/// <summary>The first and the last moment of a statement. Both belong to the period.</summary>
+internal sealed record StatementPeriod(DateTimeOffset First, DateTimeOffset Last)
 {
-    public const string Form = "from and to must be days such as 2026-03-31, and from must not be after to";
+    public const string Form = "from and to must be days such as 2026-03-31, or times with an offset such as 2026-12-31T23:59:59+01:00, "
+        + "and from must not be after to";
 
-    /// <summary>Returns null unless the texts have the <see cref="Form"/>. A missing day leaves that end of the period open.</summary>
-    public static StatementPeriod? Parse(string? from, string? to) =>
-        (from is null ? DateOnly.MinValue : ParseDay(from), to is null ? DateOnly.MaxValue : ParseDay(to)) is ({ } first, { } last)
-            && first <= last ? new(first, last) : null;
+    private static readonly string[] Times = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz", "yyyy-MM-dd'T'HH:mmzzz"];
 
-    public bool Contains(HistoryFacts row) => ParseDay(row.Time.Split('T')[0]) is { } day && day >= First && day <= Last;
+    /// <summary>Returns null unless the texts have the <see cref="Form"/>. A missing one leaves that end of the period open.</summary>
+    public static StatementPeriod? Parse(string? from, string? to)
+    {
+        var first = from is null ? DateTimeOffset.MinValue : ParseMoment(from, TimeOnly.MinValue);
+        var last = to is null ? DateTimeOffset.MaxValue : ParseMoment(to, TimeOnly.MaxValue);
+        return first <= last ? new(first.Value, last.Value) : null;
+    }
 
-    public bool BeginsAfter(AddressPayment row) => DayOf(row.Timestamp) < First;
+    public bool Contains(HistoryFacts row) =>
+        DateTimeOffset.Parse(row.Time, CultureInfo.InvariantCulture) is var time && time >= First && time <= Last;
+
+    public bool BeginsAfter(AddressPayment row) => DateTimeOffset.FromUnixTimeSeconds(row.Timestamp) < First;
 
     /// <summary>Returns the first place of the chain after the period; null if there is none. Timestamps rise with the height.</summary>
     public async Task<TransactionPlace?> FindEnd(IChainClient chain, int tip, CancellationToken cancellation)
     {
-        if (Last == DateOnly.MaxValue) return null;
+        if (Last == DateTimeOffset.MaxValue) return null;
         var (inside, after) = (-1, tip + 1);
         while (after - inside > 1)
         {
             var middle = inside + ((after - inside) / 2);
-            var blocks = await chain.ListBlocks(middle, 1, cancellation);
-            if (blocks is [var block] && DayOf(BlockHeader.Read(block.Header).Timestamp) <= Last) inside = middle;
+            if (await FindTime(chain, middle, cancellation) <= Last) inside = middle;
             else after = middle;
         }
 
         return after > tip ? null : new TransactionPlace(after, 0);
     }
 
-    private static DateOnly DayOf(uint timestamp) => DateOnly.FromDateTime(DateTime.UnixEpoch.AddSeconds(timestamp));
+    /// <summary>Returns the time of a block; null if the best chain has none at that height.</summary>
+    public static async Task<DateTimeOffset?> FindTime(IChainClient chain, int height, CancellationToken cancellation) =>
+        await chain.ListBlocks(height, 1, cancellation) is [var block]
+            ? DateTimeOffset.FromUnixTimeSeconds(BlockHeader.Read(block.Header).Timestamp)
+            : null;
 
-    private static DateOnly? ParseDay(string text) =>
-        DateOnly.TryParseExact(text, "O", CultureInfo.InvariantCulture, DateTimeStyles.None, out var day) ? day : null;
+    /// <summary>Reads a time with an offset, or a day, which gets a time of day in UTC.</summary>
+    private static DateTimeOffset? ParseMoment(string text, TimeOnly ofDay)
+    {
+        if (DateOnly.TryParseExact(text, "O", CultureInfo.InvariantCulture, DateTimeStyles.None, out var day))
+            return new DateTimeOffset(day, ofDay, TimeSpan.Zero);
+
+        // A plus that is typed into a URL arrives as a blank.
+        text = text.ToUpperInvariant().Replace(' ', '+').Replace("Z", "+00:00", StringComparison.Ordinal);
+        return DateTimeOffset.TryParseExact(text, Times, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time) ? time : null;
+    }
 }

@@ -53,6 +53,17 @@ public sealed class PayOnceTests : IDisposable
     }
 
     [Fact]
+    public async Task The_refusal_of_a_table_with_other_names_says_which_options_read_it()
+    {
+        await File.WriteAllTextAsync(_app.PathOf("payees.csv"), $"ADDRESSES,AMOUNTS\n{TestBlocks.Bob},2\n");
+        string[] command = ["pay", KeyPath, "--file", _app.PathOf("payees.csv"), "--dry-run"];
+        Assert.Equal(2, await _app.Run(command));
+        Assert.EndsWith("with --address-column and --amount-column", _app.Error.TrimEnd(), StringComparison.Ordinal);
+        Assert.Equal(0, await _app.Run([.. command, "--address-column", "ADDRESSES", "--amount-column", "AMOUNTS"]));
+        Assert.Equal("2.00000000 BLOOM", _app.Fact("amount"));
+    }
+
+    [Fact]
     public async Task The_same_id_with_another_amount_is_refused_and_another_id_pays()
     {
         var journal = _app.PathOf("elsewhere");

@@ -39,18 +39,6 @@ public sealed class NodeApiTests : IDisposable
         Assert.Equal(HttpStatusCode.BadRequest, refusal.Status);
     }
 
-    [Fact, Trait("Needs", "Time")]   // it lasts as long as the time limit
-    public async Task An_answer_that_stops_in_its_middle_is_not_awaited_for_ever()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        var asking = _app.Run("tip", "--node", $"{listener.LocalEndpoint}");
-        using var caller = await listener.AcceptSocketAsync();
-        await caller.SendAsync("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{"u8.ToArray());
-        Assert.Equal(2, await asking.WaitAsync(Eventually.Limit));
-        Assert.Contains("did not end within 15 s", _app.Error, StringComparison.Ordinal);
-    }
-
     [Fact]
     public async Task A_closed_node_needs_a_token_for_every_command_and_a_missing_right_is_named()
     {
@@ -93,7 +81,8 @@ public sealed class NodeApiTests : IDisposable
     }
 
     [Theory]
-    [InlineData("HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Length: 6\r\n\r\n<html>", "there is no BloomCoin node at {0}: /api/v1/tip is not answered with the expected JSON")]
+    [InlineData("HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Length: 6\r\n\r\n<html>",
+        "there is no BloomCoin node at {0}: /api/v1/tip is not answered with the expected JSON, but with a web page, as for signing in")]
     [InlineData("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n", "there is no BloomCoin node at {0}: /api/v1/tip is answered with 404 Not Found")]
     [InlineData("HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n", "a proxy at {0} does not reach the node: 502 Bad Gateway")]
     [InlineData("\0\0\0\0an Orleans silo", "{0} does not answer in HTTP: use the node's HTTP port, which is 8080 by default")]

@@ -46,7 +46,9 @@ public sealed class LargeAccountTests
         Assert.True(days.Count >= 3);
         foreach (var day in days) Assert.Equal(all.Where(row => row[..10] == day), await Rows("--from", day, "--to", day));
         Assert.Equal(all, (await Rows("--from", days[1])).Concat(await Rows("--to", days[2])));
-        Assert.Empty(await Rows("--to", "1999-12-31"));
+        Assert.EndsWith(",balance,,\"\",,0.00000000,0.00000000", Assert.Single(await Rows("--to", "1999-12-31")), StringComparison.Ordinal);
+        foreach (var (code, table) in await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Bloom.Run(node, command))))
+            Assert.Equal((0, true), (code, table.Contains(string.Join("\r\n", all), StringComparison.Ordinal)));
         foreach (var wrong in (string[][])[["--from", "03/04/2026"], ["--to", "2026-02-30"], ["--from", days[0], "--to", days[1]]])
             Assert.Contains("days such as", (await Bloom.Run(node, [.. command, .. wrong])).Line, StringComparison.Ordinal);
 

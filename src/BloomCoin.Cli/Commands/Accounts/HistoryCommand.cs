@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Commands.Peers;
 using BloomCoin.Cli.Commands.Queries;
@@ -33,8 +32,16 @@ public static class HistoryCommand
             Description = "Print a table with a row for each payment and fee, as in bloom history ADDRESS --statement > statement.csv",
         };
         var csv = new Option<bool>("--csv") { Description = "Print a table with a row for each transaction" };
-        var from = new Option<string?>("--from") { Description = "The table's first day in UTC, such as 2026-03-01", HelpName = "DAY" };
-        var to = new Option<string?>("--to") { Description = "The table's last day in UTC, such as 2026-03-31", HelpName = "DAY" };
+        var from = new Option<string?>("--from")
+        {
+            Description = "The table's first day in UTC, such as 2026-03-01, or its first second, such as 2026-01-01T00:00:00+01:00",
+            HelpName = "DAY",
+        };
+        var to = new Option<string?>("--to")
+        {
+            Description = "The table's last day in UTC, such as 2026-03-31, or its last second, such as 2026-12-31T23:59:59+01:00",
+            HelpName = "DAY",
+        };
         var command = new Verb("history", Description, Example) { address, count, json, statement, csv, from, to };
         command.Validators.Add(result =>
         {
@@ -48,10 +55,14 @@ public static class HistoryCommand
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
             var path = $"addresses/{parsed.GetValue(address)}";
-            var period = string.Concat(((Option<string?>[])[from, to]).Where(day => parsed.GetValue(day) is not null)
-                .Select((day, index) => $"{(index == 0 ? '?' : '&')}{day.Name[2..]}={Uri.EscapeDataString(parsed.GetValue(day)!)}"));
-            if (parsed.GetValue(statement)) return await Copy(context, api, $"{path}/statement.csv{period}", cancellation);
-            if (parsed.GetValue(csv)) return await Copy(context, api, $"{path}/history.csv{period}", cancellation);
+            if (parsed.GetValue(statement) || parsed.GetValue(csv))
+            {
+                var route = $"{path}/{(parsed.GetValue(csv) ? "history" : "statement")}.csv";
+                var table = await new NodeTable(api.Reader, route, parsed.GetValue(from), parsed.GetValue(to)).Read(cancellation);
+                await context.Output.WriteAsync(table, CancellationToken.None);
+                return ExitCode.Done;
+            }
+
             var page = await ReadNewest(api, path, parsed.GetValue(count), cancellation);
             return context.Show(page, ApiJson.Indented.HistoryPage, parsed.GetValue(json), WriteTo);
         }, cancellation));
@@ -70,22 +81,6 @@ public static class HistoryCommand
         }
 
         return pages[0] with { Transactions = [.. pages.SelectMany(page => page.Transactions).Take(wanted)], Next = null };
-    }
-
-    /// <summary>Prints the table as the node writes it, with the byte order mark that spreadsheets need.</summary>
-    private static async Task<int> Copy(CommandContext context, NodeApi api, string path, CancellationToken cancellation)
-    {
-        using var table = new StreamReader(await api.Open(path, cancellation), new UTF8Encoding(), detectEncodingFromByteOrderMarks: false);
-        var part = new char[4096];
-        try
-        {
-            while (await table.ReadAsync(part, cancellation) is > 0 and var length) await context.Output.WriteAsync(part.AsMemory(0, length), cancellation);
-            return ExitCode.Done;
-        }
-        catch (Exception failure) when (failure is HttpRequestException or IOException)
-        {
-            throw api.Lost(failure);
-        }
     }
 
     private static void WriteTo(HistoryPage page, FactSheet sheet)

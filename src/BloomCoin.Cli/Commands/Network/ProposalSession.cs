@@ -41,7 +41,10 @@ internal sealed class ProposalSession(
 
     /// <summary>Returns the node's definition as the text of a file. It is read whole, so that no part of one is ever printed.</summary>
     public static async Task<string> ReadDefinition(NodeApi node, CancellationToken cancellation) =>
-        (await node.Get("network/definition", DefinitionJson.Default.JsonElement, cancellation)).GetRawText();
+        await node.Get("network/definition", DefinitionJson.Default.JsonElement, cancellation) is { ValueKind: JsonValueKind.Object } file
+            && file.TryGetProperty("sealers", out _)
+            ? file.GetRawText()
+            : throw new NodeException($"there is no BloomCoin node at {node.Address}: its answer is no definition of a network");
 
     public int List(bool asJson) => context.Show(open, ApiJson.Indented.ProposalsFacts, asJson, (facts, sheet) =>
     {

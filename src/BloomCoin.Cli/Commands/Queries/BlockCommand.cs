@@ -26,7 +26,7 @@ public static class BlockCommand
         {
             var path = $"blocks/{parsed.GetValue(name)}";
             return parsed.GetValue(raw)
-                ? await RawBytes.Show(context, api, path, int.MaxValue, cancellation)
+                ? context.Show(Convert.ToHexStringLower(await RawBytes.ReadBlock(api, parsed.GetRequiredValue(name), cancellation)))
                 : context.Show(await Read(api, path, cancellation), ApiJson.Indented.BlockFacts, parsed.GetValue(json), BlockText.WriteTo);
         }, cancellation));
         return command;
@@ -101,23 +101,15 @@ public sealed class RawOption : Option<bool>
     }
 }
 
-/// <summary>Prints what --raw requests.</summary>
+/// <summary>Reads what --raw prints, and refuses bytes that are not whole, or not those that were named.</summary>
 internal static class RawBytes
 {
-    /// <param name="context">The output.</param>
-    /// <param name="node">The node.</param>
-    /// <param name="path">The path of the block or transaction.</param>
-    /// <param name="length">The number of bytes to print, if there are more.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    public static async Task<int> Show(CommandContext context, NodeApi node, string path, int length, CancellationToken cancellation)
-    {
-        using var bytes = new MemoryStream();
-        await using (var body = await node.Open($"{path}/raw", cancellation))
-        {
-            var part = new byte[Math.Min(length, 64 * 1024)];
-            while (bytes.Length < length && await body.ReadAsync(part, cancellation) is > 0 and var count) bytes.Write(part, 0, count);
-        }
+    public static Task<byte[]> ReadBlock(NodeApi node, string name, CancellationToken cancellation) => node.Reader.ReadBytes(
+        $"blocks/{name}/raw",
+        bytes => Block.TryParse(bytes, out var block, out _) && (name.All(char.IsAsciiDigit) || name == $"{block.Hash}") ? bytes : null,
+        cancellation);
 
-        return context.Show(Convert.ToHexStringLower(bytes.GetBuffer(), 0, (int)Math.Min(length, bytes.Length)));
-    }
+    public static Task<byte[]> ReadTransaction(NodeApi node, Hash256 txid, CancellationToken cancellation) => node.Reader.ReadBytes(
+        $"transactions/{txid}/raw", bytes => Transaction.TryParse(bytes, out var read, out _) && read.Id == txid ? bytes : null,
+        cancellation);
 }

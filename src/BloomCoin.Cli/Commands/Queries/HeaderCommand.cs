@@ -21,7 +21,12 @@ public static class HeaderCommand
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
             var path = $"blocks/{parsed.GetValue(name)}";
-            if (parsed.GetValue(raw)) return await RawBytes.Show(context, api, path, BlockHeader.Length, cancellation);
+            if (parsed.GetValue(raw))
+            {
+                var bytes = await RawBytes.ReadBlock(api, parsed.GetRequiredValue(name), cancellation);
+                return context.Show(Convert.ToHexStringLower(bytes, 0, BlockHeader.Length));
+            }
+
             var block = await api.Get($"{path}?limit=1", ApiJson.Default.BlockFacts, cancellation);   // there is no route for a single header
             return context.Show(block.Header, ApiJson.Indented.HeaderFacts, parsed.GetValue(json), HeaderText.WriteTo);
         }, cancellation));

@@ -26,7 +26,7 @@ public static class TransactionCommand
         {
             var path = $"transactions/{parsed.GetValue(txid)}";
             return parsed.GetValue(raw)
-                ? await RawBytes.Show(context, api, path, int.MaxValue, cancellation)
+                ? context.Show(Convert.ToHexStringLower(await RawBytes.ReadTransaction(api, parsed.GetValue(txid), cancellation)))
                 : context.Show(
                     await api.Get(path, ApiJson.Default.FoundTransactionFacts, cancellation), ApiJson.Indented.FoundTransactionFacts, parsed.GetValue(json), TransactionText.WriteTo);
         }, cancellation));

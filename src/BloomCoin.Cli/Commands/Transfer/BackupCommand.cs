@@ -16,9 +16,6 @@ public static class BackupCommand
 
     private const string Example = "bloom backup shop.backup";
 
-    /// <summary>How long the node may take to copy and verify its database.</summary>
-    private static readonly TimeSpan BackupTimeout = TimeSpan.FromHours(24);
-
     public static Command Create(CommandContext context, NodeOption node)
     {
         var file = new Argument<string>("FILE") { Description = "The file to write." };
@@ -51,7 +48,7 @@ public static class BackupCommand
             var saved = new SavedFacts(path, new FileInfo(path).Length, network.Name, label.Genesis, label.Height);
             return asJson ? context.Report(change, saved, BackupJson.Default.SavedFacts) : context.End(ExitCode.Done, change);
         }
-        catch (Exception failure) when (failure is InvalidDataException or HttpIOException)
+        catch (InvalidDataException failure)
         {
             return context.End(ExitCode.Unusable, $"the backup did not arrive whole: {failure.Message}");
         }
@@ -84,7 +81,7 @@ public static class BackupCommand
         await using var file = new FileStream(path + ".partial", options);
         try
         {
-            await using (var backup = await node.Open("backup", BackupTimeout, cancellation)) await backup.CopyToAsync(file, cancellation);
+            await using (var backup = await NodeBackup.Open(node.Reader, cancellation)) await backup.CopyToAsync(file, cancellation);
             DurableFile.Flush(file);
             var label = await BackupLabel.Read(file, Stream.Null, cancellation);
             file.Close();

@@ -33,7 +33,7 @@ public static class ExportCommand
         {
             // Ask the node before opening the file, so that no empty file remains if there is no answer.
             var tip = await api.Get("tip", ApiJson.Default.TipFacts, cancellation);
-            var (file, fault) = BlockFile.OpenWrite(path, overwrite);
+            var (file, fault) = BlockFile.OpenWrite(path);
             if (file is null)
             {
                 return context.End(ExitCode.Unusable, fault!);
@@ -42,11 +42,16 @@ public static class ExportCommand
             var isOutput = BlockFile.IsOutput(path);
             var view = isOutput ? new LineView(context.Error, context.Time) : context.View;
             using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation, isOutput ? context.ReaderExited : default);
+            BlockExport? export = null;
             try
             {
                 await using (file)
                 {
-                    var result = await view.Run("exporting", progress => new BlockExport(api, progress).Run(file, tip.Height, stop.Token));
+                    var result = await view.Run("exporting", progress =>
+                    {
+                        export = new BlockExport(api, progress) { Overwrites = overwrite };
+                        return export.Run(file, tip.Height, stop.Token);
+                    });
                     await file.FlushAsync(CancellationToken.None);
                     if (file is FileStream { CanSeek: true, Length: > 0 } stored)   // neither a pipe nor a device
                     {
@@ -56,6 +61,11 @@ public static class ExportCommand
 
                     return isOutput ? EndOutput(context, result) : End(context, path, result);
                 }
+            }
+            catch (NodeException failure) when (export?.Exported > 0)
+            {
+                var state = isOutput ? "the output lacks the last blocks" : $"{path} lacks the last blocks: export again to complete it";
+                throw new NodeException($"{failure.Message}; {state}", failure) { Status = failure.Status };
             }
             catch (IOException e)
             {

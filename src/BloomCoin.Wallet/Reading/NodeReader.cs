@@ -1,0 +1,263 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Http.Headers;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace BloomCoin.Wallet.Reading;
+
+/// <summary>
+/// Sends every request of this package and of bloom: applies the time limits, follows redirects, waits for Retry-After, and checks the
+/// type of the answer. Every failure is a <see cref="NodeException"/>.
+/// </summary>
+/// <param name="Http">The connections, which all copies of this record share.</param>
+/// <param name="Node">The address of the node, with a slash at its end.</param>
+/// <param name="Time">The clock for pauses.</param>
+internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
+{
+    public const string Prefix = "api/v1/";
+
+    /// <summary>How long to wait for an answer to begin, and then for the end of JSON. The node limits most requests to 10 s.</summary>
+    public static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>How long a request is repeated. A silo restarts within seconds.</summary>
+    public static readonly TimeSpan RepeatTimeout = TimeSpan.FromMinutes(1);
+
+    /// <summary>The longest Retry-After that is awaited.</summary>
+    public static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(5);
+
+    private const string SymbolHeader = "Bloom-Symbol";
+
+    private const int MaxAttempts = 30;
+
+    /// <summary>The most bytes of JSON, with room for a page of the longest transactions, and of an error.</summary>
+    private const int MaxJson = 256 << 20, MaxProblem = 1 << 20;
+
+    private readonly Redirects _redirects = new(Node);
+
+    /// <summary>The clock for time limits. A program's own clock may stand still or skip pauses, so only tests replace this one.</summary>
+    public TimeProvider LimitTime { get; init; } = TimeProvider.System;
+
+    public Action<string>? OnSymbol { get; init; }
+
+    public Action<string>? OnNote { get; init; }
+
+    /// <summary>False for a caller that repeats requests after 503 by itself.</summary>
+    public bool WaitsIfUnavailable { get; init; } = true;
+
+    public NodeLag Lag { get; } = new();
+
+    /// <remarks>Not public, so that the text of the record lacks it.</remarks>
+    internal AuthenticationHeaderValue? Token { get; init; }
+
+    public async Task<T> Read<T>(NodeRequest request, JsonTypeInfo<T> type, CancellationToken cancellation)
+    {
+        await using var body = await Open(request, cancellation);
+        return await Read(body, type, cancellation);
+    }
+
+    public async Task<T> Read<T>(AnswerBody body, JsonTypeInfo<T> type, CancellationToken cancellation)
+    {
+        using var limit = new TimeLimit(AnswerTimeout, LimitTime, cancellation);
+        body.Remaining = Math.Min(body.Remaining, MaxJson);
+        try
+        {
+            using var document = await JsonDocument.ParseAsync(body, default, limit.Token);
+            return AnswerJson.Read(document.RootElement, type);
+        }
+        catch (JsonException failure)
+        {
+            throw body.First == '{' && failure.LineNumber is not null && failure.Path is null ? body.Incomplete() : body.Foreign(failure);
+        }
+        catch (OperationCanceledException late) when (!cancellation.IsCancellationRequested)
+        {
+            throw new NodeException($"the answer of {Node} did not end within {AnswerTimeout.TotalSeconds:0} s", late);
+        }
+    }
+
+    /// <summary>Returns a whole body of bytes. Only parsing shows whether a proxy has ended it early.</summary>
+    /// <param name="path">The route.</param>
+    /// <param name="parse">Returns null unless the bytes are what was asked for.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    public async Task<T> ReadBytes<T>(string path, Func<byte[], T?> parse, CancellationToken cancellation)
+        where T : class
+    {
+        await using var body = await Open(new(path, AnswerType.Bytes), cancellation);
+        body.Remaining = Chain.Constants.MaxBlockLength;
+        using var bytes = new MemoryStream();
+        await body.CopyToAsync(bytes, cancellation);
+        return parse(bytes.ToArray()) ?? throw body.Incomplete();
+    }
+
+    /// <summary>Returns the body of a successful answer as soon as its headers have arrived.</summary>
+    public async Task<AnswerBody> Open(NodeRequest request, CancellationToken cancellation)
+    {
+        // The node's paths begin with its own prefix, before which a proxy may add another one.
+        var path = request.Path.StartsWith("/" + Prefix, StringComparison.Ordinal) ? request.Path[(Prefix.Length + 1)..] : request.Path;
+        var (asked, begun) = (new Uri(new Uri(Node, Prefix), path), Time.GetTimestamp());
+        string? told = null;
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await OpenOnce(request, asked, cancellation);
+            }
+            catch (NodeException failure) when (failure.RetryAfter is { } pause && pause <= LongestPause && MayRepeat(request, failure)
+                && attempt < MaxAttempts && Time.GetElapsedTime(begun) < RepeatTimeout)
+            {
+                if (failure.Message != told) OnNote?.Invoke($"{failure.Message}; trying again in {pause.TotalSeconds:0} s");
+                told = failure.Message;
+                await Task.Delay(pause, Time, cancellation);
+            }
+        }
+    }
+
+    /// <summary>
+    /// After 503, a change may have been made, and a refusal of the second request would hide that. A node that is behind can take hours.
+    /// </summary>
+    private bool MayRepeat(NodeRequest request, NodeException failure) =>
+        failure.IsOverRate || (WaitsIfUnavailable && request.Method == HttpMethod.Get && (failure.IsBusy || !failure.IsPremature));
+
+    private async Task<AnswerBody> OpenOnce(NodeRequest request, Uri asked, CancellationToken cancellation)
+    {
+        var (answer, reached) = await Send(request, asked, cancellation);
+        try
+        {
+            var detour = reached == asked ? "" : $"; {_redirects.Describe(asked, reached)}";
+            var content = await answer.Content.ReadAsStreamAsync(cancellation);
+            var body = new AnswerBody(this, answer, content, asked.AbsolutePath, request.Type, detour);
+            if (answer.Headers.TryGetValues(SymbolHeader, out var symbols) && symbols.First() is var symbol
+                && symbol.All(char.IsAsciiLetterOrDigit))
+                OnSymbol?.Invoke(symbol);
+            Lag.Read(answer);
+            if (answer.IsSuccessStatusCode)
+            {
+                if (!request.Type.Allows(answer, request.Method)) throw body.Foreign();
+                if (reached != asked && OnNote is { } note) _redirects.TellOnce(asked, reached, note);
+                return body;
+            }
+
+            var problem = await ReadProblem(body, cancellation);
+            var lacksToken = Token is not null && answer.RequestMessage?.Headers.Authorization is null && reached != asked;
+            if (lacksToken && problem is not null && answer.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
+                throw _redirects.Refuse(asked, reached, "a token is sent to no other address", request.Method, answer.StatusCode);
+            throw NodeException.Of(answer, problem, Node, Token is not null, Time.GetUtcNow(), detour);
+        }
+        catch
+        {
+            answer.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Returns the first answer that is no redirect, and its address.</summary>
+    private async Task<(HttpResponseMessage Answer, Uri Reached)> Send(NodeRequest request, Uri asked, CancellationToken cancellation)
+    {
+        using var limit = new TimeLimit(request.Timeout, LimitTime, cancellation);
+        var target = asked;
+        try
+        {
+            for (var hops = 0; ; hops++)
+            {
+                using var message = new HttpRequestMessage(request.Method, target) { Content = request.Body?.Invoke() };
+                if (_redirects.MayHaveToken(target)) message.Headers.Authorization = Token;
+                var answer = await Http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, limit.Token);
+                answer.RequestMessage = message;
+
+                // A program's own handler may have followed redirects. It has changed the message then.
+                var reached = message.RequestUri!;
+                var next = Redirects.FindTarget(answer, reached);
+                if (_redirects.FindFault(request.Method, asked, answer, next, hops) is { } fault)
+                {
+                    answer.Dispose();
+                    throw _redirects.Refuse(asked, next ?? reached, fault, request.Method, HttpStatusCode.BadGateway);
+                }
+
+                if (next is null) return (answer, reached);
+                answer.Dispose();
+                target = next;
+            }
+        }
+        catch (HttpRequestException failure)
+        {
+            throw target == asked ? NodeException.Of(failure, Node) : Unanswered($": {failure.GetBaseException().Message}", failure);
+        }
+        catch (OperationCanceledException late) when (!cancellation.IsCancellationRequested)
+        {
+            var waited = limit.Token.IsCancellationRequested ? request.Timeout : AnswerTimeout;   // or the handler could not connect
+            throw Unanswered($" within {waited.TotalSeconds:0} s", late);
+        }
+
+        NodeException Unanswered(string why, Exception cause) => new(
+            target == asked ? $"no node answers at {Node}{why}" : $"{Node} redirects to {Redirects.Show(target)}, without an answer{why}",
+            cause);
+    }
+
+    private async Task<ProblemFacts?> ReadProblem(AnswerBody body, CancellationToken cancellation)
+    {
+        if (body.Answer.Content.Headers.ContentType?.MediaType != AnswerType.Problem) return null;
+        try
+        {
+            body.Remaining = MaxProblem;
+            return await Read(body, ApiJson.Default.ProblemFacts, cancellation);
+        }
+        catch (NodeException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>A token that is cancelled after a time, or with the caller's token.</summary>
+    private sealed class TimeLimit : IDisposable
+    {
+        private readonly CancellationTokenSource _source;
+        private readonly CancellationTokenRegistration _caller;
+
+        public TimeLimit(TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
+        {
+            _source = new(timeout, time);
+            _caller = cancellation.Register(_source.Cancel);
+        }
+
+        public CancellationToken Token => _source.Token;
+
+        public void Dispose()
+        {
+            _caller.Dispose();
+            _source.Dispose();
+        }
+    }
+}
+
+/// <summary>A request, and the type of the answer that it expects.</summary>
+internal sealed record NodeRequest(string Path, AnswerType Type)
+{
+    public HttpMethod Method { get; init; } = HttpMethod.Get;
+
+    /// <summary>Creates the body, anew for each attempt.</summary>
+    public Func<HttpContent>? Body { get; init; }
+
+    /// <summary>How long to wait for the answer to begin.</summary>
+    public TimeSpan Timeout { get; init; } = NodeReader.AnswerTimeout;
+}
+
+/// <summary>What the node has last said about being current.</summary>
+internal sealed class NodeLag
+{
+    /// <summary>The header of a node that is not current.</summary>
+    public const string Header = "Bloom-Behind";
+
+    public int Blocks { get; private set; }
+
+    public string? Reason { get; set; }
+
+    public void Read(HttpResponseMessage answer)
+    {
+        var isBehind = answer.Headers.TryGetValues(Header, out var values);
+        if (!isBehind && !answer.IsSuccessStatusCode && answer.StatusCode != HttpStatusCode.NotFound) return;   // it may be from a proxy
+        Blocks = int.TryParse(values?.First(), CultureInfo.InvariantCulture, out var blocks) ? blocks : 0;
+        Reason = !isBehind ? null
+            : answer.Headers.TryGetValues("Bloom-Behind-Reason", out var reasons) ? reasons.First()
+            : FormattableString.Invariant($"the node is at least {blocks} blocks behind");
+    }
+}

@@ -1,0 +1,128 @@
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Cli.Tests.Proxies;
+using BloomCoin.Testing;
+
+namespace BloomCoin.Cli.Tests.Commands;
+
+/// <summary>Each of the blocks 1 to 4 pays Bob one coin, around two turns of the year in Berlin. Block 5 comes two years later.</summary>
+public sealed class StatementTests(StatementTests.Books books) : IClassFixture<StatementTests.Books>
+{
+    private static readonly string[] Command = ["history", $"{TestBlocks.Bob}", "--statement"];
+
+    [Theory]
+    [InlineData("2026-01-01", "2026-12-31", "4 3")]
+    [InlineData("2026-01-01T00:00:00+01:00", "2026-12-31T23:59:59+01:00", "3 2")]
+    [InlineData("2026-01-01T00:00 01:00", "2026-12-31T22:59:59.999Z", "3 2")]
+    [InlineData("2025-12-31T17:59:59-05:00", "2025-12-31", "2 1")]
+    public async Task A_period_is_given_by_days_in_UTC_or_by_times_with_an_offset(string from, string to, string blocks) =>
+        Assert.Equal(blocks, string.Join(' ', (await Rows("--from", from, "--to", to)).Select(row => row.Split(',')[1])));
+
+    [Theory, InlineData("2026-01-01T00:00:00"), InlineData("2026-01-01T00:00:00+15:00"), InlineData("0001-01-01T00:00:00+01:00")]
+    [InlineData("2026-01-01+01:00"), InlineData("9999-12-31T23:59:59-01:00"), InlineData("2026")]
+    public async Task A_time_without_a_valid_offset_is_refused(string from)
+    {
+        using var proxy = Pass();
+        Assert.Contains("times with an offset", (await proxy.Run([.. Command, "--from", from])).Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("2027-01-01", "2027-12-31", "2027-12-31 23:59:59,4", 4), InlineData("2026-03-01", "2026-03-31", "2026-03-31 23:59:59,2", 2)]
+    [InlineData("2028-01-01", "2030-12-31", "2029-01-01 00:00:00,5", 4), InlineData("1999-01-01", "1999-12-31", "1999-12-31 23:59:59,", 0)]
+    public async Task A_statement_without_payments_has_the_balance(string from, string to, string place, int coins) =>
+        Assert.Equal([$"{place},final,balance,,\"\",,0.00000000,{coins}.00000000"], await Rows("--from", from, "--to", to));
+
+    [Fact]
+    public async Task The_command_prints_the_bytes_that_the_route_has_without_the_last_line()
+    {
+        using var proxy = Pass();
+        var bytes = await books.Http.GetByteArrayAsync($"api/v1/addresses/{TestBlocks.Bob}/statement.csv");
+        Assert.Equal((0, System.Text.Encoding.UTF8.GetString(bytes), ""), await proxy.Run(Command));
+    }
+
+    [Theory, InlineData(false), InlineData(true), InlineData(true, "--from", "2026-01-01"), InlineData(true, "--to", "2025-12-31")]
+    public async Task A_table_that_ends_early_at_any_byte_is_refused_also_from_a_node_that_marks_no_end(bool isOld, params string[] period)
+    {
+        var answers = new Dictionary<Uri, byte[]>();
+        var right = await Run(int.MaxValue);
+        Assert.Equal(0, right.Code);
+        for (var length = 0; length < right.Output.Length; length++) Assert.Equal((2, ""), await Run(length));
+
+        async Task<(int Code, string Output)> Run(int length)
+        {
+            using var proxy = new ScriptedProxy(async (number, uri, end) =>
+            {
+                var path = isOld ? uri.PathAndQuery.Replace("end=true", "", StringComparison.Ordinal) : uri.PathAndQuery;
+                if (!answers.TryGetValue(uri, out var bytes)) answers[uri] = bytes = await books.Http.GetByteArrayAsync(path, end);
+                var answer = new HttpResponseMessage { Content = new ByteArrayContent(number == 1 ? [.. bytes.Take(length)] : bytes) };
+                if (!isOld) answer.Headers.Add("Bloom-End", "end");
+                return answer;
+            });
+            var (code, output, _) = await proxy.Run([.. Command, .. period]);
+            return (code, output);
+        }
+    }
+
+    [Theory, InlineData("--from", "2026-01-01"), InlineData("--to", "2025-12-31"), InlineData("--to", "2026-01-01T00:00Z")]
+    public async Task A_node_that_knows_no_periods_is_named(string option, string day)
+    {
+        using var proxy = new ScriptedProxy((_, uri, end) => books.Http.GetAsync(uri.AbsolutePath, end));
+        Assert.Contains("ignores --from and --to", (await proxy.Run([.. Command, option, day])).Error, StringComparison.Ordinal);
+    }
+
+    [Theory, InlineData(2), InlineData(null)]   // a node before version 0.9.0 sends no Retry-After
+    public async Task A_statement_waits_until_the_node_has_room_for_it(int? retryAfter)
+    {
+        using var proxy = new ScriptedProxy(async (number, uri, end) => number <= 3
+            ? ScriptedProxy.Problem(503, "too many open requests of this kind", retryAfter)
+            : await books.Http.GetAsync(uri.PathAndQuery, end));
+        var (code, output, error) = await proxy.Run(Command);
+        Assert.Equal((0, "bloom: too many open requests of this kind; trying again in 2 s"), (code, error.TrimEnd()));
+        Assert.Equal(await Rows(), output.Split("\r\n")[1..^1]);
+    }
+
+    private ScriptedProxy Pass() => new((_, uri, end) => books.Http.GetAsync(uri.PathAndQuery, end));
+
+    private async Task<string[]> Rows(params string[] period)
+    {
+        using var proxy = Pass();
+        var (code, output, error) = await proxy.Run([.. Command, .. period]);
+        Assert.True(code == 0, error);
+        return output.Split("\r\n")[1..^1];
+    }
+
+    public sealed class Books : IAsyncLifetime
+    {
+        private NodeServer? _server;
+
+        internal FakeNode Node { get; } = new([TestBlocks.Genesis.Bytes.ToArray()]);
+
+        /// <summary>With one connection, the node has finished a table before it is asked for the next one.</summary>
+        internal HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false, MaxConnectionsPerServer = 1 });
+
+        public async ValueTask InitializeAsync()
+        {
+            string[] times = ["2025-12-31T22:59:59Z", "2025-12-31T23:40Z", "2026-12-31T22:59:59Z", "2026-12-31T23:00Z", "2029-01-01T00:00Z"];
+            var (block, rows) = (TestBlocks.Genesis, Node.History[TestBlocks.Bob] = []);
+            foreach (var (index, text) in times.Index())
+            {
+                var time = (uint)DateTimeOffset.Parse(text, System.Globalization.CultureInfo.InvariantCulture).ToUnixTimeSeconds();
+                var reward = Transaction.CreateCoinbase(index + 1, Constants.UnitsPerBloom, TestBlocks.Bob);
+                block = Block.Create(block.Header with { PrevHash = block.Hash, Timestamp = time }, block.Certificate, [reward]);
+                Node.Add(block.Bytes.ToArray());
+                var row = new AddressPayment(reward.Id, new(index + 1, 0), Constants.UnitsPerBloom, 0, time);
+                if (index < 4) rows.Insert(0, row with { Balance = (ulong)(index + 1) * Constants.UnitsPerBloom });
+            }
+
+            _server = await NodeServer.Start(Node, hasDashboard: false);
+            Http.BaseAddress = new Uri(_server.Address);
+        }
+
+        public ValueTask DisposeAsync()
+        {
+            Http.Dispose();
+            _server?.Dispose();
+            return default;
+        }
+    }
+}

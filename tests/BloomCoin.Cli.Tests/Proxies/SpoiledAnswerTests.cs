@@ -1,0 +1,174 @@
+using System.CommandLine;
+using System.Text.RegularExpressions;
+using BloomCoin.Cli.Commands;
+using BloomCoin.Cli.Terminal;
+using BloomCoin.Keys;
+using BloomCoin.Testing;
+
+namespace BloomCoin.Cli.Tests.Proxies;
+
+/// <summary>Spoils the n-th answer of each use of a node, for every n and in every way: once, and from then on.</summary>
+[Trait("Needs", "Time")]
+public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture<ProxiedNode>
+{
+    private const string Pay = "wallet.Pay", Follow = "wallet.Follow", Watch = "watch";
+
+    /// <summary>The number of answers after which a use that tries for ever is stopped.</summary>
+    private const int MaxAnswers = 60;
+
+    /// <summary>The commands that ask no node. The last one asks only the processes that it has started, and never through a proxy.</summary>
+    private static readonly string[] Offline = ["keygen", "address", "verify", "completion", "network new", "network run"];
+
+    private static readonly string[] Lines =
+    [
+        "status", "tip --supply", "blocks", "block 3", "block TIP --raw", "header 3", "header 3 --raw", "tx TXID", "tx TXID --raw",
+        "mempool", "phases 4", "addresses", Watch, "top --count 2", "events --count 3", "events --count 3 --after START",
+        "peers", $"peer {ProxiedNode.Peer}", $"connect {ProxiedNode.Peer}", $"disconnect {ProxiedNode.Peer}", "scores", "bans",
+        "ban 203.0.113.7", $"unban {ProxiedNode.Banned}", "balance BOB --unspent", "history BOB", "history BOB --csv",
+        "history BOB --statement --from 2025-01-01T01:02:00+01:00", "request BOB 1", "receipt TXID", "send SIGNED",
+        "send SIGNED PENDING --json", "pay KEY BOB 1", "pay KEY BOB 1 --wait --id a --journal FILE", "pay KEY --file PAYEES --yes",
+        "import BLOCKS", "export FILE", "export TORN", "export TORN --overwrite", "backup FILE", "lost a:1 --yes", "resume --yes",
+        "network show", "network export", "network proposals", "network propose --fee-rate 5 --yes", "network approve PROPOSAL --yes",
+        "network change NETWORK --reward 1", "network change NETWORK --parent TIP --yes", Pay, Follow,
+    ];
+
+    public static TheoryData<string> Uses => [.. Lines];
+
+    /// <summary>What differs between two right results: the id of a new payment.</summary>
+    [GeneratedRegex(@"(?<=^txid +)\w{64}", RegexOptions.Multiline | RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex Varying { get; }
+
+    [Fact]
+    public void No_command_is_left_out()
+    {
+        var root = BloomCommand.Create(new(new LineView(TextWriter.Null, TimeProvider.System), TextWriter.Null, TextWriter.Null));
+        var missing = root.Subcommands.SelectMany(NamesOf)
+            .Where(name => !Lines.Any(line => $"{line} ".StartsWith($"{name} ", StringComparison.Ordinal)));
+        Assert.Equal(Offline.Order(), missing.Order());
+
+        static IEnumerable<string> NamesOf(Command command) => command.Subcommands.SelectMany(NamesOf)
+            .Select(name => $"{command.Name} {name}").Concat(command.Action is null ? [] : [command.Name]);
+    }
+
+    [Theory, MemberData(nameof(Uses))]
+    public async Task A_use_recovers_or_says_what_is_wrong(string use)
+    {
+        using var honest = new SpoilingProxy(node.Http);
+        var right = await Run(use, honest);
+        Assert.True(right.Code == 0 && honest.Answers > 0, $"{right}");
+
+        var faults = new List<string>();
+        var cases = from n in Enumerable.Range(1, honest.Answers)
+                    from spoil in Enum.GetValues<Spoil>()[1..]
+                    from isLasting in (bool[])[false, true]
+                    select (n, spoil, isLasting);
+        foreach (var (n, spoil, isLasting) in cases)
+        {
+            using var proxy = new SpoilingProxy(node.Http, spoil, n, isLasting);
+            var running = Run(use, proxy);
+            var crash = await Record.ExceptionAsync(() => running.WaitAsync(Eventually.Limit));
+            Assert.True(crash is null, $"{(n, spoil, isLasting)} hangs or crashes: {crash}");
+            var found = await running;
+            if (Judge(use, right, found, proxy, spoil, isLasting) is { } fault) faults.Add($"{(n, spoil, isLasting)} {fault}: {found}");
+        }
+
+        Assert.True(faults.Count == 0, $"{faults.Count} faults; the right result is {right}\n{string.Join('\n', faults.Take(3))}");
+        TestContext.Current.TestOutputHelper!.WriteLine($"{cases.Count()} cases");
+    }
+
+    private string? Judge(string use, Result right, Result found, SpoilingProxy proxy, Spoil spoil, bool isLasting)
+    {
+        var mustWait = spoil == Spoil.TooManyRequests || (spoil == Spoil.Unavailable && proxy.Spoiled == HttpMethod.Get);
+        var isHarmless = proxy.Spoiled is null || (spoil == Spoil.Bounced && !isLasting);
+        var isTold = found.Error.Contains(SpoilingProxy.Address.Host, StringComparison.Ordinal)
+            && (found.Error != right.Error || spoil is Spoil.LinesAndEnd or Spoil.HalfAndEnd);   // such a stream just ends earlier
+        if (proxy.HasLeakedToken || found.Error.Contains("SECRET", StringComparison.Ordinal)) return "leaks a secret";
+        if (found.Payments > right.Payments) return "pays twice";
+        if (!isTold && !isHarmless && (use != Watch || found.Code != 0)) return "tells nobody";   // a watch shows only its last state
+        if (mustWait && !proxy.Pauses.Pauses.Contains(SpoilingProxy.RetryAfter)) return "ignores Retry-After";
+        if (found.Code == 0) return found with { Error = right.Error } == right ? null : "ends with 0 after a wrong result";
+        if (!isLasting && (mustWait || isHarmless)) return "does not recover";
+        if (found.Code != ExitCode.Unusable && !(found.Code == ExitCode.Stopped && isLasting)) return "has a misleading exit code";
+        if (use.Split(' ')[0] is "pay" or Pay)
+            return found.Payments == 0 || SaysSent(found) ? null : "hides that it may have paid";
+        if (!right.Output.StartsWith(found.Output, StringComparison.Ordinal)) return "prints something wrong";
+        if (use.StartsWith("history", StringComparison.Ordinal) && found.Output != "") return "prints half a table";
+        node.Prepare(use);
+        var before = ReadFiles();
+        var isContinuable = use.StartsWith("export", StringComparison.Ordinal) && (found.Files != "" || before == "")
+            && right.Files.StartsWith(found.Files, StringComparison.Ordinal);
+        return found.Files == before || isContinuable ? null : "leaves a spoiled file";
+
+        static bool SaysSent(Result found) =>
+            found.Error.Contains("may have accepted transaction", StringComparison.Ordinal);
+    }
+
+    private string ReadFiles() => string.Join(
+        ' ', Directory.GetFiles(Path.GetDirectoryName(node.FilePath)!).Order().Select(file => Convert.ToHexString(File.ReadAllBytes(file))));
+
+    private async Task<Result> Run(string use, SpoilingProxy proxy)
+    {
+        var words = node.Prepare(use);
+        using CancellationTokenSource stop = new(), read = new();
+        using StringWriter output = new(), error = new();
+        using var watched = new WatchReader(error, read);
+        proxy.BeforeAnswer = number =>
+        {
+            if (use is Follow or Watch && number >= MaxAnswers && error.GetStringBuilder().Length > 0) stop.Cancel();
+        };
+        var context = new CommandContext(new LineView(TextWriter.Null, proxy.Pauses), output, TextWriter.Synchronized(error))
+        {
+            Variable = name => name switch { "BLOOM_NODE" => $"{SpoilingProxy.Address}", "BLOOM_TOKEN" => ProxiedNode.Token, _ => null },
+            Time = proxy.Pauses,
+            LimitTime = proxy.Limits,
+            CreateHandler = _ => proxy,
+            Lines = use == Watch ? watched : output,
+            ReaderExited = read.Token,
+        };
+        var code = await (use is Pay or Follow ? UseWallet(use, context, proxy, stop.Token) : new BloomApp(context).Run(words, stop.Token));
+        var files = words[0] == "pay" ? "" : ReadFiles();
+        return new(code, Varying.Replace($"{output}", ""), $"{error}", node.Payments, files);
+    }
+
+    private async Task<int> UseWallet(string use, CommandContext context, SpoilingProxy proxy, CancellationToken stop)
+    {
+        using var api = new NodeApi(SpoilingProxy.Address, ProxiedNode.Token, proxy.Pauses, proxy) { LimitTime = proxy.Limits };
+        using var bob = TestBlocks.VectorKey(1);
+        using var wallet = new BloomWallet(api, use == Pay ? node.Key : bob, new MemoryJournal()) { OnNote = context.Error.WriteLine };
+        try
+        {
+            if (use == Pay)
+            {
+                var part = (await wallet.Pay("a", new Payee(TestBlocks.Bob, 100), stop)).Parts[0];
+                return context.Show($"{part.IsFinal} {part.Amount} {part.Receipt?.Height == 6 || part.WhyNoReceipt is not null}");
+            }
+
+            await foreach (var payment in wallet.Follow("0", stop).Where(one => one.State == "final").DistinctBy(one => one.Output).Take(5))
+                context.Show($"{payment.Output} {payment.Amount}");
+            return ExitCode.Done;
+        }
+        catch (Exception failure) when (failure is NodeException or PaymentException { Failure: PaymentFailure.NoAnswer })
+        {
+            return context.End(ExitCode.Unusable, failure.Message);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            return ExitCode.Stopped;
+        }
+    }
+
+    private sealed record Result(int Code, string Output, string Error, int Payments, string Files)
+    {
+        public override string ToString() => $"code {Code}, {Payments} payments, files of {Files.Length / 2} bytes\n{Output}{Error}";
+    }
+
+    /// <summary>Reads the lines of a watch until one shows the right tip, and passes on those that name a failure.</summary>
+    private sealed class WatchReader(TextWriter failures, CancellationTokenSource exited) : StringWriter
+    {
+        public override void WriteLine(string? value)
+        {
+            if (value!.Contains("retrying: ", StringComparison.Ordinal)) failures.WriteLine(value);
+            else if (value.Contains(" tip 5 ", StringComparison.Ordinal)) exited.Cancel();
+        }
+    }
+}
