@@ -13,7 +13,7 @@ internal static class NodeBackup
 
     private static readonly TimeSpan BackupTimeout = TimeSpan.FromHours(24);
 
-    private static readonly NodeRequest Request = new("backup", AnswerType.Bytes);
+    private static readonly NodeRequest Request = new("backup", AnswerType.Bytes) { IsCostly = true };
 
     public static async Task<Stream> Open(NodeReader node, CancellationToken cancellation)
     {

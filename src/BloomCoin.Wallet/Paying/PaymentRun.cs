@@ -93,6 +93,11 @@ internal sealed class PaymentRun
                     throw Undecided(failure);
                 if (failure.Outcome is null) hasWaited = await PrepareRetry(failure, cancellation);
             }
+            catch (NodeException failure) when (failure is { IsPremature: false, IsOverRate: false }
+                && _time.GetElapsedTime(begun) + failure.RetryAfter < FailureTimeout)
+            {
+                hasWaited = await PrepareRetry(failure, cancellation);   // nothing is stored yet, so any other failure ends the call
+            }
 
             var elapsed = _time.GetElapsedTime(begun);
             if (elapsed >= LongestPause) await _notes.ExplainWait(cancellation);

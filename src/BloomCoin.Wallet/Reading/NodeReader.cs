@@ -115,8 +115,12 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
     /// <summary>
     /// After 503, a change may have been made, and a refusal of the second request would hide that. A node that is behind can take hours.
     /// </summary>
-    private bool MayRepeat(NodeRequest request, NodeException failure) =>
-        failure.IsOverRate || (WaitsIfUnavailable && request.Method == HttpMethod.Get && (failure.IsBusy || !failure.IsPremature));
+    private bool MayRepeat(NodeRequest request, NodeException failure)
+    {
+        if (failure.IsOverRate) return true;
+        if (!WaitsIfUnavailable || request.Method != HttpMethod.Get) return false;
+        return failure.IsBusy || !(failure.IsPremature || (request.IsCostly && failure.Status == HttpStatusCode.ServiceUnavailable));
+    }
 
     private async Task<AnswerBody> OpenOnce(NodeRequest request, Uri asked, CancellationToken cancellation)
     {
@@ -130,17 +134,17 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
                 && symbol.All(char.IsAsciiLetterOrDigit))
                 OnSymbol?.Invoke(symbol);
             Lag.Read(answer);
+            var lacksToken = Token is not null && answer.RequestMessage?.Headers.Authorization is null && reached != asked;
             if (answer.IsSuccessStatusCode)
             {
                 if (!request.Type.Allows(answer, request.Method)) throw body.Foreign();
-                if (reached != asked && OnNote is { } note) _redirects.TellOnce(asked, reached, note);
+                if (reached != asked && OnNote is { } note) _redirects.TellOnce(asked, reached, lacksToken, note);
                 return body;
             }
 
             var problem = await ReadProblem(body, cancellation);
-            var lacksToken = Token is not null && answer.RequestMessage?.Headers.Authorization is null && reached != asked;
             if (lacksToken && problem is not null && answer.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden)
-                throw _redirects.Refuse(asked, reached, "a token is sent to no other address", request.Method, answer.StatusCode);
+                throw _redirects.Refuse(asked, reached, Redirects.NoToken, request.Method, answer.StatusCode);
             throw NodeException.Of(answer, problem, Node, Token is not null, Time.GetUtcNow(), detour);
         }
         catch
@@ -239,6 +243,9 @@ internal sealed record NodeRequest(string Path, AnswerType Type)
 
     /// <summary>How long to wait for the answer to begin.</summary>
     public TimeSpan Timeout { get; init; } = NodeReader.AnswerTimeout;
+
+    /// <summary>Whether a node that has tried and failed is not asked again.</summary>
+    public bool IsCostly { get; init; }
 }
 
 /// <summary>What the node has last said about being current.</summary>

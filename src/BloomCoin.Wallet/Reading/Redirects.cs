@@ -5,6 +5,8 @@ namespace BloomCoin.Wallet.Reading;
 /// <summary>Decides which redirects are followed: those that keep the request as it is. Names the address to use in their place.</summary>
 internal sealed class Redirects(Uri node)
 {
+    public const string NoToken = "the token is sent to no other address";
+
     /// <summary>As many as the handlers of .NET follow.</summary>
     private const int MaxHops = 50;
 
@@ -43,9 +45,10 @@ internal sealed class Redirects(Uri node)
         : $"{node} redirects to {Show(reached)}";
 
     /// <summary>Names the node's new address after the first request that has worked there.</summary>
-    public void TellOnce(Uri asked, Uri reached, Action<string> note)
+    public void TellOnce(Uri asked, Uri reached, bool lacksToken, Action<string> note)
     {
-        if (FindAddress(asked, reached) is not null && !Interlocked.Exchange(ref _isTold, true)) note(Describe(asked, reached));
+        if (FindAddress(asked, reached) is not null && !Interlocked.Exchange(ref _isTold, true))
+            note((lacksToken ? $"{NoToken}, and answers may show less without it: " : "") + Describe(asked, reached));
     }
 
     /// <remarks>A change is never reported as refused, because the answer that redirects it is not the node's.</remarks>

@@ -41,12 +41,15 @@ public sealed class StatementTests(StatementTests.Books books) : IClassFixture<S
     }
 
     [Theory, InlineData(false), InlineData(true), InlineData(true, "--from", "2026-01-01"), InlineData(true, "--to", "2025-12-31")]
-    public async Task A_table_that_ends_early_at_any_byte_is_refused_also_from_a_node_that_marks_no_end(bool isOld, params string[] period)
+    public async Task A_table_that_ends_early_is_refused_also_from_a_node_that_marks_no_end(bool isOld, params string[] period)
     {
         var answers = new Dictionary<Uri, byte[]>();
         var right = await Run(int.MaxValue);
         Assert.Equal(0, right.Code);
-        for (var length = 0; length < right.Output.Length; length++) Assert.Equal((2, ""), await Run(length));
+
+        // Every byte around the end of a row, where the rest can look whole.
+        var ends = right.Output.Index().Where(letter => letter.Item == '\n').SelectMany(end => Enumerable.Range(end.Index - 12, 18));
+        foreach (var length in ends.Where(length => length < right.Output.Length).Append(0)) Assert.Equal((2, ""), await Run(length));
 
         async Task<(int Code, string Output)> Run(int length)
         {
@@ -102,7 +105,8 @@ public sealed class StatementTests(StatementTests.Books books) : IClassFixture<S
 
         public async ValueTask InitializeAsync()
         {
-            string[] times = ["2025-12-31T22:59:59Z", "2025-12-31T23:40Z", "2026-12-31T22:59:59Z", "2026-12-31T23:00Z", "2029-01-01T00:00Z"];
+            string[] times =
+                ["2025-12-31T22:59:59Z", "2025-12-31T23:40Z", "2026-12-31T22:59:59Z", "2026-12-31T23:00Z", "2029-01-01T00:00Z"];
             var (block, rows) = (TestBlocks.Genesis, Node.History[TestBlocks.Bob] = []);
             foreach (var (index, text) in times.Index())
             {

@@ -3,7 +3,7 @@ using BloomCoin.Chain.Amendments;
 
 namespace BloomCoin.Client.Tests.Fakes;
 
-/// <summary>One open proposal, which the test sets, and a sealer that gives up every node.</summary>
+/// <summary>One open proposal, which the test sets, scores, and a sealer that gives up every node.</summary>
 internal sealed partial class FakeNode
 {
     public AmendmentView? Amendments { get; set; }
@@ -15,6 +15,9 @@ internal sealed partial class FakeNode
         Reply(new ApprovalReport(Amendments!.Open[0], null));
 
     public Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default) => Reply(new LostReport(true, []));
+
+    Task<ReputationList> IReputationClient.List(bool descending, int offset, int count, CancellationToken cancellation) =>
+        Reply(new ReputationList([.. Bans.Select(ban => new AddressReputation(ban.Address, 0, ban))], Bans.Count));
 
     /// <summary>Forgets all blocks of the best chain but the first ones.</summary>
     public void Rewind(int count)

@@ -39,6 +39,18 @@ public sealed class NodeApiTests : IDisposable
         Assert.Equal(HttpStatusCode.BadRequest, refusal.Status);
     }
 
+    [Fact, Trait("Needs", "Time")]   // it lasts as long as the time limit
+    public async Task An_answer_that_stops_in_its_middle_is_not_awaited_for_ever()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var asking = _app.Run("tip", "--node", $"{listener.LocalEndpoint}");
+        using var caller = await listener.AcceptSocketAsync();
+        await caller.SendAsync("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\n{"u8.ToArray());
+        Assert.Equal(2, await asking.WaitAsync(Eventually.Limit));
+        Assert.Contains("did not end within 15 s", _app.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_closed_node_needs_a_token_for_every_command_and_a_missing_right_is_named()
     {

@@ -44,7 +44,7 @@ public sealed class ProxiedNode : IAsyncLifetime
             return new(payment.Id, SubmitOutcome.Confirmed, 0, "", Height: _chain.Count - 1);
         };
         Node.Rounds[4] = new(new(4, 2, 0.5f, FakeNode.Phases(0)), 0, []);
-        Node.KnownPeers[Peer] = new(null, "/bloom:1/", 5, 20, 5, null, null, [], Node.Now, Node.Now, 3, 42);
+        Node.KnownPeers[Peer] = new(null, "/bloom:1/", 5, 20, 5, null, null, [17, 1, 30, 2, 5, 5, 5, 3, 0, 5], Node.Now, Node.Now, 3, 42);
         var change = new Amendment(_chain[0].Hash, AmendmentRules.FindList(_definition)!.Hash, 2_000_000_000, new() { FeeRate = 5 });
         Node.Amendments = new(_definition.ToJson(), [new Proposal(change, Key.Approve(change))], [], Key.Address, null);
         KeyFile.Create(KeyPath, Key);

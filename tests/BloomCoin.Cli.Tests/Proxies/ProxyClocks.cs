@@ -3,12 +3,15 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Cli.Tests.Proxies;
 
-/// <summary>The clock for pauses: each is over at once. It counts as 5 s at least, so that a minute has few attempts.</summary>
+/// <summary>The clock for pauses: each is over at once.</summary>
 internal sealed class PauseClock : TimeProvider
 {
     private long _ticks;
 
     public ConcurrentQueue<TimeSpan> Pauses { get; } = new();
+
+    /// <summary>What the shortest pause counts as, so that a minute has few attempts.</summary>
+    public TimeSpan Shortest { get; set; } = TimeSpan.FromSeconds(10);
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
@@ -19,7 +22,7 @@ internal sealed class PauseClock : TimeProvider
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
         Pauses.Enqueue(dueTime);
-        Interlocked.Add(ref _ticks, Math.Max(dueTime.Ticks, 5 * TimeSpan.TicksPerSecond));
+        Interlocked.Add(ref _ticks, Math.Max(dueTime.Ticks, Shortest.Ticks));
         return base.CreateTimer(callback, state, TimeSpan.FromMilliseconds(1), period);
     }
 }

@@ -119,6 +119,14 @@ public sealed class ReadingLimitsTests(ProxiedNode node) : IClassFixture<Proxied
     }
 
     [Fact]
+    public async Task A_node_whose_backup_has_failed_is_not_made_to_copy_again()
+    {
+        var network = await node.Http.GetStringAsync("/api/v1/network");
+        using var proxy = new ScriptedProxy(number => number == 1 ? Ok(network) : Problem(503, "the disk is full", retryAfter: 2));
+        Assert.Equal((2, 2), ((await proxy.Run(node.Prepare("backup FILE"))).Code, proxy.Requests.Count));
+    }
+
+    [Fact]
     public async Task A_node_that_is_behind_is_not_awaited()
     {
         using var behind = Problem(503, "behind", retryAfter: 2);

@@ -42,7 +42,8 @@ public sealed class RedirectTests(ProxiedNode node) : IClassFixture<ProxiedNode>
             await Assert.ThrowsAsync<NodeException>(() => api.Get("supply", ApiJson.Default.SupplyFacts, default)),
             await Assert.ThrowsAsync<NodeException>(() => api.Submit(payment, default)),
         ];
-        Assert.All(failures, one => Assert.EndsWith($"{node.Http.BaseAddress}, so use that address", one.Message, StringComparison.Ordinal));
+        Assert.All(
+            failures, one => Assert.EndsWith($"{node.Http.BaseAddress}, so use that address", one.Message, StringComparison.Ordinal));
     }
 
     [Theory]

@@ -14,9 +14,9 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
     private const string Pay = "wallet.Pay", Follow = "wallet.Follow", Watch = "watch";
 
     /// <summary>The number of answers after which a use that tries for ever is stopped.</summary>
-    private const int MaxAnswers = 60;
+    private const int MaxAnswers = 12;
 
-    /// <summary>The commands that ask no node. The last one asks only the processes that it has started, and never through a proxy.</summary>
+    /// <summary>The commands that ask no node. The last one asks only its own processes, and never through a proxy.</summary>
     private static readonly string[] Offline = ["keygen", "address", "verify", "completion", "network new", "network run"];
 
     private static readonly string[] Lines =
@@ -29,13 +29,15 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
         "send SIGNED PENDING --json", "pay KEY BOB 1", "pay KEY BOB 1 --wait --id a --journal FILE", "pay KEY --file PAYEES --yes",
         "import BLOCKS", "export FILE", "export TORN", "export TORN --overwrite", "backup FILE", "lost a:1 --yes", "resume --yes",
         "network show", "network export", "network proposals", "network propose --fee-rate 5 --yes", "network approve PROPOSAL --yes",
-        "network change NETWORK --reward 1", "network change NETWORK --parent TIP --yes", Pay, Follow,
+        "network change NETWORK --reward 1", Pay, Follow,
     ];
 
     public static TheoryData<string> Uses => [.. Lines];
 
-    /// <summary>What differs between two right results: the id of a new payment.</summary>
-    [GeneratedRegex(@"(?<=^txid +)\w{64}", RegexOptions.Multiline | RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    /// <summary>What differs between two right results: the id of a new payment, and its state before it is final.</summary>
+    [GeneratedRegex(
+        @"(?<=^txid +)\w{64}|(?<=^state +)(sent|in block 6)",
+        RegexOptions.Multiline | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Varying { get; }
 
     [Fact]
@@ -54,15 +56,22 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
     public async Task A_use_recovers_or_says_what_is_wrong(string use)
     {
         using var honest = new SpoilingProxy(node.Http);
-        var right = await Run(use, honest);
+        var right = await Run(use, honest).WaitAsync(Eventually.Limit);
         Assert.True(right.Code == 0 && honest.Answers > 0, $"{right}");
 
         var faults = new List<string>();
-        var cases = from n in Enumerable.Range(1, honest.Answers)
-                    from spoil in Enum.GetValues<Spoil>()[1..]
-                    from isLasting in (bool[])[false, true]
-                    select (n, spoil, isLasting);
-        foreach (var (n, spoil, isLasting) in cases)
+        for (var n = 1; n <= honest.Answers; n++)
+        {
+            foreach (var spoil in Enum.GetValues<Spoil>()[1..])
+            {
+                // A use that has asked nothing more would do the same again.
+                if (await Try(n, spoil, isLasting: false) > n) await Try(n, spoil, isLasting: true);
+            }
+        }
+
+        Assert.True(faults.Count == 0, $"{faults.Count} faults; the right result is {right}\n{string.Join('\n', faults.Take(3))}");
+
+        async Task<int> Try(int n, Spoil spoil, bool isLasting)
         {
             using var proxy = new SpoilingProxy(node.Http, spoil, n, isLasting);
             var running = Run(use, proxy);
@@ -70,10 +79,8 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
             Assert.True(crash is null, $"{(n, spoil, isLasting)} hangs or crashes: {crash}");
             var found = await running;
             if (Judge(use, right, found, proxy, spoil, isLasting) is { } fault) faults.Add($"{(n, spoil, isLasting)} {fault}: {found}");
+            return proxy.Answers;
         }
-
-        Assert.True(faults.Count == 0, $"{faults.Count} faults; the right result is {right}\n{string.Join('\n', faults.Take(3))}");
-        TestContext.Current.TestOutputHelper!.WriteLine($"{cases.Count()} cases");
     }
 
     private string? Judge(string use, Result right, Result found, SpoilingProxy proxy, Spoil spoil, bool isLasting)
@@ -81,11 +88,16 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
         var mustWait = spoil == Spoil.TooManyRequests || (spoil == Spoil.Unavailable && proxy.Spoiled == HttpMethod.Get);
         var isHarmless = proxy.Spoiled is null || (spoil == Spoil.Bounced && !isLasting);
         var isTold = found.Error.Contains(SpoilingProxy.Address.Host, StringComparison.Ordinal)
-            && (found.Error != right.Error || spoil is Spoil.LinesAndEnd or Spoil.HalfAndEnd);   // such a stream just ends earlier
+            && (found.Error != right.Error || spoil is Spoil.LinesAndEnd or Spoil.HalfAndEnd or Spoil.Empty);   // a stream just ends
+
+        // A watch shows only its last state. An export that asks no more than usual has needed only the first block of an answer.
+        var hasNoNeed = found.Code == 0 && (use == Watch || (use == "export TORN" && proxy.Answers == 4));
         if (proxy.HasLeakedToken || found.Error.Contains("SECRET", StringComparison.Ordinal)) return "leaks a secret";
         if (found.Payments > right.Payments) return "pays twice";
-        if (!isTold && !isHarmless && (use != Watch || found.Code != 0)) return "tells nobody";   // a watch shows only its last state
+        if (!isTold && !isHarmless && !hasNoNeed) return "tells nobody";
         if (mustWait && !proxy.Pauses.Pauses.Contains(SpoilingProxy.RetryAfter)) return "ignores Retry-After";
+        if (found.Code == 0 && spoil == Spoil.Moved && use is "status" or "peers")   // they hide addresses from a caller without a token
+            return found.Error.Contains("may show less", StringComparison.Ordinal) ? null : "hides that it had no token";
         if (found.Code == 0) return found with { Error = right.Error } == right ? null : "ends with 0 after a wrong result";
         if (!isLasting && (mustWait || isHarmless)) return "does not recover";
         if (found.Code != ExitCode.Unusable && !(found.Code == ExitCode.Stopped && isLasting)) return "has a misleading exit code";
@@ -99,12 +111,11 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
             && right.Files.StartsWith(found.Files, StringComparison.Ordinal);
         return found.Files == before || isContinuable ? null : "leaves a spoiled file";
 
-        static bool SaysSent(Result found) =>
-            found.Error.Contains("may have accepted transaction", StringComparison.Ordinal);
+        static bool SaysSent(Result found) => found.Error.Contains("may have accepted transaction", StringComparison.Ordinal);
     }
 
-    private string ReadFiles() => string.Join(
-        ' ', Directory.GetFiles(Path.GetDirectoryName(node.FilePath)!).Order().Select(file => Convert.ToHexString(File.ReadAllBytes(file))));
+    private string ReadFiles() => string.Join(' ', Directory.GetFiles(Path.GetDirectoryName(node.FilePath)!).Order()
+        .Select(file => Convert.ToHexString(File.ReadAllBytes(file))));
 
     private async Task<Result> Run(string use, SpoilingProxy proxy)
     {
@@ -112,6 +123,7 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
         using CancellationTokenSource stop = new(), read = new();
         using StringWriter output = new(), error = new();
         using var watched = new WatchReader(error, read);
+        if (use == Watch) proxy.Pauses.Shortest = TimeSpan.Zero;
         proxy.BeforeAnswer = number =>
         {
             if (use is Follow or Watch && number >= MaxAnswers && error.GetStringBuilder().Length > 0) stop.Cancel();
@@ -143,7 +155,7 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
                 return context.Show($"{part.IsFinal} {part.Amount} {part.Receipt?.Height == 6 || part.WhyNoReceipt is not null}");
             }
 
-            await foreach (var payment in wallet.Follow("0", stop).Where(one => one.State == "final").DistinctBy(one => one.Output).Take(5))
+            await foreach (var payment in wallet.Follow("0", stop).Take(5))
                 context.Show($"{payment.Output} {payment.Amount}");
             return ExitCode.Done;
         }

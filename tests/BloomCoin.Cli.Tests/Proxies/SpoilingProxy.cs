@@ -33,7 +33,7 @@ internal enum Spoil
     Unavailable,
 }
 
-/// <summary>Passes requests to a node, and spoils the n-th answer. The node has carried out that request, unless the answer denies it.</summary>
+/// <summary>Passes requests to a node, and spoils the n-th answer. A change is made, unless the answer denies that.</summary>
 /// <remarks>It also ends the first stream after two events, so that the answers of a reconnection are spoiled too.</remarks>
 /// <param name="isLasting">Whether all later answers are spoiled too.</param>
 internal sealed class SpoilingProxy(HttpClient node, Spoil spoil = Spoil.None, int n = 0, bool isLasting = false) : HttpMessageHandler
@@ -62,6 +62,7 @@ internal sealed class SpoilingProxy(HttpClient node, Spoil spoil = Spoil.None, i
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
+        cancellationToken.ThrowIfCancellationRequested();
         var uri = request.RequestUri!;
         if (uri.Host == OtherHost)
         {
@@ -83,7 +84,8 @@ internal sealed class SpoilingProxy(HttpClient node, Spoil spoil = Spoil.None, i
             Spoil.Moved => Redirect(301, $"http://{OtherHost}{uri.PathAndQuery}"),
             Spoil.Bounced => Redirect(307, uri.PathAndQuery),
             Spoil.TooManyRequests => new(HttpStatusCode.TooManyRequests) { Headers = { RetryAfter = new(RetryAfter) } },
-            Spoil.Unavailable => new(HttpStatusCode.ServiceUnavailable) { Headers = { RetryAfter = new(Pauses.GetUtcNow() + RetryAfter) } },
+            Spoil.Unavailable =>
+                new(HttpStatusCode.ServiceUnavailable) { Headers = { RetryAfter = new(Pauses.GetUtcNow() + RetryAfter) } },
             _ => null,
         };
         if (own is null) return await Pass(request, now, cancellationToken);
@@ -98,6 +100,14 @@ internal sealed class SpoilingProxy(HttpClient node, Spoil spoil = Spoil.None, i
 
     private static HttpResponseMessage Redirect(int status, string location) =>
         new((HttpStatusCode)status) { Headers = { Location = new Uri(location, UriKind.RelativeOrAbsolute) } };
+
+    /// <summary>Returns the rest of five payments. The node's own stream needs a clock that runs.</summary>
+    private static HttpResponseMessage PaymentsAfter(int position)
+    {
+        var events = Enumerable.Range(position + 1, 5 - position).Select(next =>
+            $$"""data: {"position": "{{next}}", "state": "final", "output": "ab:{{next}}", "amount": 500}""" + $"\nid: {next}\n\n");
+        return Answer(200, $"id: {position}\n\n{string.Concat(events)}", "text/event-stream");
+    }
 
     private static async Task<byte[]> ReadEvents(HttpContent content, int count, CancellationToken cancellation)
     {
@@ -122,7 +132,9 @@ internal sealed class SpoilingProxy(HttpClient node, Spoil spoil = Spoil.None, i
         if (isStream && !isFirstStream && now == Spoil.None) return answer;
 
         using var content = answer.Content;
-        var whole = await (isStream ? ReadEvents(content, isFirstStream ? 2 : 1, cancellation) : content.ReadAsByteArrayAsync(cancellation));
+        var whole = isStream
+            ? await ReadEvents(content, isFirstStream ? 2 : 1, cancellation)
+            : await content.ReadAsByteArrayAsync(cancellation);
         if (whole.Length == 0 && now != Spoil.None) Spoiled = null;
         var half = whole[..(whole.Length / 2)];
         answer.Content = new StreamContent(now switch
@@ -142,9 +154,11 @@ internal sealed class SpoilingProxy(HttpClient node, Spoil spoil = Spoil.None, i
     /// <summary>Asks until the node has noticed that the previous export or backup has ended.</summary>
     private async Task<HttpResponseMessage> Forward(HttpRequestMessage request, CancellationToken cancellation)
     {
+        if (request.RequestUri!.AbsolutePath.EndsWith("/payments", StringComparison.Ordinal))
+            return PaymentsAfter(request.RequestUri.Query[^1] - '0');
         while (true)
         {
-            using var copy = new HttpRequestMessage(request.Method, request.RequestUri!.PathAndQuery) { Content = request.Content };
+            using var copy = new HttpRequestMessage(request.Method, request.RequestUri.PathAndQuery) { Content = request.Content };
             copy.Headers.Authorization = request.Headers.Authorization;
             var answer = await node.SendAsync(copy, HttpCompletionOption.ResponseHeadersRead, cancellation);
             if (answer.StatusCode != HttpStatusCode.ServiceUnavailable) return answer;

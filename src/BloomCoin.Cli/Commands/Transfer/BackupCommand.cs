@@ -50,7 +50,7 @@ public static class BackupCommand
         }
         catch (InvalidDataException failure)
         {
-            return context.End(ExitCode.Unusable, $"the backup did not arrive whole: {failure.Message}");
+            return context.End(ExitCode.Unusable, $"the backup did not arrive whole from {node.Address}: {failure.Message}");
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
         {
