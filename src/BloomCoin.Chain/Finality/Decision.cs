@@ -228,7 +228,8 @@ internal sealed partial class Decision(
     /// <summary>Counts votes of the own key that the state lacks as the sealer's own (section 4).</summary>
     private void AdoptOwnVotes()
     {
-        Predicate<Vote> isOwn = vote => vote.Key == signer?.Key;
+        if (signer is null) return;
+        Predicate<Vote> isOwn = vote => vote.Key == signer.Key;
         foreach (var (ballot, all) in votes)
         {
             if (Array.FindIndex(all, isOwn) is not (>= 0 and var own)) continue;
@@ -237,13 +238,20 @@ internal sealed partial class Decision(
 
             var vote = new VoteSet(ballot, all[own]);
             _state = ballot.Kind == VoteKind.Prepare ? _state with { OwnPrepare = vote } : _state with { OwnCommit = vote };
-            MarkUsed(ballot.Height);
             _hasFoundOwnVote = true;
+        }
+
+        // Also for stored votes: a restore keeps only the terms of final blocks, because it cannot know whose key the node will have.
+        foreach (var own in (ReadOnlySpan<VoteSet?>)[_state.OwnPrepare, _state.OwnCommit])
+        {
+            if (own?.Ballot is { } ballot && Fits(ballot)) MarkUsed(ballot.Height);
         }
     }
 
     /// <summary>Returns the block of the sealer's own commit, if that is above the anchor.</summary>
-    private BlockId? FindOwnLock() => HeightOf(_state.OwnCommit) > _state.Anchor.Height ? BlockId.Of(_state.OwnCommit!.Ballot) : null;
+    /// <remarks>One key's vote proves nothing about the chain, so it does not bind a node that lacks the key.</remarks>
+    private BlockId? FindOwnLock() =>
+        signer is not null && HeightOf(_state.OwnCommit) > _state.Anchor.Height ? BlockId.Of(_state.OwnCommit!.Ballot) : null;
 
     private IEnumerable<Ballot> FindQuorums(VoteKind kind) =>
         from one in votes

@@ -84,15 +84,13 @@ internal sealed class RestoredVotes(ChainStorage storage, ChainParameters parame
             && state.ScopeAt(state.Anchor).IsQuorum(network, ballot, state.Prepares.SelectMany(part => part.Keys).Distinct().ToList());
 
         var since = state.Restarts is [.., var restart] ? restart.From : 0;
-        int[] heights = [since, state.Final.Height, prepare?.Ballot.Height ?? 0, commit?.Ballot.Height ?? 0];
-        var used = schedule.Between(since, heights.Max()).Select(TermId.Of);
         return state with
         {
             Anchor = isPrepared ? state.Anchor : state.Final,   // the next step raises it to the sealer's own commit
             Prepares = isPrepared ? state.Prepares : [],
             OwnPrepare = prepare,
             OwnCommit = commit,
-            Used = [.. used.Where(term => term.From <= Math.Max(since, state.Final.Height) || state.Used.Contains(term))],
+            Used = [.. schedule.Between(since, Math.Max(since, state.Final.Height)).Select(TermId.Of)],
             Misfit = null,
             Contradiction = null,
             Stop = null,

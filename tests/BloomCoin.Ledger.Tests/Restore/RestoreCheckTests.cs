@@ -1,7 +1,9 @@
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
+using BloomCoin.Chain.Finality;
 using BloomCoin.Ledger.Restore;
 using BloomCoin.Ledger.Tests.Support;
+using BloomCoin.Ledger.Votes;
 using BloomCoin.Testing;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Time.Testing;
@@ -216,6 +218,29 @@ public sealed class RestoreCheckTests : IAsyncLifetime
         await RestoredChain.Finish(await RestoredChain.Open(node.Storage, node.Network, node.Time));
 
         Assert.Equal(tip, await node.Storage.Chain.ReadTip());
+    }
+
+    [Theory, InlineData(null), InlineData('a'), InlineData('b')]
+    public async Task One_sealers_commit_for_an_invented_block_binds_only_a_node_with_its_key(char? key)
+    {
+        await using var node = await VotingScene.Start("abcd", quorum: 3);
+        var original = node.Network.Definition!;
+        await node.Redefine(new SealerChange(3, node.Keys("abce")) { Quorum = 3 });
+        var final = (await node.Add(node.Genesis, "b"))[0];
+        await node.Commit(final, "bcd");
+        var forged = node.State with
+        {
+            OwnCommit = node.Sign(VoteKind.Commit, node.Make(final, "cbc")[^1], "a"),
+            Used = [.. SealerSchedule.Of(node.Network.Definition!).Terms.Select(TermId.Of)],
+        };
+        var directory = await node.BackUp();
+        await Execute($"UPDATE finality SET state = '{FinalityJson.Write(forged)}'", directory);
+        await node.Open(directory);
+        await RestoredChain.Finish(await RestoredChain.Open(node.Storage, node.Network, node.Time));
+
+        await node.Restart(key);
+
+        Assert.Equal((key == 'a', key == 'a'), (node.Votes.Voter.Wanted is not null, node.State.FindFault(original) is not null));
     }
 
     private static async Task CheckBackupOf(VotingScene node, string? directory = null)
