@@ -8,7 +8,7 @@ namespace BloomCoin.Ledger.Restore;
 
 /// <summary>Moves the rows of a restored SQLite folder into files that the node's own scripts have made.</summary>
 /// <remarks>
-/// Only the values of the node's columns cross over, each in the type of its column. So no page, index, view or trigger of the backup
+/// Only the values of the node's columns cross over, and each must have its column's type. So no page, index, view or trigger of the backup
 /// remains. The new file has the backup's version of the schema, and is migrated like any other.
 /// </remarks>
 internal static class RestoredFile
@@ -16,7 +16,8 @@ internal static class RestoredFile
     private const int EnableViews = 1015;   // SQLITE_DBCONFIG_ENABLE_VIEW
 
     private const string SelectColumns = """
-        SELECT t.name, group_concat(c.name), group_concat('CAST(' || c.name || ' AS ' || c.type || ')')
+        SELECT t.name, group_concat(c.name), group_concat(format(
+            'iif(typeof(%s) IN (%Q, ''null''), %s, refuse_type(''%s.%s''))', c.name, lower(c.type), c.name, t.name, c.name))
         FROM main.sqlite_master t, pragma_table_info(t.name, 'main') c
         WHERE t.type = 'table' AND t.name NOT IN ('schema_version', 'sqlite_sequence', 'restored') GROUP BY t.name
         """;
@@ -106,6 +107,7 @@ internal static class RestoredFile
         var db = new StoreSession(target, cancellation);
         var tables = await db.All(SelectColumns, row => (Name: row.GetString(0), Columns: row.GetString(1), Values: row.GetString(2)));
         var indexes = await db.All(SelectIndexes, row => (Name: row.GetString(0), Text: row.GetString(1)));
+        target.CreateFunction<string, int>("refuse_type", column => throw new FormatException($"{column} has a value of another type"));
 
         // A view in place of a table could yield rows without end.
         SqliteException.ThrowExceptionForRC(raw.sqlite3_db_config(target.Handle, EnableViews, 0, out _), target.Handle);

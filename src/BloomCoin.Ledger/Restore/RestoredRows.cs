@@ -3,12 +3,23 @@ namespace BloomCoin.Ledger.Restore;
 /// <summary>The statements that leave a restored database only with rows that are proved, derived, or the operator's own.</summary>
 /// <remarks>The tests have a list, RestoredColumns, that says which of these each column is. A column that it lacks fails them.</remarks>
 /// <param name="outputTable">The table with one row for each output.</param>
-/// <param name="numbered">The tables beside header in which a new row gets the highest id plus one.</param>
+/// <param name="shape">The queries of <see cref="FindShapeFault"/> for the tables of one layout.</param>
 /// <param name="own">The statements for the tables of one layout.</param>
-internal sealed class RestoredRows(string outputTable, string[] numbered, params string[] own)
+internal sealed class RestoredRows(string outputTable, string[] shape, params string[] own)
 {
     /// <summary>The range of ids, counters and times in milliseconds. No store reaches its end, and no sum of them overflows.</summary>
     private const string Range = "BETWEEN 0 AND 4398046511103";
+
+    /// <summary>What a column may hold, with $ for its name. No two such values are equal once the node has read them.</summary>
+    private const string Id = $"$ <> 0 AND $ {Range}", Index = "$ BETWEEN 0 AND 2147483647", Amount = "$ >= 0", Flag = "$ IN (0, 1)",
+        Hash = "length($) = 32";
+
+    /// <summary>The form of <see cref="Storage.UnspentSum.ToBytes"/>, in each dialect.</summary>
+    private const string SqliteSum = "length($) <= 16 AND substr($, 1, 1) <> x'00'",
+        PostgreSqlSum = "length($) <= 16 AND substr($, 1, 1) <> decode('00', 'hex')";
+
+    /// <summary>The index of txids is not unique, and a second row would shift the answers of a query for many outputs.</summary>
+    private const string FindSecondMaker = "SELECT 'it has a transaction twice' FROM maker GROUP BY txid HAVING count(*) > 1";
 
     /// <summary>Without the indexes, the foreign keys would make the database read both tables for each deleted header.</summary>
     private const string DeleteSideBranches = """
@@ -57,20 +68,35 @@ internal sealed class RestoredRows(string outputTable, string[] numbered, params
         """;
 
     public static readonly RestoredRows Sqlite = new(
-        "output", ["output", "owner"], DeleteOwners,
+        "output",
+        [
+            Allow("owner", ("id", Id), ("address", Hash)),
+            Allow("output", ("id", Id), ("txid", Hash), ("position height spent_height", Index), ("amount", Amount), ("is_coinbase", Flag)),
+            AllowHistory("entry", SqliteSum),
+        ],
+        DeleteOwners,
         "UPDATE output SET txid = NULL WHERE position <> 0 AND txid IS NOT NULL",
         $"UPDATE output SET prefix = {Prefix} WHERE prefix IS NOT {Prefix}");
 
-    public static readonly RestoredRows Plain = new("coin", [], NumberPayments);
+    public static readonly RestoredRows Plain = new("coin", [AllowHistory("history", PostgreSqlSum)], NumberPayments);
 
     public static readonly RestoredRows Compact = new(
-        "output", ["maker", "owner"], NumberPayments, DeleteOwners,
+        "output",
+        [
+            Allow("owner", ("id", Id), ("address", Hash)), Allow("maker", ("id", Id), ("txid", Hash), ("height", Index)), FindSecondMaker,
+            Allow("output", ("amount", Amount), ("spent_height", Index)), AllowHistory("entry", PostgreSqlSum),
+        ],
+        NumberPayments, DeleteOwners,
         "DELETE FROM maker m WHERE NOT EXISTS (SELECT 1 FROM output WHERE id = m.id << 20)",
         $"UPDATE output c SET sort_key = {SortKey} FROM maker m WHERE m.id = c.id >> 20 AND c.sort_key IS DISTINCT FROM {SortKey}");
 
     public string OutputTable => outputTable;
 
     /// <summary>Returns a line if the rows break what every query assumes, so that the check could not even read them.</summary>
+    /// <remarks>
+    /// The check compares values as the node reads them, and queries compare them as they are stored. So each column must have one way to
+    /// store a value. The scripts' constraints ensure that for the columns that are not listed here.
+    /// </remarks>
     public string FindShapeFault { get; } = string.Join(" UNION ALL ",
     [
         "SELECT 'a header was stored before its parent' FROM header WHERE parent_id >= id",
@@ -82,9 +108,21 @@ internal sealed class RestoredRows(string outputTable, string[] numbered, params
             WHERE c.height = (SELECT max(height) FROM best_chain)
                 AND (h.hash, h.height, h.work, c.height) = (t.hash, t.height, t.work, t.height))
         """,
-        .. numbered.Append("header")
-            .Select(table => $"SELECT 'the table {table} has an id that no node gives' FROM {table} WHERE id < 1 OR id NOT {Range}"),
+        Allow("header", ("id", Id), ("height", Index)),
+        .. shape,
     ]) + " LIMIT 1";
 
     public IReadOnlyList<string> Statements { get; } = [DeleteSideBranches, DeleteVotes, BoundNotes, .. own];
+
+    private static string AllowHistory(string table, string sum) =>
+        Allow(table, ("height position", Index), ("received sent outputs supply_outputs", Amount), ("balance supply", sum));
+
+    /// <summary>Returns a query that reads a table once, and names a column whose value is neither allowed nor NULL.</summary>
+    private static string Allow(string table, params (string Columns, string Allowed)[] rules)
+    {
+        var cases = rules.SelectMany(rule => rule.Columns.Split(' '), (rule, column) =>
+            $"WHEN NOT ({rule.Allowed.Replace("$", column, StringComparison.Ordinal)}) THEN '{table}.{column}'");
+        var wrong = $"CASE {string.Join(' ', cases)} END";
+        return $"SELECT {wrong} || ' has a value that no node stores' FROM {table} WHERE {wrong} IS NOT NULL";
+    }
 }

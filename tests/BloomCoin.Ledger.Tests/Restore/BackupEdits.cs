@@ -16,9 +16,7 @@ internal static class BackupEdits
             var rows = await db.All($"SELECT * FROM {table}", Cells);
             foreach (var (index, row) in rows.Index())
             {
-                var key = row.Where(cell => cell.Value is not (null or DateTime)).ToList();
-                var where = string.Join(" AND ", key.Select(cell => $"{cell.Name} = @{cell.Name}"));
-                var parameters = key.Select(cell => ($"@{cell.Name}", cell.Value)).ToArray();
+                var (where, parameters) = Identify(row);
                 edits.Add(($"{table} deleted", new($"DELETE FROM {table} WHERE {where}", parameters)));
                 foreach (var (column, (name, value)) in row.Index())
                 {
@@ -41,6 +39,15 @@ internal static class BackupEdits
         return edits.ToLookup(edit => edit.Group, edit => edit.Edit, StringComparer.Ordinal);
     }
 
+    /// <summary>Returns the edits of a table after which a careless conversion still reads the former value.</summary>
+    public static async Task<IEnumerable<Disguise>> ListDisguises(StoreSession db, string table) =>
+        from row in await db.All($"SELECT * FROM {table}", Cells)
+        let key = Identify(row)
+        from cell in row
+        from changed in Pad(cell.Value).Index()
+        let edit = new Statement($"UPDATE {table} SET {cell.Name} = @new WHERE {key.Where}", [.. key.Parameters, ("@new", changed.Item)])
+        select new Disguise(cell.Name, changed.Index, cell.Value is byte[] { Length: 32 }, edit);
+
     public static string Show(Statement edit) =>
         $"{edit.Sql} with {string.Join(", ", edit.Parameters.Select(one => $"{one.Name} = {Show(one.Value)}"))}";
 
@@ -48,6 +55,22 @@ internal static class BackupEdits
 
     private static (string Name, object? Value)[] Cells(DbDataReader row) =>
         [.. Enumerable.Range(0, row.FieldCount).Select(i => (row.GetName(i), row.IsDBNull(i) ? null : row.GetValue(i)))];
+
+    private static (string Where, (string, object?)[] Parameters) Identify((string Name, object? Value)[] row)
+    {
+        var key = row.Where(cell => cell.Value is not (null or DateTime)).ToList();
+        var where = string.Join(" AND ", key.Select(cell => $"{cell.Name} = @{cell.Name}"));
+        return (where, [.. key.Select(cell => ($"@{cell.Name}", cell.Value))]);
+    }
+
+    private static IEnumerable<object> Pad(object? value) => value switch
+    {
+        int number => Pad((long)number),
+        long number => [number + (1L << 32)],
+        byte[] { Length: <= 16 } sum => [(byte[])[0, .. sum], (byte[])[1, .. new byte[16 - sum.Length], .. sum]],
+        byte[] bytes => [(byte[])[.. bytes, 0]],
+        _ => [],
+    };
 
     /// <summary>Returns other values, also of other types, which SQLite stores in any column.</summary>
     private static IEnumerable<object?> Change(object? value, SmallBackup backup) => value switch
@@ -90,3 +113,6 @@ internal static class BackupEdits
             .OfType<JsonNode>().SelectMany(child => Values(child).Prepend(child));
     }
 }
+
+/// <summary>An edit that pads the value of one cell.</summary>
+internal sealed record Disguise(string Column, int Kind, bool IsHash, Statement Edit);

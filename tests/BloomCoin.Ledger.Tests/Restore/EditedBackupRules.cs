@@ -64,8 +64,27 @@ public abstract class EditedBackupRules : IAsyncLifetime
     }
 
     [Fact]
-    public Task No_object_of_the_schema_changes_an_answer() =>
-        AssertHarmless([.. ObjectEdits.Select(edit => new Statement(edit))], mustApply: true);
+    public Task No_object_of_the_schema_changes_an_answer() => AssertHarmless([.. ObjectEdits.Select(edit => new Statement(edit))]);
+
+    /// <summary>Queries find rows by these values, and the harm depends on the row. So nothing is left to a sample.</summary>
+    [Fact]
+    public async Task No_longer_hash_or_address_in_any_row_changes_an_answer()
+    {
+        var edits = (await ListDisguises()).Where(one => one.Disguise.IsHash).Select(one => one.Disguise.Edit).ToList();
+        Assert.NotEmpty(edits);
+        await Judge(await KeepPossible(edits));
+    }
+
+    [Fact, Trait("Needs", "Time")]
+    public async Task A_padded_value_in_any_column_of_the_outputs_or_the_history_is_refused()
+    {
+        var edits = await KeepPossible((await ListDisguises())
+            .Where(one => one.Table is "owner" or "maker" or "output" or "entry" or "coin" or "history")
+            .Where(one => RestoredColumns.Find(one.Table, one.Disguise.Column) == RestoredColumns.Fate.Proved)
+            .GroupBy(one => (one.Table, one.Disguise.Column, one.Disguise.Kind), (_, rows) => rows.Last().Disguise.Edit));
+        Assert.NotEmpty(edits);
+        Assert.Empty((await Judge(edits)).Select(BackupEdits.Show));
+    }
 
     [Fact]
     public async Task A_check_that_an_earlier_version_has_begun_begins_anew_and_the_sealer_does_not_wait()
@@ -96,8 +115,27 @@ public abstract class EditedBackupRules : IAsyncLifetime
         }
 
         random.Shuffle(edits);
-        await AssertHarmless([.. edits.Take(most)], mustApply: false);
+        await AssertHarmless(await KeepPossible(edits.Take(most)));
     }
+
+    protected async Task AssertRefused(string edit, string reason)
+    {
+        var refusal = await Assert.ThrowsAnyAsync<StorageException>(async () =>
+        {
+            await using var storage = (await Restore(new Statement(edit)))!;
+            await SmallBackup.Check(storage);
+        });
+        Assert.Contains(reason, refusal.Message, StringComparison.Ordinal);
+    }
+
+    /// <summary>Gives the payer's allocation and its later history to a second owner, whose address has one more byte.</summary>
+    protected Task AssertSplitOwnerRefused(string longerAddress) => AssertRefused(
+        $"""
+        INSERT INTO owner SELECT 99, {longerAddress} FROM owner WHERE id = (SELECT owner_id FROM output WHERE amount = 1000000);
+        UPDATE entry SET owner_id = 99 WHERE height > 0 AND owner_id = (SELECT owner_id FROM output WHERE amount = 1000000);
+        UPDATE output SET owner_id = 99 WHERE amount = 1000000
+        """,
+        "owner.address");
 
     protected abstract Task<ChainStorage> OpenEmpty();
 
@@ -128,22 +166,47 @@ public abstract class EditedBackupRules : IAsyncLifetime
         return await new StoreSession(backup, CancellationToken.None).All(SelectColumns, row => (row.GetString(0), row.GetString(1)));
     }
 
-    private async Task AssertHarmless(IReadOnlyList<Statement> edits, bool mustApply)
+    private async Task<List<(string Table, Disguise Disguise)>> ListDisguises()
     {
-        var (faults, refused, passed) = (new List<string>(), 0, 0);
+        var disguises = new List<(string, Disguise)>();
+        await using var backup = await ConnectToBackup();
+        foreach (var table in (await ReadColumns()).Select(column => column.Table).Distinct().Where(RestoredColumns.HasRows))
+            disguises.AddRange((await BackupEdits.ListDisguises(new(backup, CancellationToken.None), table)).Select(one => (table, one)));
+        return disguises;
+    }
+
+    /// <summary>Leaves out the edits that the database cannot hold, without the cost of a copy for each.</summary>
+    private async Task<List<Statement>> KeepPossible(IEnumerable<Statement> edits)
+    {
+        var possible = new List<Statement>();
+        await using var backup = await ConnectToBackup();
+        foreach (var edit in edits)
+        {
+            await using var undone = await backup.BeginTransactionAsync();
+            if (await TryEdit(backup, edit)) possible.Add(edit);
+        }
+
+        return possible;
+    }
+
+    private async Task AssertHarmless(List<Statement> edits) => Assert.InRange((await Judge(edits)).Count, 1, edits.Count - 1);
+
+    /// <summary>Asserts that each edit is refused or has no effect, and returns those of the second kind.</summary>
+    private async Task<List<Statement>> Judge(List<Statement> edits)
+    {
+        var (faults, refused, passed) = (new List<string>(), 0, new List<Statement>());
         foreach (var edit in edits)
         {
             var isChecked = false;
             try
             {
                 await using var storage = await Restore(edit);
-                Assert.False(storage is null && mustApply, "the edit cannot be made");
-                if (storage is null) continue;
+                Assert.NotNull(storage);
                 await SmallBackup.Check(storage);
                 isChecked = true;
                 await Backup.AssertTrue(storage);
                 Assert.Equal(_synced, await Backup.ReadAnswers(storage));
-                passed++;
+                passed.Add(edit);
             }
             catch (Exception refusal) when (!isChecked && refusal is (StorageException or InvalidDataException))
             {
@@ -155,8 +218,8 @@ public abstract class EditedBackupRules : IAsyncLifetime
             }
         }
 
-        Report.Line($"of {edits.Count} edits, {refused} were refused, {passed} had no effect, and {faults.Count} had one");
+        Report.Line($"of {edits.Count} edits, {refused} were refused, {passed.Count} had no effect, and {faults.Count} had one");
         Assert.True(faults.Count == 0, string.Join('\n', faults));
-        Assert.True(refused > 0 && passed > 0);
+        return passed;
     }
 }

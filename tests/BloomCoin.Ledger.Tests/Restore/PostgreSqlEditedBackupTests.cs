@@ -110,4 +110,18 @@ public abstract class PostgreSqlEditedBackupRules(PostgreSqlServer server, Compa
 public sealed class PlainEditedBackupTests(PostgreSqlServer server) : PostgreSqlEditedBackupRules(server, Compaction.Never, "coin");
 
 [Trait("Needs", "PostgreSQL")]
-public sealed class CompactEditedBackupTests(PostgreSqlServer server) : PostgreSqlEditedBackupRules(server, Compaction.IfEmpty, "output");
+public sealed class CompactEditedBackupTests(PostgreSqlServer server) : PostgreSqlEditedBackupRules(server, Compaction.IfEmpty, "output")
+{
+    [Fact]
+    public Task An_address_with_two_owners_is_refused() => AssertSplitOwnerRefused("address || decode('00', 'hex')");
+
+    /// <summary>A query for both outputs of the last payment would get the first output of each row, which look right.</summary>
+    [Fact]
+    public Task A_transaction_with_two_rows_is_refused() => AssertRefused(
+        """
+        INSERT INTO maker SELECT 99, height, is_coinbase, txid FROM maker ORDER BY id DESC LIMIT 1;
+        UPDATE output SET id = 99 << 20 WHERE id = (SELECT max(id) - 1 FROM output);
+        UPDATE output SET id = id - 1 WHERE id = (SELECT max(id) FROM output WHERE id < 99 << 20)
+        """,
+        "a transaction twice");
+}

@@ -17,7 +17,8 @@ namespace BloomCoin.Ledger.Tests.Restore;
 /// <summary>A store with a row in every table, and the answers that a node gives from it.</summary>
 /// <remarks>
 /// Block 2 carries an amendment, block 3 is final, and block 4 is prepared. A rival of block 4 was undone. The network later goes on from
-/// that rival, so the store must take the true block although the backup had one with its hash.
+/// that rival, so the store must take the true block although the backup had one with its hash. The saver has only its allocation,
+/// and the sealer only rewards, so no packed block repeats their addresses.
 /// </remarks>
 internal sealed class SmallBackup
 {
@@ -25,10 +26,13 @@ internal sealed class SmallBackup
 
     private const uint Start = 1 << 30;
 
-    private static readonly Owner Sealer = new("sealer"), Payer = new("payer"), Shop = new("shop");
+    private static readonly Owner Sealer = new("sealer"), Payer = new("payer"), Shop = new("shop"), Saver = new("saver");
 
-    private static readonly NetworkDefinition File =
-        new("own", Start, 5, [Sealer.Address], [], []) { Quorum = 1, Allocations = [new(1_000_000, Payer.Address)] };
+    private static readonly NetworkDefinition File = new("own", Start, 5, [Sealer.Address], [], [])
+    {
+        Quorum = 1,
+        Allocations = [new(1_000_000, Payer.Address), new(1_000, Saver.Address)],
+    };
 
     private readonly ChainParameters _network = ChainParameters.Sealed(File);
     private readonly List<StoredBlock> _chain, _later;
@@ -172,15 +176,18 @@ internal sealed class SmallBackup
             await chain.ReadTip(), await chain.ReadHeaders(-1, 9), await chain.ReadOutlines(-1, 9), await coins.ReadSupply(),
             await coins.ReadPayments(0, 9, 9), await storage.Votes.ReadLaterHeaders(_chain[0].Hash, 9),
             await chain.ReadBlocks(blocks.ConvertAll(block => block.Hash), long.MaxValue),
+            await chain.Locate(blocks.ConvertAll(block => block.Hash)),
         ];
-        foreach (var block in blocks) answers.Add(await chain.FindHeader(block.Hash));
-        foreach (var transaction in blocks.SelectMany(block => block.Transactions))
+        foreach (var hash in blocks.Select(block => block.Hash))
+            answers.AddRange(await chain.FindHeader(hash), await chain.FindBranch(hash), await chain.ReadOutlines(hash, 2));
+        var transactions = blocks.SelectMany(block => block.Transactions).ToList();
+        foreach (var transaction in transactions)
         {
             answers.Add(await coins.FindTransaction(transaction.Id));
             answers.Add(await coins.ReadCoins([.. Enumerable.Range(0, 3).Select(index => new OutPoint(transaction.Id, (uint)index))]));
         }
 
-        foreach (var address in new[] { Sealer.Address, Payer.Address, Shop.Address })
+        foreach (var address in transactions.SelectMany(one => one.Outputs).Select(output => output.Address).Distinct())
         {
             answers.AddRange(await coins.ReadBalance(address), await coins.ReadHistory(address, null, 99));
             answers.AddRange(await coins.ReadUnspent(address, null, 99), await coins.ReadLargest(address, null, 99));

@@ -51,6 +51,16 @@ public sealed class SqliteEditedBackupTests : EditedBackupRules
     public Task No_cell_or_row_changes_an_answer() => AssertCellsHarmless();
 
     [Fact]
+    public Task An_address_with_two_owners_is_refused() => AssertSplitOwnerRefused("unhex(hex(address) || '00')");
+
+    [Theory]
+    [InlineData("UPDATE output SET amount = amount + 0.5", "output.amount")]
+    [InlineData("UPDATE output SET height = height || 'x'", "output.height")]
+    [InlineData("UPDATE owner SET address = CAST(address AS TEXT)", "owner.address")]
+    [InlineData("UPDATE output SET is_coinbase = 2 WHERE is_coinbase", "output.is_coinbase")]
+    public Task A_value_of_another_type_is_refused(string edit, string column) => AssertRefused(edit, column);
+
+    [Fact]
     public void Somebody_has_decided_what_a_restore_does_with_each_part_of_the_state_of_finality() => Assert.DoesNotContain(
         typeof(FinalityState).GetProperties(), part => part.CanWrite && RestoredColumns.Find(nameof(FinalityState), part.Name) is null);
 
@@ -102,7 +112,6 @@ public sealed class SqliteEditedBackupTests : EditedBackupRules
         File.Copy(BackupFile, edited, overwrite: true);
         await using (var connection = Connect(edited))
         {
-            await new StoreSession(connection, CancellationToken.None).Execute("PRAGMA ignore_check_constraints = ON");
             if (!await TryEdit(connection, edit)) return null;
         }
 
@@ -116,6 +125,8 @@ public sealed class SqliteEditedBackupTests : EditedBackupRules
     {
         var connection = new SqliteConnection($"Data Source={file};Pooling=false;Foreign Keys=false");
         connection.Open();
+        using var lenient = new SqliteCommand("PRAGMA ignore_check_constraints = ON", connection);
+        lenient.ExecuteNonQuery();
         return connection;
     }
 
