@@ -9,7 +9,8 @@ namespace BloomCoin.Ledger.Restore;
 /// <summary>Moves the rows of a restored SQLite folder into files that the node's own scripts have made.</summary>
 /// <remarks>
 /// Only the values of the node's columns cross over, and each must have its column's type. So no page, index, view or trigger of the backup
-/// remains. The new file has the backup's version of the schema, and is migrated like any other.
+/// remains. The new file has the backup's version of the schema, and is migrated like any other. A file with objects that the node has
+/// not made is kept under another name.
 /// </remarks>
 internal static class RestoredFile
 {
@@ -33,7 +34,7 @@ internal static class RestoredFile
 
     /// <summary>Replaces the files of a folder if its chain is restored. No connection to them may be open.</summary>
     /// <exception cref="StorageException">The disk has no room for a copy, or the rows do not fit the node's tables.</exception>
-    public static async Task Replace(string directory, CancellationToken cancellation)
+    public static async Task Replace(string directory, Action<string>? onDrop, CancellationToken cancellation)
     {
         var (chain, mempool) = (Path.Combine(directory, ChainStorage.ChainFile), Path.Combine(directory, ChainStorage.MempoolFile));
         bool isMarked;
@@ -46,8 +47,10 @@ internal static class RestoredFile
 
         // Orleans' file has only the records of peers and the incidents of the last day, and the node makes it anew.
         var orleans = DurableFile.FollowLinks(Path.Combine(directory, ChainStorage.OrleansFile));
+        if (await FindInOrleans(orleans, cancellation) is [_, ..] added)
+            onDrop?.Invoke(DescribeDrop(orleans, added, SqliteBackup.SetAside(orleans)));
         foreach (var suffix in SqliteBackup.Suffixes.Reverse()) File.Delete(orleans + suffix);
-        if (File.Exists(mempool)) await Rewrite(mempool, "mempool", _ => Task.CompletedTask, cancellation);
+        if (File.Exists(mempool)) await Rewrite(mempool, "mempool", _ => Task.CompletedTask, onDrop, cancellation);
         await Rewrite(chain, "chain", async db =>
         {
             await db.Execute(KeepForeign);
@@ -56,10 +59,53 @@ internal static class RestoredFile
             await (isMarked ? db.Execute(ChainStore.MarkRestored) : db.Execute(
                 "UPDATE finality SET state = replace(state, @former, @place)",
                 ("@former", SqlitePlace.Of(chain)), ("@place", SqlitePlace.Of(db.Connection.DataSource))));
-        }, cancellation);
+        }, onDrop, cancellation);
     }
 
-    private static async Task Rewrite(string path, string component, Func<StoreSession, Task> complete, CancellationToken cancellation)
+    /// <summary>Says what <see cref="Replace"/> would drop or refuse.</summary>
+    public static async Task<IReadOnlyList<string>> Preview(string directory, CancellationToken cancellation)
+    {
+        var lines = new List<string>();
+        foreach (var name in (string[])[ChainStorage.ChainFile, ChainStorage.MempoolFile, ChainStorage.OrleansFile])
+        {
+            if (DurableFile.FollowLinks(Path.Combine(directory, name)) is var file && !File.Exists(file)) continue;
+            var difference = name == ChainStorage.OrleansFile
+                ? new SchemaDifference(await FindInOrleans(file, cancellation), [])
+                : await SqliteObjects.Compare(file, component: Path.GetFileNameWithoutExtension(name), cancellation);
+            lines.AddRange(difference.Announce(file, $"the present file as {SqliteBackup.NameFormer(file)}"));
+            if (name != ChainStorage.OrleansFile && FindLackOfRoom(file) is { } lack) lines.Add($"the node will not start yet: {lack}");
+        }
+
+        return lines;
+    }
+
+    private static async Task<IReadOnlyList<string>> FindInOrleans(string file, CancellationToken cancellation)
+    {
+        try
+        {
+            return File.Exists(file) ? (await SqliteObjects.Compare(file, "orleans", cancellation)).Dropped : [];
+        }
+        catch (Exception failure) when (failure is SqliteException or SchemaException or InvalidOperationException)
+        {
+            return ["contents that it cannot read"];   // a restore also mends a damaged folder
+        }
+    }
+
+    private static string DescribeDrop(string file, IReadOnlyList<string> dropped, string former) =>
+        $"the node drops from the restored {file} {SchemaDifference.List(dropped)}. It keeps the former file as {former}";
+
+    /// <summary>The disk must hold a copy, and an eighth more to sort an index.</summary>
+    private static string? FindLackOfRoom(string file)
+    {
+        var (needed, free) = (new FileInfo(file).Length / 8 * 9, DiskSpace.ReadFree(file));
+        if (free >= needed) return null;
+        var former = Directory.GetFiles(Path.GetDirectoryName(file)!, $"{Path.GetFileName(file)}.replaced-*");
+        return $"the check of the restored chain needs {(needed >> 20) + 1} MiB free on the disk of {file}, which has {free >> 20}"
+            + (former.Length == 0 ? "" : $". To make room, move {string.Join(", ", former.Order(StringComparer.Ordinal))} to another disk");
+    }
+
+    private static async Task Rewrite(
+        string path, string component, Func<StoreSession, Task> complete, Action<string>? onDrop, CancellationToken cancellation)
     {
         var file = DurableFile.FollowLinks(path);
         var copy = Path.ChangeExtension(file, "copy");
@@ -67,9 +113,13 @@ internal static class RestoredFile
         {
             var scripts = await Close(file, component, cancellation);
             File.Delete(copy);
-            if (new FileInfo(file).Length is var needed && DiskSpace.ReadFree(file) < needed)
-                throw new StorageException($"the check of the restored chain needs {(needed >> 20) + 1} MiB free on the disk of {file}");
+            if (FindLackOfRoom(file) is { } lack) throw new StorageException(lack);
+            var (dropped, former) = ((await SqliteObjects.Compare(file, component, cancellation)).Dropped, SqliteBackup.NameFormer(file));
+            if (dropped.Count > 0) onDrop?.Invoke(DescribeDrop(file, dropped, former));
             await DurableFile.OpenLocked(copy, FileMode.CreateNew).DisposeAsync();
+
+            // Windows can give a file the time of creation of the one that it replaces, which would change its place after it was stored.
+            if (OperatingSystem.IsWindows()) File.SetCreationTimeUtc(copy, File.GetCreationTimeUtc(file));
             await using (var source = SqliteDataSource.WithPragmas(copy, Unguarded))
             {
                 await new SchemaMigration(SqlDialect.Sqlite, component, scripts).Apply(source, cancellation);
@@ -80,7 +130,8 @@ internal static class RestoredFile
 
             if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(copy, File.GetUnixFileMode(file));
             await using (var written = File.Open(copy, FileMode.Open)) DurableFile.Flush(written);
-            File.Move(copy, file, overwrite: true);
+            if (dropped.Count > 0) File.Replace(copy, file, former);   // a crash between two renames would leave no database
+            else File.Move(copy, file, overwrite: true);
             DurableFile.FlushName(file);
         }
         catch (DbException failure)
@@ -118,6 +169,17 @@ internal static class RestoredFile
         foreach (var (name, columns, values) in tables)
             await db.Execute($"INSERT OR REPLACE INTO main.{name} ({columns}) SELECT {values} FROM backup.{name} NOT INDEXED");
         await db.Execute("DETACH backup");
-        foreach (var index in indexes) await db.Execute(index.Text);
+
+        // The system's temporary folder can be small, or in memory. The setting holds for the process, which has no other file open yet.
+        var folder = Environment.GetEnvironmentVariable("SQLITE_TMPDIR") is null ? Path.GetDirectoryName(file)! : "";
+        await db.Execute($"PRAGMA temp_store_directory = '{folder.Replace("'", "''", StringComparison.Ordinal)}'");
+        try
+        {
+            foreach (var index in indexes) await db.Execute(index.Text);
+        }
+        finally
+        {
+            raw.sqlite3_exec(target.Handle, "PRAGMA temp_store_directory = ''");
+        }
     }
 }

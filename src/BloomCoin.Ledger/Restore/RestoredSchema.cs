@@ -7,7 +7,7 @@ namespace BloomCoin.Ledger.Restore;
 /// <remarks>
 /// The scripts run once more among the temporary tables, and the catalog describes both results. Whatever else hangs on the node's tables
 /// is dropped, and any other difference is refused. The tables themselves stay, with the operator's grants, views and publications. Their
-/// indexes need no check, because a restore builds them from the rows.
+/// indexes need no check, because a restore builds them from the rows. A new table keeps the statements that make the dropped objects.
 /// </remarks>
 internal static class RestoredSchema
 {
@@ -19,49 +19,57 @@ internal static class RestoredSchema
 
     /// <summary>
     /// Describes the objects with these names in a schema, and all that hangs on them. A row has the object, its definition, and for an
-    /// attachment the statement that drops it. That statement is empty for a plain index, which cannot change a result.
+    /// attachment the statements that drop it and make it. The first is empty for a plain index, which cannot change a result. It is NULL
+    /// for a key on which a view relies, because the view would go with it.
     /// </summary>
     private const string Describe = """
         WITH own AS (
             SELECT oid, relname, relkind, relrowsecurity FROM pg_class
             WHERE relnamespace = CAST(@schema AS regnamespace) AND relname = ANY (@names))
         SELECT 'table or view ' || relname, concat_ws(' ', relkind, relrowsecurity, pg_get_viewdef(oid, true),
-            EXISTS (SELECT FROM pg_inherits WHERE own.oid IN (inhrelid, inhparent))), NULL
+            EXISTS (SELECT FROM pg_inherits WHERE own.oid IN (inhrelid, inhparent))), NULL, NULL
         FROM own
         UNION ALL
         SELECT 'column ' || relname || '.' || attname, concat_ws(' ', atttypid, atttypmod, attnotnull, attidentity, attgenerated,
             (SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE (adrelid, adnum) = (attrelid, attnum)),
             (SELECT collisdeterministic FROM pg_collation WHERE oid = attcollation),
             (SELECT (seqincrement, seqmin, seqmax)::text FROM pg_sequence
-                WHERE seqrelid = pg_get_serial_sequence(attrelid::regclass::text, attname)::regclass)), NULL
+                WHERE seqrelid = pg_get_serial_sequence(attrelid::regclass::text, attname)::regclass)), NULL, NULL
         FROM own JOIN pg_attribute ON attrelid = own.oid WHERE attnum > 0 AND NOT attisdropped
         UNION ALL
         SELECT 'function ' || proname,
             concat_ws(' ', proargtypes, proargnames, prorettype, prolang, provolatile, proisstrict, proconfig, replace(prosrc, e'\r', '')),
-            NULL
+            NULL, NULL
         FROM pg_proc WHERE pronamespace = CAST(@schema AS regnamespace) AND proname = ANY (@names)
         UNION ALL
         SELECT 'constraint ' || conname, conrelid::regclass || ' ' || pg_get_constraintdef(c.oid, true),
-            format('ALTER TABLE %s DROP CONSTRAINT IF EXISTS %I CASCADE', conrelid::regclass, conname)
-        FROM pg_constraint c WHERE contype NOT IN ('n', 't') AND EXISTS (SELECT FROM own WHERE own.oid IN (conrelid, confrelid))
+            CASE WHEN NOT EXISTS (SELECT FROM pg_depend WHERE (refclassid, refobjid, deptype) = (c.tableoid, c.oid, 'n'))
+                THEN format('ALTER TABLE %s DROP CONSTRAINT IF EXISTS %I CASCADE', conrelid::regclass, conname) END,
+            format('ALTER TABLE %s ADD CONSTRAINT %I %s', conrelid::regclass, conname, pg_get_constraintdef(c.oid))
+        FROM pg_constraint c
+        WHERE contype NOT IN ('n', 't') AND conparentid = 0 AND EXISTS (SELECT FROM own WHERE own.oid IN (conrelid, confrelid))
         UNION ALL
         SELECT 'index ' || indexrelid::regclass, pg_get_indexdef(indexrelid, 0, true) || indisvalid,
-            CASE WHEN indisunique OR indexprs IS NOT NULL OR indpred IS NOT NULL THEN 'DROP INDEX ' || indexrelid::regclass ELSE '' END
-        FROM own JOIN pg_index ON indrelid = own.oid WHERE NOT EXISTS (SELECT FROM pg_constraint WHERE conindid = indexrelid)
+            CASE WHEN indisunique OR indexprs IS NOT NULL OR indpred IS NOT NULL THEN 'DROP INDEX ' || indexrelid::regclass ELSE '' END,
+            pg_get_indexdef(indexrelid)
+        FROM own JOIN pg_index ON indrelid = own.oid
+        WHERE NOT EXISTS (SELECT FROM pg_constraint WHERE conindid = indexrelid AND contype <> 'f')
         UNION ALL
-        SELECT 'trigger ' || tgname, concat(tgname, ' on ', relname), format('DROP TRIGGER %I ON %s', tgname, tgrelid::regclass)
+        SELECT 'trigger ' || tgname, concat(tgname, ' on ', relname), format('DROP TRIGGER %I ON %s', tgname, tgrelid::regclass),
+            pg_get_triggerdef(pg_trigger.oid)
         FROM own JOIN pg_trigger ON tgrelid = own.oid WHERE NOT tgisinternal
         UNION ALL
-        SELECT 'rule ' || rulename, concat(rulename, ' for ', relname), format('DROP RULE %I ON %s', rulename, ev_class::regclass)
+        SELECT 'rule ' || rulename, concat(rulename, ' for ', relname), format('DROP RULE %I ON %s', rulename, ev_class::regclass),
+            pg_get_ruledef(pg_rewrite.oid)
         FROM own JOIN pg_rewrite ON ev_class = own.oid WHERE ev_type <> '1'
         UNION ALL
         SELECT 'statistics ' || stxname, concat(stxname, ' of ', relname),
-            format('DROP STATISTICS %s.%I', stxnamespace::regnamespace, stxname)
+            format('DROP STATISTICS %s.%I', stxnamespace::regnamespace, stxname), pg_get_statisticsobjdef(pg_statistic_ext.oid)
         FROM own JOIN pg_statistic_ext ON stxrelid = own.oid WHERE 'e' = ANY (stxkind)
         """;
 
-    /// <summary>Finds a function or an operator that a statement could call in place of PostgreSQL's own, or of the node's.</summary>
-    private const string FindOverload = """
+    /// <summary>Finds the functions and operators that a statement could call in place of PostgreSQL's own, or of the node's.</summary>
+    private const string FindOverloads = """
         SELECT kind || ' ' || name FROM (
             SELECT 'function', p.oid, proname, pronamespace FROM pg_proc p
             WHERE proname IN (SELECT proname FROM pg_proc WHERE pronamespace = 'pg_catalog'::regnamespace)
@@ -83,6 +91,13 @@ internal static class RestoredSchema
         INSERT INTO OrleansQuery (QueryKey, QueryText) SELECT * FROM unnest(@keys, @texts)
         """;
 
+    /// <summary>Each restore takes a new table, because one that came with the backup could have a trigger.</summary>
+    private const string NameCopy = """
+        WITH RECURSIVE tried (number) AS (
+            SELECT 1 UNION ALL SELECT number + 1 FROM tried WHERE to_regclass(@prefix || number) IS NOT NULL)
+        SELECT @prefix || max(number) FROM tried
+        """;
+
     private static readonly SqlDialect Dialect = SqlDialect.PostgreSql;
 
     /// <summary>The components whose scripts make tables, in their order.</summary>
@@ -90,7 +105,7 @@ internal static class RestoredSchema
 
     /// <summary>Does nothing unless the database is restored. Runs before a migration, which would fire the backup's triggers.</summary>
     /// <param name="source">The database.</param>
-    /// <param name="onDrop">Gets a line for each dropped object.</param>
+    /// <param name="onDrop">Gets a line that names the objects before they are dropped.</param>
     /// <param name="cancellation">Stops the call.</param>
     /// <exception cref="RestoredChainException">The schema differs in a way that cannot be dropped. Nothing was changed.</exception>
     public static async Task Clean(DbDataSource source, Action<string>? onDrop, CancellationToken cancellation)
@@ -100,29 +115,62 @@ internal static class RestoredSchema
         if (!await RestoreMark.IsForeign(db, Dialect)) return;
 
         await using var transaction = await connection.BeginTransactionAsync(cancellation);
-        await db.Execute($"{SqlDialect.Patient}; {SqlDialect.ExcludeMigrations}");
-        var path = (await db.First("SELECT pg_catalog.current_schemas(false)::text[]", row => row.GetFieldValue<string[]>(0)))!;
-        var schema = (await db.First("SELECT pg_catalog.quote_ident(pg_catalog.current_schema()::text)", row => row.GetString(0)))!;
-        var own = await MakeOwn(db, schema);
-
-        await db.Execute("SET LOCAL search_path = pg_catalog");
-        var overload = await db.First(FindOverload, row => row.GetString(0), ("names", own.Names), ("schema", schema), ("path", path));
-        var found = await ReadObjects(db, schema, own.Names, schema);
-        var foreign = found.Where(one => own.Objects.All(made => made.Key != one.Key)).ToList();
-        var different = own.Objects.ExceptBy(found.Select(one => one.Key), one => one.Key).Concat(foreign.Where(one => one.Drop is null));
-        if ((overload ?? different.FirstOrDefault()?.Name) is { } name)
-            throw new RestoredChainException($"the {name} is not as the node makes it");
-
-        foreach (var attached in foreign.Where(one => one.Drop != ""))
+        var (schema, own, attached, (dropped, refused), copy) = await Compare(db);
+        if (refused.Count > 0)
         {
-            await db.Execute(attached.Drop!);
-            onDrop?.Invoke($"dropped the {attached.Name} of the restored database, because the node has not made it");
+            var verdict = refused.Count == 1 ? "is not as the node makes it" : "are not as the node makes them";
+            throw new RestoredChainException($"{SchemaDifference.List(refused)} {verdict}");
+        }
+
+        if (attached.Count > 0)
+        {
+            onDrop?.Invoke($"the node drops from the restored database {SchemaDifference.List(dropped)}. It keeps {DescribeCopy(copy)}");
+            await db.Execute($"CREATE TABLE {copy} (number integer PRIMARY KEY, object text NOT NULL, statement text NOT NULL)");
+            foreach (var (index, one) in attached.Index())
+            {
+                await db.Execute(
+                    $"INSERT INTO {copy} VALUES (@number, @object, @statement)",
+                    ("number", attached.Count - index), ("object", one.Name), ("statement", one.Make));
+                await db.Execute(one.Drop!);
+            }
         }
 
         await db.Execute($"SET LOCAL search_path = {schema}");
         if (own.Queries.Count > 0)
             await db.Execute(ClearOrleans, ("keys", own.Queries.Keys.ToArray()), ("texts", own.Queries.Values.ToArray()));
         await transaction.CommitAsync(cancellation);
+    }
+
+    /// <summary>Says what <see cref="Clean"/> would drop or refuse.</summary>
+    public static async Task<IReadOnlyList<string>> Preview(DbDataSource source, CancellationToken cancellation)
+    {
+        await using var connection = await source.OpenConnectionAsync(cancellation);
+        await using var undone = await connection.BeginTransactionAsync(cancellation);
+        var comparison = await Compare(new StoreSession(connection, cancellation) { IsUnhurried = true });
+        return [.. comparison.Difference.Announce("the database", DescribeCopy(comparison.Copy))];
+    }
+
+    private static string DescribeCopy(string table) => $"the statements that make them again in the table {table}";
+
+    private static async Task<Comparison> Compare(StoreSession db)
+    {
+        await db.Execute($"{SqlDialect.Patient}; {SqlDialect.ExcludeMigrations}");
+        var path = (await db.First("SELECT pg_catalog.current_schemas(false)::text[]", row => row.GetFieldValue<string[]>(0)))!;
+        var schema = (await db.First("SELECT pg_catalog.quote_ident(pg_catalog.current_schema()::text)", row => row.GetString(0)))!;
+        var own = await MakeOwn(db, schema);
+
+        await db.Execute("SET LOCAL search_path = pg_catalog");
+        var overloads = await db.All(FindOverloads, row => row.GetString(0), ("names", own.Names), ("schema", schema), ("path", path));
+        var found = await ReadObjects(db, schema, own.Names, schema);
+        var foreign = found.Where(one => own.Objects.All(made => made.Key != one.Key)).ToList();
+        var different = own.Objects.ExceptBy(found.Select(one => one.Key), one => one.Key).Concat(foreign.Where(one => one.Drop is null));
+
+        // A foreign key is dropped before the key that it refers to, and made again after it.
+        var attached = foreign.Where(one => one.Drop is [_, ..])
+            .OrderByDescending(one => one.Definition.Contains(" FOREIGN KEY ", StringComparison.Ordinal)).ToList();
+        SchemaDifference difference = new(attached.ConvertAll(one => one.Name), [.. overloads.Union(different.Select(one => one.Name))]);
+        var copy = await db.First(NameCopy, row => row.GetString(0), ("prefix", $"{schema}.dropped_by_restore_"));
+        return new Comparison(schema, own, attached, difference, copy!);
     }
 
     /// <summary>Applies the scripts that the database has applied to temporary tables, describes the result, and takes it back.</summary>
@@ -150,14 +198,16 @@ internal static class RestoredSchema
         Describe,
         row => new SchemaObject(
             row.GetString(0), row.GetString(1).Replace($"{omitted}.", "", StringComparison.Ordinal),
-            row.IsDBNull(2) ? null : row.GetString(2)),
+            row.IsDBNull(2) ? null : row.GetString(2), row.IsDBNull(3) ? null : row.GetString(3)),
         ("schema", schema), ("names", names));
+
+    private sealed record Comparison(string Schema, OwnSchema Own, List<SchemaObject> Attached, SchemaDifference Difference, string Copy);
 
     private sealed record OwnSchema(string[] Names, IReadOnlyList<SchemaObject> Objects, Dictionary<string, string> Queries);
 
-    private sealed record SchemaObject(string Name, string Definition, string? Drop)
+    private sealed record SchemaObject(string Name, string Definition, string? Drop, string? Make)
     {
         /// <summary>What must be equal. The definition of an attachment names its table, and its own name does not matter.</summary>
-        public string Key => Drop is null ? $"{Name} {Definition}" : Definition;
+        public string Key => Make is null ? $"{Name} {Definition}" : Definition;
     }
 }

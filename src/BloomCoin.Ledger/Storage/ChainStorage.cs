@@ -114,7 +114,7 @@ public sealed class ChainStorage : IAsyncDisposable
             await new SchemaMigration(SqlDialect.PostgreSql, "orleans") { OnWait = onWait }.Apply(source, cancellation);
             var layout = await PostgreSqlCompaction.Apply(source, compaction, onWait, cancellation);
             await AllowReplication(source, layout, onWait, cancellation);
-            await OrderKeysByBytes(source, onWait, cancellation);
+            await PostgreSqlCollation.Apply(source, onWait, cancellation);
             await source.FollowName();
             return new ChainStorage(new PostgreSqlChainStore(source, layout), source, PostgreSqlInvariant, source);
         }
@@ -167,7 +167,7 @@ public sealed class ChainStorage : IAsyncDisposable
             if (opening.DoubtsRestored)
             {
                 chain.CloseIdle();
-                await RestoredFile.Replace(directory, cancellation);
+                await RestoredFile.Replace(directory, opening.OnNotice, cancellation);
                 await chain.Create(cancellation);
             }
 
@@ -178,6 +178,10 @@ public sealed class ChainStorage : IAsyncDisposable
             await mempool.Collect(cancellation);
             await orleans.Create(cancellation);
             await Migrate(orleans, "orleans");
+            foreach (var file in (SqliteDataSource[])[chain, waiting])
+            {
+                if (await SqliteObjects.DescribeTriggers(file, cancellation) is { } warning) opening.OnNotice?.Invoke(warning);
+            }
         }
         catch (Exception e)
         {
@@ -276,22 +280,6 @@ public sealed class ChainStorage : IAsyncDisposable
         var scripts = SchemaScript.ReadAll(SqlDialect.PostgreSql, Component);
         if (layout == PostgreSqlLayout.Plain) scripts = [scripts[0]];
         return new SchemaMigration(SqlDialect.PostgreSql, Component, scripts) { OnWait = onWait }.Apply(source, cancellation);
-    }
-
-    /// <summary>
-    /// Applies another component that earlier versions need not know. An operator's view of a key is in its way. The node works without
-    /// it, so the next start tries again.
-    /// </summary>
-    private static async Task OrderKeysByBytes(DbDataSource source, Action<string>? onWait, CancellationToken cancellation)
-    {
-        try
-        {
-            await new SchemaMigration(SqlDialect.PostgreSql, "collation") { OnWait = onWait }.Apply(source, cancellation);
-        }
-        catch (SchemaException e) when (e.InnerException is PostgresException { SqlState: PostgresErrorCodes.FeatureNotSupported })
-        {
-            onWait?.Invoke($"the keys of the database still depend on the system's order of text: {e.Message}. Drop that for one start");
-        }
     }
 
     private static PostgreSqlHosts Connect(NpgsqlConnectionStringBuilder settings)

@@ -145,12 +145,16 @@ public static class SqliteBackup
     }
 
     /// <summary>Renames the files of a database, and returns its new path.</summary>
-    private static string SetAside(string file)
+    internal static string SetAside(string file)
     {
-        var former = Enumerable.Range(1, int.MaxValue).Select(number => $"{file}.replaced-{number}").First(name => !Suffixes.Any(suffix => File.Exists(name + suffix)));
+        var former = NameFormer(file);
         foreach (var suffix in Suffixes.Where(suffix => File.Exists(file + suffix))) File.Move(file + suffix, former + suffix);
         return former;
     }
+
+    /// <summary>Returns the first free path for a database that is replaced.</summary>
+    internal static string NameFormer(string file) => Enumerable.Range(1, int.MaxValue).Select(number => $"{file}.replaced-{number}")
+        .First(name => !Suffixes.Any(suffix => File.Exists(name + suffix)));
 
     private static bool IsSqlite(FileStream file)
     {

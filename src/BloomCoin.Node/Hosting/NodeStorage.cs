@@ -101,6 +101,7 @@ internal static class NodeStorage
                     throw new InvalidDataException($"it belongs to another network: its genesis block is {genesis}, that of {network.Name} is {network.GenesisHash}");
             });
             if (network.Definition is not null) network.Adopt(SqliteBackup.ReadAmendments(folder));
+            await Warn(configuration, () => RestorePreview.Read(folder, CancellationToken.None));
             return $"restored {network.Name} at height {height} in {folder}{(former is null ? "" : $"; the former database is {former}")}"
                 + DescribeWait(network, height);
         }
@@ -121,6 +122,7 @@ internal static class NodeStorage
             var height = (await storage.Chain.ReadTip())!.Height;
             if (height == 0 && (await storage.Votes.ReadState()).State is null)
                 throw new StartupException($"{where} has no blocks and no votes: give this command the settings of the node");
+            await Warn(configuration, () => RestorePreview.Read(storage, CancellationToken.None));
             await storage.MarkRestored();
             if (!(await storage.Votes.ReadState()).IsRestored) throw new StorageException("a trigger or a rule has removed the mark");
             return $"marked {network.Name} at height {height} in {where} as restored{DescribeWait(network, height)}";
@@ -129,6 +131,14 @@ internal static class NodeStorage
         {
             throw new StartupException($"cannot mark {where}: {exception.Message}", exception);
         }
+    }
+
+    /// <summary>Prints what the next start will drop or refuse.</summary>
+    private static async Task Warn(IConfiguration configuration, Func<Task<IReadOnlyList<string>>> preview)
+    {
+        if (!configuration.Bind<StorageOptions>(StorageOptions.Section).CheckRestored || await preview() is not [_, ..] lines) return;
+        const string WayOut = "if nobody else can have changed this data, Bloom:Storage:CheckRestored=false starts the node on it as it is";
+        foreach (var line in lines.Append(WayOut)) await Console.Error.WriteLineAsync($"warning: {line}");
     }
 
     /// <summary>Says what a restored sealer waits for if the others are no quorum, because that wait may need the operator.</summary>

@@ -56,7 +56,7 @@ public abstract class PostgreSqlEditedBackupRules(PostgreSqlServer server, Compa
             """);
         await (await Restore(edit, afterRestore: Join(generation: 2)))!.DisposeAsync();
 
-        Assert.Equal("dropped the trigger steal of the restored database, because the node has not made it", Assert.Single(_notices));
+        Assert.Contains("drops from the restored database the trigger steal. ", Assert.Single(_notices), StringComparison.Ordinal);
         Assert.Equal(await Sql.Run(_backup, Queries), await Sql.Run(_restored!, Queries));
         Assert.Equal("2 bloom 0 5 by_height", await Sql.Run(_restored!, """
             SELECT concat_ws(' ', (SELECT Generation FROM OrleansMembershipTable), (SELECT DeploymentId FROM OrleansMembershipVersionTable),

@@ -13,6 +13,11 @@ public sealed class CollationTests(PostgreSqlServer server)
         WHERE c.relnamespace = 'public'::regnamespace AND collname <> 'C'
         """;
 
+    private const string SelectKeys = """
+        SELECT string_agg(table_name || '.' || column_name, ' ') FROM information_schema.columns
+        WHERE table_schema = 'public' AND collation_name = 'C'
+        """;
+
     [Theory, InlineData(Compaction.Never), InlineData(Compaction.IfEmpty)]
     public async Task Every_index_orders_text_by_its_bytes(Compaction compaction)
     {
@@ -72,6 +77,29 @@ public sealed class CollationTests(PostgreSqlServer server)
         await Sql.Run(database, "DROP VIEW banned");
         await (await ChainStorage.OpenPostgreSql(database)).DisposeAsync();
         Assert.Equal("", await Sql.Run(database, FindDependentIndexes));
+    }
+
+    [Fact]
+    public async Task A_postponed_conversion_does_not_wait_for_a_backup_and_names_the_view_of_each_key()
+    {
+        var (converted, database, notices) = (await server.CreateDatabase(), await MakeFormer(), new List<string>());
+        await (await ChainStorage.OpenPostgreSql(converted)).DisposeAsync();
+        var keys = $"{await Sql.Run(converted, SelectKeys)}".Split(' ');
+        await Sql.Run(database, string.Concat(keys.Select((key, i) => $"CREATE VIEW view{i} AS SELECT {key} FROM {key.Split('.')[0]};")));
+        await (await ChainStorage.OpenPostgreSql(database)).DisposeAsync();
+        await using var backup = new NpgsqlConnection($"{database};Pooling=false");
+        await backup.OpenAsync();
+        await new StoreSession(backup, CancellationToken.None).Execute("BEGIN; LOCK TABLE ban IN ACCESS SHARE MODE");
+
+        await (await ChainStorage.OpenPostgreSql(database, null, Note, CancellationToken.None)).DisposeAsync();
+
+        Assert.All(keys, key => Assert.Contains($"column {key}", Assert.Single(notices), StringComparison.Ordinal));
+
+        void Note(string line)
+        {
+            Assert.DoesNotContain("waits for", line, StringComparison.Ordinal);
+            notices.Add(line);
+        }
     }
 
     private async Task<string> MakeFormer()
