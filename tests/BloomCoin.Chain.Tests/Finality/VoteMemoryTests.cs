@@ -102,6 +102,31 @@ public sealed class VoteMemoryTests
         Assert.Equal("Tries", Describe(suspended.SeeFinal(beginsList: false).SeeFinal(beginsList: true)));
     }
 
+    [Fact]
+    public void A_key_is_new_until_it_has_voted_with_the_store_and_goes_on_only_when_it_is_in_charge()
+    {
+        VoteMemory[] started =
+            [States[0].StartWithoutKey(hasVoted: true, Now), States[0].StartWithoutKey(false, Now), States[3].StartWithNewKey(false, Now)];
+        Assert.Equal([Standing.Waits, Standing.Votes, Standing.Votes], started.Select(memory => memory.Learn(Everything, Now).Standing));
+        Assert.All(started, memory => Assert.Equal(memory, memory.Learn(Everything with { IsInCharge = false }, Now)));
+        Assert.DoesNotContain(started, memory => memory.HasTriedNodes);
+    }
+
+    [Theory]
+    [InlineData(WaitCause.Restored, WaitGoal.Chains, Standing.Waits), InlineData(WaitCause.NewKey, WaitGoal.FinalBlock, Standing.Tries)]
+    [InlineData(WaitCause.NewKey, WaitGoal.ChainsOrTimeout, Standing.Votes)]
+    internal void Time_alone_ends_a_wait_only_without_votes(WaitCause cause, WaitGoal goal, Standing after) =>
+        Assert.Equal(after, With(cause).Learn(new() { Goal = goal }, Before.AddDays(30)).Standing);
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void Only_a_wait_that_the_chains_of_others_end_is_suspended_and_only_at_a_stop_block(bool hasStopBlock)
+    {
+        var found = Everything with { HasStopBlock = hasStopBlock };
+        Assert.Null(With(WaitCause.NewKey).Learn(found, Now).Suspended);
+        Assert.Null(With(WaitCause.Restored).Learn(found, Now).Suspended);
+        Assert.Equal(hasStopBlock, States[3].StartWithNewKey(wasSealer: false, Now).Learn(found, Now).Suspended is not null);
+    }
+
     private static VoteMemory With(WaitCause cause) => new(new SealerWait(cause, Before), null, HasTriedNodes: false);
 
     private static Func<VoteMemory, VoteMemory> Learn(Findings found) => memory => memory.Learn(found, Now);

@@ -83,6 +83,9 @@ public sealed class SpendingRuleTests
     }
 
     [Fact]
+    public void A_block_without_transactions_spends_nothing() => Assert.Null(SpendingRules.Check(BlockOf(), Height, View(), _claims));
+
+    [Fact]
     public void A_coinbase_has_a_locktime_too()
     {
         var coinbase = Transaction.Create([new(new OutPoint(default, Height), new byte[64])], [new(1, Miner)], lockTime: Height + 1);

@@ -52,6 +52,7 @@ public sealed class AmendingTests
         Assert.Equal(node.Keys("abd").Order(), node.Network.Definition!.SealersAt(2));
         Assert.Null(AmendmentRules.FindFault(node.Network.Proofs.Single(), FirstDay(node), BloomCoin.Keys.SignatureCheck.Verifies));
         Assert.All(node.FinalityChanges, change => Assert.Null(change.Undone));
+        Assert.Null(await node.Storage.Votes.FindCommits(1));
     }
 
     [Fact]
@@ -121,10 +122,55 @@ public sealed class AmendingTests
         Assert.Equal(stop.Hash, node.State.Final.Hash);
     }
 
-    [Fact]
-    public async Task No_proof_undoes_a_final_block()
+    [Theory, InlineData(1, true), InlineData(2, false)]
+    public async Task Commits_adopt_nothing_while_the_file_has_an_entry_above_the_stop_block(int height, bool adopts)
     {
         await using var node = await VotingScene.Start();
+        var stop = node.MakeBare(node.Genesis, 'b', Replace(node, "bc"));
+        await node.Redefine(new SealerChange(height, node.Keys("abc")) { FeeRate = 2 });
+        await node.Append(stop);
+        await node.Commit(stop, "bc");
+        Assert.Equal((adopts, adopts), (node.Network.Proofs.Count == 1, node.State.Final.Hash == stop.Hash));
+    }
+
+    [Fact]
+    public async Task A_halted_node_adopts_nothing()
+    {
+        await using var node = await VotingScene.Start();
+        var final = (await node.Add(node.Genesis, "b"))[0];
+        var stop = node.MakeBare(final, 'c', Replace(node, "bc"));
+        await node.Append(stop);
+        await node.Commit(final, "bc");
+        await node.Commit(node.Make(node.Genesis, "c")[0], "bc");
+        await node.Commit(stop, "bc");
+        Assert.Empty(node.Network.Proofs);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_store_whose_version_knew_no_amendments_goes_back_to_the_stop_block(bool isPastFinal)
+    {
+        await using var node = await VotingScene.Start();
+        var (tip, stop) = (node.Writer.Tip, node.MakeBare(node.Genesis, 'b', Replace(node, "bc")));
+        Block[] blocks = [stop, .. node.Make(stop, isPastFinal ? "c" : string.Concat(Enumerable.Repeat("cb", (VoteScope.Window / 2) + 1)))];
+        await node.Storage.Chain.Append(tip, [.. blocks.Select((block, i) => new StoredBlock(block, i + 1, new ChainWork((ulong)i + 2)))]);
+        if (isPastFinal)
+        {
+            var (final, commits) = (new BlockId(2, blocks[1].Hash), node.Sign(Commit, blocks[1], "bc"));
+            var state = new FinalityState(final, final) { Commits = commits, FinalList = SealerList.At(node.Network.Definition!, 2) };
+            await node.Storage.Votes.Save(await node.Storage.Votes.ReadFence(), new(FinalityJson.Write(state), 2, final.Hash, [commits]));
+        }
+
+        await node.Restart();
+        if (isPastFinal) await node.Amending.AddProof(Prove(node, stop, "bc"));
+        Assert.Equal((stop.Hash, null), (node.Writer.Tip.Hash, node.State.Contradiction));
+        Assert.All(node.OwnVotes, vote => Assert.Equal(stop.Hash, vote.Block));
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task No_proof_undoes_a_final_block(bool wasRepaired)
+    {
+        await using var node = await VotingScene.Start();
+        if (wasRepaired) await node.Redefine(new SealerChange(1, node.Keys("abc")) { Parent = node.Genesis.Hash });
         var final = (await node.Add(node.Genesis, "b"))[0];
         await node.Commit(final, "bc");
         var rival = node.Make(node.Genesis, "c")[0];

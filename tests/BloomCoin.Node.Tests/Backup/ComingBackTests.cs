@@ -80,6 +80,27 @@ public sealed class ComingBackTests
         await using var trusting = await HostedNode.Start(settings with { More = ["--Bloom:Storage:CheckRestored=false"] });
     }
 
+    [Fact]
+    public async Task Marking_a_store_names_the_operators_table_and_the_next_start_keeps_it()
+    {
+        using var files = new OwnNetwork(sealers: 1);
+        using var store = NodeStore.Sqlite();
+        await WriteRestored(store, files, height: 1);
+        await using (var file = new SqliteConnection($"Data Source={store.Directory}/chain.db;Pooling=false"))
+        {
+            await file.OpenAsync();
+            await using var edit = new SqliteCommand("DELETE FROM restored; CREATE TABLE orders (id)", file);
+            await edit.ExecuteNonQueryAsync();
+        }
+
+        foreach (var (command, isKept) in ((string, bool)[])[("--mark-restored", false), ("--migrate", true)])
+        {
+            var (code, text) = await ChildProcess.Run("BloomCoin.Node", [command, $"--Bloom:Network={files.Network}", .. store.Arguments]);
+            Assert.Matches("the table orders. It keeps .*chain.db.replaced-1", text);
+            Assert.Equal((0, isKept), (code, File.Exists($"{store.Directory}/chain.db.replaced-1")));
+        }
+    }
+
     private static Task<StatusFacts?> ReadStatus(TestNode node) => FinalityJudge.Ask(node, "status", ApiJson.Default.StatusFacts);
 
     /// <summary>Lets the check begin only when a task has completed.</summary>
