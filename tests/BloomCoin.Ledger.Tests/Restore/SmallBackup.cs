@@ -176,20 +176,22 @@ internal sealed class SmallBackup
             await chain.ReadTip(), await chain.ReadHeaders(-1, 9), await chain.ReadOutlines(-1, 9), await coins.ReadSupply(),
             await coins.ReadPayments(0, 9, 9), await storage.Votes.ReadLaterHeaders(_chain[0].Hash, 9),
             await chain.ReadBlocks(blocks.ConvertAll(block => block.Hash), long.MaxValue),
-            await chain.Locate(blocks.ConvertAll(block => block.Hash)),
+            await chain.Locate(blocks.ConvertAll(block => block.Hash)), await chain.ReadOutlines(_chain[^1].Hash, 9),
         ];
-        foreach (var hash in blocks.Select(block => block.Hash))
-            answers.AddRange(await chain.FindHeader(hash), await chain.FindBranch(hash), await chain.ReadOutlines(hash, 2));
+        foreach (var block in blocks) answers.Add(await chain.FindHeader(block.Hash));
         var transactions = blocks.SelectMany(block => block.Transactions).ToList();
         foreach (var transaction in transactions)
         {
             answers.Add(await coins.FindTransaction(transaction.Id));
-            answers.Add(await coins.ReadCoins([.. Enumerable.Range(0, 3).Select(index => new OutPoint(transaction.Id, (uint)index))]));
+            answers.Add(await coins.ReadCoins([.. Enumerable.Range(0, 9).Select(index => new OutPoint(transaction.Id, (uint)index))]));
         }
 
-        foreach (var address in transactions.SelectMany(one => one.Outputs).Select(output => output.Address).Distinct())
+        foreach (var owned in transactions.SelectMany(one => one.Outputs).GroupBy(output => output.Address))
         {
-            answers.AddRange(await coins.ReadBalance(address), await coins.ReadHistory(address, null, 99));
+            var address = owned.Key;
+            answers.Add(await coins.ReadBalance(address));
+            if (owned.All(output => output.Amount == 0)) continue;   // it only carries bytes of the amendment
+            answers.Add(await coins.ReadHistory(address, null, 99));
             answers.AddRange(await coins.ReadUnspent(address, null, 99), await coins.ReadLargest(address, null, 99));
             if (await coins.ReadUnspent(address, null, 1) is [var first]) answers.Add(await coins.ReadUnspent(address, first.Output, 99));
         }
