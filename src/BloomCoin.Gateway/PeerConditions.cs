@@ -41,9 +41,10 @@ internal sealed class PeerConditions(
     {
         var hasFailedOnce = outbound.Seeds.Missing.Any(seed => !seed.IsRepeated);
         var areSeedsTried = context.Time.GetElapsedTime(_started) >= (hasFailedOnce ? MissingTimeout : Dialer.Timeout + Margin);
-        return new PeerReach(
-            [.. configured.Peers.Select(peer => Target(peer.Target, peer.Session, peer.WasTried) with { HasFailed = peer.Missing is not null })],
-            [.. outbound.Seeds.Others.Select(seed => Target(seed, outbound.FindSession(seed), areSeedsTried))]);
+        var peers = from peer in configured.Peers
+                    select Target(peer.Target, peer.Session, peer.WasTried) with { HasFailed = peer.Missing is not null };
+        var seeds = outbound.Seeds.Others.Select(seed => Target(seed, outbound.FindSession(seed), areSeedsTried));
+        return new PeerReach([.. peers], [.. seeds]);
 
         static DialTarget Target(DnsEndPoint address, PeerSession? session, bool wasTried) =>
             new(NameOf(address), session?.Connection.Id, wasTried) { Node = session?.Node };

@@ -24,7 +24,8 @@ internal static partial class LedgerLog
     [LoggerMessage(2007, LogLevel.Error, "The store has lost block {Hash} at height {Height}, which it had acknowledged; the chain continues from height {Left}")]
     public static partial void StoreWentBack(this ILogger log, int height, Hash256 hash, int left);
 
-    [LoggerMessage(2009, LogLevel.Error, "This node stops before height {Height} of the chain that holds block {Hash}: {Reason}. The original BloomCoin in Python has no such bound and accepts the block")]
+    [LoggerMessage(2009, LogLevel.Error, "This node stops before height {Height} of the chain that holds block {Hash}: {Reason}. "
+        + "The original BloomCoin in Python has no such bound and accepts the block")]
     public static partial void ChainUnsupported(this ILogger log, int height, Hash256? hash, string reason);
 
     [LoggerMessage(2015, LogLevel.Warning, "Stored {Count} blocks again, which the store had acknowledged and lost; the chain is at height {Height}")]

@@ -25,7 +25,7 @@ public sealed class ProceduresTests
     [Theory, MemberData(nameof(Networks)), Trait("Needs", "Time")]
     public void Random_sequences_end_well_and_four_fifths_are_judged_whole(int number)
     {
-        var results = Enumerable.Range(5 * number, 5).Select(seed => ProceduresScenario.Run(Procedure.Networks[number].Draw(seed + 1))).ToList();
+        var results = Enumerable.Range((5 * number) + 1, 5).Select(Procedure.Networks[number].Draw).Select(ProceduresScenario.Run).ToList();
         if (results.Find(result => result.HasFailed) is { } failed) Assert.Fail($"{failed.Procedure}:\n{Tell(failed.Procedure).Story}");
         Assert.InRange(results.Count(result => result.Case is null), 4, 5);
     }

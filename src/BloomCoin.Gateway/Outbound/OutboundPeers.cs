@@ -189,7 +189,7 @@ internal sealed partial class OutboundPeers
             .Any(seed => _dials.MayChoose(seed) && _dials.Begin(seed, OutboundKind.Chosen, stopping));
     }
 
-    /// <summary>Dials each seed, however many peers the node has. Only its own answer tells a sealer that it has the seed's chain.</summary>
+    /// <summary>Dials each seed, however many peers the node has, because no other node can answer for a seed.</summary>
     private async Task DialAwaitedSeeds(CancellationToken stopping)
     {
         var found = (await Seeds.Resolve(stopping)).Where(address => Routability.IsUsable(address, _allowsPrivate))

@@ -9,12 +9,12 @@ namespace BloomCoin.Ledger.Votes;
 /// </summary>
 internal static class NodesWithoutId
 {
-    /// <summary>Returns whether a peer may be the node of a record without an ID. A peer with a record of its own is another node.</summary>
+    /// <summary>Returns whether a peer may be the node of a record without an ID. A peer with its own record is another node.</summary>
     public static bool MayBe(KnownNode node, ConnectedNode peer, IReadOnlyList<KnownNode> known) =>
         (peer.Name == node.Name || peer.Addresses.Contains(node.Address)) && (peer.Id is null || known.All(other => other.Id != peer.Id));
 
     /// <summary>Returns the connected nodes, as far as the sync on an earlier silo names them.</summary>
-    public static ConnectedNode[] ListConnected(IEnumerable<string> examined, IEnumerable<string> unexamined, IEnumerable<DialledPeer> dialled)
+    public static ConnectedNode[] ListConnected(string[] examined, string[] unexamined, DialledPeer[] dialled)
     {
         return [.. examined.Select(name => Describe(name) with { IsExamined = true }), .. unexamined.Select(Describe)];
 

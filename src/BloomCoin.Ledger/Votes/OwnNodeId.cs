@@ -4,7 +4,7 @@ using BloomCoin.Keys;
 
 namespace BloomCoin.Ledger.Votes;
 
-/// <summary>The lasting name of this node. It belongs to the store, so a restored or copied one needs another (spec/finality 4.3).</summary>
+/// <summary>This node's lasting name. It belongs to the store, so a restored or copied one needs another (spec/finality 4.3).</summary>
 /// <remarks>Called under the writer's lock, except for <see cref="Current"/>.</remarks>
 internal sealed class OwnNodeId(Random random)
 {

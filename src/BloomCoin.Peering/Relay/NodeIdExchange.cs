@@ -56,7 +56,8 @@ public sealed class NodeIdExchange(IRelayHost host)
     public bool OnAnswer(RelayPeer peer, NodeIdMessage answer)
     {
         if (peer.Ids.Challenge is not { } challenge) return false;
-        if (!host.Verifies(answer.Id, NodeIdProof.GetSignedBytes(host.Network.GenesisHash, challenge, answer.FinalHeight), answer.Signature))
+        var signed = NodeIdProof.GetSignedBytes(host.Network.GenesisHash, challenge, answer.FinalHeight);
+        if (!host.Verifies(answer.Id, signed, answer.Signature))
         {
             peer.Violate(MessageType.NodeId, "the signature is not for this connection's challenge and network");
             return false;

@@ -91,7 +91,7 @@ internal sealed class NodeSchedule : IDisposable
         if (_setting.Has(Faults.Liars)) _liars.Begin();
         _troubles.Begin();
         if (_setting.Has(Faults.Amendments)) _operators.Begin();
-        if (_setting.IsCombined) _remedies.Begin();
+        _remedies.Begin(followsAllAdvice: _setting.IsCombined);
         _troubles.Often(0.1, _setting.HasFastBlocks ? _world.Pick([0.2, 1]) : _world.Pick([2, 5]), () => _payers.Pay(_world.Pick(_nodes)));
         Await(() => "the faults last", Troubled);
         _troubles.End();

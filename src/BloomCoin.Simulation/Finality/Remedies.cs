@@ -14,15 +14,18 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
 
     private TimeSpan _calm;
 
-    public void Begin() => world.Time.Schedule(Period, () =>
+    /// <param name="followsAllAdvice">False to run only <c>bloom lost</c>, so that no other remedy hides a fault.</param>
+    public void Begin(bool followsAllAdvice) => world.Time.Schedule(Period, () =>
     {
         if (troubles.IsOver) _calm += Period;
         foreach (var node in nodes.Where(node => node.IsLeft))
         {
-            if (node.Running is { } silo) Attend(node, silo);
+            if (node.Running is not { } silo) continue;
+            if (followsAllAdvice) Attend(node, silo);
+            if (_calm >= ResumeAfter) DeclareLost(silo);
         }
 
-        Begin();
+        Begin(followsAllAdvice);
     });
 
     /// <summary>Describes a sealer's key that is still on two nodes; null if there is none.</summary>
@@ -58,13 +61,17 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
             // The backup of another node names the neighbours of that node.
             var awaited = silo.Votes.Recovery.Status.Awaited;
             Connect(silo, other => awaited.Any(entry => Names(entry, other)));
+        }
+    }
 
-            // An old backup also names databases that are gone.
-            foreach (var entry in awaited.Where(entry => nodes.Exists(other => Names(entry, other) && IsReplaced(other, silo))))
-            {
-                node.Tell($"IS TOLD that {entry} is lost");
-                silo.Begin(() => silo.Voting.DeclareLost(entry));
-            }
+    /// <summary>Runs <c>bloom lost</c> for the awaited nodes that have left, or have got another database.</summary>
+    private void DeclareLost(Silo silo)
+    {
+        foreach (var entry in silo.Votes.Recovery.Status.Awaited)
+        {
+            if (!nodes.Exists(other => Names(entry, other) && IsReplaced(other, silo))) continue;
+            silo.Machine.Tell($"IS TOLD that {entry} is lost");
+            silo.Begin(() => silo.Voting.DeclareLost(entry));
         }
     }
 

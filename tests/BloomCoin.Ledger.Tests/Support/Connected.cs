@@ -13,12 +13,8 @@ internal static class Connected
     public static Hash256 HashOf(char digit) => Hash256.Parse(new string(digit, 2 * Hash256.Length));
 
     /// <summary>Returns a peer behind the <see cref="Router"/>.</summary>
-    public static ConnectedNode Peer(char? id, Hash256? key = null, string? at = null) => new(key?.ToString() ?? Router, at is null ? [] : [at])
-    {
-        Id = id is { } digit ? HashOf(digit) : null,
-        Host = Router,
-        IsExamined = true,
-    };
+    public static ConnectedNode Peer(char? id, Hash256? key = null, string? at = null) =>
+        new(key?.ToString() ?? Router, at is null ? [] : [at]) { Id = id is { } c ? HashOf(c) : null, Host = Router, IsExamined = true };
 
     /// <summary>Returns peers of earlier versions, which are known by their keys or addresses.</summary>
     public static ConnectedNode[] Named(params string[] names) => NodesWithoutId.ListConnected(names, [], []);

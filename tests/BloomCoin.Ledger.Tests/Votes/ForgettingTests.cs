@@ -342,7 +342,8 @@ public sealed class ForgettingTests
         await using var node = await VotingScene.Start(keys, quorum: (keys.Length / 2) + 1);
         await node.Empty();
         var news = new PeerNews { Nodes = Connected.Named([.. node.Keys(answering).Select(key => $"{key}")]) };
-        await node.Voting.ReportPeers(news with { Contact = PeerContact.Complete, AskedUnder = (node.Network.Definition, node.State.Wait) });
+        await node.Voting.ReportPeers(
+            news with { Contact = PeerContact.Complete, AskedUnder = (node.Network.Definition, node.State.Wait) });
         Assert.Equal(tries, node.Writer.End.IsSealingHeld);
 
         await Hear(node, news);

@@ -190,7 +190,8 @@ public sealed class WitnessesTests
     private PeerNews News(ConnectedNode[] peers) =>
         new() { Contact = _contact, Nodes = peers, Dialled = [.. _dialled.Select(address => new DialledPeer(address, null))] };
 
-    private void Meet(params ConnectedNode[] peers) => _known = [.. KnownNodes.Update(_known, News(peers), new NetworkKeys(_network, 0), _now)];
+    private void Meet(params ConnectedNode[] peers) =>
+        _known = [.. KnownNodes.Update(_known, News(peers), new NetworkKeys(_network, 0), _now)];
 
     private Witnesses Judge(params ConnectedNode[] peers) =>
         new(_network, FinalityState.Initial(default) with { Key = Own, KnownNodes = _known }, tipHeight: 10, News(peers), _lost);

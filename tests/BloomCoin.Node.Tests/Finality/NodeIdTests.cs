@@ -123,8 +123,11 @@ public sealed class NodeIdTests : IAsyncDisposable
         return payment;
     }
 
-    private async Task<string[]> ListAwaited(int node) =>
-        (await ((HostedNode)_network[node]).Services.GetRequiredService<IGrainFactory>().GetGrain<IFinalityGrain>(0).DeclareLost("")).Awaited;
+    private async Task<string[]> ListAwaited(int node)
+    {
+        var grains = ((HostedNode)_network[node]).Services.GetRequiredService<IGrainFactory>();
+        return (await grains.GetGrain<IFinalityGrain>(0).DeclareLost("nobody")).Awaited;
+    }
 
     /// <summary>Waits until a sealer waits for one node only, and returns its entry in the status.</summary>
     private async Task<string> AwaitLast(int node)

@@ -33,7 +33,8 @@ internal sealed class Connection : RelayPeer, IPeerLink
         (_own, _other, _back) = (own, other, this);
         (Id, EstablishedAt, Clock) = (Node.Links.NewConnectionId(), own.Time.GetTimestamp(), new PeerClock(own.Time));
         Key = isEncrypted ? Remote.NodeKey : null;
-        (Role, _access, IsOutbound) = (own.Keys.RoleOf(Key), AccessRules.Judge(own.Keys, Key), Node.Dials.Union(Node.Seeds).Contains(Remote));
+        (Role, _access) = (own.Keys.RoleOf(Key), AccessRules.Judge(own.Keys, Key));
+        IsOutbound = Node.Dials.Contains(Remote) || Node.Seeds.Contains(Remote);
         Nonce = other.Silo.Nonce;
         (Blocks, Payments) = (new BlockLink(this, own) { ClaimedHeight = (uint)other.Tip.Height }, new PaymentLink(this, own));
         Clock.Told((ulong)(other.Time.GetUtcNow() + clockLead).ToUnixTimeSeconds());

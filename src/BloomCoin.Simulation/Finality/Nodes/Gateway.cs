@@ -195,7 +195,8 @@ internal sealed class Gateway : IRelayHost, IBlockHost, ITransactionHost
             .Select(one => (one.Key!.Value, one.Nonce));
         var leads = Connections.Where(one => one.Role != KeyRole.Stranger).DistinctBy(one => (one.Key, one.Nonce))
             .Select(one => new PeerLead(one.Key, one.Clock.CertainLead!.Value)).ToList();
-        var reach = new PeerReach(Node.Dials.ConvertAll(peer => DiallerOf(peer).Target), Node.Seeds.ConvertAll(peer => DiallerOf(peer).Target));
+        var reach = new PeerReach(
+            Node.Dials.ConvertAll(peer => DiallerOf(peer).Target), Node.Seeds.ConvertAll(peer => DiallerOf(peer).Target));
         Silo.Report(reach.AddTo(new GatewayPeers(_address, [.. peers])
         {
             IsKeyShared = DuplicateKey.Find(sealers, Node.NodeKey, Silo.Nonce, Time.GetUtcNow()).Any(key => key.MustYield),

@@ -86,8 +86,8 @@ internal sealed class Attendant(Sites sites, FaultModel model, World world)
                 if (other.Node.Running is { } peer && sites.AreLinked(site, other)) Connection.Open(silo.Gateways[0], peer.Gateways[0]);
             }
 
-            if (!named.Exists(store => store.IsGone) || !living.TrueForAll(other => sites.FindConnectedTime(site, other) >= Sites.MeetingTime))
-                continue;
+            var areHeard = living.TrueForAll(other => sites.FindConnectedTime(site, other) >= Sites.MeetingTime);
+            if (!areHeard || !named.Exists(store => store.IsGone)) continue;
             site.Node.Tell($"IS TOLD that {entry} is lost");
             site.Startup.Lost.UnionWith(named.Where(store => store.IsGone));
             silo.Begin(() => silo.Voting.DeclareLost(entry));

@@ -67,9 +67,8 @@ internal sealed class FaultModel(Sites sites) : IExcuses
 
     public bool ExcusesRevert(IReadOnlyList<LinkedBlock> blocks)
     {
-        // Where one sealer may lie, the others remember for it.
-        if (List.MayLie > 0 || sites.Sealers.Find(one => CasesOf(one) is [_, ..] all && !all.Exists(string.IsNullOrEmpty)) is not { } sealer)
-            return false;
+        var sealer = sites.Sealers.Find(site => CasesOf(site) is [_, ..] all && !all.Exists(string.IsNullOrEmpty));
+        if (sealer is null || List.MayLie > 0) return false;   // where one sealer may lie, the others remember for it
         Case ??= CasesOf(sealer)[0];
         _reverted.UnionWith(blocks.Select(block => block.Hash));
         WriteOff(blocks[0], sealer.Copy().Marked());

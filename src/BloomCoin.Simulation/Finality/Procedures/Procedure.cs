@@ -64,7 +64,7 @@ internal sealed record Procedure(int Sealers, bool IsPrivate, IReadOnlyList<Orde
 
     private bool Matters(Step step) => step switch
     {
-        Step.Heal => Steps.LastOrDefault(earlier => earlier.Step is Step.CutQuorum or Step.CutSpare or Step.Heal) is { Step: not Step.Heal },
+        Step.Heal => Steps.LastOrDefault(one => one.Step is Step.CutQuorum or Step.CutSpare or Step.Heal) is { Step: not Step.Heal },
         Step.RemoveAddress => Steps.Any(earlier => earlier.Step is Step.Switch or Step.RollOut),
         Step.BackUp or Step.Crash or Step.DropKey or Step.CutQuorum or Step.CutSpare => Steps is not [.., var last] || last.Step != step,
         _ => true,
