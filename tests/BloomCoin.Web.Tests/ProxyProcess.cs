@@ -29,6 +29,14 @@ internal sealed class ProxyProcess : IAsyncDisposable
         var hash = certificate.GetCertHashString(HashAlgorithmName.SHA256);
         Client = new HttpClient(new SocketsHttpHandler
         {
+            AllowAutoRedirect = false,
+            ConnectCallback = async (_, cancellation) =>
+            {
+                var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+                socket.Bind(new IPEndPoint(IPAddress.Parse(From), 0));
+                await socket.ConnectAsync(IPAddress.Loopback, _port, cancellation);
+                return new NetworkStream(socket, ownsSocket: true);
+            },
             SslOptions = new SslClientAuthenticationOptions
             {
                 TargetHost = HostName,
@@ -40,6 +48,31 @@ internal sealed class ProxyProcess : IAsyncDisposable
 
     public HttpClient Client { get; }
 
+    /// <summary>The local address of the client's next connections.</summary>
+    public string From { get; set; } = "127.0.0.1";
+
+    public Uri Address => Client.BaseAddress!;
+
+    /// <summary>Starts nginx as a cache without HTTPS. It keeps every answer that does not forbid it, and says so in X-Cache.</summary>
+    public static async Task<ProxyProcess> Cache(Uri node)
+    {
+        var proxy = await Nginx(node, """
+            proxy_cache_path cache keys_zone=answers:1m;
+            server {
+                listen 80;
+                location / {
+                    proxy_pass http://127.0.0.1:8080;
+                    proxy_http_version 1.1;
+                    proxy_cache answers;
+                    proxy_cache_valid any 1h;
+                    add_header X-Cache $upstream_cache_status always;
+                }
+            }
+            """, isOwnUser: true);
+        proxy.Client.BaseAddress = new Uri($"http://127.0.0.1:{proxy._port}");
+        return proxy;
+    }
+
     /// <summary>Starts nginx.</summary>
     /// <param name="node">The address of the node.</param>
     /// <param name="site">The configuration of the site, which is for a node on port 8080; by default the example in deploy/.</param>
@@ -49,6 +82,7 @@ internal sealed class ProxyProcess : IAsyncDisposable
         var proxy = new ProxyProcess();
         var letsEncrypt = $"/etc/letsencrypt/live/{HostName}";
         site = (site ?? await File.ReadAllTextAsync(RepositoryFile.Path("deploy", "proxy", "nginx.conf")))
+            .Replace("listen 80;", $"listen 127.0.0.1:{proxy._port};", StringComparison.Ordinal)
             .Replace("listen 443 ssl", $"listen 127.0.0.1:{proxy._port} ssl", StringComparison.Ordinal)
             .Replace($"{letsEncrypt}/fullchain.pem", proxy.In("certificate.pem"), StringComparison.Ordinal)
             .Replace($"{letsEncrypt}/privkey.pem", proxy.In("key.pem"), StringComparison.Ordinal)
@@ -56,16 +90,17 @@ internal sealed class ProxyProcess : IAsyncDisposable
         var user = Environment.UserName == "root" ? $"user {(isOwnUser ? "root" : "nobody")} {(isOwnUser ? "root" : "nogroup")};" : "";
         var temporary = string.Concat(((string[])["client_body", "proxy", "fastcgi", "uwsgi", "scgi"]).Select(kind => $"{kind}_temp_path {proxy._folder}; "));
         await File.WriteAllTextAsync(proxy.In("nginx.conf"), $"daemon off; {user} pid {proxy.In("pid")}; error_log stderr; events {{ }} http {{ access_log off; {temporary}\n{site} }}");
-        return await proxy.Run("nginx", "/usr/sbin/nginx", "-e", "stderr", "-c", proxy.In("nginx.conf"));
+        return await proxy.Run("nginx", "/usr/sbin/nginx", "-e", "stderr", "-p", proxy._folder, "-c", proxy.In("nginx.conf"));
     }
 
-    /// <summary>Starts Caddy with the example in deploy/.</summary>
-    public static async Task<ProxyProcess> Caddy(Uri node)
+    /// <summary>Starts Caddy with the example in deploy/, and with the network of a CDN as its comment says.</summary>
+    public static async Task<ProxyProcess> Caddy(Uri node, string? cdn = null)
     {
         var proxy = new ProxyProcess();
         var site = (await File.ReadAllTextAsync(RepositoryFile.Path("deploy", "proxy", "Caddyfile")))
             .Replace($"{HostName} {{", $"https://{HostName}:{proxy._port} {{\n\tbind 127.0.0.1\n\ttls {proxy.In("certificate.pem")} {proxy.In("key.pem")}", StringComparison.Ordinal)
             .Replace("127.0.0.1:8080", node.Authority, StringComparison.Ordinal);
+        if (cdn is not null) site = site.Replace("# trusted_proxies 192.0.2.0/24", $"trusted_proxies {cdn}", StringComparison.Ordinal);
         await File.WriteAllTextAsync(proxy.In("Caddyfile"), $"{{\n\tadmin off\n\tauto_https disable_redirects\n}}\n{site}");
         return await proxy.Run("caddy", "/usr/bin/caddy", "run", "--adapter", "caddyfile", "--config", proxy.In("Caddyfile"));
     }

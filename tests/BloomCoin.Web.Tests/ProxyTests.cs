@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using BloomCoin.Testing;
 
 namespace BloomCoin.Web.Tests;
 
@@ -36,7 +37,34 @@ public sealed class ProxyTests
     public Task The_example_for_nginx_serves_a_node_with_HTTPS() => ServesANode(node => ProxyProcess.Nginx(node));
 
     [Fact]
-    public Task The_example_for_Caddy_serves_a_node_with_HTTPS() => ServesANode(ProxyProcess.Caddy);
+    public Task The_example_for_Caddy_serves_a_node_with_HTTPS() => ServesANode(node => ProxyProcess.Caddy(node));
+
+    /// <summary>Streams are limited by the same account as requests, and their limit does not depend on time.</summary>
+    [Theory, InlineData("nginx", true), InlineData("nginx", false), InlineData("Caddy", true), InlineData("Caddy", false)]
+    public async Task Behind_a_CDN_each_customer_has_a_limit_and_nobody_can_name_another_address(string program, bool isEntrance)
+    {
+        const string Cdn = "127.0.0.2", Stranger = "127.0.0.3";
+        using var server = await NodeServer.Start(SilentNode.Make().Client, hasEntrance: true,
+            trustedProxies: isEntrance ? [$"{Cdn}/32"] : [$"{Cdn}/32", "127.0.0.1/32"],
+            settings: web => web with { MaxStreamsPerAddress = 1 });
+        var node = new Uri(isEntrance ? server.EntranceAddress : server.Address);
+        await using var proxy = await (program == "nginx" ? ProxyProcess.Nginx(node) : ProxyProcess.Caddy(node, $"{Cdn}/32"));
+
+        using HttpResponseMessage first = await Open(Cdn, "203.0.113.7"), other = await Open(Cdn, "203.0.113.8");
+        using var disguised = await Open(Cdn, "198.51.100.1, 203.0.113.7");
+        using HttpResponseMessage direct = await Open(Stranger, "198.51.100.2"), again = await Open(Stranger, $"\"198.51.100.3, {Cdn}");
+
+        HttpResponseMessage[] answers = [first, other, disguised, direct, again];
+        Assert.Equal([200, 200, 503, 200, 503], answers.Select(answer => (int)answer.StatusCode));
+
+        async Task<HttpResponseMessage> Open(string from, string callers)
+        {
+            proxy.From = from;
+            using var request = new HttpRequestMessage(HttpMethod.Get, "/live") { Headers = { ConnectionClose = true } };
+            request.Headers.Add("X-Forwarded-For", callers);
+            return await proxy.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Cancellation);
+        }
+    }
 
     private static async Task ServesANode(Func<Uri, Task<ProxyProcess>> start)
     {
