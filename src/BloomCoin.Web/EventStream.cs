@@ -4,7 +4,6 @@ using BloomCoin.Web.Api;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Net.Http.Headers;
 
 namespace BloomCoin.Web;
 
@@ -38,7 +37,6 @@ internal sealed class EventStream(IAsyncEnumerable<SseItem<string>> events, Time
     {
         var response = httpContext.Response;
         response.ContentType = "text/event-stream";
-        response.Headers[HeaderNames.CacheControl] = "no-cache,no-store";
         response.Headers["X-Accel-Buffering"] = "no";
         httpContext.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
         if (HeadRequest.Is(httpContext)) return;

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Collections.Frozen;
 using System.Net;
 using System.Security.Cryptography;
@@ -12,15 +13,21 @@ namespace BloomCoin.Web;
 /// <summary>GET /, the URLs of the explorer and the wallet, and their files.</summary>
 internal static class PageRoute
 {
-    private const string Page = "index.html";
+    /// <summary>A page has up to 170 kB, which take longer than the usual limit of a request on a slow link.</summary>
+    private static readonly TimeSpan PageTimeout = TimeSpan.FromMinutes(2);
 
-    /// <summary>The URLs that return the same page. Its script shows what belongs to the URL.</summary>
-    private static readonly string[] PagePaths = ["/", "/search", "/block/{block}", "/tx/{txid}", "/address/{address}", "/wallet", "/till"];
+    /// <summary>The URLs of the pages, and the module that shows each.</summary>
+    private static readonly (string Path, string Module)[] Pages =
+    [
+        ("/", "home"), ("/search", "search"), ("/block/{block}", "block"), ("/tx/{txid}", "transaction"),
+        ("/address/{address}", "address"), ("/wallet", "wallet"), ("/till", "till"),
+    ];
 
     public static void MapPage(this IEndpointRouteBuilder application)
     {
         var pages = application.MapGroup("").ExcludeFromDescription().ForCustomers();
-        foreach (var path in PagePaths) pages.MapGet(path, context => PageFile.Send(context, Page));
+        foreach (var (path, module) in Pages)
+            pages.MapGet(path, context => PageFile.SendPage(context, module)).WithRequestTimeout(PageTimeout);
         foreach (var name in PageFile.Names.Where(name => !name.EndsWith(".html", StringComparison.Ordinal)))
             pages.MapGet($"/{name}", context => PageFile.Send(context, name));
     }
@@ -33,9 +40,6 @@ internal static class PageRoute
 /// </remarks>
 internal static class PageFile
 {
-    private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; "
-        + "base-uri 'self'; form-action 'self'; frame-ancestors 'none'";
-
     /// <summary>The element of a page to which all its links are relative.</summary>
     private const string Base = "<base href=\"./\">";
 
@@ -51,38 +55,59 @@ internal static class PageFile
 
     private static readonly FrozenDictionary<string, (byte[] Bytes, string Type)> Files = Read().ToFrozenDictionary(StringComparer.Ordinal);
 
+    /// <summary>The pages that were requested. Their routes allow each of them two depths of folders.</summary>
+    private static readonly ConcurrentDictionary<PageVariant, Answer> Pages = new();
+
     public static IEnumerable<string> Names => Files.Keys;
 
     /// <summary>Answers a request with a file.</summary>
     public static Task Send(HttpContext context, string name)
     {
         var (bytes, type) = Files[name];
-        if (type.StartsWith("text/html", StringComparison.Ordinal)) bytes = Complete(bytes, context);
-        var headers = context.Response.Headers;
-        headers.ContentSecurityPolicy = Policy;
-        headers.XContentTypeOptions = "nosniff";
-        headers.CacheControl = "no-cache";
-        var tag = new EntityTagHeaderValue($"\"{Convert.ToHexStringLower(SHA256.HashData(bytes), 0, TagLength)}\"");
-        return TypedResults.Bytes(bytes, type, entityTag: tag).ExecuteAsync(context);
+        if (type.StartsWith("text/html", StringComparison.Ordinal))
+            bytes = Encoding.UTF8.GetBytes(TextOf(name).Replace(Base, BaseOf(context), StringComparison.Ordinal));
+        return new Answer(bytes, type).Send(context);
     }
 
     /// <summary>
-    /// Returns a page for the network, and for the URL: one in a folder, such as /block/5, has to refer to the folder above. Links that
-    /// start at the root of the site would not work behind a proxy that serves the node below a path.
+    /// Answers with a page that contains its styles and scripts. As 30 files, one of them would often fail on a weak link, or come from
+    /// another version during an upgrade.
     /// </summary>
-    private static byte[] Complete(byte[] page, HttpContext context)
+    public static Task SendPage(HttpContext context, string module)
     {
-        var folders = context.Request.Path.Value.AsSpan().Count('/') - 1;
         var network = context.RequestServices.GetRequiredService<ChainParameters>();
         var hasVotes = network.Definition?.HasVotes != true ? "false" : "true";
         var attributes =
             $"data-network=\"{WebUtility.HtmlEncode(network.Name)}\" data-symbol=\"{network.Symbol}\" data-votes=\"{hasVotes}\"";
-        return Encoding.UTF8.GetBytes(Encoding.UTF8.GetString(page)
-            .Replace(Base, folders > 0 ? $"<base href=\"{string.Concat(Enumerable.Repeat("../", folders))}\">" : Base,
-                StringComparison.Ordinal)
-            .Replace(DashboardLink, Entrance.Admitted(context) ? "" : DashboardLink, StringComparison.Ordinal)
-            .Replace(Network, attributes, StringComparison.Ordinal));
+        return Pages.GetOrAdd(new PageVariant(module, BaseOf(context), attributes, Entrance.Admitted(context)), Compose).Send(context);
     }
+
+    private static Answer Compose(PageVariant variant)
+    {
+        var styles = TextOf("style.css") + TextOf("home.css") + TextOf("cluster.css");
+        var script = PageScript.Join($"{variant.Module}.js", "app.js", TextOf);
+        var page = new StringBuilder(TextOf("index.html"))
+            .Replace("data-page=\"home\"", $"data-page=\"{variant.Module}\"")
+            .Replace(Base, variant.BaseElement)
+            .Replace(DashboardLink, variant.IsAtEntrance ? "" : DashboardLink)
+            .Replace(Network, variant.Attributes)
+            .Replace("<style></style>", $"<style>{styles}</style>")
+            .Replace("<script type=\"module\"></script>", $"<script type=\"module\">{script}</script>");
+        return new Answer(Encoding.UTF8.GetBytes(page.ToString()), Files["index.html"].Type, script, styles);
+    }
+
+    /// <summary>
+    /// Returns the base for the URL: a page in a folder, such as /block/5, has to refer to the folder above. Links that start at the root
+    /// of the site would not work behind a proxy that serves the node below a path.
+    /// </summary>
+    private static string BaseOf(HttpContext context)
+    {
+        var folders = context.Request.Path.Value.AsSpan().Count('/') - 1;
+        return folders > 0 ? $"<base href=\"{string.Concat(Enumerable.Repeat("../", folders))}\">" : Base;
+    }
+
+    /// <summary>Returns a file with the line breaks that a browser gives it before it checks the hash.</summary>
+    private static string TextOf(string name) => Encoding.UTF8.GetString(Files[name].Bytes).Replace("\r\n", "\n", StringComparison.Ordinal);
 
     private static IEnumerable<KeyValuePair<string, (byte[], string)>> Read()
     {
@@ -95,5 +120,27 @@ internal static class PageFile
             stream.ReadExactly(bytes);
             yield return new(name, (bytes, type.StartsWith("text/", StringComparison.Ordinal) ? $"{type}; charset=utf-8" : type));
         }
+    }
+
+    private sealed record PageVariant(string Module, string BaseElement, string Attributes, bool IsAtEntrance);
+
+    /// <summary>A file with its entity tag, and with a policy that allows exactly the script and the styles inside it.</summary>
+    private sealed class Answer(byte[] bytes, string type, string? script = null, string? styles = null)
+    {
+        private readonly byte[] _bytes = bytes;
+        private readonly EntityTagHeaderValue _tag = new($"\"{Convert.ToHexStringLower(SHA256.HashData(bytes), 0, TagLength)}\"");
+
+        private readonly string _policy = $"default-src 'none'; script-src {SourcesOf(script)}; style-src {SourcesOf(styles)}; "
+            + "img-src 'self'; connect-src 'self'; base-uri 'self'; form-action 'self'; frame-ancestors 'none'";
+
+        public Task Send(HttpContext context)
+        {
+            context.Response.Headers.ContentSecurityPolicy = _policy;
+            context.Response.Headers.XContentTypeOptions = "nosniff";
+            return TypedResults.Bytes(_bytes, type, entityTag: _tag).ExecuteAsync(context);
+        }
+
+        private static string SourcesOf(string? inline) =>
+            inline is null ? "'self'" : $"'self' 'sha256-{Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(inline)))}'";
     }
 }

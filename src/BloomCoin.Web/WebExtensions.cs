@@ -77,6 +77,7 @@ public static class WebExtensions
     {
         var settings = application.Services.GetRequiredService<WebSettings>();
         var hasProxies = settings.TrustedProxies.Count > 0;
+        application.Use(AnswerHeaders.Add);
         application.Use(UnquoteCallers);
         application.UseEntranceCaller();
         if (hasProxies) application.UseForwardedHeaders();   // without a list of proxies it would trust all clients
@@ -92,10 +93,10 @@ public static class WebExtensions
 
         application.UseExceptionHandler();
         application.UseStatusCodePages();
-        application.UseMiddleware<StoppingNode>();
         application.Use(NodeProblems.RefuseForeignCharset);
         application.UseRouting();   // after the method of HEAD was changed
-        application.Use(Entrance.RefuseOtherRoutes);
+        application.UseEntranceFilter();
+        application.UseMiddleware<StoppingNode>();
         // The API page has a script of over 1 MB, which takes longer than the time limit on a slow link or a busy machine.
         application.UseWhen(context => !ApiDescription.IsPage(context), limited => limited.UseRequestTimeouts());
         application.UseAuthentication();

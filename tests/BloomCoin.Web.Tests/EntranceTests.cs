@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json.Nodes;
 using BloomCoin.Testing;
 
 namespace BloomCoin.Web.Tests;
@@ -48,6 +49,49 @@ public sealed class EntranceTests
         using var server = await NodeServer.Start(SilentNode.Make().Client, Token, hasEntrance: true);
         using var answer = await Send(server.EntranceAddress, route, AsOperator, ("Host", new Uri(server.Address).Authority));
         Assert.Equal(HttpStatusCode.NotFound, answer.StatusCode);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_request_that_is_nearly_right_gets_the_answer_of_the_own_port_unless_it_means_a_route_for_operators(bool isClosed)
+    {
+        using var server = await NodeServer.Start(SilentNode.Make().Client, Token, hasEntrance: true, hasDashboard: false,
+            settings: web => web with { IsClosed = () => isClosed });
+        var isServed = new Dictionary<string, bool>(StringComparer.Ordinal);
+        foreach (var route in RouteList.Of(server.Services).Where(route => !route.EndsWith(".js", StringComparison.Ordinal)))
+        {
+            using var answer = await Send(server.EntranceAddress, route, AsOperator);
+            isServed[route] = !await IsRefused(answer);
+        }
+
+        isServed["DELETE /api/v1/peers"] = isServed["DELETE /api/v1/peers/1"];   // its parameter also matches nothing
+        string[] withoutRoute = ["/api/index.html", "/api/v2/tip", "/api/v1", "/api/v1/tips", "/api/v1//tip", "/block", "/openapi/v1"];
+        var requests = from path in isServed.Keys.Select(route => route.Split(' ')[1]).Distinct().Concat(withoutRoute)
+                       from method in (string[])["GET", "POST", "DELETE", "OPTIONS"]
+                       from spelling in (string[])[path, $"{path.ToUpperInvariant()}/"]
+                       select (path, method, Route: $"{method} {(path == "/" ? path : spelling)}");
+        var statuses = new HashSet<int>();
+        foreach (var (path, method, route) in requests)
+        {
+            var atPath = isServed.Where(one => one.Key.Split(' ')[1] == path).Select(one => one.Value).DefaultIfEmpty(true);
+            var answer = await Describe(server.EntranceAddress, route);
+            if (isServed.GetValueOrDefault($"{method} {path}", atPath.Contains(true)))
+                Assert.Equal(await Describe(server.Address, route), answer);
+            else Assert.Contains(Refusal, answer, StringComparison.Ordinal);
+        }
+
+        Assert.Superset(isClosed ? new HashSet<int> { 401, 404 } : [200, 400, 404, 405, 415], statuses);
+
+        async Task<string> Describe(string address, string route)
+        {
+            using var request = RouteList.RequestFor(route, new Uri(address));
+            if (request.Method == HttpMethod.Post) request.Content = new StringContent("{}");   // as text/plain
+            using var answer = await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, Cancellation);
+            var (status, headers) = ((int)answer.StatusCode, answer.Content.Headers);
+            statuses.Add(status);
+            var detail = headers.ContentType?.MediaType != "application/problem+json" ? null
+                : JsonNode.Parse(await answer.Content.ReadAsStringAsync(Cancellation))!["detail"];
+            return $"{route}: {status} {headers.ContentType} {string.Join(',', headers.Allow)} {detail}";
+        }
     }
 
     [Theory, InlineData(Token), InlineData(null)]   // without a token, the node's own user is the operator

@@ -92,7 +92,7 @@ public sealed class PageRouteTests
         Assert.Equal("application/problem+json", (await web.Get("/dashboard/")).Content.Headers.ContentType?.MediaType);
     }
 
-    private static WebApplication Build(IBloomClient node, TimeProvider time)
+    internal static WebApplication Build(IBloomClient node, TimeProvider time)
     {
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));

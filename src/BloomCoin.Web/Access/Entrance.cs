@@ -1,7 +1,8 @@
 using System.Net;
-using BloomCoin.Web.Api;
 using Microsoft.AspNetCore.HttpOverrides;
+using Microsoft.AspNetCore.Routing.Template;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Web.Access;
 
@@ -38,17 +39,38 @@ public static class Entrance
         application.UseWhen(Admitted, entrance => entrance.UseForwardedHeaders(oneProxy));
     }
 
-    /// <summary>Answers 404 at the entrance unless the route is for customers. It runs after the route is chosen.</summary>
-    internal static Task RefuseOtherRoutes(HttpContext context, RequestDelegate next) => !Admitted(context) || IsForCustomers(context)
-        ? next(context)
-        : TypedResults.Problem(
-            "this address serves only the pages and the API for customers; operators use the node's own port",
-            statusCode: StatusCodes.Status404NotFound).ExecuteAsync(context);
+    /// <summary>
+    /// Answers 404 at the entrance for a route that is not for customers. It runs after the route is chosen. A request without a route
+    /// reaches no handler except the page of the API, and gets the same answer as at the node's own port.
+    /// </summary>
+    internal static void UseEntranceFilter(this IApplicationBuilder application)
+    {
+        var paths = new Lazy<(RouteEndpoint Route, TemplateMatcher Path)[]>(() =>
+        [
+            .. application.ApplicationServices.GetRequiredService<EndpointDataSource>().Endpoints.OfType<RouteEndpoint>()
+                .Select(route => (route, new TemplateMatcher(new RouteTemplate(route.RoutePattern), []))),
+        ]);
+        application.Use((context, next) => !Admitted(context) || Serves(context)
+            ? next(context)
+            : TypedResults.Problem(
+                "this address serves only the pages and the API for customers; operators use the node's own port",
+                statusCode: StatusCodes.Status404NotFound).ExecuteAsync(context));
 
-    /// <summary>The page of the API has no route: a middleware serves its files.</summary>
-    private static bool IsForCustomers(HttpContext context) => context.GetEndpoint() is { } route
-        ? route.Metadata.Contains(Mark) && RightRequirement.Of(context).Right <= HighestRight
-        : ApiDescription.IsPage(context);
+        bool Serves(HttpContext context)
+        {
+            if (context.GetEndpoint() is not { } chosen) return true;
+            if (chosen is RouteEndpoint) return IsForCustomers(chosen);
+
+            // The router refuses the method or the type of the body, and does not say which route was meant.
+            var atPath = paths.Value.Where(one => one.Path.TryMatch(context.Request.Path, [])).Select(one => one.Route).ToList();
+            var meant = atPath.Find(route => route.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods
+                .Contains(context.Request.Method, StringComparer.OrdinalIgnoreCase) == true);
+            return meant is null ? atPath.Count == 0 || atPath.Exists(IsForCustomers) : IsForCustomers(meant);
+        }
+    }
+
+    private static bool IsForCustomers(Endpoint route) =>
+        route.Metadata.Contains(Mark) && (route.Metadata.GetMetadata<RightRequirement>() ?? RightRequirement.Default).Right <= HighestRight;
 
     private sealed class Marker;
 }

@@ -54,7 +54,7 @@ internal static class ApiDescription
     /// <summary>Returns whether a request is for the page or one of its files.</summary>
     public static bool IsPage(HttpContext context) =>
         context.Request.Path.StartsWithSegments($"/{Page}", StringComparison.Ordinal, out var rest)
-        && !rest.StartsWithSegments($"/{ApiPath.Version}", StringComparison.Ordinal);
+        && !rest.StartsWithSegments($"/{ApiPath.Version}", StringComparison.OrdinalIgnoreCase);   // as the router compares
 
     public static void UseApiPage(this IApplicationBuilder application) => application.UseWhen(
         IsPage,

@@ -1,6 +1,5 @@
 using BloomCoin.Chain;
 using Microsoft.AspNetCore.Mvc;
-using Microsoft.Extensions.Hosting;
 
 namespace BloomCoin.Web.Api;
 
@@ -14,7 +13,7 @@ internal sealed class BackupRoute
         .WithDescription("Contains the chain, pending transactions, bans and addresses of nodes. Its last line has the network, the height and a checksum.")
         .Produces(StatusCodes.Status200OK, contentType: BlockTransfer.Binary).ProducesProblem(StatusCodes.Status404NotFound).DisableRequestTimeout();
 
-    private async Task<IResult> Get([FromServices] WebSettings settings, [FromServices] ChainParameters network, IHostApplicationLifetime node, HttpContext context)
+    private async Task<IResult> Get([FromServices] WebSettings settings, [FromServices] ChainParameters network, HttpContext context)
     {
         if (settings.CopyDatabase is not { } copy) return Problem.Missing("this node keeps its data in PostgreSQL: make the backup with deploy/postgresql/backup");
         if (HeadRequest.Is(context)) return TypedResults.Bytes([], BlockTransfer.Binary);
@@ -23,7 +22,6 @@ internal sealed class BackupRoute
         {
             var (database, height) = await Task.Factory.StartNew(copy, context.RequestAborted, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             context.Response.RegisterForDispose(database);
-            context.Response.RegisterForDispose(node.ApplicationStopping.Register(context.Abort));
             return TypedResults.Stream(body => new BackupLabel(network.GenesisHash.ToString(), height).Write(database, body, context.RequestAborted), BlockTransfer.Binary);
         }
         catch (IOException failure)

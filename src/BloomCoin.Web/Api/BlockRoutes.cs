@@ -134,8 +134,6 @@ internal static class TipRoute
 /// <summary>Answers 304 when the client already has the current content, by means of entity tags.</summary>
 internal static class Unchanged
 {
-    private const string CacheForever = "public, max-age=31536000, immutable", Revalidate = "no-cache";
-
     /// <summary>Sets the entity tag of the answer, and returns whether the client already has this content.</summary>
     /// <param name="context">The request.</param>
     /// <param name="tag">Identifies the content.</param>
@@ -144,7 +142,7 @@ internal static class Unchanged
     {
         var entity = new EntityTagHeaderValue($"\"{tag}\"");
         context.Response.GetTypedHeaders().ETag = entity;
-        context.Response.Headers[HeaderNames.CacheControl] = isImmutable ? CacheForever : Revalidate;
+        if (isImmutable) AnswerHeaders.MarkImmutable(context);
         return context.Request.GetTypedHeaders().IfNoneMatch.Any(known => known.Compare(entity, useStrongComparison: false) || known.Equals(EntityTagHeaderValue.Any));
     }
 }

@@ -18,9 +18,6 @@ namespace BloomCoin.Web.Api;
 /// </summary>
 internal sealed partial class NodeProblems(TimeProvider time, ILogger<NodeProblems> log) : IExceptionHandler
 {
-    /// <summary>The Retry-After header in seconds. A failed silo is replaced within seconds.</summary>
-    public const string RetryAfter = "2";
-
     private const string TooLong = "the body is too long";
 
     private const string JsonRequired = "the body must be JSON in UTF-8: Content-Type: application/json";
@@ -39,7 +36,6 @@ internal sealed partial class NodeProblems(TimeProvider time, ILogger<NodeProble
             var second = time.GetUtcNow().ToUnixTimeSeconds();
             if (Interlocked.Exchange(ref _loggedSecond, second) != second)
                 LogUnavailable(log, request, exception.GetType().Name, exception.Message);
-            httpContext.Response.Headers[HeaderNames.RetryAfter] = RetryAfter;
         }
 
         await TypedResults.Problem(detail, statusCode: status).ExecuteAsync(httpContext);

@@ -1,3 +1,4 @@
+using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.Extensions.Hosting;
 
 namespace BloomCoin.Web.Api;
@@ -12,21 +13,29 @@ internal sealed class StoppingNode : IMiddleware, IDisposable
     /// <summary>How long requests can still finish. A healthy node needs much less for an answer.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(1);
 
-    private readonly CancellationTokenSource _overdue;
+    /// <summary>How long a backup or a table can still finish. The silo needs the rest of the host's 30 s to leave its cluster.</summary>
+    private static readonly TimeSpan FileGrace = TimeSpan.FromSeconds(25);
+
+    private readonly CancellationTokenSource _overdue, _fileOverdue;
     private readonly CancellationToken _stopping;
     private readonly CancellationTokenRegistration _onStop;
 
     public StoppingNode(IHostApplicationLifetime lifetime, TimeProvider time)
     {
         (_overdue, _stopping) = (new CancellationTokenSource(Timeout.InfiniteTimeSpan, time), lifetime.ApplicationStopping);
-        _onStop = _stopping.Register(() => _overdue.CancelAfter(Grace));
+        _fileOverdue = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
+        _onStop = _stopping.Register(() =>
+        {
+            _overdue.CancelAfter(Grace);
+            _fileOverdue.CancelAfter(FileGrace);
+        });
     }
 
     public async Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
-        var aborted = context.RequestAborted;
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(aborted, _overdue.Token);
-        await using var abort = _overdue.Token.Register(AbortIfBegun, context);
+        var (aborted, overdue) = (context.RequestAborted, IsForFile(context) ? _fileOverdue.Token : _overdue.Token);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(aborted, overdue);
+        await using var abort = overdue.Register(AbortIfBegun, context);
         context.RequestAborted = end.Token;
         try
         {
@@ -36,7 +45,6 @@ internal sealed class StoppingNode : IMiddleware, IDisposable
         {
             context.RequestAborted = aborted;   // or the answer would be cancelled too
             context.Response.Clear();
-            context.Response.Headers.RetryAfter = NodeProblems.RetryAfter;
             await TypedResults.Problem("the node is stopping; repeat the request", statusCode: StatusCodes.Status503ServiceUnavailable)
                 .ExecuteAsync(context);
         }
@@ -50,7 +58,12 @@ internal sealed class StoppingNode : IMiddleware, IDisposable
     {
         _onStop.Dispose();
         _overdue.Dispose();
+        _fileOverdue.Dispose();
     }
+
+    private static bool IsForFile(HttpContext context) => context.GetEndpoint()?.Metadata
+        .GetOrderedMetadata<IProducesResponseTypeMetadata>()
+        .Any(answer => answer.ContentTypes.Any(type => type is BlockTransfer.Binary or "text/csv")) == true;
 
     private static void AbortIfBegun(object? request)
     {

@@ -13,7 +13,7 @@ namespace BloomCoin.Web.Api;
 public sealed class SyncLag(IGrainFactory grains, TimeProvider time) : IHealthCheck
 {
     /// <summary>The headers with the number of blocks that are known to be missing, which can be 0, and with the reason.</summary>
-    private const string Header = "Bloom-Behind", ReasonHeader = "Bloom-Behind-Reason";
+    internal const string Header = "Bloom-Behind", ReasonHeader = "Bloom-Behind-Reason";
 
     /// <summary>How long "current" holds, and how long a request waits for the sync, which may be on a silo that has failed.</summary>
     private static readonly TimeSpan Fresh = TimeSpan.FromSeconds(1), Timeout = TimeSpan.FromMilliseconds(500);
@@ -51,7 +51,6 @@ public sealed class SyncLag(IGrainFactory grains, TimeProvider time) : IHealthCh
         var answer = await next(call);
         var route = http.GetEndpoint()?.Metadata.GetMetadata<IEndpointNameMetadata>()?.EndpointName;
         if (status.MissingBlocks <= 1 || !IsPremature(route, (answer as INestedHttpResult)?.Result)) return answer;
-        http.Response.Headers.RetryAfter = NodeProblems.RetryAfter;
         return TypedResults.Problem($"{reason}; repeat the request later", statusCode: StatusCodes.Status503ServiceUnavailable);
     }
 

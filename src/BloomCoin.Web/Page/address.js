@@ -6,6 +6,7 @@ import { element, make, replace } from "./dom.js";
 import { pendingBadge, title } from "./facts.js";
 import { List } from "./list.js";
 import { refundButton } from "./receiving.js";
+import { fileLink } from "./screen.js";
 import { refundedOf } from "./tally.js";
 import { addressLink, ago, blockLink, bloom, references, transactionLink } from "./values.js";
 
@@ -26,8 +27,9 @@ export async function show(address) {
 export async function holdingsOf(address, isOwn = false) {
   const balance = make("section", { className: "balance" }), rows = make("tbody"), empty = make("p", { className: "empty" }, "No payments yet.");
   const more = make("button", { type: "button", className: "more" }, "Show older payments");
-  const href = `api/v1/addresses/${address}/statement.csv?comma=${(0.5).toLocaleString().includes(",")}`;
-  const table = make("a", { id: "table", download: "", href }, "Save as a table");
+  const path = `addresses/${address}/statement.csv?comma=${(0.5).toLocaleString().includes(",")}`;
+  const table = fileLink("Save as a table", path, "text/csv", `bloom-${address.slice(0, 8).toLowerCase()}-statement.csv`);
+  table.id = "table";
   const list = new List(rows, more, "transactions", "txid", one => row(remember(one), isOwn));
   const update = async () => {
     const [held, page, funds] = await Promise.all([

@@ -1,52 +1,175 @@
-// Calls the node's API. All addresses are relative to the base in index.html, because a proxy may serve the node below a path.
-// An error has a sentence that says what is wrong, the HTTP status unless the node did not answer, and why a transaction was rejected.
+// Reads JSON and files from the node's API, through proxies and links that can fail.
+import { root } from "./url.js";
+
+/**
+ * @typedef {object} Details
+ * @property {number} [status] Only if the node itself has answered. A proxy's status does not say what the node has done.
+ * @property {string} [outcome] Why a transaction was rejected.
+ * @property {import("./order.js").Block} [rival]
+ * @property {boolean} [isSettled] Whether the node would give the same answer to another attempt.
+ *
+ * @typedef {Error & Details} Failure Its message is a sentence for the user.
+ *
+ * @typedef {{ type: string, parts: Uint8Array<ArrayBuffer>[] }} Body
+ */
+
+/**
+ * @template T
+ * @typedef {(body: Body) => T | undefined} Decoder Returns undefined for a body that has another type, or is incomplete.
+ */
+
 const Prefix = "api/v1/";
 
-// A bookmark may have the token in its URL. The browser remembers it; but fetch refuses such URLs, and links and codes must not show it.
-document.querySelector("base").href = Object.assign(new URL(document.baseURI), { username: "", password: "" }).href;
+/** In milliseconds. The node gives up a request after 10 s, and sends a heartbeat every 20 s on a stream. */
+export const LongestSilence = 30_000;
 
-// The node gives up a request after 10 s. Without a limit here, a connection that has died silently would be awaited for minutes.
-const Timeout = 30_000;
+/** How often to send a read that fails, and a request that the node turns away unread because all phones in a Wi-Fi share one limit. */
+const Attempts = 3, AttemptsAtLimit = 6;
 
-// How often to send a request that the node has turned away unread, because all phones in a Wi-Fi share one limit.
-const Attempts = 6;
+/** The longest wait for a Retry-After, in seconds. */
+const LongestWait = 60;
 
-// Reads a path below /api/v1, or the path of a next page as the API returns it.
-export const get = path => call(path.startsWith("/") ? path.slice(1) : Prefix + path);
+/** @type {Map<string, Promise<unknown>>} The waits for Retry-After by path. They also hold for callers that repeat a request themselves. */
+const waits = new Map();
 
-export const post = (path, body) => call(Prefix + path, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) });
+/** @type {Map<symbol, string>} Why each request is being repeated. */
+const repeating = new Map();
 
-// Keeps numbers exact that JavaScript would round, as BigInts. A sum of amounts can exceed 2^53 units.
-const exact = (_, value, context) => typeof value === "number" && !Number.isSafeInteger(value) && /^\d+$/.test(context?.source) ? BigInt(context.source) : value;
+/** @param {string} path A path below /api/v1, or the path of a next page as the API returns it. */
+export const get = path => call(path.startsWith("/") ? path.slice(1) : Prefix + path, decodeJson);
 
-// Says why the node's answers may be out of date; without a reason, that they no longer are. The live view has the node's health instead.
-export function showLag(reason) {
-  const notice = document.getElementById("behind");
-  if (notice) Object.assign(notice, { hidden: !reason, textContent: reason ? `This page may be out of date: ${reason}.` : "" });
+/** @type {(path: string, body: unknown) => Promise<any>} */
+export const post = (path, body) =>
+  call(Prefix + path, decodeJson, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) });
+
+/** What shows that a file of each type is complete. The browser itself notices a broken connection. */
+const IsComplete = {
+  "application/json": (/** @type {Body} */ body) => decodeJson(body) !== undefined,
+  "text/csv": (/** @type {Body} */ body) => body.parts.at(-1)?.at(-1) === "\n".charCodeAt(0),
+  "application/octet-stream": (/** @type {Body} */ body) => body.parts.length > 0,
+};
+
+/** @type {(path: string, type: keyof typeof IsComplete) => Promise<Blob>} */
+export const getFile = (path, type) =>
+  call(Prefix + path, body => body.type.startsWith(type) && IsComplete[type](body) ? new Blob(body.parts, { type }) : undefined);
+
+/**
+ * Says why the node's answers may be out of date; without a reason, that they no longer are. The live view has the node's health instead.
+ * @param {string | null} reason
+ */
+export const showLag = reason => showNotice("behind", reason ? `This page may be out of date: ${reason}.` : "");
+
+/**
+ * Says why a request has failed, until the node answers another one. Without a message, says why one is being repeated, if any is.
+ * @param {string} [message]
+ */
+export const showTrouble = message => showNotice("trouble", message ?? [...repeating.values()].at(-1) ?? "");
+
+/** @type {(id: string, words: string) => void} */
+const showNotice = (id, words) => void Object.assign(document.getElementById(id) ?? {}, { hidden: !words, textContent: words });
+
+/** @param {number} seconds Up to half as many are added, so that the phones in a hall do not all ask in the same moment. */
+const pause = seconds => new Promise(resume => setTimeout(resume, seconds * (1000 + 500 * Math.random())));
+
+/**
+ * Keeps numbers exact that JavaScript would round, as BigInts. A sum of amounts can exceed 2^53 units.
+ * @type {(key: string, value: unknown, context?: { source?: string }) => unknown}
+ */
+const exact = (_, value, { source = "" } = {}) =>
+  typeof value === "number" && !Number.isSafeInteger(value) && /^\d+$/.test(source) ? BigInt(source) : value;
+
+/** @type {Decoder<any>} */
+function decodeJson({ parts }) {
+  try {
+    const text = new TextDecoder(), value = JSON.parse(parts.map(part => text.decode(part, { stream: true })).join(""), exact);
+    return value instanceof Object ? value : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
-async function call(path, options, attempt = 1) {
-  let answer, body;
+/**
+ * @template T
+ * @param {string} path
+ * @param {Decoder<T>} decode
+ * @param {RequestInit} [change] Of a request that is no read, and so is not safe to repeat.
+ * @returns {Promise<T>}
+ * @throws {Failure}
+ */
+async function call(path, decode, change) {
+  const request = Symbol();
+  let trouble;
   try {
-    answer = await fetch(path, { ...options, signal: AbortSignal.timeout(Timeout) });
-    body = JSON.parse(await answer.text(), exact);
-  } catch (failure) {
-    // One broken connection must not leave a page empty. Only a read is safe to repeat.
-    if (!options && attempt === 1 && failure.name !== "TimeoutError") return call(path, options, attempt + 1);
-    throw new Error("The node does not answer.");
+    for (let attempt = 1; ; attempt++) {
+      await waits.get(path);
+      try {
+        return await ask(path, decode, change);
+      } catch (failure) {
+        const { status, isSettled, message } = /** @type {Failure} */ (failure);
+        if (isSettled || attempt >= (status === 429 ? AttemptsAtLimit : change ? 1 : Attempts)) {
+          trouble = isSettled ? undefined : message;
+          throw failure;
+        }
+
+        repeating.set(request, `${message} Trying again…`);
+        showTrouble();
+        if (attempt > 1) await pause(attempt - 1);
+      }
+    }
+  } finally {
+    repeating.delete(request);
+    showTrouble(trouble);
+  }
+}
+
+/**
+ * Makes one attempt.
+ * @template T
+ * @param {string} path
+ * @param {Decoder<T>} decode
+ * @param {RequestInit} [change]
+ */
+async function ask(path, decode, change) {
+  const { answer: { ok, status, headers }, body } =
+    await receive(path, change).catch(() => Promise.reject(new Error("The node does not answer.")));
+  if (ok) {
+    const value = status === 206 ? undefined : decode(body);
+    if (value === undefined) throw new Error("The answer is incomplete, or not the node's. If you have to sign in, reload the page.");
+    showLag(headers.get("Bloom-Behind-Reason"));
+    return value;
   }
 
-  if (answer.ok || answer.headers.has("Bloom-Behind")) showLag(answer.headers.get("Bloom-Behind-Reason"));
-  if (answer.ok) return body;
-  if (answer.status === 429 && attempt < Attempts) {
-    await new Promise(resume => setTimeout(resume, 1000 * (1 + Math.random() * attempt)));
-    return call(path, options, attempt + 1);
-  }
+  const after = headers.get("Retry-After") ?? "", now = Date.parse(headers.get("Date") ?? "") || Date.now();
+  const seconds = /^\d+$/.test(after) ? Number(after) : (Date.parse(after) - now) / 1000;
+  if (seconds > 0) waits.set(path, pause(Math.min(seconds, LongestWait)).then(() => waits.delete(path)));
 
-  const isForOperators = answer.status >= 500 && document.body.dataset.audience === "guests";
-  const why = isForOperators
-    ? "the node cannot answer right now"
-    : body?.detail ?? body?.title ?? `the node answers with status ${answer.status}`;
+  const { status: stated, detail, outcome, rival } = decodeJson(body) ?? {}, isBehind = headers.has("Bloom-Behind");
+  const isFromNode = (stated === status && typeof detail === "string") || (status === 422 && outcome !== undefined);
+  if (!isFromNode) throw new Error(`The node does not answer (status ${status}).`);
+  if (isBehind) showLag(headers.get("Bloom-Behind-Reason"));
+  const isForOperators = status >= 500 && document.body.dataset.audience === "guests";
+  const why = isForOperators ? "the node cannot answer right now" : detail || `the node answers with status ${status}`;
   throw Object.assign(new Error(`${why[0].toUpperCase()}${why.slice(1)}.`),
-    { status: answer.status, outcome: body?.outcome, rival: body?.rival });
+    { status, outcome, rival, isSettled: isBehind || (status < 500 && status !== 429) });
+}
+
+/**
+ * Returns a whole answer, however long it takes while bytes arrive. The page's content security policy stops redirects to other hosts.
+ * @param {string} path
+ * @param {RequestInit} [change]
+ */
+async function receive(path, change) {
+  const silence = new AbortController(), watch = () => setTimeout(() => silence.abort(), LongestSilence), parts = [];
+  let timer = watch();
+  try {
+    const answer = await fetch(root + path, { ...change, cache: "no-store", signal: silence.signal }), reader = answer.body?.getReader();
+    for (let part; (part = (await reader?.read())?.value); timer = watch()) {
+      clearTimeout(timer);
+      parts.push(part);
+    }
+
+    return { answer, body: { type: answer.headers.get("Content-Type") ?? "", parts } };
+  } finally {
+    clearTimeout(timer);
+  }
 }

@@ -1,39 +1,37 @@
 // Shows what belongs to the URL. Every URL is an ordinary page: links, the back button and reload need no code.
 import { element, make, replace, text } from "./dom.js";
 import { connect } from "./live.js";
+import { lastSegment, page } from "./url.js";
 import { network } from "./values.js";
 import { watchHealth } from "./verdict.js";
 
-const pages = {
-  "": () => import("./home.js"),
-  block: () => import("./block.js"),
-  tx: () => import("./transaction.js"),
-  address: () => import("./address.js"),
-  wallet: () => import("./wallet.js"),
-  till: () => import("./till.js"),
-  search: () => import("./search.js"),
-};
+const part = /** @type {(id: string) => HTMLElement} */ (element);
 
-const [name, id] = location.pathname.slice(new URL(document.baseURI).pathname.length).split("/");
-const isForGuests = ["wallet", "till"].includes(name);
+const isForGuests = page === "wallet" || page === "till";
+element("loading")?.remove();
 document.body.dataset.audience = isForGuests ? "guests" : "everybody";
-if (isForGuests) document.querySelector(".brand").href = "wallet";
-element("attention").open = name === "";   // guests follow links to the other pages
+if (isForGuests) document.querySelector(".brand")?.setAttribute("href", "wallet");
+part("attention").toggleAttribute("open", page === "home");   // guests follow links to the other pages
 text("network", network);
-const { show } = await pages[name]();
-element(name ? "page" : "home").hidden = false;
-const showing = show(decodeURIComponent(id ?? ""));
-if (!isForGuests && name !== "address") {   // the others follow only their address
-  watchHealth();
-  connect();
-}
 try {
+  if (!page) throw new Error("The node is being upgraded.");   // the document is from a silo before 0.9.0
+  const { show } = await import(`./${page}.js`);
+  part(page === "home" ? "home" : "page").hidden = false;
+  const showing = show(lastSegment());
+  if (!isForGuests && page !== "address") {   // the others follow only their address
+    watchHealth();
+    connect();
+  }
+
   await showing;
 } catch (failure) {
-  document.title = "Not found · BloomCoin";
-  replace(element("page"), [make("section", { className: "failure" },
-    make("h1", null, failure.status === 404 ? "Not found" : "This cannot be shown"),
-    make("p", null, failure.message),
-    !isForGuests && make("p", { className: "note" },
+  const { status, message } = /** @type {import("./api.js").Failure} */ (failure), isWrong = status === 400 || status === 404;
+  const headline = status === 404 ? "Not found" : "This cannot be shown";
+  document.title = `${headline} · BloomCoin`;
+  part("page").hidden = false;
+  replace(part("page"), [make("section", { className: "failure" }, make("h1", null, headline), make("p", null, message),
+    !isWrong && make("div", { className: "actions" },
+      make("button", { className: "primary", onclick: () => location.reload() }, "Try again")),
+    isWrong && !isForGuests && make("p", { className: "note" },
       "Search by the height of a block, or by the 64 digits of a block hash, a transaction or an address."))]);
 }

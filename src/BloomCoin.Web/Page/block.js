@@ -13,6 +13,8 @@ import { addressLink, ago, duration, number } from "./values.js";
 const PageSize = 25, MostSides = 5;
 
 export async function show(name) {
+  // In the API, that path is the export of all blocks.
+  if (/^raw$/i.test(name)) throw Object.assign(new Error(`${name} is neither a height nor a block hash.`), { status: 400 });
   const [block, tip] = await Promise.all([get(`blocks/${name}?limit=${PageSize}`), get("tip")]);
   const { header } = block, isBest = header.branch === "best";
   const next = make("a", { rel: "next", hidden: !isBest || header.height >= tip.height, href: `block/${header.height + 1}` }, "Next →");

@@ -1,11 +1,11 @@
 // Says when the balance or the history of the page's address has changed. It asks nothing while the node's stream works, and falls back to
 // a timer while it does not: behind a proxy that holds events back, when the node has no room for it, or after a silent loss of the Wi-Fi.
-import { showLag } from "./api.js";
+import { LongestSilence, showLag } from "./api.js";
 import { showStatus } from "./live.js";
 import { setClock } from "./values.js";
 
-/** In milliseconds: the timer's pause, and how long the stream may be silent. The node sends a heartbeat every 20 s. */
-const Pause = 3000, LongestSilence = 30_000;
+/** The timer's pause, in milliseconds. */
+const Pause = 3000;
 
 /** @type {Set<() => void>} */
 const listeners = new Set();

@@ -10,6 +10,7 @@ import { receiving } from "./receiving.js";
 import { conditionsOf, isRefund, sumRefunds } from "./refunds.js";
 import { fault, largeAmount, party, quoted, receiptButton, sentence, ticket, verdict } from "./screen.js";
 import { send } from "./sending.js";
+import { parameter } from "./url.js";
 import { network, number, parseAmount, price, symbol, transactionLink } from "./values.js";
 
 /**
@@ -42,7 +43,7 @@ const MaxListed = 1000;
  * @returns {Order}
  */
 export function orderOf({ address, amount = 0, reference, outputs = [] }, asked) {
-  const order = { payees: [{ address, amount, reference }], outputs }, refunded = new URLSearchParams(location.search).get("refunded");
+  const order = { payees: [{ address, amount, reference }], outputs }, refunded = parameter("refunded");
   if (isRefund(order)) return { ...order, refundedBefore: refunded === null ? undefined : Number(refunded) };
   return { ...order, isRequest: asked.amount !== undefined && asked.reference !== undefined };
 }
@@ -65,7 +66,7 @@ const timeOf = paid => new Date(paid.block?.time ?? paid.signedAt).toLocaleStrin
 
 /** Leads back to the till from which a refund was opened, or to the wallet. */
 function exitUrl() {
-  const request = new URLSearchParams(location.search).get("till");
+  const request = parameter("till");
   return request ? `till#${encodeURIComponent(request)}` : "wallet";
 }
 

@@ -1,6 +1,7 @@
 // The parts of the checkout and the till, which show one thing at a time, as a card terminal does.
 import { format } from "./addressText.js";
-import { make } from "./dom.js";
+import { get, getFile, LongestSilence, showTrouble } from "./api.js";
+import { make, replace } from "./dom.js";
 import { priceDigits, short, symbol } from "./values.js";
 
 /** @typedef {Node | string | false | undefined} Child */
@@ -19,6 +20,9 @@ const Signs = {
 };
 
 /** @typedef {keyof typeof Signs} Tone */
+
+/** In milliseconds: the longest pause before a code is requested again, and how long a browser may take to begin saving a file. */
+const LongestPause = 10_000, SavingTime = 60_000;
 
 /**
  * @param {string} name
@@ -125,21 +129,74 @@ export function paymentCode(link) {
     ];
   }
 
-  const src = `api/v1/payment-request/qr?link=${encodeURIComponent(checkoutUrl(link))}`;
+  const frame = make("a", { id: "link", href: checkoutUrl(link) });
+  loadCode(frame);
   return [
-    make("a", { id: "link", href: checkoutUrl(link) }, make("img", { className: "code", alt: "QR code of the payment link", src })),
+    frame,
     location.protocol === "http:" && make("p", { className: "note" }, "Phones can use this code only with HTTPS."),
   ];
 }
 
 /**
- * Returns a button that saves the receipt of a final transaction. It appears when the node has said that it has one.
+ * Puts the QR code of a link into it, and keeps trying while the link is on the screen. The browser checks that it is a whole image.
+ * @param {HTMLAnchorElement} frame
+ */
+function loadCode(frame, attempt = 1) {
+  // With a URL of its own, an attempt does not wait for an earlier one that is silent.
+  const src = `api/v1/payment-request/qr?${attempt > 1 ? `attempt=${attempt}&` : ""}link=${encodeURIComponent(frame.href)}`;
+  const onload = () => {
+    clearTimeout(silence);
+    if (attempt > 1) replace(frame, [code]);
+  };
+  const onerror = () => {
+    clearTimeout(silence);
+    code.onload = code.onerror = null;
+    code.removeAttribute("src");
+    replace(frame, [fault("The code has not arrived. Trying again…")]);
+    setTimeout(() => frame.isConnected && loadCode(frame, attempt + 1), Math.min(2000 * attempt, LongestPause));
+  };
+  const code = make("img", { className: "code", alt: "QR code of the payment link", src, onload, onerror });
+  const silence = setTimeout(onerror, LongestSilence);
+  if (attempt === 1) replace(frame, [code]);
+}
+
+/**
+ * Returns a link that saves a file of the API once all of it has arrived. The browser alone would also save a proxy's sign-in page.
+ * @param {string} label
+ * @param {string} path
+ * @param {Parameters<typeof getFile>[1]} type
+ * @param {string} download The name of the file.
+ */
+export function fileLink(label, path, type, download) {
+  const onclick = async (/** @type {Event} */ event) => {
+    event.preventDefault();
+    if (link.ariaBusy) return;
+    [link.textContent, link.ariaBusy] = ["Saving…", "true"];
+    try {
+      const href = URL.createObjectURL(await getFile(path, type));
+      make("a", { href, download }).click();
+      setTimeout(() => URL.revokeObjectURL(href), SavingTime);
+      link.textContent = label;
+    } catch (failure) {
+      showTrouble(/** @type {Error} */ (failure).message);
+      link.textContent = "Not saved. Try again";
+    }
+
+    link.ariaBusy = null;
+  };
+  const link = make("a", { href: `api/v1/${path}`, download, onclick }, label);
+  return link;
+}
+
+/**
+ * Returns a button that saves the receipt of a final transaction. It appears unless the node says that it has none.
  * @param {string} txid
  */
 export function receiptButton(txid) {
-  const href = `api/v1/transactions/${txid}/receipt`, download = `receipt-${txid.slice(0, 8)}.json`;
-  const button = make("a", { id: "receipt", className: "button", href, download, hidden: true }, "Save the receipt");
+  const path = `transactions/${txid}/receipt`;
+  const button = fileLink("Save the receipt", path, "application/json", `receipt-${txid.slice(0, 8)}.json`);
+  Object.assign(button, { id: "receipt", className: "button", hidden: true });
   if (document.documentElement.dataset.votes === "true")
-    fetch(href, { method: "HEAD" }).then(answer => button.hidden = !answer.ok, () => undefined);
+    get(path).then(() => button.hidden = false, failure => button.hidden = failure.status === 404);
   return button;
 }

@@ -9,6 +9,7 @@ import { refundButton } from "./receiving.js";
 import { createRequest, listRequests, refreshRequests } from "./requests.js";
 import { checkoutUrl, copyButton, fault, largeAmount, party, paymentCode, quoted, sentence, ticket, verdict } from "./screen.js";
 import { netOf, tally } from "./tally.js";
+import { parameter } from "./url.js";
 import { coins, parseAmount, price, priceDigits, symbol } from "./values.js";
 
 /**
@@ -43,7 +44,7 @@ export async function show() {
   addEventListener("hashchange", () => location.reload());
   const reason = await obstacle(), own = reason ? undefined : (await load())?.address;
   const requests = await listRequests(), request = requests.find(({ code }) => `#${code}` === location.hash);
-  const named = new URLSearchParams(location.search).get("address");
+  const named = parameter("address");
   if (named === "") throw new Error("The address of this till is empty.");
   const address = request?.address ?? (named ? (await get(`payment-request?to=${encodeURIComponent(named)}`)).address : own);
   replace(element("page"), [screen]);

@@ -17,6 +17,7 @@ public sealed class PayingScenarioTests(ExplorerNode explorer)
         async ([reloadAt, isSent]) => {
           const { pay, NotPaid } = await import("/order.js"), { get, post } = await import("/api.js");
           const never = new Promise(() => {});
+          window.setTimeout = (run, delay) => delay < 10_000 && queueMicrotask(run);   // no pauses, and no limit of silence
           let stored, signed = 0, requests = 0, pauses = 0;
           const result = await new Promise((end, fail) => {
             window.fetch = async (path, { body }) => {

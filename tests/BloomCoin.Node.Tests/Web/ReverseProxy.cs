@@ -24,6 +24,9 @@ internal sealed class ReverseProxy : IAsyncDisposable
 
     public Uri Address => new(_application.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.Single());
 
+    /// <summary>Sees each answer of the node. Returns null to pass it on, or the task that answers instead.</summary>
+    public Func<HttpContext, HttpResponseMessage, Task?>? Intercept { get; set; }
+
     /// <param name="node">The address of the node.</param>
     /// <param name="prefix">The path under which the proxy serves the node.</param>
     public static async Task<ReverseProxy> Start(Uri node, string prefix = "")
@@ -59,6 +62,12 @@ internal sealed class ReverseProxy : IAsyncDisposable
 
         request.Headers.Add("X-Forwarded-For", "203.0.113.7");
         using var answer = await _http.SendAsync(request, context.RequestAborted);
+        if (Intercept?.Invoke(context, answer) is { } instead)
+        {
+            await instead;
+            return;
+        }
+
         context.Response.StatusCode = (int)answer.StatusCode;
         foreach (var (name, values) in answer.Headers.Concat(answer.Content.Headers).Where(header => !PerConnection.Contains(header.Key, StringComparer.OrdinalIgnoreCase)))
             context.Response.Headers[name] = new StringValues([.. values]);

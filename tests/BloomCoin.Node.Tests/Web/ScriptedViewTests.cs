@@ -155,7 +155,7 @@ public sealed class ScriptedViewTests
         await page.RouteAsync("**/*", route => route.FulfillAsync(route.Request.Url.Split('/')[^1] switch
         {
             "coherence" => new() { Body = """{"critical":0.866,"samples":[]}""" },
-            "raw" => new() { BodyBytes = new byte[200] },
+            "raw" => new() { BodyBytes = new byte[200], ContentType = "application/octet-stream" },
             var name => new() { Path = RepositoryFile.Path("src", "BloomCoin.Web", "Page", name is "" ? "index.html" : name) },
         }));
         await page.GotoAsync("http://node.invalid/");

@@ -16,6 +16,9 @@ namespace BloomCoin.Node.Tests.Web;
 [UnsupportedOSPlatform("windows")]
 public sealed class WaitingRequestTests
 {
+    private const string StalledImport =
+        "POST /api/v1/blocks HTTP/1.1\r\nContent-Type: application/octet-stream\r\nContent-Length: 100\r\n";
+
     [Fact]
     public async Task A_request_waits_for_a_payment_that_the_node_has_not_seen_yet()
     {
@@ -34,7 +37,7 @@ public sealed class WaitingRequestTests
 
     [Theory]
     [InlineData("GET /api/v1/transactions/{0}?wait=8 HTTP/1.1\r\n")]
-    [InlineData("POST /api/v1/blocks HTTP/1.1\r\nContent-Type: application/octet-stream\r\nContent-Length: 100\r\n")]
+    [InlineData(StalledImport)]
     public async Task A_node_that_stops_tells_a_waiting_request_to_come_again(string request)
     {
         using var store = NodeStore.Sqlite();
@@ -62,6 +65,52 @@ public sealed class WaitingRequestTests
         Assert.Equal("HTTP/1.1 503 Service Unavailable", lines[0]);
         Assert.Contains("Retry-After: 2", lines);
         Assert.Contains("the node is stopping; repeat the request", lines[^1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_that_stops_completes_a_backup_and_a_statement_after_it_has_ended_the_other_requests()
+    {
+        using var store = NodeStore.Sqlite();
+        using var network = new OwnNetwork(sealers: 1, allocation: ShopNode.Coin);
+        var gate = new FileGate();
+        var node = await HostedNode.Start(new NodeSettings(store, network.Network)
+        {
+            More = [$"--Bloom:Http:Token={NodeProcess.Token}"],
+            Services = services => services.AddSingleton<IStartupFilter>(gate),
+        });
+        using var api = new ApiClient(Browser.At(node), NodeProcess.Token);
+        using var import = new TcpClient();
+        Task<byte[]> backup, statement;
+        await using (node)
+        {
+            (backup, statement) = (api.GetBytes("backup"), api.GetBytes($"addresses/{network.Keys[0].Address}/statement.csv"));
+            await import.ConnectAsync(IPEndPoint.Parse(node.Ports.HttpEndpoint));
+            await import.GetStream().WriteAsync(Encoding.ASCII.GetBytes(
+                $"{StalledImport}Host: localhost\r\nAuthorization: Bearer {NodeProcess.Token}\r\n\r\n"));
+            await Eventually.True("the requests have arrived", () => gate.Arrived == 3);
+        }
+
+        Assert.Equal(0, (await BackupLabel.Read(new MemoryStream(await backup), Stream.Null)).Height);
+        Assert.Contains(",allocation,", Encoding.UTF8.GetString(await statement), StringComparison.Ordinal);
+    }
+
+    /// <summary>Holds the reads of the API until a POST has ended.</summary>
+    private sealed class FileGate : IStartupFilter
+    {
+        private readonly TaskCompletionSource _open = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private int _arrived;
+
+        public int Arrived => Volatile.Read(ref _arrived);
+
+        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => application =>
+            next(application.Use(async (context, rest) =>
+            {
+                var isApi = context.Request.Path.StartsWithSegments("/api", StringComparison.Ordinal);
+                if (isApi) Interlocked.Increment(ref _arrived);
+                if (isApi && context.Request.Method == "GET") await _open.Task;
+                await rest(context);
+                if (isApi) _open.TrySetResult();
+            }));
     }
 
     /// <summary>Completes when the server has a request for the API.</summary>
