@@ -10,7 +10,7 @@ import { root } from "./url.js";
  *
  * @typedef {Error & Details} Failure Its message is a sentence for the user.
  *
- * @typedef {{ type: string, parts: Uint8Array<ArrayBuffer>[] }} Body
+ * @typedef {{ headers: Headers, parts: Uint8Array<ArrayBuffer>[] }} Body
  */
 
 /**
@@ -42,16 +42,28 @@ export const get = path => call(path.startsWith("/") ? path.slice(1) : Prefix + 
 export const post = (path, body) =>
   call(Prefix + path, decodeJson, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) });
 
-/** What shows that a file of each type is complete. The browser itself notices a broken connection. */
-const IsComplete = {
-  "application/json": (/** @type {Body} */ body) => decodeJson(body) !== undefined,
-  "text/csv": (/** @type {Body} */ body) => body.parts.at(-1)?.at(-1) === "\n".charCodeAt(0),
-  "application/octet-stream": (/** @type {Body} */ body) => body.parts.length > 0,
+/** @satisfies {Record<string, Decoder<Blob>>} */
+const FileDecoders = {
+  "application/json": body => decodeJson(body) && new Blob(body.parts),
+  "application/octet-stream": body => new Blob(body.parts),
+
+  // A proxy can end a table after any row. So the node adds a last line on request, unless it is older than 0.9.0.
+  "text/csv": ({ headers, parts }) => {
+    const lastLine = headers.has("Bloom-End") ? `${headers.get("Bloom-End")}\r\n` : "", end = `\n${lastLine}`, table = new Blob(parts);
+    const tail = String.fromCharCode(...parts.slice(-end.length).flatMap(part => [...part.slice(-end.length)]));
+    return tail.endsWith(end) ? table.slice(0, table.size - lastLine.length) : undefined;
+  },
 };
 
-/** @type {(path: string, type: keyof typeof IsComplete) => Promise<Blob>} */
-export const getFile = (path, type) =>
-  call(Prefix + path, body => body.type.startsWith(type) && IsComplete[type](body) ? new Blob(body.parts, { type }) : undefined);
+/**
+ * @param {string} path That of a table must have a query.
+ * @param {keyof typeof FileDecoders} type
+ */
+export async function getFile(path, type) {
+  const file = await call(`${Prefix}${path}${type === "text/csv" ? "&end=true" : ""}`,
+    body => body.headers.get("Content-Type")?.startsWith(type) ? FileDecoders[type](body) : undefined);
+  return new Blob([file], { type });
+}
 
 /**
  * Says why the node's answers may be out of date; without a reason, that they no longer are. The live view has the node's health instead.
@@ -130,7 +142,7 @@ async function call(path, decode, change) {
  * @param {RequestInit} [change]
  */
 async function ask(path, decode, change) {
-  const { answer: { ok, status, headers }, body } =
+  const { answer: { ok, status, headers, redirected, url }, body } =
     await receive(path, change).catch(() => Promise.reject(new Error("The node does not answer.")));
   if (ok) {
     const value = status === 206 ? undefined : decode(body);
@@ -145,7 +157,8 @@ async function ask(path, decode, change) {
 
   const { status: stated, detail, outcome, rival } = decodeJson(body) ?? {}, isBehind = headers.has("Bloom-Behind");
   const isFromNode = (stated === status && typeof detail === "string") || (status === 422 && outcome !== undefined);
-  if (!isFromNode) throw new Error(`The node does not answer (status ${status}).`);
+  const isForOtherPath = redirected && !url.toLowerCase().includes(path.split("?")[0].toLowerCase());
+  if (!isFromNode || isForOtherPath) throw new Error(`The node does not answer (status ${status}).`);
   if (isBehind) showLag(headers.get("Bloom-Behind-Reason"));
   const isForOperators = status >= 500 && document.body.dataset.audience === "guests";
   const why = isForOperators ? "the node cannot answer right now" : detail || `the node answers with status ${status}`;
@@ -168,7 +181,7 @@ async function receive(path, change) {
       parts.push(part);
     }
 
-    return { answer, body: { type: answer.headers.get("Content-Type") ?? "", parts } };
+    return { answer, body: { headers: answer.headers, parts } };
   } finally {
     clearTimeout(timer);
   }

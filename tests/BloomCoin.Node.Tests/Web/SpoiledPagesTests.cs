@@ -57,6 +57,9 @@ public sealed class SpoiledPagesTests(ShopNode shop) : IDisposable
         await till.Visit("till");
         await browser.Shows("#loading:visible", "reload the page");
 
+        till.Proxy.Intercept = (context, _) => IsFor(context.Request, "/network") ? Results.Redirect("/lost").ExecuteAsync(context) : null;
+        await till.Visit("till");
+        await browser.Shows(".failure", "does not answer");   // the node's 404 for another path says nothing about this one
         SpoilAll("/network", Way.SignInPage);
         await till.Visit("till");
         await browser.Shows(".failure", "If you have to sign in");
@@ -78,9 +81,21 @@ public sealed class SpoiledPagesTests(ShopNode shop) : IDisposable
         await browser.Shows("#table", "Not saved");
         var attempts = 0;
         till.Proxy.Intercept = Spoiler.Of(request => IsFor(request, ".csv") && ++attempts == 1 ? Way.HalfBody : null);
-        var file = await page.RunAndWaitForDownloadAsync(() => page.Locator("#table").ClickAsync());
-        var whole = await shop.Api.GetBytes($"addresses/{_owner.Address}/statement.csv");
-        Assert.Equal(whole, await File.ReadAllBytesAsync(await file.PathAsync()));
+        Assert.Equal(await shop.Api.GetBytes($"addresses/{_owner.Address}/statement.csv"), await SaveTable());
+        var tables = new Queue<string>(["first\r\n", "first\r\nsecond\r\nend\r\n"]);
+        till.Proxy.Intercept = (context, _) =>
+        {
+            if (context.Request.Query["end"] != "true") return null;
+            context.Response.Headers["Bloom-End"] = "end";
+            return Results.Text(tables.Dequeue(), "text/csv").ExecuteAsync(context);
+        };
+        Assert.Equal("first\r\nsecond\r\n"u8.ToArray(), await SaveTable());
+
+        async Task<byte[]> SaveTable()
+        {
+            var file = await page.RunAndWaitForDownloadAsync(() => page.Locator("#table").ClickAsync());
+            return await File.ReadAllBytesAsync(await file.PathAsync());
+        }
 
         void SpoilAll(string end, Way way) => till.Proxy.Intercept = Spoiler.Of(request => IsFor(request, end) ? way : null);
     }
