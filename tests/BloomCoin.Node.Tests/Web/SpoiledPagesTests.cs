@@ -13,6 +13,8 @@ namespace BloomCoin.Node.Tests.Web;
 [Trait("Needs", "Browser")]
 public sealed class SpoiledPagesTests(ShopNode shop) : IDisposable
 {
+    private static readonly Way[] Ways = Enum.GetValues<Way>();
+
     private readonly PrivateKey _guest = PrivateKey.Generate(), _owner = PrivateKey.Generate();
 
     public void Dispose()
@@ -21,31 +23,12 @@ public sealed class SpoiledPagesTests(ShopNode shop) : IDisposable
         _owner.Dispose();
     }
 
-    /// <summary>Each sale spoils the n-th answer to the till and to the phone. Nobody reloads, or presses a button twice.</summary>
     [Fact]
-    public async Task Whichever_answer_is_spoiled_in_whichever_way_a_sale_is_paid_once_and_both_pages_say_so()
-    {
-        await shop.Pay(new Payee(_guest.Address, 1000 * ShopNode.Coin, null));
-        await using Device till = await Open(_owner), phone = await Open(_guest);
-        var sales = 0;
-        foreach (var way in Enum.GetValues<Way>())
-        {
-            for (var n = 1; n == 1 || Math.Max(till.Answers, phone.Answers) >= n; n++)
-            {
-                await till.Visit($"till?sale={++sales}", n, way);
-                await till.Until("$('#asked') && ($('#asked').value = '1', $('#charge').click(), true)");
-                var link = await till.Until("$('.code')?.naturalWidth > 0 && $('#link').hash");
-                await phone.Visit($"wallet?sale={sales}{link}", n, way);
-                await phone.Until("$('#confirm:enabled') && ($('#confirm').click(), true)");
-                Assert.Equal("You paid", await phone.Until("$('#receipt:not([hidden]), #retry') && $('h1').textContent"));
-                Assert.Equal("Paid", await till.Until("$('.verdict:not([data-tone=pending]) h1')?.textContent"));
-                Assert.Equal((way, n, sales), (way, n, (int)await shop.BalanceOf(_owner.Address)));
-            }
-        }
+    public Task Whichever_answer_is_spoiled_a_sale_is_paid_once_and_both_pages_say_so() => Search(rounds: 1);
 
-        Assert.InRange(sales, 8 * Enum.GetValues<Way>().Length, 1000);
-        TestContext.Current.TestOutputHelper?.WriteLine($"{sales} sales");
-    }
+    [Fact]
+    [Trait("Part", "Shipping")]   // 70 sales take more than a minute of processor time
+    public Task Whichever_answer_is_spoiled_in_whichever_way_a_sale_is_paid_once_and_both_pages_say_so() => Search(Ways.Length);
 
     [Fact]
     public async Task A_failure_that_lasts_is_named_and_no_wrong_file_is_saved()
@@ -164,6 +147,35 @@ public sealed class SpoiledPagesTests(ShopNode shop) : IDisposable
     }
 
     private static bool IsFor(HttpRequest request, string end) => request.Path.Value!.EndsWith(end, StringComparison.Ordinal);
+
+    /// <summary>
+    /// Each sale spoils the n-th answer to the till and to the phone, and each round does that in the next way. Nobody reloads, or presses
+    /// a button twice.
+    /// </summary>
+    private async Task Search(int rounds)
+    {
+        await shop.Pay(new Payee(_guest.Address, 1000 * ShopNode.Coin, null));
+        await using Device till = await Open(_owner), phone = await Open(_guest);
+        var sales = 0;
+        for (var round = 0; round < rounds; round++)
+        {
+            for (var n = 1; n == 1 || Math.Max(till.Answers, phone.Answers) >= n; n++)
+            {
+                var way = Ways[(n + round) % Ways.Length];
+                await till.Visit($"till?sale={++sales}", n, way);
+                await till.Until("$('#asked') && ($('#asked').value = '1', $('#charge').click(), true)");
+                var link = await till.Until("$('.code')?.naturalWidth > 0 && $('#link').hash");
+                await phone.Visit($"wallet?sale={sales}{link}", n, way);
+                await phone.Until("$('#confirm:enabled') && ($('#confirm').click(), true)");
+                var payerReads = await phone.Until("$('#receipt:not([hidden]), #retry') && $('h1').textContent");
+                Assert.Equal((way, n, "You paid"), (way, n, payerReads));
+                var tillSays = await till.Until("$('.verdict:not([data-tone=pending]) h1')?.textContent");
+                Assert.Equal((way, n, "Paid", sales), (way, n, tillSays, (int)await shop.BalanceOf(_owner.Address)));
+            }
+        }
+
+        Assert.True(sales >= 8 * rounds, $"only {sales} answers were spoiled");
+    }
 
     private async Task<Device> Open(PrivateKey key)
     {
