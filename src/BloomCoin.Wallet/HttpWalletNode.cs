@@ -6,28 +6,30 @@ namespace BloomCoin.Wallet;
 /// <summary>Asks a node through its HTTP API (docs/http.md).</summary>
 internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
 {
+    private NodeApi _api = api;
+
     /// <summary>For the questions that a payment repeats by itself, within its own time limit.</summary>
-    private NodeApi Polling => api.With(api.OnNote, waitsIfUnavailable: false);
+    private NodeApi Polling => _api.With(_api.OnNote, waitsIfUnavailable: false);
 
     /// <summary>Sends the notes about requests to the wallet's receiver instead of the node's, so that nobody gets them twice.</summary>
-    public void SendNotesTo(Action<string> onNote) => api = api.With(onNote);
+    public void SendNotesTo(Action<string> onNote) => _api = _api.With(onNote);
 
     public async Task<(string Name, string Genesis)> GetNetwork(CancellationToken cancellation)
     {
-        var network = await api.Get("network", ApiJson.Default.NetworkFacts, cancellation);
+        var network = await _api.Get("network", ApiJson.Default.NetworkFacts, cancellation);
         return (network.Name, network.Genesis);
     }
 
     public async Task<TimeSpan?> FindBlockTime(CancellationToken cancellation)
     {
-        var network = await api.Get("network", ApiJson.Default.NetworkFacts, cancellation);
+        var network = await _api.Get("network", ApiJson.Default.NetworkFacts, cancellation);
         return new BlockPace(network.BlockTime, network.MinBlockTimeMs, network.IdleTime).Busy;
     }
 
     public Task<AvailableFacts> GetAvailable(Hash256 address, CancellationToken cancellation) =>
-        api.Get($"addresses/{address}/available", ApiJson.Default.AvailableFacts, cancellation);
+        _api.Get($"addresses/{address}/available", ApiJson.Default.AvailableFacts, cancellation);
 
-    public Task Submit(Transaction transaction, CancellationToken cancellation) => api.Submit(transaction, cancellation);
+    public Task Submit(Transaction transaction, CancellationToken cancellation) => _api.Submit(transaction, cancellation);
 
     public async Task<TransactionStatus?> Find(Hash256 txid, CancellationToken cancellation)
     {
@@ -54,7 +56,7 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
     {
         try
         {
-            return await api.Reader.ReadBytes(
+            return await _api.Reader.ReadBytes(
                 $"transactions/{txid}/raw", bytes => Transaction.TryParse(bytes, out var read, out _) && read.Id == txid ? read : null,
                 cancellation);
         }
@@ -67,7 +69,7 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
     public Task<Receipt> GetReceipt(Hash256 txid, CancellationToken cancellation) =>
         Polling.Get($"transactions/{txid}/receipt", ApiJson.Default.Receipt, cancellation);
 
-    public async Task<bool> HasPaid(Hash256 address, CancellationToken cancellation) => await api
+    public async Task<bool> HasPaid(Hash256 address, CancellationToken cancellation) => await _api
         .GetPages($"addresses/{address}/history?limit=100", ApiJson.Default.HistoryPage, page => page.Next, cancellation)
         .SelectMany(page => page.Transactions).Take(1000).AnyAsync(row => row.Sent > 0, cancellation);
 
@@ -79,9 +81,9 @@ internal sealed class HttpWalletNode(NodeApi api) : IWalletNode
     public IAsyncEnumerable<PaymentEventFacts> Follow(Hash256 address, string? after, CancellationToken cancellation)
     {
         var route = $"addresses/{address}/payments";
-        var events = new EventReader<PaymentEventFacts>(api.Reader, route, ApiJson.Default.PaymentEventFacts, payment => payment.Position)
+        var events = new EventReader<PaymentEventFacts>(_api.Reader, route, ApiJson.Default.PaymentEventFacts, one => one.Position)
         {
-            WaitsForNode = api.WaitsForNode,
+            WaitsForNode = _api.WaitsForNode,
         };
         return events.Read(after, cancellation);
     }

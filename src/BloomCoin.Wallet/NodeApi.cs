@@ -13,7 +13,7 @@ namespace BloomCoin.Wallet;
 public sealed class NodeApi : IDisposable
 {
     /// <summary>The environment variable with the node's token. It is no option, because other users of a machine can read command lines.</summary>
-    public const string TokenVariable = "BLOOM_TOKEN";
+    public const string TokenVariable = ApiNames.TokenVariable;
 
     /// <summary>How many bytes of a body get one more second, for a slow link and for the node to verify blocks.</summary>
     private const int BytesPerSecond = 10_000;

@@ -42,7 +42,7 @@ internal static class KnownNodes
         {
             Name = (all.Find(one => one.Key is not null) ?? all[0]).Name,
             Address = all[0].Address ?? before?.Address,
-            Seen = now - before?.Seen < Precision ? before.Seen : now,
+            Seen = before is not null && now - before.Seen < Precision ? before.Seen : now,
         };
     }
 }

@@ -53,8 +53,7 @@ internal sealed class AnswerBody(NodeReader reader, HttpResponseMessage answer, 
         int count;
         try
         {
-            var read = content.ReadAsync(buffer, _end.Token);
-            count = await (read.IsCompleted ? read : Await(read, cancellationToken)).ConfigureAwait(false);
+            count = await Await(content.ReadAsync(buffer, _end.Token), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is HttpRequestException or IOException or OperationCanceledException)
         {
@@ -101,6 +100,7 @@ internal sealed class AnswerBody(NodeReader reader, HttpResponseMessage answer, 
     /// <summary>Only a read that has to wait needs a timer. An export makes two reads for each block.</summary>
     private async ValueTask<int> Await(ValueTask<int> read, CancellationToken cancellation)
     {
+        if (read.IsCompleted) return await read.ConfigureAwait(false);
         using var caller = cancellation.Register(_end.Cancel);
         _end.CancelAfter(SilenceTimeout);
         var count = await read.ConfigureAwait(false);

@@ -41,5 +41,5 @@ internal sealed record AnswerType(string Name, params string[] MediaTypes)
     }
 
     private static string[] SegmentsOf(string path) =>
-        path.ToLowerInvariant().Split('?')[0].Split("/" + NodeReader.Prefix)[^1].TrimEnd('/').Split('/');
+        path.ToLowerInvariant().Split('?')[0].Split("/" + ApiNames.Prefix)[^1].TrimEnd('/').Split('/');
 }

@@ -15,8 +15,6 @@ namespace BloomCoin.Wallet.Reading;
 /// <param name="Time">The clock for pauses.</param>
 internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
 {
-    public const string Prefix = "api/v1/";
-
     /// <summary>How long to wait for an answer to begin, and then for the end of JSON. The node limits most requests to 10 s.</summary>
     public static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(15);
 
@@ -93,8 +91,8 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
     public async Task<AnswerBody> Open(NodeRequest request, CancellationToken cancellation)
     {
         // The node's paths begin with its own prefix, before which a proxy may add another one.
-        var path = request.Path.StartsWith("/" + Prefix, StringComparison.Ordinal) ? request.Path[(Prefix.Length + 1)..] : request.Path;
-        var (asked, begun) = (new Uri(new Uri(Node, Prefix), path), Time.GetTimestamp());
+        var path = request.Path.StartsWith("/" + ApiNames.Prefix, StringComparison.Ordinal) ? request.Path[(ApiNames.Prefix.Length + 1)..] : request.Path;
+        var (asked, begun) = (new Uri(new Uri(Node, ApiNames.Prefix), path), Time.GetTimestamp());
         string? told = null;
         for (var attempt = 1; ; attempt++)
         {
