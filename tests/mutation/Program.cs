@@ -103,9 +103,3 @@ static async Task<bool> IsNoticed(Mutant mutant, List<TracedTest> tests)
 
     return false;
 }
-
-/// <summary>A test, the number of its calls of the switch, and the mutants that would change a value in it.</summary>
-internal sealed record TracedTest(QuickTest Test, long Calls, HashSet<int> Differing)
-{
-    public TimeSpan Time { get; set; }
-}

@@ -55,3 +55,9 @@ internal sealed record QuickTest(Type Class, MethodInfo Method, object?[] Row)
             files.ResolveUnmanagedDllToPath(name) is { } path ? LoadUnmanagedDllFromPath(path) : 0;
     }
 }
+
+/// <summary>A test, the number of its calls of the switch, and the mutants that would change a value in it.</summary>
+internal sealed record TracedTest(QuickTest Test, long Calls, HashSet<int> Differing)
+{
+    public TimeSpan Time { get; set; }
+}

@@ -37,7 +37,7 @@ public sealed class WitnessesTests
         Assert.Equal([Seed], Awaited(peer with { Id = null, IsIdPending = true }));
         Assert.Equal([Seed], Awaited(peer with { FinalHeight = 11 }));
         Assert.Equal([Second], Awaited(peer, Peer('2') with { IsExamined = false }));
-        Assert.Empty(Awaited(peer with { FinalHeight = 10 }));
+        Assert.Empty(Awaited(peer with { FinalHeight = 10 }, Peer('2') with { FinalHeight = 11 }));   // a stranger's claim binds nobody
     }
 
     [Fact]
@@ -78,6 +78,7 @@ public sealed class WitnessesTests
     {
         _network = _network with { Sealers = [Own, Other], Quorum = 2, Members = [Member] };
         Meet(Peer('1', Other), Peer('2', Member), Peer('5', Own));
+        Meet(Peer('2', Member));
         Assert.Equal([First, Second], Awaited());
         Assert.Equal([Second], Awaited(Peer('3', Other), Peer('4', Member)));
 
@@ -148,11 +149,46 @@ public sealed class WitnessesTests
     public void A_cluster_has_one_record_which_the_order_of_its_connections_does_not_change()
     {
         var (gateway, other) = (Peer('1'), Peer('1', Member) with { Host = "10.0.0.2" });
-        Meet(gateway, other, Peer(null) with { IsIdPending = true });
+        Meet(gateway, other, Peer(null) with { IsIdPending = true }, Peer('2') with { IsExamined = false });
         var record = Assert.Single(_known);
         _now += TimeSpan.FromHours(23);
         Meet(other, gateway);
         Assert.Equal([record with { Name = $"{Member}" }], _known);
+    }
+
+    [Fact]
+    public void Each_record_keeps_its_place_and_its_dialled_address_and_is_renewed_once_a_day()
+    {
+        Meet(Peer('1'), Peer('2'), Peer('2', at: Seed));
+        var before = _known;
+        Meet(Peer('2', at: "other:8333"), Peer('2', at: Seed), Peer('1'));
+        Assert.Equal(before, _known);
+
+        _now += TimeSpan.FromDays(1);
+        Meet(Peer('2'));
+        Assert.Equal([before[0], before[1] with { Seen = _now, Address = Seed }], _known);
+    }
+
+    [Fact]
+    public void The_sealers_of_the_next_block_decide_whether_a_key_is_alone_and_retired_keys_do_not_count()
+    {
+        _network = _network with { Sealers = [Other], Changes = [new SealerChange(1, [Own]) { Quorum = 1 }] };
+        Assert.True(Judge().IsOnlySealer);
+        _network = _network with { Changes = [new SealerChange(5, [Own]) { Quorum = 1 }] };
+        Assert.False(Judge().IsOnlySealer);
+        _network = _network with { Changes = [new SealerChange(5, [Own]) { Quorum = 1, Parent = HashOf('e') }] };
+        Assert.True(Judge().IsOnlySealer);
+    }
+
+    [Fact]
+    public void An_earlier_version_knows_a_dialled_node_by_its_address_and_its_gateway_names_it_by_its_key()
+    {
+        Meet(Peer(null, Member, Seed));
+        Assert.Empty(Awaited(Peer(null, Other, Seed)));
+
+        var peer = new SyncPeer("peer", Guid.NewGuid(), 0, null) { Name = Router };
+        DialledPeer[] dialled = [new(Seed, Router), new(Seed, $"{Member}"), new(Seed, Router) { Connection = Guid.NewGuid() }];
+        Assert.Equal([true, false, false], dialled.Select(one => NodesWithoutId.IsAt(peer, one)));
     }
 
     [Fact]
