@@ -35,7 +35,7 @@ jobs:
         uses: actions/cache@v4
         with:
           path: ${{ runner.temp }}/cache/bloomcoin/releases
-          key: releases-${{ hashFiles('dev', 'tests/build-release') }}
+          key: releases-${{ hashFiles('tests/releases.txt', 'tests/build-release') }}
       # The tests of partitions, of the image and of the Debian package need root.
       - name: Run .ci/run
         run: |

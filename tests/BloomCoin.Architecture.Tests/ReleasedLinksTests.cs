@@ -20,6 +20,7 @@ public sealed class ReleasedLinksTests
         { "deploy/azure/README.md", "scale" },
         { "deploy/azure/README.md", "what-it-costs" },
         { "deploy/kubernetes/README.md", "back-up-restore-and-compact" },
+        { "deploy/kubernetes/README.md", "let-customers-in" },
         { "docs/operations.md", "backup-and-restore" },
         { "docs/operations.md", "compact-a-database" },
         { "docs/operations.md", "conditions" },
@@ -27,7 +28,7 @@ public sealed class ReleasedLinksTests
         { "docs/operations.md", "run-a-silo-as-a-service" },
     };
 
-    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.7.0.</summary>
+    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.8.0.</summary>
     public static TheoryData<string> Runbooks =>
     [
         "bloomcallsslow", "bloomdeepreorganisation", "bloomfilesnearlimit", "bloominternalerrors", "bloommanybans", "bloommanyviolations",

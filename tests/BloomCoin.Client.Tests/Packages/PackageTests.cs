@@ -6,9 +6,9 @@ namespace BloomCoin.Client.Tests.Packages;
 
 /// <summary>
 /// Packs the libraries and uses them outside of this repository: in the example of the README with the other files of the sample, and in the sample as
-/// version 0.1.0 had it. The node and bloom are installed as .NET tools.
+/// version 0.1.0 had it. The node and bloom are installed as .NET tools. The SDK compares each library with that of the last release.
 /// </summary>
-[Trait("Needs", "Time"), Trait("Part", "Shipping")]
+[Trait("Needs", "Time"), Trait("Needs", "Releases")]
 [NeedsLinux("the tools that it installs and starts")]
 public sealed class PackageTests : IDisposable
 {
@@ -21,7 +21,10 @@ public sealed class PackageTests : IDisposable
     [Fact]
     public async Task Applications_of_this_version_and_of_0_1_0_compile_with_the_packages_alone_and_work_with_the_tools()
     {
-        await DotNet.Run(Repository.Root, "pack", "-c", Repository.Configuration, "--no-build", "-o", Packages, "-v", "quiet");
+        var released = await ReleasedBuild.PathOf(ReleasedBuild.Last, "packages");
+        await DotNet.Run(
+            Repository.Root, "pack", "-c", Repository.Configuration, "--no-build", "-o", Packages, "-v", "quiet",
+            $"-p:ReleasedPackages={released}", $"-p:ReleasedVersion={ReleasedBuild.Last}");
         foreach (var library in Libraries) HasWhatAPackageNeeds(library);
 
         await Write("app", "src/BloomCoin.Client.Sample");

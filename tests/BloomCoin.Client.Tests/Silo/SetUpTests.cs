@@ -43,12 +43,12 @@ public sealed class SetUpTests : IAsyncDisposable
         Assert.True(faults.Count == 0, string.Join('\n', faults));
     }
 
-    [Theory, InlineData('5', "83de672f"), InlineData('6', "810952e5"), InlineData('7', "12c96a2d"), InlineData('8', "79d53316")]
+    [Theory, InlineData('5', "0.5.0"), InlineData('6', "0.6.0"), InlineData('7', "0.7.0"), InlineData('8', "0.8.0")]
     [Trait("Needs", "Releases")]
-    public async Task The_table_is_true_of_a_release(char release, string commit)
+    public async Task The_table_is_true_of_a_release(char release, string version)
     {
         var cells = (await StartClusters()).ToLookup(cell => cell.Releases.Contains(release), cell => cell.SetUp);
-        var libraries = (await DotNet.RunProgram("bash", Repository.Root, "tests/build-release", commit)).Trim();
+        var libraries = await ReleasedBuild.PathOf(version, "Node");
         var packages = "Api Chain Phases Keys Wallet Abstractions Client".Split(' ').Select(name => $"{libraries}/BloomCoin.{name}.dll");
         _authority.Write("works.json", JsonSerializer.Serialize(cells[true]));
         _authority.Write("fails.json", JsonSerializer.Serialize(cells[false]));

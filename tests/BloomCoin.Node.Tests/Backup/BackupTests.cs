@@ -125,7 +125,7 @@ public sealed class BackupTests(PostgreSqlServer server) : IDisposable
     private static string[] Migration(string database) =>
         ["--migrate", "--Bloom:Storage:Provider=PostgreSql", $"--Bloom:Storage:ConnectionString={database}"];
 
-    /// <summary>Runs a script of deploy/postgresql with a database.</summary>
+    /// <summary>Runs a script of deploy/postgresql, or one at an absolute path, with a database.</summary>
     internal static async Task<(int Code, string Lines)> Run(string script, string database, params string[] arguments)
     {
         var parts = new NpgsqlConnectionStringBuilder(database);

@@ -19,15 +19,11 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
 {
     private const ulong Price = 1_000_000;
 
-    /// <summary>./dev test builds these commits before the tests begin.</summary>
-    internal const string Version020 = "240a8747", Version030 = "7463889c", Version040 = "a7249565", Version050 = "83de672f";
-
-    /// <inheritdoc cref="Version020"/>
-    internal const string Version060 = "810952e5", Version070 = "12c96a2d", Version080 = "79d53316";
-
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-upgrade-");
     private readonly PrivateKey _miner = PrivateKey.OfDevnet(), _customer = PrivateKey.Generate(), _shop = PrivateKey.Generate();
     private int _payments;
+
+    public static TheoryData<string> Releases => [.. ReleasedBuild.Since("0.5.0")];
 
     private string MinerKey => Path.Combine(_folder.FullName, "miner.key");
 
@@ -35,7 +31,7 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
     public async Task The_library_pays_through_a_node_of_0_2_0_which_lacks_some_of_its_calls()
     {
         using var store = NodeStore.Sqlite();
-        await using var old = await NodeProcess.Start(Settings(store) with { Program = await ReleasedBuild.ProgramOf(Version020) });
+        await using var old = await NodeProcess.Start(Settings(store) with { Program = await ReleasedBuild.ProgramOf("0.2.0") });
         await using var application = await Bloom.Connect(old);
         var node = application.Node;
         await FundTheCustomer(node);
@@ -43,7 +39,7 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
         Assert.Equal(coinbase.Bytes.ToArray(), (await node.Chain.FindTransaction(coinbase.Id))!.Bytes);
     }
 
-    [Theory, InlineData(Version050), InlineData(Version060), InlineData(Version070), InlineData(Version080)]
+    [Theory, MemberData(nameof(Releases))]
     [Trait("Needs", "PostgreSQL")]
     public async Task Payments_are_confirmed_while_a_cluster_is_upgraded_silo_by_silo(string release)
     {
@@ -76,7 +72,7 @@ public sealed class UpgradeTests(PostgreSqlServer server) : IDisposable
     public async Task A_silo_refuses_to_run_beside_one_of_0_4_0()
     {
         using var store = NodeStore.PostgreSql(await server.CreateDatabase());
-        await using var old = await NodeProcess.Start(new NodeSettings(store) { Program = await ReleasedBuild.ProgramOf(Version040) });
+        await using var old = await NodeProcess.Start(new NodeSettings(store) { Program = await ReleasedBuild.ProgramOf("0.4.0") });
         var refusal = await Assert.ThrowsAsync<StartupException>(() => HostedNode.Start(new NodeSettings(store)));
         Assert.Contains("is older than version 0.5.0", refusal.Message, StringComparison.Ordinal);
     }

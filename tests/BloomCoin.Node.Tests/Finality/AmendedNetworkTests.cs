@@ -148,7 +148,7 @@ public sealed class AmendedNetworkTests(PostgreSqlServer server)
         File.Copy(network.Files.Network, file);
         await network.Start(0, 1);
         network[2] = await NodeProcess.Start(
-            network.SettingsOf(2) with { Program = await ReleasedBuild.ProgramOf(UpgradeTests.Version030), Network = file });
+            network.SettingsOf(2) with { Program = await ReleasedBuild.ProgramOf("0.3.0"), Network = file });
         await network.Pay(network.All);
 
         await Approve(network[0], Propose(network[0], Sealers(network, quorum: 1, 1)));

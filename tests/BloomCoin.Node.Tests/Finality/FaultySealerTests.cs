@@ -3,7 +3,6 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Ledger.Storage;
-using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Peering;
 using Microsoft.Extensions.DependencyInjection;
@@ -45,7 +44,7 @@ public sealed class FaultySealerTests
             end = end.After(block);
         }
 
-        var released = await ReleasedBuild.ProgramOf(UpgradeTests.Version050);
+        var released = await ReleasedBuild.ProgramOf("0.5.0");
         foreach (var node in Honest) network[node] = await NodeProcess.Start(network.SettingsOf(node) with { Program = released });
         await using (var client = await Bloom.Connect(network[0])) await client.Node.Chain.Append(blocks.Build());
         await Eventually.True("the chain is final", async () =>

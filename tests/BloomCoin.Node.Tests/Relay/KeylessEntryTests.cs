@@ -3,7 +3,6 @@ using System.Runtime.Versioning;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
-using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Processes;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -58,7 +57,7 @@ public sealed class KeylessEntryTests : IAsyncDisposable
     {
         const int Rounds = 60;
         if (isVersion040)
-            _nodes.Add(await NodeProcess.Start(Settings() with { Program = await ReleasedBuild.ProgramOf(UpgradeTests.Version040) }));
+            _nodes.Add(await NodeProcess.Start(Settings() with { Program = await ReleasedBuild.ProgramOf("0.4.0") }));
 
         var sealer = isVersion040 ? _nodes[0] : await Start();
         HostedNode[] readers = [await Start(sealer), await Start(sealer), await Start(sealer)];

@@ -1,0 +1,37 @@
+using BloomCoin.Node.Tests.Processes;
+using static BloomCoin.Node.Tests.Released.ReleasedNetwork;
+
+namespace BloomCoin.Node.Tests.Released;
+
+/// <summary>The programs of the last release, as they were built, with a node of the present version.</summary>
+[Trait("Needs", "Time"), Trait("Needs", "Releases")]
+public sealed class ReleasedClientsTests
+{
+    [Fact]
+    public async Task The_last_bloom_pays_reads_and_operates_while_the_last_sample_follows()
+    {
+        using var network = new ReleasedNetwork(ReleasedBuild.Last);
+        await network.Create();
+        using var store = NodeStore.Sqlite();
+        await using var node = await HostedNode.Start(network.Settings(store, seals: true));
+        var sample = await ReleasedBuild.PathOf(ReleasedBuild.Last, "Client.Sample/BloomCoin.Client.Sample");
+        string[] client = [$"--Bloom:Client:Gateways:0={node.Ports.ClientAddress}", "--Bloom:Client:ConnectTimeout=00:02:00"];
+        await using var follower = ChildProcess.Start(sample, client);
+        await follower.Line("shop, height ");
+
+        var txid = TxidOf(await network.Run(node, network.Pay("order-1")));
+        await follower.Line("final up to height ");
+        await File.WriteAllTextAsync(network.PathOf("receipt.json"), await network.Run(node, "receipt", txid));
+        (string Command, string Says)[] commands =
+        [
+            ("verify shop/receipt.json shop/network.json", "order-1"), ($"tx {txid}", "order-1"), ($"history {Payee} --statement", txid),
+            ($"balance {Payee}", "1.00000000"), ("status", "shop"), ("block 1", "height"), ("network export", "shop"),
+            ("ban 203.0.113.7 --for 1h", "203.0.113.7"), ("bans", "203.0.113.7"), ("backup shop.backup", "saved shop at height"),
+        ];
+        foreach (var (command, says) in commands) Assert.Contains(says, await network.Run(node, command.Split(' ')));
+
+        var (code, tour) = await ChildProcess.Run(sample, [.. client, "--peer=203.0.113.7:8333"]);
+        Assert.True(code == 0, tour);
+        Assert.Matches("Reputation: 203.0.113.7 .* ban: (?!none)", tour);
+    }
+}
