@@ -39,7 +39,7 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
     {
         await network.Create();
         var program = await ReleasedBuild.ProgramOf(network.Version);
-        string final;
+        string final, pending;
         await using (var sealer = await NodeProcess.Start(network.Settings(store, seals: true) with { Program = program }))
         {
             if (network.IsFirst)
@@ -51,9 +51,7 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
         }
 
         await using var node = await NodeProcess.Start(network.Settings(store, seals: false) with { Program = program });
-        await using (await network.Launch(node, network.Pay("pending")))
-            await Eventually.True("a payment is pending", async () => await FindPending(node) is not null);
-        var pending = (await FindPending(node))!;
+        await using (var bloom = await network.Launch(node, network.Pay("pending"))) pending = TxidOf(await bloom.Line("txid "));
         string[] routes =
         [
             "tip", "network", "blocks", "blocks/1", "mempool", $"transactions/{final}", $"transactions/{pending}",
