@@ -61,6 +61,9 @@ internal sealed class NodeServer : IDisposable
             IsLoopback: true, token, [.. (trustedProxies ?? []).Select(proxy => IPNetwork.Parse(proxy))], hasDashboard, requestsPerSecond);
         if (!OperatingSystem.IsLinux()) web = web with { IsFromOwnUser = _ => true };   // what Linux answers for this process
         builder.Services.AddBloomCoinWeb(settings?.Invoke(web) ?? web);
+
+        // The limit for a request counts real time, which a busy machine can use up while it compiles the first request.
+        builder.Services.AddRequestTimeouts(timeouts => timeouts.DefaultPolicy = null);
         builder.Services.AddHealthChecks().AddCheck("test", () => reasons?.Invoke() is { Length: > 0 } why ? HealthCheckResult.Degraded(why) : HealthCheckResult.Healthy());
         var application = builder.Build();
 

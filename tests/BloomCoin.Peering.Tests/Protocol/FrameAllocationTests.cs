@@ -16,7 +16,7 @@ public sealed class FrameAllocationTests
         byte[] stream = [.. Codec.All.Keys.SelectMany(Samples.Frame)];
         AssertAllocatesNothing(() =>
         {
-            if (ReadAll(stream) != 24) throw new InvalidOperationException("A frame was not read.");
+            if (ReadAll(stream) != 26) throw new InvalidOperationException("A frame was not read.");
         });
     }
 

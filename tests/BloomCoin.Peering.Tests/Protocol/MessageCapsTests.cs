@@ -20,6 +20,8 @@ public sealed class MessageCapsTests
         [0x19] = 4,
         [0x1a] = 100,
         [0x1b] = 6_402,
+        [0x1c] = 100,
+        [0x1d] = 32,
         [0x20] = 100_000,
         [0x21] = 32_002,
         [0x22] = 160_002,
