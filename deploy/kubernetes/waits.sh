@@ -69,8 +69,9 @@ list_obstacles() {
 }
 
 # Prints "UID TYPE OBJECT REASON: MESSAGE" for each event, the oldest first. The UID tells a pod from a former one of the same name.
+# Their times have only whole seconds, and would shuffle the steps of a start.
 list_events() {
-    inspect get events --sort-by .metadata.creationTimestamp --output \
+    inspect get events --sort-by .metadata.resourceVersion --output \
         'jsonpath={range .items[*]}{.involvedObject.uid} {.type} {.involvedObject.name} {.reason}: {.message}{"\n"}{end}'
 }
 
