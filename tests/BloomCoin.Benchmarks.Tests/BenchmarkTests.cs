@@ -61,6 +61,26 @@ public sealed partial class BenchmarkTests
         Assert.StartsWith($"bench: {arguments[0]} is not one of: headers, ", lines, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("it needs a folder with Neo's node")]
+    [InlineData("nowhere has no neo-cli.dll", "--neo", "nowhere")]
+    public async Task The_comparison_says_how_to_get_Neo(string reason, params string[] arguments)
+    {
+        await using var bench = ChildProcess.StartCommand("bench", ["dotnet", Program, "neo", .. arguments]);
+        var (code, lines) = await bench.ExitAndLines();
+        Assert.Equal(2, code);
+        Assert.StartsWith($"bench: neo cannot run: {reason}.", lines, StringComparison.Ordinal);
+        Assert.EndsWith("./dev bench neo --neo FOLDER", lines, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_run_of_all_benchmarks_says_that_it_leaves_out_the_comparison()
+    {
+        await using var bench = ChildProcess.StartCommand("bench", ["dotnet", Program]);
+        await Eventually.True("it prints a line or ends", () => bench.HasExited || bench.Errors.Count > 0);
+        Assert.StartsWith("bench: neo is left out: ", bench.Errors.First(), StringComparison.Ordinal);
+    }
+
     private static async Task AssertPrintsTable(string name) => Assert.Matches(TableWithRow(), string.Join('\n', await Run(Smoke, name)));
 
     /// <summary>Runs the program, asserts that it succeeds, and returns its output.</summary>

@@ -9,6 +9,9 @@ internal sealed record Benchmark(string Name, Func<Task> Run, Smoke Smoke = Smok
     /// <summary>Other names that select it.</summary>
     public IReadOnlyList<string> Aliases { get; init; } = [];
 
+    /// <summary>What the user must provide first; null if it can run.</summary>
+    public string? Lack { get; init; }
+
     /// <summary>The tool that its smoke run needs, as the tests' trait Needs names it.</summary>
     public string? SmokeNeed => Smoke switch { Smoke.WithPostgreSql => "PostgreSQL", Smoke.WithNumPy => "NumPy", _ => null };
 

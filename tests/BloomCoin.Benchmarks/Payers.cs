@@ -8,14 +8,15 @@ namespace BloomCoin.Benchmarks;
 /// <summary>A thousand owners who pay each other. Each payment has one input, a payee and change.</summary>
 internal sealed class Payers : IDisposable
 {
-    private const ulong Fee = 400;
+    public const ulong Fee = 400;
 
-    private static readonly int Count = Sizes.Peers(1000);
+    public static readonly int Count = Sizes.Peers(1000);
 
     private readonly PrivateKey[] _keys = [.. Enumerable.Range(0, Count).Select(_ => PrivateKey.Generate())];
 
-    /// <summary>The outputs that can be spent, oldest first.</summary>
-    private readonly Queue<(OutPoint Output, ulong Amount, int Owner)> _coins = new();
+    /// <summary>The outputs that each owner can spend, oldest first.</summary>
+    private readonly Queue<(OutPoint Output, ulong Amount)>[] _coins =
+        [.. Enumerable.Range(0, Count).Select(_ => new Queue<(OutPoint, ulong)>())];
 
     private int _paid;
 
@@ -47,7 +48,7 @@ internal sealed class Payers : IDisposable
     {
         var amount = (Network.GenesisTransaction!.Outputs[index].Amount / (ulong)Count) - Fee;
         var divided = _keys[0].Sign(Transaction.Create([new(new(Network.GenesisTransaction.Id, (uint)index), default)], [.. _keys.Select(key => new TransactionOutput(amount, key.Address))]));
-        for (var owner = 0; owner < Count; owner++) _coins.Enqueue((new(divided.Id, (uint)owner), amount, owner));
+        for (var owner = 0; owner < Count; owner++) _coins[owner].Enqueue((new(divided.Id, (uint)owner), amount));
         return divided;
     })];
 
@@ -55,13 +56,13 @@ internal sealed class Payers : IDisposable
     /// <param name="to">The payee; by default another owner.</param>
     public Transaction Pay(Hash256? to = null)
     {
-        var (output, amount, owner) = _coins.Dequeue();
+        var owner = _paid % Count;
         var (payee, price) = ((owner + 1 + (_paid % (Count - 1))) % Count, 1000 + (ulong)(_paid++ % 9973));
-        var payment = _keys[owner].Sign(Transaction.Create(
-            [new(output, default)], [new(price, to ?? _keys[payee].Address), new(amount - price - Fee, _keys[owner].Address)]));
-        _coins.Enqueue((new(payment.Id, 1), amount - price - Fee, owner));
-        return payment;
+        return Pay(owner, to ?? _keys[payee].Address, price);
     }
+
+    /// <summary>Returns a payment from the oldest output of one owner to another.</summary>
+    public Transaction Pay(int owner, int payee, ulong price) => Pay(owner, _keys[payee].Address, price);
 
     /// <summary>Returns a chain on top of the genesis block, with one block for each group of transactions.</summary>
     public IEnumerable<StoredBlock> Seal(PrivateKey sealer, IEnumerable<Transaction[]> blocks)
@@ -80,4 +81,12 @@ internal sealed class Payers : IDisposable
     public IEnumerable<Transaction> Pay(int count) => Enumerable.Range(0, count).Select(_ => Pay());
 
     public void Dispose() => Array.ForEach(_keys, key => key.Dispose());
+
+    private Transaction Pay(int owner, Hash256 to, ulong price)
+    {
+        var (key, (output, amount)) = (_keys[owner], _coins[owner].Dequeue());
+        var payment = key.Sign(Transaction.Create([new(output, default)], [new(price, to), new(amount - price - Fee, key.Address)]));
+        _coins[owner].Enqueue((new(payment.Id, 1), amount - price - Fee));
+        return payment;
+    }
 }

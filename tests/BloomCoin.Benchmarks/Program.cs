@@ -1,6 +1,7 @@
 using BloomCoin.Benchmarks;
 using BloomCoin.Benchmarks.Busy;
 using BloomCoin.Benchmarks.Cluster;
+using BloomCoin.Benchmarks.Comparison;
 using BloomCoin.Benchmarks.Payments;
 using BloomCoin.Benchmarks.PhasePath;
 using BloomCoin.Benchmarks.Phases;
@@ -11,7 +12,7 @@ using BloomCoin.Benchmarks.Sockets;
 using BloomCoin.Benchmarks.Startup;
 using BloomCoin.Benchmarks.Sync;
 
-const string Quick = "--quick", List = "--list";
+const string Quick = "--quick", List = "--list", NeoFolder = "--neo";
 
 if (args is [PeerProcess.Verb, .. var peers])
 {
@@ -36,6 +37,10 @@ if (args is [BareGateway.Verb])
     BareGateway.Serve();
     return 0;
 }
+
+string? neo = null;
+if (Array.IndexOf(args, NeoFolder) is >= 0 and var at)
+    (neo, args) = (args.ElementAtOrDefault(at + 1), [.. args[..at], .. args.Skip(at + 2)]);
 
 // Each benchmark also measures a baseline and prints the ratio: the speed of a machine varies, the ratio hardly does.
 var isQuick = args.Contains(Quick);
@@ -77,6 +82,7 @@ Benchmark[] benchmarks =
     new("balance", BalanceBenchmark.Run, Smoke.WithPostgreSql),
     new("relay", RelayBenchmark.Run, Smoke.WithPostgreSql),
     new("latency", LatencyBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["finality", "lasting"] },
+    new("neo", () => NeoBenchmark.Run(neo!)) { Lack = NeoBenchmark.FindLack(neo) },
     new("burst", () => ThroughputBenchmark.RunBurst(Environment.GetEnvironmentVariable("BLOOM_BENCH_SEALERS")), Smoke.Alone),
     new("busy", BusyBenchmark.Run),
     new("payments", () => ThroughputBenchmark.RunStores(Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE")), Smoke.WithPostgreSql),
@@ -103,6 +109,12 @@ if (args.Contains(List))
     return 0;
 }
 
+foreach (var lacking in chosen.Where(benchmark => benchmark.Lack is not null))
+{
+    await Console.Error.WriteLineAsync($"bench: {lacking.Name} {(names is [] ? "is left out" : "cannot run")}: {lacking.Lack}");
+    if (names is not []) return 2;
+}
+
 if (Sizes.IsSmoke) Console.WriteLine("This is a smoke run: loads and networks are smaller than the tables say, and no figure is valid.");
-foreach (var benchmark in chosen) await benchmark.Run();
+foreach (var benchmark in chosen.Where(benchmark => benchmark.Lack is null)) await benchmark.Run();
 return 0;

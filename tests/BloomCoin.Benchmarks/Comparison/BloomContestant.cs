@@ -1,0 +1,52 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using BloomCoin.Benchmarks.Payments;
+
+namespace BloomCoin.Benchmarks.Comparison;
+
+/// <summary>Sealers on SQLite that do not trust this machine's address.</summary>
+internal sealed class BloomContestant(Deployment network) : IContestant
+{
+    public string Name => "BloomCoin";
+
+    public long Fee => (long)Payers.Fee;
+
+    public double Memory => network.Nodes.Average(node => node.Memory);
+
+    /// <summary>Starts a network. It has fast blocks if the block time is below two seconds.</summary>
+    /// <param name="blockMs">The block time.</param>
+    /// <param name="coins">The payments that can be pending without spending each other's change.</param>
+    public static async Task<IContestant> Start(uint blockMs, int coins)
+    {
+        var plan = new NetworkPlan(IContestant.Validators);
+        plan = blockMs < plan.BlockTime * 1000 ? plan with { MinBlockTimeMs = blockMs } : plan with { BlockTime = blockMs / 1000 };
+        var network = await Deployment.OnSqlite(plan, Deployment.Untrusting);
+        try
+        {
+            await network.DivideCoins(coins);
+            return new BloomContestant(network);
+        }
+        catch
+        {
+            await network.DisposeAsync();
+            throw;
+        }
+    }
+
+    public LoadDriver Sign(Order[] orders, int together) =>
+        new PaymentLoad(network, [.. orders.Select(order => network.Payers.Pay(order.Payer, order.Payee, (ulong)order.Amount))], together);
+
+    public async Task<long[]> ReadBalances(int validator)
+    {
+        var balances = new List<long>();
+        foreach (var route in network.Payers.Addresses.Select(address => network.Nodes[validator].Api($"addresses/{address}")))
+        {
+            var balance = await Transient.Read("a balance", () => network.Http.GetFromJsonAsync<JsonElement>(route));
+            balances.Add(balance.GetProperty("total").GetInt64());
+        }
+
+        return [.. balances];
+    }
+
+    public ValueTask DisposeAsync() => network.DisposeAsync();
+}
