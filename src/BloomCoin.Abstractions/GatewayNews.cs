@@ -1,3 +1,5 @@
+using BloomCoin.Chain;
+
 namespace BloomCoin.Abstractions;
 
 /// <summary>A new tip.</summary>
@@ -31,6 +33,10 @@ public sealed record TransactionNews([property: Id(0)] byte[] Txids, [property: 
     /// <summary>The transactions of the txids, if the gateways may push them to other sealers.</summary>
     [Id(4)]
     internal TransactionBatch? Pushable { get; init; }
+
+    /// <summary>The sealers that have delivered some of the transactions, by txid. Not every gateway has received a copy.</summary>
+    [Id(5)]
+    internal Dictionary<Hash256, Hash256>? Senders { get; init; }
 }
 
 /// <summary>Peers of one gateway.</summary>

@@ -1,3 +1,5 @@
+using BloomCoin.Chain;
+
 namespace BloomCoin.Abstractions;
 
 /// <summary>The live gateways of the cluster and their connections. Key: <see cref="Key"/>. Stays active while gateways report.</summary>
@@ -45,6 +47,10 @@ public sealed record GatewayReport(
     /// <summary>The networks whose peers it trusts, in CIDR form, separated by commas. Null from an older gateway.</summary>
     [Id(5)]
     public string? Trusted { get; init; }
+
+    /// <summary>The sealers to which it is connected. Null from an older gateway.</summary>
+    [Id(6)]
+    internal Hash256[]? Sealers { get; init; }
 }
 
 /// <summary>The number of connections of one network.</summary>
@@ -88,4 +94,8 @@ public sealed record ClusterView(
     /// <summary>The number of connections of the gateway that has the fewest. Null from an older directory.</summary>
     [Id(10)]
     public int? FewestConnections { get; init; }
+
+    /// <summary>The copies of a payment that the receiver sends to each sealer. Null from an older directory.</summary>
+    [Id(11)]
+    internal IReadOnlyDictionary<Hash256, int>? PaymentCopies { get; init; }
 }

@@ -82,6 +82,10 @@ public sealed record TransactionBatch([property: Id(0)] byte[] Blob)
 {
     public static readonly TransactionBatch Empty = new([]);
 
+    /// <inheritdoc cref="TransactionNews.Senders"/>
+    [Id(1)]
+    internal Dictionary<Hash256, Hash256>? Senders { get; init; }
+
     /// <summary>Returns the transactions as views of the blob. Stops at a length that exceeds the rest of the blob.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Split() => LengthPrefixed.Split(Blob);
 

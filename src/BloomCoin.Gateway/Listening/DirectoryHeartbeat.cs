@@ -1,6 +1,8 @@
 using System.Net;
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Gateway.Sessions;
+using BloomCoin.Peering.Transactions;
 using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Gateway.Listening;
@@ -11,14 +13,18 @@ namespace BloomCoin.Gateway.Listening;
 /// </summary>
 /// <remarks>While the directory cannot be reached, the last answer stays valid, and this gateway limits its own connections.</remarks>
 internal sealed class DirectoryHeartbeat(
-    GatewayContext context, Admission admission, PeerShedding shedding, IOptions<GatewayOptions> options)
+    GatewayContext context, Admission admission, PeerShedding shedding, TransactionRelay transactions, IOptions<GatewayOptions> options)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
     /// <summary>The minimum time between two reports.</summary>
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(200);
 
+    private readonly PaymentCopies _copies = transactions.Announcer.Spread.Copies;
     private string[] _addresses = [];
+
+    /// <summary>The sealers in the last report.</summary>
+    private Hash256[] _sealers = [];
 
     private IGatewayDirectoryGrain Directory => context.Grains.GetGrain<IGatewayDirectoryGrain>(IGatewayDirectoryGrain.Key);
 
@@ -37,7 +43,7 @@ internal sealed class DirectoryHeartbeat(
             var reported = context.Time.GetTimestamp();
             while (await timer.WaitForNextTickAsync(stopping))
             {
-                if (!admission.HasChanged && context.Time.GetElapsedTime(reported) < Period) continue;
+                if (!admission.HasChanged && _copies.Keys == _sealers && context.Time.GetElapsedTime(reported) < Period) continue;
                 reported = context.Time.GetTimestamp();
                 await Report();
             }
@@ -70,6 +76,7 @@ internal sealed class DirectoryHeartbeat(
             var networks = view.OtherNetworks.ToDictionary(network => network.Network, network => network.Connections);
             admission.Learn(view.OtherConnections, networks);
             shedding.Apply(view);
+            _copies.Share = view.PaymentCopies;
         }
 
         foreach (var (network, count) in view.Drop) admission.Drop(network, count);
@@ -80,10 +87,12 @@ internal sealed class DirectoryHeartbeat(
         try
         {
             var (connections, networks) = admission.Report();
+            _sealers = _copies.Keys;
             Take(await Directory.Report(new GatewayReport(
                 context.Silo, context.Nonce, _addresses, connections, [.. networks.Select(network => new NetworkCount(network.Key, network.Value))])
             {
                 Trusted = options.Value.Trusted,
+                Sealers = _sealers,
             }));
         }
         catch (Exception exception)

@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Grains.Hosting;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Admission;
+using BloomCoin.Peering.Transactions;
 
 namespace BloomCoin.Grains.Peers;
 
@@ -38,7 +39,7 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
 
     /// <summary>
     /// Stores a report, and removes gateways that are dead or have stopped reporting. Returns true if a gateway has joined or left, or has a new
-    /// nonce or new addresses.
+    /// nonce, new addresses or other sealers.
     /// </summary>
     public bool Take(GatewayReport report)
     {
@@ -49,7 +50,8 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
         };
         if (_node == 0) _node = report.Nonce;
         var isNews = _members.Find(report.Gateway) is not { } known
-            || known.Nonce != kept.Nonce || !known.Addresses.SequenceEqual(kept.Addresses, StringComparer.Ordinal);
+            || known.Nonce != kept.Nonce || !known.Addresses.SequenceEqual(kept.Addresses, StringComparer.Ordinal)
+            || !(known.Sealers ?? []).SequenceEqual(kept.Sealers ?? []);
         return _members.Record(report.Gateway, kept) || isNews;
     }
 
@@ -79,6 +81,7 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
         {
             Node = _node,
             FewestConnections = Reports.Min(report => (int?)report.Connections),
+            PaymentCopies = PaymentCopies.Divide(others.Select(other => (other.Sealers ?? [], other.Gateway.CompareTo(reader) < 0))),
         };
     }
 

@@ -253,7 +253,7 @@ internal sealed partial class Mempool : IDisposable
             var now = _time.GetUtcNow();
             var candidates = calls.SelectMany(call => call.Transactions).Select(bytes => CandidateTransaction.ReadNew(bytes, now, isLocal: source is null)).ToList();
             candidates.ForEach(_refused.RefuseForged);
-            Announce(await Admit(candidates, tip.Height + 1, isFromPeers: source is not null), source);
+            Announce(await Admit(candidates, tip.Height + 1, isFromPeers: source is not null), calls);
             AnnounceRivals(candidates, source);
             if (source is null) _rebroadcast.AnnounceResubmitted(_pool, candidates);
             foreach (var candidate in candidates) _metrics.Judged(candidate.Verdict!.Outcome);
@@ -328,14 +328,17 @@ internal sealed partial class Mempool : IDisposable
         if (evicted.Count > 0) _log.TransactionsEvicted(evicted.Count, _pool.Bytes);
     }
 
-    private void Announce(List<CandidateTransaction> accepted, Guid? source)
+    private void Announce(List<CandidateTransaction> accepted, IReadOnlyList<Submission> calls)
     {
+        var senders = calls is [var only]
+            ? only.Senders
+            : calls.SelectMany(call => call.Senders ?? []).DistinctBy(sender => sender.Key).ToDictionary();
         var txids = accepted.ConvertAll(one => one.Transaction!.Id);
         var isPushable = _network.MinBlockTime is not null && accepted.Count is > 0 and <= TransactionPushes.MaxBatch
             && accepted.TrueForAll(one => one.Transaction!.Bytes.Length <= TransactionPushes.MaxLength);
         var pushable = isPushable ? TransactionBatch.Of(accepted.Select(one => one.Transaction!.Bytes)) : null;
         foreach (var some in txids.Chunk(MaxInventory))
-            _host.Announce(new TransactionNews(Hash256.Join(some), source, Again: false) { Pushable = pushable });
+            _host.Announce(new TransactionNews(Hash256.Join(some), calls[0].Source, Again: false) { Pushable = pushable, Senders = senders });
         _host.Publish([.. txids.Chunk(TransactionsAccepted.MaxTransactions).Select(TransactionsAccepted.Of)]);
     }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 
 namespace BloomCoin.Ledger.Pool;
 
@@ -133,6 +134,9 @@ internal sealed class Submission(TransactionBatch transactions, Guid? source)
     public int Bytes => transactions.Blob.Length;
 
     public Guid? Source => source;
+
+    /// <inheritdoc cref="TransactionNews.Senders"/>
+    public Dictionary<Hash256, Hash256>? Senders => source is null ? null : transactions.Senders;
 
     /// <summary>The trace of the caller.</summary>
     public Activity? Trace { get; } = Activity.Current;

@@ -17,7 +17,7 @@ public readonly record struct RelayRates(SendRate Inventories, SendRate Requests
     /// <summary>Both stay below the peer's limit, because messages can arrive closer together than they were sent.</summary>
     private static readonly SendRate Fast = new(450, TimeSpan.FromSeconds(30)), Slow = new(48, TimeSpan.FromSeconds(30));
 
-    /// <summary>The same with fast blocks, where a batch can leave every 30 ms.</summary>
+    /// <summary>The same with fast blocks, where a single payment leaves at once.</summary>
     private static readonly SendRate Fastest = new(4500, TimeSpan.FromSeconds(30));
 
     /// <summary>The pace between two sealers that have <see cref="NodeServices.FastRelay"/>.</summary>

@@ -27,15 +27,12 @@ public sealed class TransactionAnnouncer(IRelayContext context, ITransactionHost
     private volatile bool _hasMore;
     private long _dropped;
 
-    /// <summary>The transactions since the last round.</summary>
-    private int _added;
-
     public TransactionSpread Spread { get; } = new(Bounds.Announcements, new AnnouncementBudget(bandwidth, context.Time), context.Time);
 
     public void Add(TransactionNews news)
     {
+        if (news.Senders is { } senders) Spread.NoteSenders(senders);
         Spread.Add(news.Txids, news.Source, news.Again, news.Pushable?.Split());
-        Interlocked.Add(ref _added, news.Txids.Length / Hash256.Length);
         _due.Set();
     }
 
@@ -55,21 +52,8 @@ public sealed class TransactionAnnouncer(IRelayContext context, ITransactionHost
         if (Spread.HasWork) _due.Set();
     }
 
-    /// <summary>Runs the rounds. With fast blocks they are more frequent, but strangers still have one in 100 ms.</summary>
-    public async Task Run(CancellationToken stopping)
-    {
-        var (pace, lastBatch) = (new BatchInterval(context.Time, context.HasFastBlocks), 0);
-        var (strangersServed, toStrangers) = (context.Time.GetTimestamp(), true);
-        while (true)
-        {
-            var isNews = toStrangers ? await _due.Wait(stopping) : await _due.Wait(BatchInterval.Ordinary, context.Time, stopping);
-            if (isNews) await Task.Delay(pace.Begin(lastBatch), context.Time, stopping);
-            toStrangers = !context.HasFastBlocks || !isNews || context.Time.GetElapsedTime(strangersServed) >= BatchInterval.Ordinary;
-            if (toStrangers) strangersServed = context.Time.GetTimestamp();
-            lastBatch = Interlocked.Exchange(ref _added, 0);
-            Announce(toStrangers);
-        }
-    }
+    /// <summary>Runs the rounds.</summary>
+    public Task Run(CancellationToken stopping) => context.HasFastBlocks ? RunFast(stopping) : RunOrdinary(stopping);
 
     public async Task RunBacklog(CancellationToken stopping)
     {
@@ -82,11 +66,33 @@ public sealed class TransactionAnnouncer(IRelayContext context, ITransactionHost
     }
 
     /// <summary>Sends each peer the announcements that it has not received. Must not run concurrently.</summary>
-    public void Announce(bool toStrangers = true) => Spread.Announce(
+    public void Announce(Audience audience = Audience.All) => Spread.Announce(
         Interlocked.Exchange(ref _block, null) is { } bytes && Block.TryParse(bytes, out var block, out _)
             ? block.Transactions.Select(transaction => transaction.Id).ToHashSet()
             : null,
-        toStrangers);
+        audience);
+
+    private async Task RunOrdinary(CancellationToken stopping)
+    {
+        var pace = new BatchInterval(context.Time);
+        while (await _due.Wait(stopping))
+        {
+            await Task.Delay(pace.Begin(), context.Time, stopping);
+            Announce();
+        }
+    }
+
+    private async Task RunFast(CancellationToken stopping)
+    {
+        var (rounds, never) = (new FastRounds(context.Time), Timeout.InfiniteTimeSpan);
+        using var timer = context.Time.CreateTimer(_ => _due.Set(), state: null, never, never);
+        while (await _due.Wait(stopping))
+        {
+            var (audience, next) = rounds.Begin(Spread.ChosenPeers);
+            timer.Change(next ?? never, never);
+            Announce(audience);
+        }
+    }
 
     private async Task ReadBacklog()
     {

@@ -79,13 +79,14 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
 
     public async Task Run(CancellationToken stopping)
     {
-        var interval = new BatchInterval(context.Time, context.HasFastBlocks);
+        var interval = new BatchInterval(context.Time);
         while (true)
         {
             await _arrived.Wait(stopping);
             if (Waiting.Count == 0) continue;   // they were part of the last batch
 
-            if (interval.Begin() is { Ticks: > 0 } wait) await _full.Wait(wait, context.Time, stopping);
+            // With fast blocks, a batch is what has arrived while the mempool judged the last one.
+            if (!context.HasFastBlocks && interval.Begin() is { Ticks: > 0 } wait) await _full.Wait(wait, context.Time, stopping);
             while (await SubmitNext())
             {
             }
@@ -103,7 +104,8 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         try
         {
             var source = batch.TrueForAll(arrival => arrival.Peer == batch[0].Peer) ? batch[0].Peer.Connection : Guid.Empty;
-            var report = await host.Submit(TransactionBatch.Of(batch.Select(arrival => arrival.Transaction.Bytes)), source);
+            var transactions = TransactionBatch.Of(batch.Select(arrival => arrival.Transaction.Bytes));
+            var report = await host.Submit(transactions with { Senders = FindSenders(batch) }, source);
             foreach (var (arrival, verdict) in batch.Zip(report.Verdicts))
             {
                 var txid = arrival.Transaction.Id.ToArray();
@@ -124,6 +126,17 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         }
 
         return true;
+    }
+
+    private static Dictionary<Hash256, Hash256>? FindSenders(List<Arrival> batch)
+    {
+        Dictionary<Hash256, Hash256>? senders = null;
+        foreach (var arrival in batch)
+        {
+            if (arrival.Peer is { Links: not null, Key: { } sealer }) (senders ??= [])[arrival.Transaction.Id] = sealer;
+        }
+
+        return senders;
     }
 
     private List<Arrival> TakeBatch()

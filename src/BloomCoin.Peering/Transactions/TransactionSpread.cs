@@ -53,6 +53,11 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     /// <summary>The peers of each rank in the order of their turns. Strangers are listeners unless they request transactions.</summary>
     private readonly LinkedList<TransactionPeer> _sealers = [], _chosen = [], _fetchers = [], _listeners = [];
 
+    public PaymentCopies Copies { get; } = new();
+
+    /// <summary>The peers of the last round that were neither sealers nor strangers.</summary>
+    public int ChosenPeers => _chosen.Count;
+
     /// <summary>The number of announcements that at least one peer may not have received.</summary>
     public int Waiting => _list.Count + _added.Count;
 
@@ -90,14 +95,21 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     }
 
     /// <summary>Notes that a peer has delivered a transaction, before the mempool judges it.</summary>
-    /// <returns>False for a further copy from the same sealer. A sealer that is a cluster pushes a copy from each gateway.</returns>
+    /// <returns>False for a sealer's needless copy: that sealer has sent one before, or the mempool has just accepted another.</returns>
     public bool NoteSender(Hash256 txid, TransactionPeer peer)
     {
         if (peer is not { Links: not null, Key: { } sealer }) return true;
         using var locked = _lock.EnterScope();
-        if (_senders.TryGetValue(txid, out var earlier) && earlier == sealer) return false;
+        if (_newest.Contains(txid) || (_senders.TryGetValue(txid, out var earlier) && earlier == sealer)) return false;
         _senders.Set(txid, sealer);
         return true;
+    }
+
+    /// <summary>Notes the sealers that have delivered transactions to any gateway of this node, by txid.</summary>
+    public void NoteSenders(IReadOnlyDictionary<Hash256, Hash256> senders)
+    {
+        using var locked = _lock.EnterScope();
+        foreach (var (txid, sealer) in senders) _senders.Set(txid, sealer);
     }
 
     /// <summary>Begins to announce to a peer. It gets later transactions only, and can request an inventory of the earlier ones.</summary>
@@ -124,16 +136,19 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
 
     /// <summary>Runs a round, which sends each peer as many of its announcements as it can take. Must not run concurrently.</summary>
     /// <param name="confirmed">The transactions that blocks have taken since the last round.</param>
-    /// <param name="toStrangers">False to leave the strangers, who can be thousands, to a later round.</param>
-    public void Announce(IReadOnlySet<Hash256>? confirmed = null, bool toStrangers = true)
+    /// <param name="audience">The peers to serve. The others, who can be thousands, are left to a later round.</param>
+    public void Announce(IReadOnlySet<Hash256>? confirmed = null, Audience audience = Audience.All)
     {
         ApplyChanges();
+        Copies.MarkSpare(_sealers);
         if (confirmed is { Count: > 0 }) _list.RemoveAll(one => confirmed.Contains(one.Id));
-        if (toStrangers) IsSaturated = IsAnyPeerBehind = false;
+        if (audience == Audience.All) IsSaturated = IsAnyPeerBehind = false;
         if (_list.Count == 0) return;
 
-        var chosen = Math.Min(Serve(_sealers, 0), Serve(_chosen, 0));
-        if (!toStrangers) return;
+        var sealers = Serve(_sealers, 0);
+        if (audience == Audience.Sealers) return;
+        var chosen = Math.Min(sealers, Serve(_chosen, 0));
+        if (audience == Audience.Chosen) return;
         var fetchers = Serve(_fetchers, 0);
         IsSaturated = fetchers < _list.Count && budget.IsSpent;
         var now = time.GetTimestamp();
@@ -172,7 +187,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
     }
 
     /// <summary>Gives the peers of a line a turn each. Returns the index of the first announcement that one of them may lack.</summary>
-    /// <param name="line">The peers. Those that were sent something go to its end.</param>
+    /// <param name="line">The peers. Those that were sent something go to its end, except for sealers.</param>
     /// <param name="first">The index of the oldest announcement that they get.</param>
     private int Serve(LinkedList<TransactionPeer> line, int first)
     {
@@ -188,7 +203,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
             slowest = Math.Min(slowest, end);
             if (end == start) continue;
             peer.AnnouncedUpTo = _list[end - 1].Number + 1;
-            Move(peer, isProbed && sentNew > 0 ? _listeners : line);
+            if (line != _sealers) Move(peer, isProbed && sentNew > 0 ? _listeners : line);
         }
 
         return slowest;
@@ -207,7 +222,7 @@ public sealed class TransactionSpread(int maxBehind, AnnouncementBudget budget, 
                 var (_, id, batch, sender) = _list[index];
                 if (batch.Source == connection) continue;
                 if (sender is { } sealer && DirectLinks.Choose(RelayItem.Payment, [sealer], peer) == Delivery.Never) continue;
-                if (!batch.Again && peer.Known.Contains(id)) continue;
+                if (!batch.Again && (peer.IsSpare || peer.Known.Contains(id))) continue;
 
                 // A push would overtake the announced transactions, among which its parent can be.
                 if (_inventory.Count == 0 && _pushes.TryGetValue(id, out var transaction) && peer.TryPush(transaction)) continue;

@@ -118,14 +118,6 @@ public sealed class FastBlocksTests : IAsyncDisposable
         Assert.Equal(isAccepted, _gateway.Gossip.Held.IsInWindow((uint)height));
     }
 
-    [Theory, InlineData(100, 30, 33), InlineData(300, 37, 40), InlineData(2000, 45, 50)]
-    public void Batches_are_short_at_low_rates_and_grow_with_the_load(int perSecond, int least, int most)
-    {
-        var (pace, wait) = (new BatchInterval(_gateway.Time, hasFastBlocks: true), TimeSpan.Zero);
-        for (var batch = 0; batch < 50; batch++) _gateway.Time.Advance(wait = pace.Begin((int)(perSecond * wait.TotalSeconds)));
-        Assert.InRange(wait.TotalMilliseconds, least, most);
-    }
-
     [Fact]
     public async Task A_payment_is_announced_to_a_dialled_peer_at_once_and_to_strangers_in_a_later_round()
     {

@@ -1,5 +1,6 @@
 using System.Net;
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Grains.Peers;
 using Microsoft.Extensions.Time.Testing;
 
@@ -133,6 +134,19 @@ public sealed class LiveGatewaysTests
         _live.Take(Report(1) with { Trusted = "" });
         _live.Take(Report(2) with { Trusted = networks });
         Assert.Equal(isTrusted, _live.Trust(address));
+    }
+
+    [Fact]
+    public void Three_of_the_gateways_that_reach_a_sealer_send_it_payments_and_a_lost_connection_is_replaced_at_once()
+    {
+        var sealer = DoubleSha256.Of("sealer"u8);
+        int[] gateways = [2, 3, 4, 5, 6];
+        _live.Take(Report(1));
+        foreach (var gateway in gateways) _live.Take(Report(gateway) with { Sealers = [sealer] });
+        Assert.Equal([1, 1, 1, 0, 0], gateways.Select(gateway => View(gateway).PaymentCopies![sealer]));
+
+        Assert.True(_live.Take(Report(2) with { Sealers = [] }));
+        Assert.Equal([1, 1, 1, 0], gateways.Skip(1).Select(gateway => View(gateway).PaymentCopies![sealer]));
     }
 
     private static SiloAddress Silo(int number) => SiloAddress.New(new IPEndPoint(IPAddress.Loopback, number), 1);

@@ -2,6 +2,7 @@ using BloomCoin.Chain;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Transactions;
 using CsCheck;
+using CsCheck;
 using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Peering.Tests.Gossip;
@@ -202,6 +203,50 @@ public sealed class TransactionSpreadTests
         Assert.True(_spread.NoteSender(txid, ConnectSealer(cluster, links: [])));
         Assert.False(_spread.NoteSender(txid, ConnectSealer(cluster, links: [])));
         Assert.True(_spread.NoteSender(txid, ConnectSealer(DoubleSha256.Of("other"u8), links: [])));
+    }
+
+    [Fact]
+    public void A_sealers_copy_of_a_payment_that_the_mempool_has_just_accepted_is_needless() =>
+        Assert.False(_spread.NoteSender(Pay(1)[0], ConnectSealer(DoubleSha256.Of("sealer"u8), links: [])));
+
+    [Fact]
+    public void A_sealer_gets_a_new_payment_on_its_three_newest_connections_and_a_repeated_one_on_all()
+    {
+        var gateways = Enumerable.Range(0, 8).Select(_ => ConnectSealer(DoubleSha256.Of("cluster"u8), links: [])).ToList();
+        Pay(1);
+        _spread.End(gateways[^1]);
+        _spread.Add(Hash256.Join(Pay(1)), source: null, again: true);
+        _spread.Announce();
+        Assert.Equal([1, 1, 1, 1, 2, 3, 3, 1], gateways.Select(gateway => gateway.Heard.Count));
+    }
+
+    [Fact]
+    public void However_a_cluster_is_connected_a_sealer_gets_at_most_three_copies_from_as_many_gateways_as_possible()
+    {
+        var keys = Invent(3);
+        Gen.OneOfConst(keys).Array[0, 6].Array[1, 10].Seeded().Sample(connections =>
+        {
+            var spreads = Array.ConvertAll(connections, _ => new TransactionSpread(10, new AnnouncementBudget(0, _time), _time));
+            var peers = connections.Index()
+                .SelectMany(one => one.Item, (one, key) => (one.Index, Peer: new Peer(PeerRank.Sealer, _time) { Sealer = (key, []) }))
+                .ToList();
+            peers.ForEach(one => spreads[one.Index].Begin(one.Peer));
+            Array.ForEach(spreads, spread => spread.Announce());
+            foreach (var (index, spread) in spreads.Index())
+            {
+                var others = spreads.Index().Where(other => other.Index != index);
+                spread.Copies.Share = PaymentCopies.Divide(others.Select(other => (other.Item.Copies.Keys, other.Index < index)));
+                spread.Add(new byte[Hash256.Length], source: null, again: false);
+                spread.Announce();
+            }
+
+            foreach (var sealer in peers.GroupBy(one => one.Peer.Key))
+            {
+                var senders = sealer.Where(one => one.Peer.Heard.Count > 0).Select(one => one.Index).ToList();
+                Assert.InRange(senders.Count, 1, 3);
+                Assert.Equal(Math.Min(3, sealer.DistinctBy(one => one.Index).Count()), senders.Distinct().Count());
+            }
+        });
     }
 
     private Hash256[] Invent(int count) => [.. Enumerable.Range(0, count).Select(_ => DoubleSha256.Of(BitConverter.GetBytes(_made++)))];
