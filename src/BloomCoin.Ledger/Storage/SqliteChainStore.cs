@@ -104,6 +104,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     private readonly SqliteWriter _writer =
         new(source, db => db.Execute($"PRAGMA cache_size = -{cacheKiB}; PRAGMA wal_autocheckpoint = {ShortestLog}"));
 
+    private readonly SqliteReaders _readers = new(source);
     private readonly RevisionMark _mark = new(source.Path);
 
     /// <summary>The number of the last probe, which is in the file's header as its user_version.</summary>
@@ -192,7 +193,11 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
         "SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()",
         row => (row.GetInt64(0), (long?)ReadFree())), CancellationToken.None);
 
-    public void Dispose() => _writer.Dispose();
+    public void Dispose()
+    {
+        _readers.Dispose();
+        _writer.Dispose();
+    }
 
     public static ChainStoreException FailureOf(SqliteException e) =>
         new($"the database failed: {e.Message}", IsLock(e), e) { IsDamage = e.SqliteErrorCode is Corrupt or NoDatabase };
@@ -230,11 +235,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     {
         try
         {
-            using var connection = source.OpenConnection();
-            using var transaction = connection.BeginTransaction(deferred: true);
-            using var end = cancellation.UnsafeRegister(static running => raw.sqlite3_interrupt((sqlite3)running!), connection.Handle);
-            cancellation.ThrowIfCancellationRequested();   // an interrupt before the first statement has no effect
-            return await query(new StoreSession(connection, cancellation));
+            return await _readers.Run(query, cancellation);
         }
         catch (SqliteException e)
         {
