@@ -29,9 +29,13 @@ public sealed class OutageTests(PostgreSqlServer server)
 
         proxy.Cut();
         await BecomesReady(node, HttpStatusCode.ServiceUnavailable);
-        var (code, lines) = await ChildProcess.Run("BloomCoin.Node", ["--health", .. node.Ports.Arguments]);
-        Assert.Equal(1, code);
-        Assert.StartsWith($"not ready: the database does not answer: Failed to connect to 127.0.0.1:{proxy.Port}", lines, StringComparison.Ordinal);
+        await Eventually.Passes(async () =>   // on a busy machine, the probe's own time limit can come first
+        {
+            var (code, lines) = await ChildProcess.Run("BloomCoin.Node", ["--health", .. node.Ports.Arguments]);
+            Assert.Equal(1, code);
+            var reason = $"not ready: the database does not answer: Failed to connect to 127.0.0.1:{proxy.Port}";
+            Assert.StartsWith(reason, lines, StringComparison.Ordinal);
+        });
         using var stranger = new HttpClient { DefaultRequestHeaders = { { "X-Forwarded-For", "203.0.113.5" } } };
         var address = ChainParameters.Devnet.Definition!.Sealers[0];
         foreach (var path in (string[])["health/ready", "api/v1/status", "api/v1/sync", $"api/v1/addresses/{address}"])

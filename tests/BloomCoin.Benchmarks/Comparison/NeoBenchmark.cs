@@ -63,8 +63,9 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     /// <summary>The load rises for a minute, while .NET compiles the hot methods of both systems.</summary>
     private async Task<double[]> MeasureSteady()
     {
-        foreach (var rate in new[] { Rate / 5, Rate / 2, Rate }) await Pay(20 * rate, together: 1, rate);
-        return await Pay(PaymentLoad.SecondsOr(30) * Rate, together: 1, Rate);
+        var seconds = PaymentLoad.SecondsOr(30);
+        foreach (var rate in new[] { Rate / 5, Rate / 2, Rate }) await Pay(Math.Min(20, seconds) * rate, together: 1, rate);
+        return await Pay(seconds * Rate, together: 1, Rate);
     }
 
     private async Task<double[]> MeasureBurst()
