@@ -136,13 +136,17 @@ internal sealed class Judge
         var isRestarted = Emergency is not null && stored.Restarts.Contains(Emergency);
         if (stored.Final.Height != state.FinalHeight || state.Best.ElementAtOrDefault(state.FinalHeight)?.Hash != stored.Final.Hash)
             _world.Fail($"the final block {stored.Final.Height} has left the best chain of {node.Name}");
-        else if (state.FinalHeight < before.FinalHeight && !isRestarted && state.FinalHeight < FinalOf(before).Height)
+        else if (state.FinalHeight < before.FinalHeight && !isRestarted && state.FinalHeight < FinalOf(before).Height && !BeginsRepair())
             _world.Fail($"{node.Name} has lowered its final block from {before.FinalHeight} to {state.FinalHeight}");
         else if (state.FinalHeight != before.FinalHeight)
             CheckFinal(node.Name, FinalOf(state), isRestarted);
 
         if (_setting.Has(Faults.LateFiles | Faults.Entries)) return;   // receipts need not verify while nodes have different definitions
         foreach (var block in FindPaid(state, above: before.FinalHeight)) CheckReceipt(node, block, mustExist: stored.Restarts.Count == 0);
+
+        // A node that reads a repair late goes back to its parent. The blocks after that must still agree with those that were final.
+        bool BeginsRepair() => stored.Restarts.Except(FinalityJson.Read(before.Finality, node.Genesis).Restarts)
+            .Any(term => term.From == state.FinalHeight + 1);
 
         LinkedBlock FinalOf(StoreState one) => _old.Contains(node)
             ? WithoutAttempts(one.Best[one.FinalHeight], FinalityJson.Read(one.Finality, node.Genesis).FinalList?.Hash)
