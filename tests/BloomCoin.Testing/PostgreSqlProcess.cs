@@ -140,6 +140,7 @@ internal sealed class PostgreSqlProcess : IAsyncDisposable
             "-D", Path.Combine(folder, "data"), "-k", folder, "-p", port.ToString(CultureInfo.InvariantCulture),
             "-c", $"listen_addresses={address}", "-c", $"fsync={commits}", "-c", $"synchronous_commit={commits}", "-c", $"full_page_writes={commits}",
             "-c", $"bloomcoin.trust_disk={(durable ? "off" : "on")}",
+            "-c", $"autovacuum={commits}",   // it would visit each of hundreds of databases once a minute
             "-c", "max_connections=200", "-c", "logging_collector=off", "-c", "lc_messages=C");
         var guarded = new ProcessStartInfo("/bin/sh", ["-c", Guard, "guard", folder, .. under, server.FileName, .. server.ArgumentList])
         {

@@ -47,7 +47,7 @@ public sealed class SqliteEditedBackupTests : EditedBackupRules
     [Fact]
     public Task No_cell_or_row_of_a_sample_changes_an_answer() => AssertCellsHarmless(most: 40);
 
-    [Fact, Trait("Needs", "Time")]
+    [Fact, Trait("Needs", "Time"), Trait("Part", "Shipping")]
     public Task No_cell_or_row_changes_an_answer() => AssertCellsHarmless();
 
     [Fact]
