@@ -28,7 +28,7 @@ public static class Bounds
     public const int Unsent = 4 * Block, UnsentPerPeer = Unsent / 32;
 
     /// <summary>The unsent bytes of all connections of a key. From half of them on, the key's answers and announcements wait.</summary>
-    // Tests: KeyCapacityTests.
+    // Tests: KeyShareTests.
     public const int UnsentPerKey = Unsent / 4;
 
     /// <summary>The unsent bytes from which on answers and announcements wait. A sealer, and a key without a backlog, go on.</summary>
@@ -44,11 +44,11 @@ public static class Bounds
     public const int SharedBlocks = 4 * Block, SharedBlocksOfStrangers = SharedBlocks - (2 * Block);
 
     /// <summary>The bytes of long blocks that are being sent to one key. The first block may exceed the bound of all peers.</summary>
-    // Tests: KeyCapacityTests.
+    // Tests: KeyShareTests.
     public const int SharedBlocksPerKey = Block;
 
     /// <summary>The concurrent reads for the answers to one tier of peers without a key of the network, and to each such key.</summary>
-    // Tests: SaturationTests, KeyCapacityTests.
+    // Tests: SaturationTests, KeyShareTests.
     public const int Reads = 16, ReadsPerKey = 4;
 
     /// <summary>The requests of one peer that wait for their answers.</summary>

@@ -28,14 +28,14 @@ internal sealed class BlockMemory(SharedCapacity capacity)
 
     /// <summary>Returns the frame of a new block for a peer; null if the block is long and there is no memory for another copy.</summary>
     public SharedFrame? Borrow(Hash256 hash, byte[] block, PeerConnection peer) =>
-        Newest is { } newest && newest.Hash == hash ? newest.Frame : capacity.SharedBlocks.Borrow(hash, block, peer.Rank, peer.OfKey);
+        Newest is { } newest && newest.Hash == hash ? newest.Frame : capacity.SharedBlocks.Borrow(hash, block, peer.Rank, peer.Share);
 
     /// <summary>Reserves memory for a complete block, which takes precedence over all blocks that are still arriving.</summary>
     public bool TryBeginValidation(int length, PeerSession sender)
     {
         using var locked = _lock.EnterScope();
         if (!sender.Rank.IsTrusted() && _validating.Bytes + length > Bounds.IncomingBlocks) return false;
-        if (sender.Trust.Share?.TryBeginValidation(length) == false) return false;
+        if (sender.Connection.Share?.TryBeginValidation(length) == false) return false;
         _validating.Add(length);
         return true;
     }
@@ -43,7 +43,7 @@ internal sealed class BlockMemory(SharedCapacity capacity)
     public void EndValidation(int length, PeerSession sender)
     {
         _validating.Add(-length);
-        sender.Trust.Share?.EndValidation(length);
+        sender.Connection.Share?.EndValidation(length);
     }
 }
 

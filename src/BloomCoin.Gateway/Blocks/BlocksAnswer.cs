@@ -37,7 +37,7 @@ internal sealed record BlocksAnswer(PeerSession Peer, NewestBlock? Newest, byte[
 
             using var held = connection.UnsentMemory.Lease(piece.Found.Blob.Length);
             if (piece.Shared is { } block) connection.Send(block);
-            else if (piece.Awaited > 0) await Copies.WaitForRoom(piece.Awaited, Peer.Rank, connection.OfKey, connection.Closing);
+            else if (piece.Awaited > 0) await Copies.WaitForRoom(piece.Awaited, Peer.Rank, connection.Share, connection.Closing);
             foreach (var found in piece.Found.Split())
             {
                 await connection.WaitForRoom();
@@ -63,7 +63,7 @@ internal sealed record BlocksAnswer(PeerSession Peer, NewestBlock? Newest, byte[
         await reads.WaitAsync(Peer.Connection.Closing);   // another peer may read the same long block meanwhile
         try
         {
-            if (Copies.Borrow(first, Peer.Connection.OfKey) is { } held) return new Piece(BlockBatch.Empty, 1, [], held);
+            if (Copies.Borrow(first, Peer.Connection.Share) is { } held) return new Piece(BlockBatch.Empty, 1, [], held);
             var request = new BlockRequest(Hashes[offset..], Peer.Context.Capacity.PieceBytes);
             var answer = await Peer.Context.Grains.GetGrain<IBlockReaderGrain>(0).Read(request);
             var blocks = answer.Found.Split();
@@ -74,7 +74,7 @@ internal sealed record BlocksAnswer(PeerSession Peer, NewestBlock? Newest, byte[
             // left out here and read again as the first of the next piece.
             var before = answer.Found.Blob.Length - BlockBatch.PrefixLength - blocks[^1].Length;
             if (answer.Answered > 1) return new Piece(new BlockBatch(answer.Found.Blob[..before]), answer.Answered - 1, answer.Missing);
-            return Copies.Borrow(first, blocks[0], Peer.Rank, Peer.Connection.OfKey) is { } block
+            return Copies.Borrow(first, blocks[0], Peer.Rank, Peer.Connection.Share) is { } block
                 ? new Piece(BlockBatch.Empty, 1, [], block)
                 : new Piece(BlockBatch.Empty, 0, [], Awaited: blocks[0].Length);
         }

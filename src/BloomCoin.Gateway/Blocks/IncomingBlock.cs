@@ -38,7 +38,7 @@ internal sealed class IncomingBlock(PeerBlocks peer) : IMemoryHolder
     /// <summary>Releases the memory of the block, which is complete or will never be.</summary>
     public void Release()
     {
-        peer.Session.Trust.Share?.TryAddArriving(-_memory?.Bytes ?? 0);
+        peer.Session.Connection.Share?.TryAddArriving(-_memory?.Bytes ?? 0);
         _memory?.Close();
         (_memory, _isCounted) = (null, false);
     }
@@ -50,7 +50,7 @@ internal sealed class IncomingBlock(PeerBlocks peer) : IMemoryHolder
     {
         var budget = peer.Session.Context.Capacity.IncomingBlocks;
         _memory ??= budget.Open(Rank.IsTrusted() ? null : this);   // spec/networks 4.1
-        if (peer.Session.Trust.Share?.TryAddArriving(bytes - _memory.Bytes) == false) return false;
+        if (peer.Session.Connection.Share?.TryAddArriving(bytes - _memory.Bytes) == false) return false;
         _memory.Add(bytes - _memory.Bytes);
         budget.Trim();   // also waits for an eviction that is under way
         return !_memory.IsClosed;

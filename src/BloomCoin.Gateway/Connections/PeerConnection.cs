@@ -101,7 +101,7 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     } = PeerRank.Stranger;
 
     /// <summary>What the connections of the peer's key share; null unless the peer has proved a key of the network.</summary>
-    public KeyCapacity? OfKey { get; private set; }
+    public KeyShare? Share { get; private set; }
 
     /// <summary>This connection's part of <see cref="SharedCapacity.Unsent"/>.</summary>
     public MemoryAccount UnsentMemory { get; }
@@ -110,7 +110,7 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     public MemoryAccount ReceivedMemory { get; }
 
     /// <summary>True while an announcement of transactions would only wait in the queue, and become stale there.</summary>
-    public bool IsCongested => _queue.BulkMemory > BacklogBytes || _capacity.IsShortFor(Rank, OfKey);
+    public bool IsCongested => _queue.BulkMemory > BacklogBytes || _capacity.IsShortFor(Rank, Share);
 
     /// <summary>The timestamp at which the connection was opened.</summary>
     public long Opened { get; }
@@ -155,10 +155,10 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
 
     private BandwidthPacer Pacer => _capacity.Bandwidth.PacerOf(Rank);
 
-    /// <summary>Counts the connection against the capacity of a key. Call it at most once.</summary>
-    public void Join(KeyCapacity key)
+    /// <summary>Counts the connection against the share of a key. Call it at most once.</summary>
+    public void Join(KeyShare key)
     {
-        OfKey = key;
+        Share = key;
         UnsentMemory.Join(key.Unsent);
         ReceivedMemory.Join(key.Received);
     }
@@ -211,7 +211,7 @@ internal sealed partial class PeerConnection : IMemoryHolder, IDisposable
     public void CheckReadRate()
     {
         var (waited, allowed) =
-            _capacity.IsShortFor(Rank, OfKey) && UnsentMemory.Bytes >= BacklogBytes / 2 ? (Waited, Bounds.BacklogTimeout)
+            _capacity.IsShortFor(Rank, Share) && UnsentMemory.Bytes >= BacklogBytes / 2 ? (Waited, Bounds.BacklogTimeout)
             : _capacity.SharedBlocks.AreAwaited && Unsent > SharedBlocks.MinLength ? (Waited, TimePerMiB)
             : (SendAge ?? TimeSpan.Zero, Bounds.StallTimeout);
         if (waited >= allowed) Close(DisconnectReason.SlowReader, $"less than 1 MiB read in {allowed.TotalSeconds:0} s");

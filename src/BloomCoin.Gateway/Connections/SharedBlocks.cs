@@ -26,7 +26,7 @@ internal sealed class SharedBlocks
     public bool AreAwaited => Volatile.Read(ref _waiting) > 0;
 
     /// <summary>Borrows a block that is being sent to another peer; null if there is none. The borrower must return it.</summary>
-    public SharedFrame? Borrow(Hash256 hash, KeyCapacity? key = null)
+    public SharedFrame? Borrow(Hash256 hash, KeyShare? key = null)
     {
         using var locked = _lock.EnterScope();
         if (!_blocks.TryGetValue(hash, out var block) || !FitsShare(block.Payload.Count, key)) return null;
@@ -37,7 +37,7 @@ internal sealed class SharedBlocks
     }
 
     /// <summary>Borrows a block that was just read; null if it would exceed the bound of the rank or of the key.</summary>
-    public SharedFrame? Borrow(Hash256 hash, ReadOnlyMemory<byte> block, PeerRank rank = PeerRank.Stranger, KeyCapacity? key = null)
+    public SharedFrame? Borrow(Hash256 hash, ReadOnlyMemory<byte> block, PeerRank rank = PeerRank.Stranger, KeyShare? key = null)
     {
         if (Borrow(hash, key) is { } early) return early;
         if (!Fits(block.Length, rank, key)) return null;
@@ -48,7 +48,7 @@ internal sealed class SharedBlocks
     }
 
     /// <summary>Waits until a block of this length fits into the bounds of the rank and of the key.</summary>
-    public async Task WaitForRoom(int length, PeerRank rank, KeyCapacity? key, CancellationToken cancellation)
+    public async Task WaitForRoom(int length, PeerRank rank, KeyShare? key, CancellationToken cancellation)
     {
         Interlocked.Increment(ref _waiting);
         try
@@ -61,9 +61,9 @@ internal sealed class SharedBlocks
         }
     }
 
-    private static bool FitsShare(int length, KeyCapacity? key) => key is null || key.BorrowedBytes + length <= Bounds.SharedBlocksPerKey;
+    private static bool FitsShare(int length, KeyShare? key) => key is null || key.BorrowedBytes + length <= Bounds.SharedBlocksPerKey;
 
-    private bool Fits(int length, PeerRank rank, KeyCapacity? key)
+    private bool Fits(int length, PeerRank rank, KeyShare? key)
     {
         using var locked = _lock.EnterScope();
         return key is { BorrowedBytes: 0 }
@@ -87,7 +87,7 @@ internal sealed class SharedBlocks
         }
     }
 
-    private sealed class Loan(SharedBlocks owner, Copy block, KeyCapacity key) : SharedFrame(block.Header, block.Payload)
+    private sealed class Loan(SharedBlocks owner, Copy block, KeyShare key) : SharedFrame(block.Header, block.Payload)
     {
         public override void Return()
         {

@@ -46,7 +46,7 @@ internal sealed class SharedCapacity(long bandwidth, TimeProvider time) : IDispo
         rank != PeerRank.Sealer && Unsent.Bytes >= (rank.IsChosen() ? Bounds.ShortForOthers : Bounds.ShortForStrangers);
 
     /// <summary>Returns the same for a peer that may have a key. Such a peer waits only if its key has a backlog.</summary>
-    public bool IsShortFor(PeerRank rank, KeyCapacity? key) => key?.Unsent.Bytes switch
+    public bool IsShortFor(PeerRank rank, KeyShare? key) => key?.Unsent.Bytes switch
     {
         < SendQueue.LowWater => false,
         >= Bounds.UnsentPerKey / 2 => true,
@@ -58,11 +58,11 @@ internal sealed class SharedCapacity(long bandwidth, TimeProvider time) : IDispo
 
     /// <summary>Reads a part of an answer when its rank has a turn and memory; null after <see cref="Bounds.AnswerTimeout"/>.</summary>
     /// <param name="rank">The peer's rank.</param>
-    /// <param name="key">The capacity of the peer's key, which has turns of its own; null if the peer has no key of the network.</param>
+    /// <param name="key">The share of the peer's key, which has turns of its own; null if the peer has no key of the network.</param>
     /// <param name="waitsSince">When the peer began to wait. Its requests share one timeout, so no backlog outlasts a load.</param>
     /// <param name="read">Reads the part.</param>
     /// <param name="closing">Cancelled when the connection ends.</param>
-    public async Task<T?> ReadInTurn<T>(PeerRank rank, KeyCapacity? key, long waitsSince, Func<Task<T>> read, CancellationToken closing)
+    public async Task<T?> ReadInTurn<T>(PeerRank rank, KeyShare? key, long waitsSince, Func<Task<T>> read, CancellationToken closing)
         where T : class
     {
         var (turns, start) = (key?.Reads ?? _reads[rank.Tier()], time.GetTimestamp());

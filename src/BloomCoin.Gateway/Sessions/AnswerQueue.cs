@@ -61,7 +61,7 @@ internal sealed class AnswerQueue(PeerConnection connection, GatewayContext cont
             try
             {
                 if (isShort) return await call();
-                return await context.Capacity.ReadInTurn(connection.Rank, connection.OfKey, _waitsSince, call, connection.Closing);
+                return await context.Capacity.ReadInTurn(connection.Rank, connection.Share, _waitsSince, call, connection.Closing);
             }
             catch (Exception exception) when (connection.IsOpen)
             {

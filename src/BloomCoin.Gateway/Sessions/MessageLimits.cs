@@ -19,7 +19,7 @@ internal sealed class MessageLimits(PeerSession session) : ReceiveLimits
         var budget = session.Budget;
         switch (LimitOf(type).Judge())
         {
-            case LimitVerdict.Accept when session.Trust.Share?.TryTake(type) == false:
+            case LimitVerdict.Accept when session.Connection.Share?.TryTake(type) == false:
                 break;   // without a penalty, because the gateways of a cluster cannot know what the others send
             case LimitVerdict.Accept when budget is null || budget.TryTake(type):
                 return true;
@@ -47,7 +47,7 @@ internal sealed class MessageLimits(PeerSession session) : ReceiveLimits
 
     public override bool AdmitsPush()
     {
-        if (session.Trust.Share?.TryTakePush() != false) return true;
+        if (session.Connection.Share?.TryTakePush() != false) return true;
         session.Context.Metrics.Dropped(MessageType.Tx);
         return false;
     }

@@ -30,9 +30,6 @@ internal sealed class PeerTrust(PeerConnection connection, GatewayContext contex
     /// <summary>What that key is in the network. Features use the rank that follows from the role.</summary>
     public KeyRole Role { get; private set; }
 
-    /// <summary>What the connections of that key share; null unless it is a key of the network.</summary>
-    public KeyShare? Share { get; private set; }
-
     /// <summary>What that key allowed at the handshake.</summary>
     public PeerAccess Access { get; private set; }
 
@@ -66,7 +63,7 @@ internal sealed class PeerTrust(PeerConnection connection, GatewayContext contex
             else if (!NetworkKeys.IsPublic(shown.Key)) (_credential, Role) = (shown, keys.RoleOf(shown.Key));
         }
 
-        if (Role != KeyRole.Stranger && Share is null) connection.Join((Share = context.ShareOf(Key!.Value)).Capacity);
+        if (Role != KeyRole.Stranger && connection.Share is null) connection.Join(context.ShareOf(Key!.Value));
         Access = AccessRules.Judge(keys, Key);
         _isChecked = true;
         return Access == PeerAccess.None ? new CloseCause(DisconnectReason.NotAdmitted, ExplainRefusal(lack)) : null;

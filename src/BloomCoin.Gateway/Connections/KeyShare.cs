@@ -1,12 +1,15 @@
-using BloomCoin.Gateway.Connections;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Peering.Transactions;
 
-namespace BloomCoin.Gateway.Sessions;
+namespace BloomCoin.Gateway.Connections;
 
-/// <summary>The rates and the memory that the connections of one key share at a gateway (spec/members 3.3). Thread-safe.</summary>
+/// <summary>The rates, memory and reads that all connections of one key of the network share (spec/members 3.3). Thread-safe.</summary>
+/// <remarks>
+/// The bounds for single connections would let a key fill the gateway by opening enough of them. The relays' queues and tables are not
+/// counted here: each divides its own places by <see cref="Party"/>.
+/// </remarks>
 /// <param name="rates">The limits of one connection.</param>
 /// <param name="time">The clock.</param>
 internal sealed class KeyShare(MessageRates rates, TimeProvider time)
@@ -17,12 +20,20 @@ internal sealed class KeyShare(MessageRates rates, TimeProvider time)
     private long _blockBytes;
     private int _validating;
 
-    public KeyCapacity Capacity { get; } = new();
+    public MemoryBudget Unsent { get; } = new(Bounds.UnsentPerKey);
+
+    public MemoryBudget Received { get; } = new(Bounds.ReceivedPerKey);
+
+    /// <summary>The concurrent reads for answers. Never disposed of, because answers can outlive the gateway.</summary>
+    public SemaphoreSlim Reads { get; } = new(Bounds.ReadsPerKey);
+
+    /// <summary>The bytes of the long blocks that the key has borrowed. Guarded by the lock of their owner.</summary>
+    public long BorrowedBytes { get; set; }
 
     /// <summary>Counts a message, and returns whether it is within the key's rate.</summary>
     /// <remarks>
     /// Only the messages that every connection repeats are counted, so a dropped one is usually a copy. Requests are not repeated, and
-    /// wait for the key's <see cref="KeyCapacity.Reads"/>.
+    /// wait for the key's <see cref="Reads"/>.
     /// </remarks>
     public bool TryTake(MessageType type)
     {
