@@ -81,6 +81,9 @@ internal sealed class NodeSchedule : IDisposable
 
     public string? Story => _world.Story?.ToString();
 
+    /// <summary>The sealers and their changes, which the seed has drawn before the run.</summary>
+    public SealerFiles Files => _files;
+
     private List<Machine> Left => _nodes.FindAll(node => node.IsLeft);
 
     public FinalityResult Run()

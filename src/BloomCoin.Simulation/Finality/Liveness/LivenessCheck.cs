@@ -70,7 +70,7 @@ internal sealed class LivenessCheck(World world, Links links, List<Machine> node
         var change = new NetworkChange { Sealers = Honest.ConvertAll(node => node.Key.Address), Quorum = (Honest.Count / 2) + 1 };
         var amendment = new Amendment(nodes[0].Genesis, list.Hash, (uint)world.Time.GetUtcNow().AddDays(1).ToUnixTimeSeconds(), change);
         world.Story?.Tell("", "THE HONEST SEALERS APPROVE the removal of the liars");
-        foreach (var silo in Honest.Select(node => node.Running!)) silo.Begin(() => silo.Amending!.Approve(amendment));
+        foreach (var silo in Honest.Select(node => node.Running!)) silo.Approve(amendment);
         _open.Add(("the removal of the liars", world.Time.Elapsed, node => node.Database.State.Amendments.Count > 0));
         Finish(BesideLiars);
     }

@@ -167,6 +167,9 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         StartSync();
     }
 
+    /// <summary>Runs <c>bloom network approve</c>.</summary>
+    public void Approve(Amendment amendment) => Begin(() => Amending!.Approve(amendment));
+
     public void Dispose()
     {
         _replica.Dispose();
