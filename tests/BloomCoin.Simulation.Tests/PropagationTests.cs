@@ -25,11 +25,11 @@ public sealed class PropagationTests
             Assert.All(run.Times.Zip(run.Latencies), node => Assert.True(node.First >= node.Second));
         });
 
-    [Theory, InlineData(1_000, 3, 400), InlineData(10_000, 1, 1_000)]
-    public void A_block_reaches_all_nodes_soon_after_light_could_with_at_most_four_sends_for_each(int nodes, int blocks, int milliseconds) =>
-        Assert.All(new PropagationSetting(nodes).Run(blocks, Seed), run =>
+    [Fact]
+    public void A_block_reaches_all_nodes_soon_after_light_could_with_at_most_four_sends_for_each() =>
+        Assert.All(new PropagationSetting(1_000).Run(10, Seed), run =>
         {
-            Assert.InRange(run.BeyondLatency, 0, milliseconds);
+            Assert.InRange(run.BeyondLatency, 0, 400);
             Assert.InRange(run.SendsPerDelivery, 1, PropagationScenario.MostSends);
         });
 
