@@ -14,6 +14,7 @@ public sealed class ProceduresTests
     [InlineData("1-open:LoseDisk")]                              // the standby only dials in
     [InlineData("1-open:AddSeed,Blackout")]                      // nodes share an address, and the backup has not met the seed
     [InlineData("2-private:Switch,RemoveAddress,BackUp,RestoreOwn@Second")]   // the standby no longer proves its member key
+    [InlineData("4-private:Repair,BackUp,Heal,RestoreOwn@Third,CopyShop,ReplaceKey,LoseDisk@Third,RemoveAddress,Blackout@Third:38")]
     public void A_key_that_moves_neither_contradicts_itself_nor_stops_payments(string name)
     {
         var (result, story) = Tell(Procedure.Parse(name)!);
