@@ -53,6 +53,12 @@ public sealed class FinalityTests
         Assert.Fail($"No schedule has shown {unseen.FirstOrDefault("an adopted amendment")}");
     }
 
+    [Fact, Trait("Needs", "Time")]
+    public void Ten_combinations_of_all_faults_end_well() => Assert.All(Enumerable.Range(20, 10), seed =>
+    {
+        if (!FinalityScenario.Run(Named("combined"), seed).IsGood) Assert.Fail($"Seed {seed}:\n{Tell(Named("combined"), seed).Story}");
+    });
+
     [Theory, InlineData("mixed"), InlineData("cartel"), Trait("Needs", "Time")]
     public void Seven_sealers_with_two_liars_end_well(string faults)
     {

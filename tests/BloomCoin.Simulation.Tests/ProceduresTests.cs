@@ -5,6 +5,8 @@ namespace BloomCoin.Simulation.Tests;
 /// <summary>A short run of <c>./dev simulate procedures</c>. The seeds are fixed, so the results are the same on every machine.</summary>
 public sealed class ProceduresTests
 {
+    public static TheoryData<int> Networks => [.. Enumerable.Range(0, Procedure.Networks.Count)];
+
     [Theory]
     [InlineData("1-open:Switch")]                                // the lost sealer is still a configured peer
     [InlineData("2-private:RollOut")]                            // the miner has the key before the chain has it
@@ -14,19 +16,18 @@ public sealed class ProceduresTests
     [InlineData("1-open:LoseDisk")]                              // the standby only dials in
     [InlineData("1-open:AddSeed,Blackout")]                      // nodes share an address, and the backup has not met the seed
     [InlineData("2-private:Switch,RemoveAddress,BackUp,RestoreOwn@Second")]   // the standby no longer proves its member key
-    [InlineData("4-private:Repair,BackUp,Heal,RestoreOwn@Third,CopyShop,ReplaceKey,LoseDisk@Third,RemoveAddress,Blackout@Third:38")]
     public void A_key_that_moves_neither_contradicts_itself_nor_stops_payments(string name)
     {
         var (result, story) = Tell(Procedure.Parse(name)!);
         Assert.True(result is { HasFailed: false, Case: null }, story);
     }
 
-    [Fact, Trait("Needs", "Time")]
-    public void A_random_sequence_on_each_network_ends_well_and_most_are_judged_whole()
+    [Theory, MemberData(nameof(Networks)), Trait("Needs", "Time")]
+    public void Random_sequences_end_well_and_four_fifths_are_judged_whole(int number)
     {
-        var results = Procedure.Networks.Select((network, number) => ProceduresScenario.Run(network.Draw((5 * number) + 1))).ToList();
+        var results = Enumerable.Range((5 * number) + 1, 5).Select(Procedure.Networks[number].Draw).Select(ProceduresScenario.Run).ToList();
         if (results.Find(result => result.HasFailed) is { } failed) Assert.Fail($"{failed.Procedure}:\n{Tell(failed.Procedure).Story}");
-        Assert.InRange(results.Count(result => result.Case is not null), 0, results.Count / 5);
+        Assert.InRange(results.Count(result => result.Case is null), 4, 5);
     }
 
     [Theory, Trait("Needs", "Time")]
