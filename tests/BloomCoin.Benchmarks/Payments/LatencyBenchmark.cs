@@ -104,10 +104,20 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         await MeasureRows(Steady);
     }
 
+    /// <summary>Compares a shop's own node with a sealer of the same network. The lowest rate leaves two cores some room.</summary>
     private async Task MeasureKeyless()
     {
-        network.Entries = [await network.AddReader()];
-        await MeasureRows(WarmUp, Steady);
+        var (sealer, shop) = (network.Entries[0], await network.AddReader());
+        network.Entries = [shop, sealer];
+        await MeasureRows(Light with { Title = WarmUp.Title, Count = 100 * 60 });
+        foreach (var load in new[] { Light, new("20 a second", 20 * Seconds, Together: 1, PerSecond: 20), Steady })
+        {
+            foreach (var (entry, place) in new[] { (sealer, "a sealer"), (shop, "the shop's node") })
+            {
+                network.Entries = [entry];
+                await MeasureRow(load with { Title = $"{load.Title}, at {place}" });
+            }
+        }
     }
 
     /// <summary>Fails unless all nodes call new payments final after the faults.</summary>
