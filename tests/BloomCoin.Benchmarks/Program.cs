@@ -117,4 +117,4 @@ foreach (var lacking in chosen.Where(benchmark => benchmark.Lack is not null))
 
 if (Sizes.IsSmoke) Console.WriteLine("This is a smoke run: loads and networks are smaller than the tables say, and no figure is valid.");
 foreach (var benchmark in chosen.Where(benchmark => benchmark.Lack is null)) await benchmark.Run();
-return 0;
+return Environment.ExitCode;

@@ -42,18 +42,27 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
 
     private static async Task Compare(string title, string folder, uint blockMs, int coins, Func<NeoBenchmark, Task<double[]>> measure)
     {
-        var ours = await Measure(BloomContestant.Start(blockMs, coins));
-        var theirs = await Measure(NeoContestant.Start(folder, blockMs));
+        if (await Measure(NeoContestant.Start(folder, blockMs)) is not { } theirs) return;
+        if (await Measure(BloomContestant.Start(blockMs, coins)) is not { } ours) return;
         Print("relative to Neo", ours.Zip(theirs, (one, other) => one / other));
 
-        async Task<double[]> Measure(Task<IContestant> starting)
+        async Task<double[]?> Measure(Task<IContestant> starting)
         {
             await using var system = await starting;
             var run = new NeoBenchmark(system, await system.ReadBalances(0));
-            var figures = await measure(run);
-            await run.CheckBalances();
-            Print(system.Name, figures);
-            return figures;
+            try
+            {
+                var figures = await measure(run);
+                await run.CheckBalances();
+                Print(system.Name, figures);
+                return figures;
+            }
+            catch (TimeoutException stall)
+            {
+                Console.WriteLine($"| {title} | {system.Name} | {stall.Message}. On slow cores, raise BLOOM_BENCH_BLOCK_MS |");
+                Environment.ExitCode = 1;
+                return null;
+            }
         }
 
         void Print(string name, IEnumerable<double> figures) =>
@@ -85,7 +94,7 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         }
 
         var load = system.Sign(orders, together);
-        if (perSecond is not null) load.LookEvery = TimeSpan.FromMilliseconds(10);
+        if (perSecond is not null) (load.LookEvery, load.StallTimeout) = (TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(20));
         await load.Run(connections: perSecond is null ? 8 : 64, perSecond);
         var (megabytes, seconds, final) = (system.Memory / 1e6, load.Duration.TotalSeconds, await load.ReadFinal());
         var cores = load.Processes.Average(process => process.Cores);

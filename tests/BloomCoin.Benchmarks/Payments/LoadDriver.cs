@@ -22,6 +22,9 @@ internal abstract class LoadDriver(Hash256[] ids, byte[][] bodies, int together)
     /// <summary>The time between two questions for the final height.</summary>
     public TimeSpan LookEvery { get; set; } = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>The time without a further final payment after which the load fails.</summary>
+    public TimeSpan StallTimeout { get; set; } = Eventually.Limit;
+
     /// <summary>The times from when each request was due until its answer.</summary>
     public Latencies Acknowledged { get; } = new(ids.Length);
 
@@ -129,7 +132,7 @@ internal abstract class LoadDriver(Hash256[] ids, byte[][] bodies, int together)
     private async Task Follow(SemaphoreSlim room, CancellationToken cancellation)
     {
         using var stalled = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        stalled.CancelAfter(Eventually.Limit);
+        stalled.CancelAfter(StallTimeout);
         try
         {
             await foreach (var (time, payments) in WatchBlocks(_steps[0].Height + 1, stalled.Token))
@@ -139,7 +142,7 @@ internal abstract class LoadDriver(Hash256[] ids, byte[][] bodies, int together)
                 _steps.Add(new FinalStep(time, last.Height + 1, final, final >= ids.Length ? await ReadCpu() : []));
                 if (final >= ids.Length) return;
                 if ((final / together) - (last.Final / together) is > 0 and var requests) room.Release(requests);
-                if (payments > 0) stalled.CancelAfter(Eventually.Limit);
+                if (payments > 0) stalled.CancelAfter(StallTimeout);
             }
         }
         catch (OperationCanceledException exception) when (!cancellation.IsCancellationRequested)
