@@ -70,6 +70,20 @@ public sealed class FastPathTests : IDisposable
     }
 
     [Fact]
+    public void A_sealer_with_five_gateways_gets_three_copies_of_a_payment_and_no_gateway_passes_it_on()
+    {
+        _nodes[0].Gateways = 5;
+        _nodes.ForEach(node => node.Dials.Remove(_nodes[0]));
+        _nodes[0].Dials.AddRange([.. _nodes.Skip(1).Except(_nodes[0].Dials)]);
+        WarmUp();
+        var payment = _payers.PayNew(_nodes[1]);
+        Run(1);
+        Assert.All(_nodes, node => Assert.True(Payers.IsFinal(payment, node)));
+        var copies = _sent.Where(one => one.Type == MessageType.Tx).Select(one => (one.From, one.To)).Order();
+        Assert.Equal([(1, 0), (1, 0), (1, 0), (1, 2), (1, 3)], copies);
+    }
+
+    [Fact]
     public void Sealers_without_a_link_get_everything_forwarded_at_the_same_pace()
     {
         _nodes[0].Dials.Remove(_nodes[1]);

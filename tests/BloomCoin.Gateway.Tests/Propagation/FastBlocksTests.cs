@@ -138,6 +138,21 @@ public sealed class FastBlocksTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Payments_reach_the_mempool_and_a_sealer_while_the_clock_stands_still()
+    {
+        var (sender, sealer) = (await Connect(Full), await Connect(Full, PeerRank.Sealer));
+        _gateway.Relay.Announcer.Spread.Begin(_gateway.Transactions.Peers[sealer.Session]);   // in its present rank
+        _ = _gateway.Relay.Run(TestContext.Current.CancellationToken);
+        foreach (var (index, payment) in TestTransactions.Make(0..3).Index())
+        {
+            await sender.Peer.Send(Wire.Tx(payment));
+            await Eventually.True("the mempool has the payment", () => _gateway.Mempool.Submitted.Count > index);
+            _gateway.Relay.OnNews(new TransactionNews(payment.Id(), null, Again: false));
+            await sealer.Peer.Expect(MessageType.Mempool);
+        }
+    }
+
+    [Fact]
     public async Task A_peer_that_stalls_gets_no_more_requests_than_it_queues_and_the_rest_in_one()
     {
         const int Most = Bounds.RequestsPerPeer / 2;
