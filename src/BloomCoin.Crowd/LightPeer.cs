@@ -109,12 +109,18 @@ internal class LightPeer(int number, Func<int> choosePort)
         }
     }
 
+    /// <summary>Connects from the peer's own address, and sends its VERSION.</summary>
+    protected async Task Connect(Socket socket, int port, CancellationToken end)
+    {
+        if (!OperatingSystem.IsMacOS()) socket.Bind(new IPEndPoint(AddressOf(number), 0));   // macOS has only 127.0.0.1
+        await socket.ConnectAsync(IPAddress.Loopback, port, end);
+        await socket.SendAsync(Encode(Greet()), end);
+    }
+
     private async Task Hold(int port, CancellationTokenSource connection)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        if (!OperatingSystem.IsMacOS()) socket.Bind(new IPEndPoint(AddressOf(number), 0));   // macOS has only 127.0.0.1
-        await socket.ConnectAsync(IPAddress.Loopback, port, connection.Token);
-        await socket.SendAsync(Encode(Greet()), connection.Token);
+        await Connect(socket, port, connection.Token);
         await Task.WhenAny(Receive(socket, port, connection.Token), SendPhases(socket, connection.Token));
         await connection.CancelAsync();
     }
@@ -126,7 +132,7 @@ internal class LightPeer(int number, Func<int> choosePort)
     }
 
     /// <summary>Ends with the connection, and at a frame that breaks the rules.</summary>
-    private async Task Receive(Socket socket, int port, CancellationToken end)
+    protected async Task Receive(Socket socket, int port, CancellationToken end)
     {
         var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         for (var count = 0; await socket.ReceiveAsync(buffer.AsMemory(count), end) is > 0 and var read;)

@@ -21,7 +21,7 @@ internal static class BalanceBenchmark
         List<OrdinaryPeer> peers = [.. Enumerable.Range(0, Peers).Select(number => new OrdinaryPeer(number, cluster.Chain, AnyPort))];
         var running = Task.WhenAll(peers.Select(peer => peer.Run(end.Token)));
         await Eventually.True("the peers are connected", () => peers.Count(peer => peer.Port is not null) >= 0.99 * Peers);
-        await cluster.AddGateway();
+        await cluster.AddGateways(1);
 
         Console.WriteLine("| s after the second gateway was added | peers of each gateway |");
         Console.WriteLine("|---|---|");

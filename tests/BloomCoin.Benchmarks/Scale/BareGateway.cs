@@ -8,8 +8,8 @@ using static BloomCoin.Crowd.LightPeer;
 namespace BloomCoin.Benchmarks.Scale;
 
 /// <summary>
-/// The baseline of <see cref="ScaleBenchmark"/>: the simplest server that makes a gateway's exchange with an ordinary peer. It completes the
-/// handshake, announces each header, answers GET_HEADERS, and acknowledges each PHASE. It sends inventories within the same budget.
+/// The baseline of <see cref="PeersBenchmark"/>: the simplest server that makes a gateway's exchange with an ordinary peer. It completes
+/// the handshake, announces each header, answers GET_HEADERS, and acknowledges each PHASE. It sends inventories within the same budget.
 /// It has no limits, deadlines, scores or queues.
 /// </summary>
 internal sealed class BareGateway(SealedHeaders chain)
@@ -53,7 +53,7 @@ internal sealed class BareGateway(SealedHeaders chain)
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         while (await timer.WaitForNextTickAsync())
         {
-            var count = Math.Min(MempoolMessage.MaxCount, Interlocked.Add(ref _pending, ScaledCluster.PaymentsPerSecond / 10));
+            var count = Math.Min(MempoolMessage.MaxCount, Interlocked.Add(ref _pending, ScaledCluster.UsualPaymentsPerSecond / 10));
             var inventory = Encode(new MempoolMessage(new(new byte[count * HashLayout.Size])));
             lock (_lock)
             {

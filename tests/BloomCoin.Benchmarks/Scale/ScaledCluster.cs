@@ -1,9 +1,12 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Net.Http.Json;
 using BloomCoin.Abstractions;
+using BloomCoin.Api;
 using BloomCoin.Benchmarks.Payments;
 using BloomCoin.Chain;
 using BloomCoin.Client;
+using BloomCoin.Keys;
 using BloomCoin.Testing;
 using BloomCoin.Testing.Processes;
 using Npgsql;
@@ -12,20 +15,21 @@ namespace BloomCoin.Benchmarks.Scale;
 
 /// <summary>
 /// A compute silo on PostgreSQL to which gateways can be added. It follows a sealer in a process of its own, so that mining does not count.
-/// The sealer gets 500 payments a second, and makes a block every 5 s on average.
 /// </summary>
 internal sealed class ScaledCluster : IAsyncDisposable
 {
-    public static readonly int PaymentsPerSecond = Sizes.Rate(500);
+    public const int UsualPaymentsPerSecond = 500;
 
     private const string Headers = "headers";
 
-    private static readonly uint BlockTime = Sizes.BlockTime(5);
+    /// <summary>False if BLOOM_BENCH_NODE names another program for the silos, which cannot count its calls.</summary>
+    private static readonly bool CountsCalls = string.IsNullOrEmpty(Environment.GetEnvironmentVariable("BLOOM_BENCH_NODE"));
 
     private readonly PostgreSqlServer _server = PostgreSqlServer.CountingStatements();
     private readonly HttpClient _http = new() { Timeout = Eventually.Limit };
     private readonly CancellationTokenSource _end = new();
     private readonly ConcurrentDictionary<uint, long> _sealedAt = [];
+    private readonly Lock _adding = new();
     private readonly Deployment _network;
     private NodeUnderTest? _compute;
     private NpgsqlDataSource? _database;
@@ -41,19 +45,24 @@ internal sealed class ScaledCluster : IAsyncDisposable
 
     public IReadOnlyList<NodeUnderTest> Gateways { get; private set; } = [];
 
+    /// <summary>The only outputs of some addresses, whose balances never change. Empty until the sealer has them in blocks.</summary>
+    public IReadOnlyList<TransactionOutput> Savings { get; private set; } = [];
+
     /// <summary>The resident memory of all gateways together and of the compute silo, in bytes.</summary>
     public (long Gateways, long Compute) Memory => (Gateways.Sum(gateway => gateway.Memory), _compute!.Memory);
 
     private IBloomClient Sealer { get; set; } = null!;
 
     /// <summary>Starts the cluster with one gateway. Each gateway has a place for all <paramref name="peers"/>, and is far from full.</summary>
-    public static async Task<ScaledCluster> Start(int peers)
+    public static async Task<ScaledCluster> Start(
+        int peers, int paymentsPerSecond = UsualPaymentsPerSecond, uint blockTime = 5, params string[] settings)
     {
-        var network = await Deployment.OnSqlite(new(Sealers: 1) { BlockTime = BlockTime, HasVotes = false }, "--Bloom:Gateway:MaxPeers=0");
+        var plan = new NetworkPlan(Sealers: 1) { BlockTime = Sizes.BlockTime(blockTime), HasVotes = false };
+        var network = await Deployment.OnSqlite(plan, "--Bloom:Gateway:MaxPeers=0");
         var cluster = new ScaledCluster(network);
         try
         {
-            await cluster.StartSilos(Math.Min(2 * peers, 100_000));
+            await cluster.StartSilos(Math.Min(2 * peers, 100_000), Sizes.Rate(paymentsPerSecond), settings);
             return cluster;
         }
         catch
@@ -89,11 +98,21 @@ internal sealed class ScaledCluster : IAsyncDisposable
         }
     }
 
-    public async Task AddGateway() => Gateways =
-    [
-        .. Gateways,
-        await NodeUnderTest.ReadyCounted([.. _settings, "--Bloom:Roles=Gateway", .. NodeUnderTest.ConnectTo(_network.Nodes)]),
-    ];
+    public Task AddGateways(int count) => Task.WhenAll(Enumerable.Range(0, count).Select(async _ =>
+    {
+        var gateway = await StartSilo([.. _settings, "--Bloom:Roles=Gateway", .. NodeUnderTest.ConnectTo(_network.Nodes)]);
+        lock (_adding) Gateways = [.. Gateways, gateway];
+    }));
+
+    /// <summary>Waits until the cluster has the <see cref="Savings"/>, and all other blocks that the sealer has now.</summary>
+    public async Task CatchUp()
+    {
+        await Eventually.True("the savings are paid", () => Savings.Count > 0 || _paying.IsCompleted);
+        if (_paying.IsCompleted) await _paying;
+        var height = (await _network.ReadBlock(_network.Nodes[0], int.MaxValue - 1)).Height;
+        await Eventually.True($"the cluster has block {height}", async () =>
+            (await _http.GetFromJsonAsync(Gateways[0].Api("blocks?limit=1"), ApiJson.Default.BlockPage))!.Blocks[0].Height >= height);
+    }
 
     /// <summary>Kills the newest gateway, and returns the port that its peers had.</summary>
     public int KillGateway()
@@ -123,19 +142,23 @@ internal sealed class ScaledCluster : IAsyncDisposable
         var height = Chain.Height;
         await Eventually.True("there is a new block", () => Chain.Height > height || _paying.IsCompleted);
         if (_paying.IsCompleted) await _paying;
-        await Task.Delay(Sizes.Seconds(BlockTime - 1), TimeProvider.System);
+        await Task.Delay(Sizes.Seconds(_network.Payers.Network.BlockTime.TotalSeconds - 1), TimeProvider.System);
     }
 
     /// <summary>Returns what the cluster uses each second, over some time.</summary>
     public async Task<Usage> Measure(TimeSpan duration)
     {
+        var (connections, usage) = await Measure(() => WatchConnections(duration));
+        return usage with { Connections = connections };
+    }
+
+    /// <summary>Returns the result of some work, and what the cluster uses each second meanwhile.</summary>
+    public async Task<(T Result, Usage Usage)> Measure<T>(Func<Task<T>> work)
+    {
         var (before, start) = (await ReadUsage(), Stopwatch.GetTimestamp());
-        var connections = 0L;
-        using var timer = new PeriodicTimer(Sizes.Seconds(5));
-        while (Stopwatch.GetElapsedTime(start) < duration && await timer.WaitForNextTickAsync())
-            connections = Math.Max(connections, await Query("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'bloomcoin'"));
+        var result = await work();
         if (_paying.IsCompleted) await _paying;
-        return ((await ReadUsage() - before) / Stopwatch.GetElapsedTime(start).TotalSeconds) with { Connections = connections };
+        return (result, (await ReadUsage() - before) / Stopwatch.GetElapsedTime(start).TotalSeconds);
     }
 
     public async ValueTask DisposeAsync()
@@ -149,10 +172,13 @@ internal sealed class ScaledCluster : IAsyncDisposable
         await _network.DisposeAsync();
     }
 
-    private async Task StartSilos(int places)
+    private static Task<NodeUnderTest> StartSilo(string[] settings) =>
+        CountsCalls ? NodeUnderTest.ReadyCounted(settings) : NodeUnderTest.Ready(settings);
+
+    private async Task StartSilos(int places, int paymentsPerSecond, string[] settings)
     {
         Sealer = await _network.Nodes[0].Client();
-        _paying = Pay();
+        _paying = Pay(paymentsPerSecond);
         var database = await _server.CreateDatabase();
         _database = NpgsqlDataSource.Create(database);
         await Query("CREATE EXTENSION pg_stat_statements; SELECT 0::bigint");
@@ -160,27 +186,38 @@ internal sealed class ScaledCluster : IAsyncDisposable
         [
             $"--Bloom:Network={_network.NetworkFile}", "--Bloom:Storage:Provider=PostgreSql",
             $"--Bloom:Storage:ConnectionString={database}", "--Bloom:Gateway:MaxPeers=0", $"--Bloom:Gateway:MaxConnections={places}",
-            "--Bloom:Gateway:Trusted=127.0.0.1/32", "--Bloom:Http:RequestsPerSecond=10000",
+            "--Bloom:Gateway:Trusted=127.0.0.1/32", "--Bloom:Http:RequestsPerSecond=1000000", .. settings,
         ];
-        _compute = await NodeUnderTest.ReadyCounted([.. _settings, "--Bloom:Roles=Compute"]);
-        await AddGateway();
+        _compute = await StartSilo([.. _settings, "--Bloom:Roles=Compute"]);
+        await AddGateways(1);
     }
 
-    private async Task Pay()
+    private async Task Pay(int perSecond)
     {
         var following = Follow();
-        await Submit(_network.Payers.Divide(30 * PaymentsPerSecond));
+        await Submit(_network.Payers.Divide(30 * perSecond));
         await Eventually.True("the coins are divided", async () => (await Sealer.Mempool.List(1)).Count == 0);
+        Transaction[] savings = [.. Enumerable.Range(0, Sizes.Peers(500)).Select(_ => PayNewAddress())];
+        await Submit(savings);
+        await Eventually.True("the savings are paid", async () => (await Sealer.Mempool.List(1)).Count == 0);
+        Savings = [.. savings.Select(payment => payment.Outputs[0])];
+
         var start = Stopwatch.GetTimestamp();
         using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(100));
         for (var paid = 0; !following.IsCompleted && await timer.WaitForNextTickAsync(_end.Token);)
         {
-            var due = Math.Min(1000, (int)(Stopwatch.GetElapsedTime(start).TotalSeconds * PaymentsPerSecond) - paid);
+            var due = Math.Min(1000, (int)(Stopwatch.GetElapsedTime(start).TotalSeconds * perSecond) - paid);
             if (due > 0) await Submit(_network.Payers.Pay(due));
             paid += due;
         }
 
         await following;
+    }
+
+    private Transaction PayNewAddress()
+    {
+        using var key = PrivateKey.Generate();
+        return _network.Payers.Pay(key.Address);
     }
 
     private async Task Submit(IEnumerable<Transaction> payments)
@@ -200,12 +237,23 @@ internal sealed class ScaledCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Returns the most connections that the silos have to PostgreSQL during some time.</summary>
+    private async Task<long> WatchConnections(TimeSpan duration)
+    {
+        var (connections, start) = (0L, Stopwatch.GetTimestamp());
+        using var timer = new PeriodicTimer(Sizes.Seconds(5));
+        while (Stopwatch.GetElapsedTime(start) < duration && await timer.WaitForNextTickAsync())
+            connections = Math.Max(connections, await Query("SELECT count(*) FROM pg_stat_activity WHERE application_name = 'bloomcoin'"));
+        return connections;
+    }
+
     private async Task<Usage> ReadUsage() => new(
-        (await _compute!.ReadMetrics(_http)).Sum(CountedSilo.Metric),
+        CountsCalls ? (await _compute!.ReadMetrics(_http)).Sum(CountedSilo.Metric) : double.NaN,
         await Query("SELECT sum(calls)::bigint FROM pg_stat_statements"),
         Gateways.Sum(gateway => gateway.Cpu.TotalMicroseconds),
-        _compute.Cpu.TotalMicroseconds,
-        (await Transient.ReadCpu(_server)).TotalMicroseconds);
+        _compute!.Cpu.TotalMicroseconds,
+        (await Transient.ReadCpu(_server)).TotalMicroseconds,
+        (Environment.CpuUsage.TotalTime + _network.Nodes[0].Cpu).TotalMicroseconds);
 
     private async Task<long> Query(string sql)
     {
@@ -222,7 +270,8 @@ internal sealed class ScaledCluster : IAsyncDisposable
 /// <param name="Gateways">The processor time of all gateways, in microseconds.</param>
 /// <param name="Compute">That of the compute silo.</param>
 /// <param name="Database">That of PostgreSQL.</param>
-internal sealed record Usage(double Calls, double Statements, double Gateways, double Compute, double Database)
+/// <param name="Load">That of this process and the sealer.</param>
+internal sealed record Usage(double Calls, double Statements, double Gateways, double Compute, double Database, double Load)
 {
     /// <summary>The most connections that all silos had to PostgreSQL.</summary>
     public long Connections { get; init; }
@@ -234,6 +283,7 @@ internal sealed record Usage(double Calls, double Statements, double Gateways, d
         Gateways = all.Gateways - part.Gateways,
         Compute = all.Compute - part.Compute,
         Database = all.Database - part.Database,
+        Load = all.Load - part.Load,
     };
 
     public static Usage operator /(Usage all, double count) => all with
@@ -243,5 +293,6 @@ internal sealed record Usage(double Calls, double Statements, double Gateways, d
         Gateways = all.Gateways / count,
         Compute = all.Compute / count,
         Database = all.Database / count,
+        Load = all.Load / count,
     };
 }
