@@ -19,6 +19,9 @@ internal static class GatewaysBenchmark
 
     private static readonly TimeSpan Bound = TimeSpan.FromMilliseconds(500), TurnTime = Sizes.Seconds(4);
 
+    /// <summary>Longer than the 10 s after which a gateway first reports the phases of a peer.</summary>
+    private static readonly TimeSpan Warmup = Sizes.Seconds(13);
+
     public static async Task Run()
     {
         using var quota = ProcessorQuota.TryCreate(Counts[^1], out var refusal);
@@ -66,7 +69,7 @@ internal static class GatewaysBenchmark
     {
         // This warms the gateways. They also see that they have equally many peers, and shed none in the turns.
         await load.Connect(Counts[^1]);
-        await load.Run(2 * TurnTime);
+        await load.Run(Warmup);
 
         var turns = Counts.ToDictionary(count => count, _ => new List<(double InTime, double Late, Usage Usage)>());
         foreach (var count in Enumerable.Range(0, Rounds).SelectMany(round => round % 2 == 0 ? Counts.OrderDescending() : Counts.Order()))

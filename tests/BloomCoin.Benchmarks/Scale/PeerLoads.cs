@@ -15,7 +15,7 @@ internal abstract class PeerLoad(ScaledCluster cluster, int peersOfAGateway) : I
 
     protected Stack<DrivenPeer> Peers { get; } = [];
 
-    public async Task Connect(int gateways)
+    public virtual async Task Connect(int gateways)
     {
         var wanted = gateways * peersOfAGateway;
         if (Peers.Count == wanted) return;
@@ -41,11 +41,21 @@ internal abstract class PeerLoad(ScaledCluster cluster, int peersOfAGateway) : I
 }
 
 /// <summary>Strangers that send PHASEs. A gateway acknowledges a PHASE only after it has verified it.</summary>
-internal sealed class PhaseLoad(ScaledCluster cluster) : PeerLoad(cluster, Sizes.Peers(300))
+internal sealed class PhaseLoad(ScaledCluster cluster) : PeerLoad(cluster, PeersOfAGateway)
 {
-    private readonly ConcurrentDictionary<uint, byte[]> _frames = [];
+    private static readonly int PeersOfAGateway = Sizes.Peers(300);
 
-    public override Task<CompletedWork> Run(TimeSpan duration) => CompletedWork.Repeat(Peers, Send, duration);
+    private readonly ConcurrentDictionary<uint, byte[]> _frames = [];
+    private int _senders;
+
+    /// <remarks>Peers that do not send stay connected. The first report of a new peer would otherwise count as a cost of PHASEs.</remarks>
+    public override Task Connect(int gateways)
+    {
+        _senders = gateways * PeersOfAGateway;
+        return base.Connect(Cluster.Gateways.Count);
+    }
+
+    public override Task<CompletedWork> Run(TimeSpan duration) => CompletedWork.Repeat(Peers.TakeLast(_senders), Send, duration);
 
     private async Task Send(DrivenPeer peer)
     {
