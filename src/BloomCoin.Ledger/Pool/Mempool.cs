@@ -330,6 +330,7 @@ internal sealed partial class Mempool : IDisposable
 
     private void Announce(List<CandidateTransaction> accepted, IReadOnlyList<Submission> calls)
     {
+        var source = calls[0].Source;
         var senders = calls is [var only]
             ? only.Senders
             : calls.SelectMany(call => call.Senders ?? []).DistinctBy(sender => sender.Key).ToDictionary();
@@ -338,7 +339,7 @@ internal sealed partial class Mempool : IDisposable
             && accepted.TrueForAll(one => one.Transaction!.Bytes.Length <= TransactionPushes.MaxLength);
         var pushable = isPushable ? TransactionBatch.Of(accepted.Select(one => one.Transaction!.Bytes)) : null;
         foreach (var some in txids.Chunk(MaxInventory))
-            _host.Announce(new TransactionNews(Hash256.Join(some), calls[0].Source, Again: false) { Pushable = pushable, Senders = senders });
+            _host.Announce(new TransactionNews(Hash256.Join(some), source, Again: false) { Pushable = pushable, Senders = senders });
         _host.Publish([.. txids.Chunk(TransactionsAccepted.MaxTransactions).Select(TransactionsAccepted.Of)]);
     }
 
