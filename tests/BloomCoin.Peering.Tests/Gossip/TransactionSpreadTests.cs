@@ -2,7 +2,6 @@ using BloomCoin.Chain;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Transactions;
 using CsCheck;
-using CsCheck;
 using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Peering.Tests.Gossip;
@@ -224,7 +223,7 @@ public sealed class TransactionSpreadTests
     public void However_a_cluster_is_connected_a_sealer_gets_at_most_three_copies_from_as_many_gateways_as_possible()
     {
         var keys = Invent(3);
-        Gen.OneOfConst(keys).Array[0, 6].Array[1, 10].Seeded().Sample(connections =>
+        Gen.Int[0, 2].Select(index => keys[index]).Array[0, 6].Array[1, 10].Seeded().Sample(connections =>
         {
             var spreads = Array.ConvertAll(connections, _ => new TransactionSpread(10, new AnnouncementBudget(0, _time), _time));
             var peers = connections.Index()
