@@ -25,7 +25,7 @@ public sealed class SealerKeyRolloutTests
 
         var keyed = await cluster.Add(key);
         Assert.Contains("no key", (await Assert.ThrowsAsync<InvalidOperationException>(miner.Mine)).Message, StringComparison.Ordinal);
-        await miner.GetState();
+        await miner.Stop();   // after GetState, the new activation would end at once
         await cluster.Chain.GetTip();
         Assert.Equal(keyed.SiloAddress, await management.GetActivationAddress(miner));
         Assert.Equal(keyed.SiloAddress, await management.GetActivationAddress(cluster.Chain));
