@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.Versioning;
+using BloomCoin.Grains.Chain;
 using BloomCoin.Node.Tests.Processes;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -41,6 +42,9 @@ public sealed class IdleNodeTests
         await using var node = await HostedNode.Start(
             settings with { Services = services => services.AddSingleton<IIncomingGrainCallFilter>(calls) });
 
+        var chain = node.Services.GetRequiredService<LocalChain>();
+        await Eventually.True("the sealer has tried its peers", () => chain.End is { IsSealingHeld: false });
+        calls.Counts.Clear();
         await Eventually.True("the start is over", () => calls.Counts.GetValueOrDefault("IMinerGrain.Mine") >= 3);
         var start = TimeProvider.System.GetTimestamp();
         calls.Counts.Clear();
