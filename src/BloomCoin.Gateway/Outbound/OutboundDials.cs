@@ -30,6 +30,9 @@ internal sealed class OutboundDials(
     private readonly ConcurrentQueue<(OutboundDial Dial, TimeSpan Connected)> _ended = new();
     private readonly DialBackoffs _backoffs = new(context.Time, context.Random);
 
+    /// <summary>The addresses that the search for peers has refused to dial. Its reasons do not hold for an awaited seed.</summary>
+    private readonly DialBackoffs _skipped = new(context.Time, context.Random);
+
     private readonly IPEndPoint[] _configured =
         [.. options.Connect.Select(target => IPEndPoint.TryParse(target, out var endpoint) ? endpoint : null).OfType<IPEndPoint>()];
 
@@ -57,7 +60,12 @@ internal sealed class OutboundDials(
     /// <summary>Does what is due for the open connections.</summary>
     public async Task Beat()
     {
-        if (!ReferenceEquals(_definition, context.Network.Definition)) _backoffs.Clear();   // a new one may admit this node or its peers
+        if (!ReferenceEquals(_definition, context.Network.Definition))   // a new one may admit this node or its peers
+        {
+            _backoffs.Clear();
+            _skipped.Clear();
+        }
+
         _definition = context.Network.Definition;
         foreach (var dial in _dials.Values)
         {
@@ -72,15 +80,15 @@ internal sealed class OutboundDials(
         while (_ended.TryDequeue(out var ended))
         {
             if (ended.Dial.Session?.Rank == PeerRank.Sealer) _sealers.Add(ended.Dial.Address);
-            if (!ended.Dial.Redefined.IsCompleted) BackOff(ended.Dial.Address, ended.Connected);
+            if (!ended.Dial.Redefined.IsCompleted) BackOff(_backoffs, ended.Dial.Address, ended.Connected);
         }
     }
 
     /// <summary>Dials sealers, and the seeds of their network, as often as configured peers: payments wait for them.</summary>
-    private void BackOff(NetworkAddress address, TimeSpan connected)
+    private void BackOff(DialBackoffs backoffs, NetworkAddress address, TimeSpan connected)
     {
-        _backoffs.Ended(address, connected);
-        if (_sealers.Contains(address) || (!context.Membership.Keys.IsEmpty && seeds.Contains(address))) _backoffs.Shorten(address);
+        backoffs.Ended(address, connected);
+        if (_sealers.Contains(address) || (!context.Membership.Keys.IsEmpty && seeds.Contains(address))) backoffs.Shorten(address);
     }
 
     /// <summary>
@@ -95,10 +103,13 @@ internal sealed class OutboundDials(
     }
 
     /// <summary>
-    /// Creates a query that excludes connected, configured and recently dialled addresses and, for a connection to keep, the networks that
-    /// already have one.
+    /// Creates a query that excludes taken and skipped addresses and, for a connection to keep, the networks that already have one.
     /// </summary>
-    public AddressQuery Query(bool isKept)
+    public AddressQuery Query(bool isKept) =>
+        new(1, isKept ? [.. TakenGroups()] : [], [.. ListTaken(), .. _skipped.Waiting.Select(address => address.ToEndPoint())], isKept);
+
+    /// <summary>Returns the connected, configured and recently dialled addresses.</summary>
+    public IPEndPoint[] ListTaken()
     {
         List<IPEndPoint> peers =
         [
@@ -110,7 +121,7 @@ internal sealed class OutboundDials(
         // two.
         ProcessEnded();
         var waiting = _backoffs.Waiting.Select(address => address.ToEndPoint());
-        return new AddressQuery(1, isKept ? [.. TakenGroups()] : [], [.. peers, .. _configured, .. waiting], isKept);
+        return [.. peers, .. _configured, .. waiting];
     }
 
     /// <summary>Returns the networks of chosen and configured peers, except trusted ones: the sealers may all be in one network.</summary>
@@ -137,7 +148,7 @@ internal sealed class OutboundDials(
         };
         if (!isAllowed || !_dials.TryAdd(dial.Address, dial))
         {
-            BackOff(dial.Address, TimeSpan.Zero);
+            BackOff(kind == OutboundKind.AwaitedSeed ? _backoffs : _skipped, dial.Address, TimeSpan.Zero);
             return false;
         }
 

@@ -193,7 +193,7 @@ internal sealed partial class OutboundPeers
     private async Task DialAwaitedSeeds(CancellationToken stopping)
     {
         var found = (await Seeds.Resolve(stopping)).Where(address => Routability.IsUsable(address, _allowsPrivate))
-            .Select(address => address.ToEndPoint()).Except(_dials.Query(isKept: false).Excluded).ToList();
+            .Select(address => address.ToEndPoint()).Except(_dials.ListTaken()).ToList();
         foreach (var seed in Seeds.Others.Where(seed => FindSession(seed) is null))
         {
             if (found.Find(address => Seeds.ResolvesTo(seed, address)) is { } next) _dials.Begin(next, OutboundKind.AwaitedSeed, stopping);
