@@ -86,7 +86,8 @@ public sealed class NodeException : Exception
                 $"the token in {ApiNames.TokenVariable} lacks the right to {right}",
             HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized when problem is not null => hasToken
                 ? $"the node does not accept the token in {ApiNames.TokenVariable}"
-                : $"this needs the node's token in the environment variable {ApiNames.TokenVariable}; without a token, a node allows it only to programs of its own user and machine",
+                : $"this needs the node's token in the environment variable {ApiNames.TokenVariable}; "
+                    + "without a token, a node allows it only to programs of its own user and machine",
             _ when problem is { Outcome: not null } => $"the transaction was rejected: {problem.Detail}",
             _ when problem?.Detail is { } detail => detail.ReplaceLineEndings(" ").TrimEnd('.'),
             HttpStatusCode.InternalServerError when problem is not null => "the node failed; its log has the details",

@@ -4,7 +4,7 @@ namespace BloomCoin.Wallet.Reading;
 
 /// <summary>What a route answers. A proxy can send something else with the status 200, such as a sign-in page.</summary>
 /// <param name="Name">The word for it in messages.</param>
-/// <param name="MediaTypes">The allowed types; none to allow all.</param>
+/// <param name="MediaTypes">The allowed media types. An empty list allows every type.</param>
 internal sealed record AnswerType(string Name, params string[] MediaTypes)
 {
     public const string Binary = "application/octet-stream", Problem = "application/problem+json";

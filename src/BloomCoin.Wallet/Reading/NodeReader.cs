@@ -75,7 +75,7 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
 
     /// <summary>Returns a whole body of bytes. Only parsing shows whether a proxy has ended it early.</summary>
     /// <param name="path">The route.</param>
-    /// <param name="parse">Returns null unless the bytes are what was asked for.</param>
+    /// <param name="parse">Parses the body; returns null if the body is not the requested object.</param>
     /// <param name="cancellation">Ends the wait.</param>
     public async Task<T> ReadBytes<T>(string path, Func<byte[], T?> parse, CancellationToken cancellation)
         where T : class
@@ -91,7 +91,9 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
     public async Task<AnswerBody> Open(NodeRequest request, CancellationToken cancellation)
     {
         // The node's paths begin with its own prefix, before which a proxy may add another one.
-        var path = request.Path.StartsWith("/" + ApiNames.Prefix, StringComparison.Ordinal) ? request.Path[(ApiNames.Prefix.Length + 1)..] : request.Path;
+        var path = request.Path.StartsWith("/" + ApiNames.Prefix, StringComparison.Ordinal)
+            ? request.Path[(ApiNames.Prefix.Length + 1)..]
+            : request.Path;
         var (asked, begun) = (new Uri(new Uri(Node, ApiNames.Prefix), path), Time.GetTimestamp());
         string? told = null;
         for (var attempt = 1; ; attempt++)
@@ -191,7 +193,7 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
         }
 
         NodeException Unanswered(string why, Exception cause) => new(
-            target == asked ? $"no node answers at {Node}{why}" : $"{Node} redirects to {Redirects.Show(target)}, without an answer{why}",
+            target == asked ? $"no node answers at {Node}{why}" : $"{Node} redirects to {Redirects.Redact(target)}, without an answer{why}",
             cause);
     }
 

@@ -18,7 +18,7 @@ internal sealed class Redirects(Uri node)
             && Uri.TryCreate(from, location, out var target) ? target : null;
 
     /// <summary>Returns an address without its user and query, which can be secrets.</summary>
-    public static string Show(Uri address) =>
+    public static string Redact(Uri address) =>
         address.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
 
     /// <summary>Returns whether an address has the scheme, host and port of the node.</summary>
@@ -42,7 +42,7 @@ internal sealed class Redirects(Uri node)
 
     public string Describe(Uri asked, Uri reached) => FindAddress(asked, reached) is { } address
         ? $"{node} redirects to {address}, so use that address"
-        : $"{node} redirects to {Show(reached)}";
+        : $"{node} redirects to {Redact(reached)}";
 
     /// <summary>Names the node's new address after the first request that has worked there.</summary>
     public void TellOnce(Uri asked, Uri reached, bool lacksToken, Action<string> note)
@@ -61,15 +61,15 @@ internal sealed class Redirects(Uri node)
 
     /// <summary>Returns the node's other address; null if a redirect leads to something else, such as a sign-in page.</summary>
     private string? FindAddress(Uri asked, Uri reached) =>
-        FindBase(asked, reached) is { } address && address != Show(node) && (reached.Scheme == node.Scheme || reached.Scheme == "https")
+        FindBase(asked, reached) is { } address && address != Redact(node) && (reached.Scheme == node.Scheme || reached.Scheme == "https")
             ? address
             : null;
 
     /// <summary>Returns what precedes the asked route in another address; null if that address has another route.</summary>
     private string? FindBase(Uri asked, Uri reached) =>
         asked.AbsolutePath.StartsWith(node.AbsolutePath, StringComparison.Ordinal)
-            && asked.AbsolutePath[node.AbsolutePath.Length..] is var route && Show(reached).EndsWith(route, StringComparison.Ordinal)
-            ? Show(reached)[..^route.Length]
+            && asked.AbsolutePath[node.AbsolutePath.Length..] is var route && Redact(reached).EndsWith(route, StringComparison.Ordinal)
+            ? Redact(reached)[..^route.Length]
             : null;
 
     /// <summary>Without a position or a period, the node answers another question. The parameters excepted here only save work.</summary>
