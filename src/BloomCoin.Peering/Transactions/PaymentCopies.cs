@@ -10,7 +10,7 @@ namespace BloomCoin.Peering.Transactions;
 /// </remarks>
 public sealed class PaymentCopies
 {
-    /// <summary>The copies of a payment for one key. Two gateways can be lost without delaying a payment.</summary>
+    /// <summary>The most copies of a payment for one key. The payment is not delayed if one copy arrives.</summary>
     public const int Max = 3;
 
     private readonly Dictionary<Hash256, int> _connections = [];
