@@ -55,6 +55,7 @@ public sealed class ClientRightsTests(ClientRightsTests.Sealer sealer) : IClassF
         await using var client = await sealer.Connect(Operator);
         var finality = client.Grains.GetGrain<IFinalityGrain>(0);
 
+        await Eventually.True("the new sealer's wait has ended", async () => (await client.Node.Chain.GetTip()).Height > 0);
         Assert.False(await finality.Resume());
         var refusal = await Assert.ThrowsAsync<UnauthorizedAccessException>(() => finality.AddVotes(null!, null));
 

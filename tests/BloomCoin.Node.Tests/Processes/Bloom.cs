@@ -13,6 +13,8 @@ internal static class Bloom
 {
     private const string Program = "cli/bloom", MayBeOutdated = "so its answers may be out of date";
 
+    private static readonly string[] PassingWarnings = [MayBeOutdated, "so its answers are out of date", "; trying again"];
+
     public static ChildProcess Launch(TestNode node, params string[] arguments) =>
         ChildProcess.Start(Program, At(node.Ports.HttpEndpoint, arguments), environment: [(NodeApi.TokenVariable, NodeProcess.Token)]);
 
@@ -23,14 +25,16 @@ internal static class Bloom
         return WithoutLag(await bloom.ExitAndLines());
     }
 
-    /// <summary>Removes the warning of a node that is starting or cut off, so that a test can parse the output.</summary>
+    /// <summary>Removes the warnings about a node that is starting, syncing, cut off or busy, so that a test can parse the output.</summary>
     public static (int Code, string Line) WithoutLag((int Code, string Line) result) =>
-        (result.Code, string.Join('\n', result.Line.Split('\n').Where(line => !line.EndsWith(MayBeOutdated, StringComparison.Ordinal))));
+        (result.Code, string.Join('\n', result.Line.Split('\n').Where(line => !PassingWarnings.Any(line.Contains))));
 
     /// <summary>Runs a command inside the test process, and returns whether it warns that the node may not be current.</summary>
-    public static async Task<bool> WarnsOfLag(TestNode node, params string[] arguments) =>
-        (await Run(node.Ports.HttpEndpoint, NodeProcess.Token, typed: null, arguments)).Line
-            .Contains(MayBeOutdated, StringComparison.Ordinal);
+    public static Task<bool> WarnsOfLag(TestNode node, params string[] arguments) => Warns(node, MayBeOutdated, arguments);
+
+    /// <summary>Runs a command inside the test process, and returns whether it prints a warning.</summary>
+    public static async Task<bool> Warns(TestNode node, string warning, params string[] arguments) =>
+        (await Run(node.Ports.HttpEndpoint, NodeProcess.Token, typed: null, arguments)).Line.Contains(warning, StringComparison.Ordinal);
 
     /// <summary>Runs a command inside the test process, which is faster. For tests that do not depend on the process itself.</summary>
     public static Task<(int Code, string Line)> Run(TestNode node, params string[] arguments) => RunAt(node.Ports.HttpEndpoint, NodeProcess.Token, arguments);

@@ -58,7 +58,7 @@ public sealed class BehindTests
             (await api.Get("status", ApiJson.Default.StatusFacts, default)).Health!.Status,
             (await Assert.ThrowsAsync<NodeException>(() => api.Open($"transactions/{payment.Id}", default))).Status,
             (await Assert.ThrowsAsync<NodeException>(() => api.Submit(payment, default))).Status,
-            (await Bloom.Run(node, "tip")).Line.Contains("warning: the node is at least 5 blocks behind", StringComparison.Ordinal));
+            await Bloom.Warns(node, "warning: the node is at least 5 blocks behind", "tip"));
     }
 
     [Theory, InlineData(3, 5), InlineData(4, 0), UnsupportedOSPlatform("windows")]
