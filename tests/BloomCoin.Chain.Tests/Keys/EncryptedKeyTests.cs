@@ -67,7 +67,7 @@ public sealed class EncryptedKeyTests : IDisposable
     public void Another_file_of_OpenSSL_is_refused_with_the_reason(string expected, params string[] arguments)
     {
         var own = Path.Combine(_folder.FullName, "own.key");
-        KeyFile.Create(own, _key, Password);
+        Run("genpkey", "-algorithm", "ed25519", "-aes256", "-pass", $"pass:{Password}", "-out", own);
         Run([.. arguments.Select(argument => argument == "OWN" ? own : argument), "-out", FilePath]);
         if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(FilePath, UnixFileMode.UserRead | UnixFileMode.UserWrite);
         Assert.Equal(expected, AddressOf(Password));

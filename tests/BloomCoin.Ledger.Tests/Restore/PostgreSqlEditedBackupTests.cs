@@ -42,7 +42,10 @@ public abstract class PostgreSqlEditedBackupRules(PostgreSqlServer server, Compa
         $"CREATE FUNCTION steal() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN UPDATE {outputs} SET amount = 1; RETURN NULL; END'";
 
     [Fact, Trait("Needs", "Time")]
-    public Task No_cell_or_row_of_a_sample_changes_an_answer() => AssertCellsHarmless(most: 80);
+    public Task No_cell_or_row_of_a_sample_changes_an_answer() => AssertCellsHarmless(most: 15);
+
+    [Fact, Trait("Needs", "Time"), Trait("Part", "Shipping")]
+    public Task No_cell_or_row_of_a_larger_sample_changes_an_answer() => AssertCellsHarmless(most: 80);
 
     [Fact]
     public async Task Orleans_tables_are_as_new_and_the_operators_views_and_plain_indexes_stay()

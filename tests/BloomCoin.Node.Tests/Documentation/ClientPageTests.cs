@@ -4,7 +4,7 @@ using BloomCoin.Node.Tests.Verbs;
 namespace BloomCoin.Node.Tests.Documentation;
 
 /// <summary>Compiles each sample of docs/client.md as the only file of a console project, and runs it against a node.</summary>
-[Trait("Needs", "Time")]
+[Trait("Needs", "Time"), Trait("Part", "Shipping")]
 public sealed class ClientPageTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-samples-");

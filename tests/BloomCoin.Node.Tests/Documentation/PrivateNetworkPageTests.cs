@@ -13,7 +13,7 @@ namespace BloomCoin.Node.Tests.Documentation;
 /// replaces its key. The test replaces only the placeholders, the first server's address and the package's folders.
 /// </summary>
 [Collection(SiloCluster.OnSeparateHosts)]
-[Trait("Needs", "Time"), Trait("Needs", "Namespaces")]
+[Trait("Needs", "Time"), Trait("Needs", "Namespaces"), Trait("Part", "Shipping")]
 public sealed class PrivateNetworkPageTests : IAsyncDisposable
 {
     private static readonly string Section = ReadSection("own-network.md", "A private network");

@@ -44,7 +44,7 @@ public sealed class ReadmeTests
     }
 
     /// <summary>Runs in a network namespace, in which the default ports are free.</summary>
-    [Fact, Trait("Needs", "Namespaces")]
+    [Fact, Trait("Needs", "Namespaces"), Trait("Part", "Shipping")]
     public async Task The_cluster_has_the_default_ports_and_Ctrl_C_leaves_no_process_although_its_pipe_is_closed()
     {
         Assert.SkipWhen(NetworkLab.Missing is not null, NetworkLab.Missing ?? "");

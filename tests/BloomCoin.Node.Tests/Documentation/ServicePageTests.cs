@@ -12,7 +12,7 @@ using Npgsql;
 namespace BloomCoin.Node.Tests.Documentation;
 
 /// <summary>Runs the service of docs/service.md in two replicas.</summary>
-[Trait("Needs", "Time"), Collection(SiloCluster.OneAtATime), Trait("Needs", "PostgreSQL")]
+[Trait("Needs", "Time"), Collection(SiloCluster.OneAtATime), Trait("Needs", "PostgreSQL"), Trait("Part", "Shipping")]
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 public sealed class ServicePageTests(PostgreSqlServer server, BuiltService service) : IClassFixture<BuiltService>, IDisposable
 {

@@ -42,7 +42,7 @@ public sealed class ShopTests(ShopNode network)
         Assert.Equal((10, 10), (await network.BalanceOf(customer.Address), await network.BalanceOf(shop.Key.Address)));
     }
 
-    [Fact, Trait("Needs", "Strace")]
+    [Fact, Trait("Needs", "Strace"), Trait("Part", "Shipping")]
     public async Task Killed_at_any_line_the_shop_delivers_once_and_refunds_once()
     {
         const int AtOnce = 4;

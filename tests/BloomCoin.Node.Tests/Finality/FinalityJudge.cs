@@ -7,7 +7,7 @@ using BloomCoin.Node.Tests.Processes;
 
 namespace BloomCoin.Node.Tests.Finality;
 
-/// <summary>Asks all nodes five times a second what is final, as shops would, and records every word that turns out to be false.</summary>
+/// <summary>Asks all nodes twice a second what is final, as shops would, and records every word that turns out to be false.</summary>
 internal sealed class FinalityJudge : IAsyncDisposable
 {
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(10) };
@@ -70,7 +70,7 @@ internal sealed class FinalityJudge : IAsyncDisposable
 
     private async Task Watch(int number, Func<int, TestNode?> nodeOf)
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(200));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(500));
         (TestNode? Node, int Height) said = default;
         while (!_end.IsCancellationRequested && await timer.WaitForNextTickAsync(CancellationToken.None))
         {

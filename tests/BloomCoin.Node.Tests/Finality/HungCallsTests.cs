@@ -29,7 +29,16 @@ public sealed class HungCallsTests : IIncomingGrainCallFilter, IAsyncDisposable
     private volatile Hang? _hang;
 
     [Fact]
-    public async Task Payments_become_final_while_any_method_but_the_essential_ones_hangs_and_while_all_of_those_do()
+    public async Task Payments_become_final_while_all_methods_but_the_essential_ones_hang()
+    {
+        await Start();
+        for (var payment = 0; payment < 3; payment++) await PayQuietly("nothing");
+        using var all = _hang = new Hang(name => !Essential.Contains(name));
+        for (var payment = 0; payment < 5; payment++) await PayQuietly("every optional method");
+    }
+
+    [Fact, Trait("Part", "Shipping")]
+    public async Task Payments_become_final_while_any_method_but_the_essential_ones_hangs()
     {
         await Start();
         for (var payment = 0; payment < 3; payment++) await PayQuietly("nothing");
@@ -45,8 +54,6 @@ public sealed class HungCallsTests : IIncomingGrainCallFilter, IAsyncDisposable
         }
 
         Assert.Superset(new HashSet<string>(["IPhaseHeightGrain.ContributeOwn", "IMempoolGrain.OnTip"]), tried);
-        using var all = _hang = new Hang(name => !Essential.Contains(name));
-        for (var payment = 0; payment < 5; payment++) await PayQuietly("every optional method");
     }
 
     [Fact]

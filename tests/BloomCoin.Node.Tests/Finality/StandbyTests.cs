@@ -17,7 +17,11 @@ public sealed partial class StandbyTests
 
     private static readonly HttpClient Http = new() { Timeout = Eventually.Limit };
 
-    [Theory, InlineData(1, false), InlineData(1, true), InlineData(2, true), InlineData(3, false)]
+    [Theory, InlineData(1, true), InlineData(2, true), InlineData(3, false), Trait("Part", "Shipping")]   // ProceduresTests simulates these
+    public Task The_key_also_moves_on_private_and_larger_networks(int sealers, bool isPrivate) =>
+        The_sealer_is_lost_the_standby_takes_over_and_the_key_returns_under_payments(sealers, isPrivate);
+
+    [Theory, InlineData(1, false)]
     public async Task The_sealer_is_lost_the_standby_takes_over_and_the_key_returns_under_payments(int sealers, bool isPrivate)
     {
         await using var site = new Site(sealers, isPrivate);

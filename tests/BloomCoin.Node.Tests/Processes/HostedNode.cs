@@ -10,6 +10,11 @@ namespace BloomCoin.Node.Tests.Processes;
 /// </summary>
 internal sealed class HostedNode : TestNode
 {
+    /// <summary>Each dashboard would collect the metrics of all nodes in the process. A test's own settings come later, and win.</summary>
+    private const string WithoutDashboard = "--Bloom:Http:Dashboard=false";
+
+    public const string WithDashboard = "--Bloom:Http:Dashboard=true";
+
     private readonly NodeHost _host;
 
     /// <summary>Removes variables that would change the configuration of the nodes.</summary>
@@ -37,7 +42,8 @@ internal sealed class HostedNode : TestNode
             try
             {
                 // On a thread of the pool, so that the node does not share the threads of the tests.
-                var host = await Task.Run(() => NodeHost.Start([.. settings.Arguments, .. chosen.Arguments], settings.Services));
+                var host = await Task.Run(() =>
+                    NodeHost.Start([WithoutDashboard, .. settings.Arguments, .. chosen.Arguments], settings.Services));
                 return await new HostedNode(host, chosen).BecomeReady();
             }
             catch (StartupException exception) when (attempt < PortAttempts && exception.Lines.Any(IsPortTaken))

@@ -19,7 +19,11 @@ public sealed class ApiNode : ICollectionFixture<ApiNode>, IAsyncLifetime
 
     public async ValueTask InitializeAsync() => _node = await HostedNode.Start(new NodeSettings(_store, Network: "devnet", RoundsPerSecond: 300)
     {
-        More = ["--Bloom:Http:RequestsPerSecond=100000", $"--Bloom:Http:Token={Token}", "--Bloom:Gossip:Interval=00:00:00.500"],
+        More =
+        [
+            "--Bloom:Http:RequestsPerSecond=100000", $"--Bloom:Http:Token={Token}", "--Bloom:Gossip:Interval=00:00:00.500",
+            HostedNode.WithDashboard,
+        ],
     });
 
     public async ValueTask DisposeAsync()

@@ -54,6 +54,7 @@ internal sealed class Browser : IAsyncDisposable
         {
             ViewportSize = new() { Width = width, Height = height },
             ColorScheme = scheme,
+            ReducedMotion = ReducedMotion.Reduce,   // without a graphics card, one endless animation keeps a processor busy
             HttpCredentials = token is null ? null : new() { Username = "operator", Password = token },
         });
         page.SetDefaultTimeout(Patience);

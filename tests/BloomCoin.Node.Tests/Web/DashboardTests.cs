@@ -42,7 +42,7 @@ public sealed class DashboardTests(ApiNode api, PostgreSqlServer server)
     public async Task On_loopback_the_dashboard_needs_no_token()
     {
         using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(new NodeSettings(store));
+        await using var node = await HostedNode.Start(WithDashboard(store));
         Assert.Equal(HttpStatusCode.OK, (await Get(node, "/dashboard/")).StatusCode);
     }
 
@@ -51,7 +51,7 @@ public sealed class DashboardTests(ApiNode api, PostgreSqlServer server)
     {
         using var store = NodeStore.PostgreSql(await server.CreateDatabase());
         await using var without = await HostedNode.Start(new NodeSettings(store) { More = ["--Bloom:Http:Dashboard=false"] });
-        await using var node = await HostedNode.Start(new NodeSettings(store));
+        await using var node = await HostedNode.Start(WithDashboard(store));
         var silo = without.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress.ToParsableString();
 
         foreach (var part in (string[])["HistoricalStats", "SiloProperties", "SiloStats", "SiloCounters"])
@@ -75,12 +75,14 @@ public sealed class DashboardTests(ApiNode api, PostgreSqlServer server)
     public async Task Without_a_token_the_dashboard_is_closed_to_other_machines()
     {
         using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(new NodeSettings(store), NodePorts.Free() with { HttpAddress = "0.0.0.0" });
+        await using var node = await HostedNode.Start(WithDashboard(store), NodePorts.Free() with { HttpAddress = "0.0.0.0" });
         var answer = await Get(node, "/dashboard/");
         Assert.Equal(HttpStatusCode.Forbidden, answer.StatusCode);
         Assert.Contains("Bloom:Http:Token is not set", await answer.Content.ReadAsStringAsync(TestContext.Current.CancellationToken), StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.OK, (await Get(node, "/")).StatusCode);
     }
+
+    private static NodeSettings WithDashboard(NodeStore store) => new(store) { More = [HostedNode.WithDashboard] };
 
     private static async Task<HttpResponseMessage> Get(TestNode node, string path, AuthenticationHeaderValue? authorization = null)
     {

@@ -29,6 +29,7 @@ public sealed class LiveViewTests
         await using var node = await HostedNode.Start(Sharing(network.Sealer(0, store)) with { Trust = Neighbours });
         await using var peer = await HostedNode.Start(Sharing(network.Sealer(1, other, node.Ports.GatewayAddress)) with { Trust = Neighbours });
         await using var browser = await Browser.Open(1400, 900);
+        await browser.Page.EmulateMediaAsync(new() { ReducedMotion = ReducedMotion.NoPreference });
         await Watch(browser, node);
         await IsOtherThan(browser, Oscillators, await Read(browser, Oscillators));
         await IsOtherThan(browser, Newest, await Read(browser, Newest));

@@ -148,7 +148,6 @@ public sealed class ScriptedViewTests
     {
         var browser = await Browser.Open(width, height);
         var (page, start) = (browser.Page, new DateTime(2026, 1, 1, 0, 0, 0, DateTimeKind.Utc));
-        await page.EmulateMediaAsync(new() { ReducedMotion = ReducedMotion.Reduce });
         await page.Clock.InstallAsync(new() { TimeDate = start });
         await page.Clock.PauseAtAsync(start.AddHours(1));
         await page.AddInitScriptAsync(scriptPath: RepositoryFile.Path("tests", "BloomCoin.Node.Tests", "Web", "scriptedFeed.js"));

@@ -180,7 +180,6 @@ public sealed class SpoiledPagesTests(ShopNode shop) : IDisposable
     private async Task<Device> Open(PrivateKey key)
     {
         var browser = await shop.OpenPhone(key, "/icon.svg");
-        await browser.Page.EmulateMediaAsync(new() { ReducedMotion = ReducedMotion.Reduce });
         await browser.Page.AddInitScriptAsync(scriptPath: RepositoryFile.Path("tests", "BloomCoin.Node.Tests", "Web", "skippingClock.js"));
         return new Device(browser, await ReverseProxy.Start(Browser.At(shop.Node)));
     }
