@@ -38,7 +38,7 @@ internal sealed class GatewayService(
     public Task OnTip(TipNews news)
     {
         blocks.OnTip(news);
-        transactions.Announcer.OnTip(news);
+        transactions.OnTip(news);
         return Task.CompletedTask;
     }
 

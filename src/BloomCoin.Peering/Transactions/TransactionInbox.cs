@@ -28,9 +28,13 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
     private readonly Lock _lock = new();
     private readonly ArrivalQueue _chosen = new(Bounds.InboxOfOthers);
     private readonly ArrivalQueue _requested = new(Bounds.InboxOfStrangers), _unasked = new(Bounds.InboxOfStrangers);
-    private readonly Signal _arrived = new(), _full = new();
+    private readonly Signal _arrived = new(), _urgent = new();
     private readonly OncePerMinute _logDropped = new(context.Time);
     private int _turn;
+
+    /// <summary>The height of the tip, and since when it has that height; null before the first news of it.</summary>
+    private (int Height, long Since)? _tip;
+
     private long _dropped, _logged;
 
     /// <summary>The pending transactions and their size.</summary>
@@ -70,11 +74,17 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
                 return false;
             }
 
-            if (HasEnough) _full.Set();
+            if (HasEnough || (context.HasFastBlocks && !peer.IsBetweenSealers)) _urgent.Set();
         }
 
         _arrived.Set();
         return true;
+    }
+
+    public void OnTip(int height)
+    {
+        using var locked = _lock.EnterScope();
+        if (_tip?.Height != height) _tip = (height, context.Time.GetTimestamp());
     }
 
     public async Task Run(CancellationToken stopping)
@@ -84,9 +94,8 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         {
             await _arrived.Wait(stopping);
             if (Waiting.Count == 0) continue;   // they were part of the last batch
-
-            // With fast blocks, a batch is what has arrived while the mempool judged the last one.
-            if (!context.HasFastBlocks && interval.Begin() is { Ticks: > 0 } wait) await _full.Wait(wait, context.Time, stopping);
+            var wait = context.Network.MinBlockTime is { } spacing ? UntilBlockCanBeDue(spacing) : interval.Begin();
+            if (wait > TimeSpan.Zero) await _urgent.Wait(wait, context.Time, stopping);
             while (await SubmitNext())
             {
             }
@@ -139,6 +148,15 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         return senders;
     }
 
+    /// <remarks>
+    /// No block is due in the first half of the spacing (spec/fast-blocks 2). Payments from sealers lose no time if they wait for its end,
+    /// and the votes get the processor. At all other times, a batch is what has arrived while the mempool judged the last one.
+    /// </remarks>
+    private TimeSpan UntilBlockCanBeDue(TimeSpan spacing)
+    {
+        lock (_lock) return _tip is { } tip ? (spacing / 2) - context.Time.GetElapsedTime(tip.Since) : TimeSpan.Zero;
+    }
+
     private List<Arrival> TakeBatch()
     {
         using var locked = _lock.EnterScope();
@@ -147,7 +165,7 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         do _turn = (_turn + 1) % queues.Length;
         while (queues[_turn].Count == 0);
         var batch = queues[_turn].DequeueBatch(MaxBatch, MaxBatchBytes);
-        if (!HasEnough) _full.Reset();
+        if (!HasEnough) _urgent.Reset();
         return batch;
     }
 

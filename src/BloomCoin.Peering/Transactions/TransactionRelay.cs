@@ -55,6 +55,12 @@ public sealed class TransactionRelay
 
     public void OnEnded(TransactionPeer peer) => Announcer.Spread.End(peer);
 
+    public void OnTip(TipNews news)
+    {
+        Inbox.OnTip(_context.Tip.Height);
+        Announcer.OnTip(news);
+    }
+
     /// <summary>Announces transactions to the peers.</summary>
     public void OnNews(TransactionNews news)
     {

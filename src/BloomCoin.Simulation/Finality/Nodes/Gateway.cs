@@ -133,7 +133,7 @@ internal sealed class Gateway : IRelayHost, IBlockHost, ITransactionHost
     public void OnTip(TipNews news)
     {
         Blocks.OnTip(news);
-        Payments.Announcer.OnTip(news);
+        Payments.OnTip(news);
     }
 
     public HeaderRange ReadHeaders(int start, int count) =>
