@@ -21,7 +21,7 @@ jobs:
       matrix:
         part: [core, nodes, shipping]
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
         with:

@@ -13,6 +13,9 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
 
     private const int Runs = 3, Rate = 100, Burst = 20_000, BurstBlockMs = 2_000;
 
+    /// <summary>The node optimises a method after 500 calls, and many methods are called once for each block.</summary>
+    private const int WarmUpBlocks = 800;
+
     private static readonly uint BlockMs = uint.TryParse(Environment.GetEnvironmentVariable("BLOOM_BENCH_BLOCK_MS"), out var ms) ? ms : 200;
 
     private readonly Random _random = new(1);
@@ -69,12 +72,13 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
             Console.WriteLine($"| {title} | {name} | {string.Join(" | ", figures.Select(one => one < 10 ? $"{one:0.00}" : $"{one:0}"))} |");
     }
 
-    /// <summary>The load rises for a minute, while .NET compiles the hot methods of both systems.</summary>
+    /// <summary>The load rises while .NET compiles the hot methods of both systems.</summary>
     private async Task<double[]> MeasureSteady()
     {
-        var seconds = PaymentLoad.SecondsOr(30);
-        foreach (var rate in new[] { Rate / 5, Rate / 2, Rate }) await Pay(Math.Min(20, seconds) * rate, together: 1, rate);
-        return await Pay(seconds * Rate, together: 1, Rate);
+        int[] rates = [Rate / 10, Rate / 5, Rate / 2, Rate];
+        var seconds = (int)(WarmUpBlocks * BlockMs / 1000 / rates.Length);
+        foreach (var rate in rates) await Pay(seconds * rate, together: 1, rate);
+        return await Pay(PaymentLoad.SecondsOr(30) * Rate, together: 1, Rate);
     }
 
     private async Task<double[]> MeasureBurst()

@@ -109,7 +109,7 @@ public abstract class PostgreSqlEditedBackupRules(PostgreSqlServer server, Compa
     }
 }
 
-[Trait("Needs", "PostgreSQL")]
+[Trait("Needs", "PostgreSQL"), Trait("Part", "Shipping")]   // only databases of early releases have this layout
 public sealed class PlainEditedBackupTests(PostgreSqlServer server) : PostgreSqlEditedBackupRules(server, Compaction.Never, "coin");
 
 [Trait("Needs", "PostgreSQL")]
