@@ -16,6 +16,9 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     /// <summary>The node optimises a method after 500 calls, and many methods are called once for each block.</summary>
     private const int WarmUpBlocks = 800;
 
+    /// <summary>With short blocks on slow cores, Neo's validators sometimes stall. Such a run is printed, and begins again.</summary>
+    private const int NeoAttempts = 3;
+
     private static readonly uint BlockMs = uint.TryParse(Environment.GetEnvironmentVariable("BLOOM_BENCH_BLOCK_MS"), out var ms) ? ms : 200;
 
     private readonly Random _random = new(1);
@@ -45,16 +48,20 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
 
     private static async Task Compare(string title, string folder, uint blockMs, int coins, Func<NeoBenchmark, Task<double[]>> measure)
     {
-        if (await Measure(NeoContestant.Start(folder, blockMs)) is not { } theirs) return;
-        if (await Measure(BloomContestant.Start(blockMs, coins)) is not { } ours) return;
-        Print("relative to Neo", ours.Zip(theirs, (one, other) => one / other));
+        double[]? theirs = null;
+        for (var attempt = 0; attempt < NeoAttempts && theirs is null; attempt++)
+            theirs = await Measure("Neo", NeoContestant.Start(folder, blockMs));
+        if (theirs is not null && await Measure("BloomCoin", BloomContestant.Start(blockMs, coins)) is { } ours)
+            Print("relative to Neo", ours.Zip(theirs, (one, other) => one / other));
+        else
+            Environment.ExitCode = 1;
 
-        async Task<double[]?> Measure(Task<IContestant> starting)
+        async Task<double[]?> Measure(string name, Task<IContestant> starting)
         {
-            await using var system = await starting;
-            var run = new NeoBenchmark(system, await system.ReadBalances(0));
             try
             {
+                await using var system = await starting;
+                var run = new NeoBenchmark(system, await system.ReadBalances(0));
                 var figures = await measure(run);
                 await run.CheckBalances();
                 Print(system.Name, figures);
@@ -62,8 +69,7 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
             }
             catch (TimeoutException stall)
             {
-                Console.WriteLine($"| {title} | {system.Name} | {stall.Message}. On slow cores, raise BLOOM_BENCH_BLOCK_MS |");
-                Environment.ExitCode = 1;
+                Console.WriteLine($"| {title} | {name} | {stall.Message}. On slow cores, raise BLOOM_BENCH_BLOCK_MS |");
                 return null;
             }
         }

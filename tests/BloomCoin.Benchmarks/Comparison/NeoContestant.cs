@@ -104,7 +104,7 @@ internal sealed class NeoContestant : IContestant
         var treasury = new Account(Contract.CreateMultiSigContract(quorum.Length, [.. keys.Select(key => key.PublicKey)]), quorum);
         var funding = Accounts.Chunk(AccountsPerScript)
             .Select(some => Sign(treasury, [.. some.SelectMany(payee => Transfer(treasury, payee, 1000 * Gas))]));
-        await new NeoLoad(_validators, [.. funding], together: 1).Run(connections: 1);
+        await new NeoLoad(_validators, [.. funding], together: 1) { StallTimeout = TimeSpan.FromMinutes(1) }.Run(connections: 1);
 
         var sample = Sign(new Order(Payer: 0, Payee: 1, NeoBenchmark.MaxAmount));
         _fees.System = ReadNumber((await _validators[0].Invoke(sample.Script.ToArray(), sample.Sender))["gasconsumed"]);
