@@ -25,7 +25,7 @@ internal static class Bloom
         return WithoutLag(await bloom.ExitAndLines());
     }
 
-    /// <summary>Removes the warnings about a node that is starting, syncing, cut off or busy, so that a test can parse the output.</summary>
+    /// <summary>Removes the warnings about a starting, syncing, busy or cut-off node, so that a test can parse the output.</summary>
     public static (int Code, string Line) WithoutLag((int Code, string Line) result) =>
         (result.Code, string.Join('\n', result.Line.Split('\n').Where(line => !PassingWarnings.Any(line.Contains))));
 
