@@ -14,9 +14,9 @@ public sealed class ClosedNodeTests
 {
     private const string Reader = "the secret of the auditor";
 
-    private static readonly string[] Tokens =
+    private static readonly string[] HttpSettings =
         [$"--Bloom:Http:Token={NodeProcess.Token}", $"--Bloom:Http:Tokens:auditor:Token={Reader}",
-            "--Bloom:Http:Tokens:auditor:Rights=read"];
+            "--Bloom:Http:Tokens:auditor:Rights=read", HostedNode.WithDashboard];
 
     private static readonly HttpClient Http = new();
 
@@ -29,7 +29,7 @@ public sealed class ClosedNodeTests
         using var network = new OwnNetwork(sealers: 1);
         using var store = NodeStore.Sqlite();
         var settings = network.Sealer(0, store);
-        await using var node = await HostedNode.Start(settings with { More = [.. settings.More, .. Tokens] });
+        await using var node = await HostedNode.Start(settings with { More = [.. settings.More, .. HttpSettings] });
         using var stream = await Send(node, "GET /api/v1/events");
         var reading =
             (await stream.EnsureSuccessStatusCode().Content.ReadAsStreamAsync(Cancellation)).CopyToAsync(Stream.Null, Cancellation);
@@ -63,7 +63,7 @@ public sealed class ClosedNodeTests
         using var store = NodeStore.Sqlite();
         await File.WriteAllTextAsync(network.Network, (network.Definition with { Members = [] }).ToJson(), Cancellation);
         await using var node =
-            await HostedNode.Start(new NodeSettings(store, network.Network) { More = [.. Tokens, "--Bloom:Http:Public=true"] });
+            await HostedNode.Start(new NodeSettings(store, network.Network) { More = [.. HttpSettings, "--Bloom:Http:Public=true"] });
         Assert.Equal(HttpStatusCode.OK, (await Send(node, "GET /api/v1/tip")).StatusCode);
         Assert.Equal(HttpStatusCode.BadRequest, (await Send(node, "POST /api/v1/transactions")).StatusCode);   // it has no body
         Assert.Equal(HttpStatusCode.Forbidden, (await Send(node, "POST /api/v1/transactions/batch")).StatusCode);
