@@ -150,7 +150,7 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
 
     /// <remarks>
     /// No block is due in the first half of the spacing (spec/fast-blocks 2). Payments from sealers lose no time if they wait for its end,
-    /// and the votes get the processor. At all other times, a batch is what has arrived while the mempool judged the last one.
+    /// and the votes get the processor. Later, a batch has the payments that arrived while the mempool judged the previous batch.
     /// </remarks>
     private TimeSpan UntilBlockCanBeDue(TimeSpan spacing)
     {

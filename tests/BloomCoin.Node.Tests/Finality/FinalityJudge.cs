@@ -7,7 +7,7 @@ using BloomCoin.Node.Tests.Processes;
 
 namespace BloomCoin.Node.Tests.Finality;
 
-/// <summary>Asks all nodes twice a second what is final, as shops would, and records every word that turns out to be false.</summary>
+/// <summary>Asks all nodes twice a second what is final, as shops would, and records every false answer.</summary>
 internal sealed class FinalityJudge : IAsyncDisposable
 {
     private static readonly HttpClient Http = new() { Timeout = TimeSpan.FromSeconds(10) };
