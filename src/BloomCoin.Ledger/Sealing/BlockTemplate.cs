@@ -41,6 +41,8 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
 
     public bool HasFastBlocks => _network.MinBlockTimeMs is not null;
 
+    public bool FollowsOtherSealer => Parent.Sealers is [.., var last] && last != Key.Address;
+
     /// <inheritdoc cref="SealPlanner.KeepsPhases"/>
     public bool KeepsPhases => SealPlanner.KeepsPhases(_network, Parent);
 

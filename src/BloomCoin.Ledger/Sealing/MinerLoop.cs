@@ -46,6 +46,9 @@ internal sealed class MinerLoop(
     /// <summary>Whether the chain has judged the current block.</summary>
     private bool _isSealed;
 
+    /// <summary>The time in which the last block was filled, sealed and stored.</summary>
+    private TimeSpan _sealing;
+
     private long _blocks;
 
     /// <summary>
@@ -130,7 +133,7 @@ internal sealed class MinerLoop(
         else
         {
             _search.Begin(next, FirstAttempt, followsOwnBlock: _isSealed);
-            _timer = new SealTimer(work, time);
+            _timer = new SealTimer(work, next.FollowsOtherSealer ? _sealing : TimeSpan.Zero, time);
         }
 
         (_selected, _isSealed) = (default, false);
@@ -165,6 +168,7 @@ internal sealed class MinerLoop(
         var plan = Plan(run, work.End, _selected);
         if (plan.WaitsFor is not null) return plan.IsReady ? TimeSpan.Zero : SelectAgainAfter;
         await Append(run, payments, work.End);
+        _sealing = time.GetElapsedTime(asked);
         return TimeSpan.Zero;
     }
 

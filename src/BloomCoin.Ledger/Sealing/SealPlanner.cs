@@ -24,6 +24,9 @@ internal static class SealPlanner
     /// <summary>The difficulty at which the coupling is too weak for any synchronisation. Only false phases raise it so far.</summary>
     private const double HopelessDifficulty = 12;
 
+    /// <summary>The share of the spacing by which a sealer may begin early. One slow block says little about the next one.</summary>
+    private const double MaxHeadStart = 0.1;
+
     /// <summary>Returns whether to seal now, or what the block waits for and how long.</summary>
     /// <param name="rules">The rules of the network.</param>
     /// <param name="end">The end of the chain, with what finality says about the next block.</param>
@@ -64,16 +67,16 @@ internal static class SealPlanner
         end.Round > end.Tip.Height + 1 ? TimeSpan.Zero : BlockDemand.GetPause(network, end) - times.SinceVotes;
 
     /// <remarks>
-    /// Without fast blocks, the blooms set the pace. The time in which the tip was stored counts for at most half of the spacing, so that
-    /// an overloaded node still gets to its payments.
+    /// Without fast blocks, the blooms set the pace. With them, the spacing includes the storing of the tip and the sealing of the block.
+    /// These count for at most half of it, so that an overloaded node still gets to its payments.
     /// </remarks>
     private static TimeSpan UntilSpaced(NetworkDefinition network, ChainEnd end, Demand demand, SealTimes times)
     {
         if (network.MinBlockTimeMs is null) return TimeSpan.Zero;
-        var spacing = BlockDemand.IsFast(network, end, demand.HasPayments)
-            ? network.BusyBlockTime * Math.Max(0.5, 1 - (times.Storing / network.BusyBlockTime))
-            : TimeSpan.FromSeconds(network.BlockTime);
-        return spacing - times.SinceTip;
+        if (!BlockDemand.IsFast(network, end, demand.HasPayments)) return TimeSpan.FromSeconds(network.BlockTime) - times.SinceTip;
+        var spacing = network.BusyBlockTime;
+        var work = (times.Storing / spacing) + Math.Min(times.Sealing / spacing, MaxHeadStart);
+        return (spacing * Math.Max(0.5, 1 - work)) - times.SinceTip;
     }
 
     /// <remarks>
@@ -128,7 +131,8 @@ internal readonly record struct Demand(bool HasPayments, int Bytes = 0, TimeSpan
 
 /// <summary>How long a sealer has waited at one height, by a clock that never jumps.</summary>
 /// <param name="Storing">The time in which the tip was judged and stored.</param>
+/// <param name="Sealing">The time that its own last block took; zero if that block is the tip, whose storing already counts.</param>
 /// <param name="SinceTip">The time since the tip has its height.</param>
 /// <param name="SinceVotes">The time since the votes have last reached a new height, up to that of the tip.</param>
 /// <param name="SinceReady">The time for which the plan has been <see cref="SealPlan.IsReady"/>.</param>
-internal readonly record struct SealTimes(TimeSpan Storing, TimeSpan SinceTip, TimeSpan SinceVotes, TimeSpan SinceReady);
+internal readonly record struct SealTimes(TimeSpan Storing, TimeSpan Sealing, TimeSpan SinceTip, TimeSpan SinceVotes, TimeSpan SinceReady);

@@ -21,7 +21,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
 
     /// <summary>The names of the networks to measure; null for all. Starting all of them would take a smoke run minutes.</summary>
     private static readonly string? Networks =
-        Environment.GetEnvironmentVariable("BLOOM_BENCH_NETWORKS") ?? (Sizes.IsSmoke ? "fast" : null);
+        Environment.GetEnvironmentVariable("BLOOM_BENCH_NETWORKS") ?? (Sizes.IsSmoke ? "fast,timeline" : null);
 
     private static readonly int Seconds = PaymentLoad.SecondsOr(300);
 
@@ -31,6 +31,9 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     private static readonly Load WarmUp = Steady with { Title = "warm-up", Count = 500 * Math.Min(Seconds, 30) };
     private static readonly Load Sparse = new("one after a pause", Sizes.Runs(7), Together: 1, PerSecond: 1 / Pause);
 
+    /// <summary>About 800 blocks. The node optimises a method after 500 calls, and many methods are called once for each block.</summary>
+    private static readonly Load LongWarmUp = new(WarmUp.Title, 40 * 170, Together: 1, PerSecond: 40);
+
     public static async Task Run()
     {
         Console.WriteLine("| network | load | final/s | acknowledged, ms: p50 | final, ms: p50 | p99 | blocks | orphaned "
@@ -39,6 +42,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         Environment.SetEnvironmentVariable(BusyBenchmark.HeapLimit, BusyBenchmark.ContainerHeap);
         await Measure("baseline", Fast with { MinBlockTimeMs = null }, run => run.MeasureLoads(Light, Full));
         await Measure("fast", Fast, run => run.MeasureLoads(Light, Steady, Full));
+        await Measure("timeline", Fast, run => run.MeasureTimeline());
         await Measure("short", Fast with { MinBlockTimeMs = 100 }, run => run.MeasureRows(WarmUp, Light, Steady));
         await Measure("cost", Fast, run => run.MeasureCosts());
         await Measure("dead", Tolerant, run => run.MeasureDead());
@@ -104,13 +108,20 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         await MeasureRows(Steady);
     }
 
-    /// <summary>Compares a shop's own node with a sealer of the same network. The lowest rate leaves two cores some room.</summary>
+    private async Task MeasureTimeline()
+    {
+        network.Entries = network.Nodes;
+        await MeasureRow(LongWarmUp);
+        await Timeline.Measure(network, [.. network.Payers.Pay(Sizes.Payments(100 * 30))], Connections, perSecond: 100);
+    }
+
+    /// <summary>Compares a shop's own node with a sealer of the same network, in turns. The highest rate fills two cores.</summary>
     private async Task MeasureKeyless()
     {
         var (sealer, shop) = (network.Entries[0], await network.AddReader());
         network.Entries = [shop, sealer];
-        await MeasureRows(Light with { Title = WarmUp.Title, Count = 100 * 60 });
-        foreach (var load in new[] { Light, new("20 a second", 20 * Seconds, Together: 1, PerSecond: 20), Steady })
+        await MeasureRow(LongWarmUp);
+        foreach (var load in new[] { Light, Light, Light, Steady })
         {
             foreach (var (entry, place) in new[] { (sealer, "a sealer"), (shop, "the shop's node") })
             {

@@ -77,21 +77,29 @@ internal abstract class LoadDriver(Hash256[] ids, byte[][] bodies, int together)
         }
     }
 
-    /// <summary>Returns the times from when each payment was due until it was final. Fails unless the blocks have each once.</summary>
+    /// <summary>Returns the times from when each payment was due until it was final.</summary>
     public async Task<Latencies> ReadFinal()
     {
-        var due = ids.Index().ToDictionary(one => one.Item, one => _due[one.Index / together]);
         var times = new Latencies(ids.Length);
+        foreach (var payment in await ReadPaid()) times.Add(payment.Due, payment.Step.Time);
+        return times;
+    }
+
+    /// <summary>Returns all payments with their blocks. Fails unless the blocks have each once.</summary>
+    public async Task<List<FinalPayment>> ReadPaid()
+    {
+        var due = ids.Index().ToDictionary(one => one.Item, one => _due[one.Index / together]);
+        var paid = new List<FinalPayment>(ids.Length);
         foreach (var step in _steps.Skip(1))
         {
             foreach (var id in await ReadPayments(step.Height))
             {
                 if (!due.Remove(id, out var since)) throw new InvalidDataException($"{id} in block {step.Height} is repeated or unknown");
-                times.Add(since, step.Time);
+                paid.Add(new FinalPayment(id, since, step));
             }
         }
 
-        return due.Count == 0 ? times : throw new InvalidDataException($"{due.Count} payments are in no block");
+        return due.Count == 0 ? paid : throw new InvalidDataException($"{due.Count} payments are in no block");
     }
 
     /// <summary>
@@ -151,6 +159,9 @@ internal abstract class LoadDriver(Hash256[] ids, byte[][] bodies, int together)
         }
     }
 }
+
+/// <summary>A payment, the timestamp at which its request was due, and its block.</summary>
+internal readonly record struct FinalPayment(Hash256 Id, long Due, FinalStep Step);
 
 /// <summary>The moment at which a block was final on all nodes.</summary>
 /// <param name="Time">The timestamp.</param>

@@ -37,6 +37,9 @@ public sealed class SealPlannerTests
         ["a fast block"] = (Fast with { SinceTip = 0.05 }, SealWait.Spacing, 0.15),
         ["its parent took 60 ms to store"] = (Fast with { Storing = 0.06 }, SealWait.Spacing, 0.14),
         ["its parent took a second"] = (Fast with { Storing = 1 }, SealWait.Spacing, 0.1),
+        ["its own last block took 15 ms"] = (Fast with { Storing = 0.06, Sealing = 0.015 }, SealWait.Spacing, 0.125),
+        ["its own last block took a second"] = (Fast with { Sealing = 1 }, SealWait.Spacing, 0.18),
+        ["both blocks took a second"] = (Fast with { Storing = 1, Sealing = 1 }, SealWait.Spacing, 0.1),
         ["an empty fast block"] = (Fast with { Demand = default, TipAge = 60 }, SealWait.Spacing, 5),
         ["no bloom"] = (Searching, SealWait.Bloom, null),
         ["one sealer comes first"] = (Second with { SinceReady = 0.25 }, SealWait.OlderSealer, 0.75),
@@ -106,6 +109,8 @@ public sealed class SealPlannerTests
 
         public double Storing { get; init; }
 
+        public double Sealing { get; init; }
+
         public double SinceTip { get; init; } = 10;
 
         public double SinceVotes { get; init; }
@@ -114,7 +119,7 @@ public sealed class SealPlannerTests
 
         public SealPlan Plan() => SealPlanner.Plan(
             new SealedRules(Network, default), End, Turn is { } turn ? Time(turn) : null, Demand,
-            new(Time(Storing), Time(SinceTip), Time(SinceVotes), Time(SinceReady)), HasBloom,
+            new(Time(Storing), Time(Sealing), Time(SinceTip), Time(SinceVotes), Time(SinceReady)), HasBloom,
             DateTimeOffset.FromUnixTimeSeconds(TipDate).AddSeconds(TipAge));
 
         private static TimeSpan Time(double seconds) => TimeSpan.FromSeconds(seconds);
