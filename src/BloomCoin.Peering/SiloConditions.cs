@@ -140,7 +140,7 @@ public enum ConditionKind
     /// Run <c>systemctl disable --now bloomcoin</c> at one of the two nodes, or <see href="docs/own-network.md#change-the-network">remove
     /// the key</see> if it is misused. The condition stays for a day after the last evidence, or for an hour on a network without votes.
     /// </remarks>
-    // Tests: SealerFaultTests, ForgettingTests.
+    // Tests: ChainWatchTests, ForgettingTests.
     SealerKeyTwice = 14,
 
     /// <summary>Other nodes use sealers or a quorum that this node's definition lacks.</summary>

@@ -2,7 +2,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Orleans.Configuration;
 using Orleans.Serialization;
 using Orleans.Serialization.Configuration;
-using Orleans.Serialization.TypeSystem;
 using Orleans.TestingHost;
 
 namespace BloomCoin.Testing;
@@ -10,10 +9,6 @@ namespace BloomCoin.Testing;
 /// <summary>Starts silos inside the test process, which talk to each other in memory.</summary>
 internal static class TestSilos
 {
-    // The names of types are the same for all silos and clients of a process. Collecting them would be a quarter of each start.
-    private static readonly CachedTypeResolver Resolver = new();
-    private static TypeConverter? _converter;
-
     /// <param name="count">The number of silos.</param>
     /// <param name="configure">Runs once for each silo.</param>
     /// <param name="hasClient">False saves a quarter of the start. Calls must then come from a silo, and are not serialized.</param>
@@ -29,8 +24,7 @@ internal static class TestSilos
         var builder = new InProcessTestClusterBuilder((short)count) { Options = { ConfigureFileLogging = false, InitializeClientOnDeploy = hasClient } };
         builder.ConfigureHost(host => host.Services
             .AddSerializer()
-            .AddSingleton<TypeResolver>(Resolver)
-            .AddSingleton(services => _converter ??= ActivatorUtilities.CreateInstance<TypeConverter>(services))
+            .ShareTypeNames()
             .Configure<TypeManifestOptions>(options => options.EnableConfigurationAnalysis = checksSerializers));
         builder.ConfigureSilo((_, silo) =>
         {

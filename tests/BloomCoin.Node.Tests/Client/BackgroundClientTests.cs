@@ -42,7 +42,7 @@ public sealed class BackgroundClientTests : IDisposable
         var tip = (await client.Chain.GetTip()).Height;
         var later = client.FollowFinalBlocks(blocks[^1].Hash).Take(tip).ToListAsync(limit.Token).AsTask();
         await node.Kill();
-        await using var restarted = await NodeProcess.Start(_network.Sealer(0, _store), ports);
+        await using var restarted = await HostedNode.Start(_network.Sealer(0, _store), ports);
 
         blocks.AddRange(await later);
         Assert.Equal(Enumerable.Range(0, tip + 3), blocks.Select(block => block.Height));

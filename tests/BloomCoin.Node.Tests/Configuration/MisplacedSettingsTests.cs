@@ -103,8 +103,9 @@ public sealed class MisplacedSettingsTests(PostgreSqlServer server)
         Assert.Equal([Line], (await Assert.ThrowsAsync<StartupException>(() => HostedNode.Start(settings))).Lines);
 
         Assert.Equal(0, await MaintenanceCommands.Run(["--migrate", .. new NodeSettings(store).Arguments]));
-        await using var node = await NodeProcess.Start(settings);
-        Assert.Contains("[1016]", await node.Process.Line(Line), StringComparison.Ordinal);
+        using var log = new NodeLines();
+        await using var node = await HostedNode.Start(settings with { Services = log.AddTo });
+        await log.Await($"[1016] {Line}");
         await Eventually.True("the status has the line", async () =>
             await FinalityJudge.Ask(node, "status", ApiJson.Default.StatusFacts) is { Health: { Status: "Degraded" } health }
             && health.Reasons.Contains(Line));

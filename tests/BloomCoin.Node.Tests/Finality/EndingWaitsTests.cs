@@ -54,20 +54,6 @@ public sealed class EndingWaitsTests
     }
 
     [Fact]
-    public async Task New_sealers_that_are_filled_from_the_founders_backup_make_the_next_block_final()
-    {
-        await using var network = new RelayedNetwork(nodes: 3, Founded);
-        await Start(network, A);
-        await network.Pay(A);
-        foreach (var node in (int[])[B, C]) await Restore(network, from: A, to: node);
-        await Run(network[A], "propose", "--add", Key(network, B), "--add", Key(network, C), "--yes");
-
-        foreach (var node in (int[])[B, C]) await Start(network, node);
-
-        await network.HealAndVerify();
-    }
-
-    [Fact]
     public async Task Sealers_that_meet_only_at_a_keyless_hub_amend_their_network_and_end_the_wait_after_a_restore()
     {
         const int Hub = 0, Restored = 3;

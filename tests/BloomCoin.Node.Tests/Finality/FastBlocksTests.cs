@@ -7,7 +7,7 @@ namespace BloomCoin.Node.Tests.Finality;
 [UnsupportedOSPlatform("windows"), Trait("Needs", "Time")]   // a key file is protected by its mode
 public sealed class FastBlocksTests : IAsyncDisposable
 {
-    private const int Paused = 2, Newcomer = 3;
+    private const int Hosted = 1, Paused = 2, Newcomer = 3;
 
     private readonly RelayedNetwork _network =
         new(nodes: 4, all => all with { Sealers = [.. all.Sealers.Take(3)], Quorum = 2, MinBlockTimeMs = 100 });
@@ -40,9 +40,9 @@ public sealed class FastBlocksTests : IAsyncDisposable
             await FinalityJudge.Ask(_network[0], $"transactions/{payment.Id}?wait=8", Api.ApiJson.Default.FoundTransactionFacts)
                 is { Block.Confirmations.Final: true });
 
-        foreach (var node in _network.All)
+        foreach (var node in _network.All) await _network.Judge.Verify(_network[node]);
+        foreach (var node in _network.All.Except([Hosted]))   // metrics belong to a process
         {
-            await _network.Judge.Verify(_network[node]);
             var metrics = new Samples(await ProcessOf(node).Metrics());
             Assert.Equal((0, 0), (metrics.Sum("bloom_gateway_violations"), metrics.Sum("bloom_gateway_dropped_messages")));
             Assert.DoesNotContain(ProcessOf(node).Process.Output, line => line.Contains("[2041]", StringComparison.Ordinal));
@@ -54,6 +54,9 @@ public sealed class FastBlocksTests : IAsyncDisposable
 
     private NodeProcess ProcessOf(int node) => (NodeProcess)_network[node];
 
-    private async Task Start(int node, NodeSettings settings) =>
-        _network[node] = await NodeProcess.Start(settings with { Trust = "Trusted=" });
+    private async Task Start(int node, NodeSettings settings)
+    {
+        var untrusting = settings with { Trust = "Trusted=" };
+        _network[node] = node == Hosted ? await HostedNode.Start(untrusting) : await NodeProcess.Start(untrusting);
+    }
 }

@@ -13,14 +13,13 @@ public enum Misbehaviour
 {
     None = 0,
     FalsePhases = 1,
-    Twins = 2,
-    Rivals = 4,
+    Rivals = 2,
 
     /// <summary>Four further, idle connections to each node, with other nonces and a clock that is a minute behind.</summary>
-    FalseClocks = 8,
+    FalseClocks = 4,
 
-    /// <summary>As <see cref="Twins"/>, but 50 a second over four connections, which only the rates of fast blocks allow.</summary>
-    TwinFlood = 16,
+    /// <summary>Twins with ever lower hashes, 50 a second over four connections, which only the rates of fast blocks allow.</summary>
+    TwinFlood = 8,
 }
 
 /// <summary>
@@ -43,16 +42,9 @@ internal sealed class FaultySealer : IAsyncDisposable
     private readonly ChainEnd?[] _ends = new ChainEnd?[Honest.Length];
     private Task _running = Task.CompletedTask;
     private Queue<Block> _twins = [];
-    private volatile Hash256[] _flood = [], _longestFlood = [];
 
     private FaultySealer(RelayedNetwork network, Misbehaviour what) =>
         (_network, _parameters, _what) = (network, ChainParameters.Sealed(network.Files.Definition), what);
-
-    /// <summary>The number of heights at which it has given different blocks to the nodes.</summary>
-    public int Splits { get; private set; }
-
-    /// <summary>The most twins that it has sent to all nodes for one height.</summary>
-    public Hash256[] LongestFlood => _longestFlood;
 
     public bool IsConnected => !_running.IsCompleted && _connections.TrueForAll(connection => !connection.Reading.IsCompleted);
 
@@ -117,17 +109,14 @@ internal sealed class FaultySealer : IAsyncDisposable
                 common = highest.Tip.Height;
                 if (_what.HasFlag(Misbehaviour.FalsePhases))
                     await SendToAll(Wire.Phase((uint)common + 1, 1, new byte[PhaseContribution.PhasesLength]));
-                if ((_what & (Misbehaviour.Twins | Misbehaviour.TwinFlood)) != Misbehaviour.None && Forge(highest, 300) is [_, ..] twins)
+                if (_what.HasFlag(Misbehaviour.TwinFlood) && Forge(highest, 300) is [_, ..] twins)
                 {
                     await Split(node => twins[node]);
-                    (_twins, _flood) = (new(twins[3..]), []);
+                    _twins = new(twins[3..]);
                 }
             }
 
-            if (tick % (_what.HasFlag(Misbehaviour.TwinFlood) ? 2 : 75) != 0 || !_twins.TryDequeue(out var twin)) continue;
-            await SendToAll(Wire.Block(twin.Bytes.Span));
-            _flood = [.. _flood, twin.Hash];
-            if (_flood.Length > _longestFlood.Length) _longestFlood = _flood;
+            if (tick % 2 == 0 && _twins.TryDequeue(out var twin)) await SendToAll(Wire.Block(twin.Bytes.Span));
         }
     }
 
@@ -139,7 +128,6 @@ internal sealed class FaultySealer : IAsyncDisposable
 
     private async Task Split(Func<int, Block?> blockFor)
     {
-        Splits++;
         foreach (var node in Honest)
         {
             if (blockFor(node) is { } block) await Send(node, Wire.Block(block.Bytes.Span));

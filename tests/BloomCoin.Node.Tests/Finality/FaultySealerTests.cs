@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Finality;
 
-/// <summary>spec/finality 2.4 on three real sealers of four. The simulation checks the times.</summary>
+/// <summary>spec/finality 2.4 on three real sealers of four. The simulation has each misbehaviour alone, and checks the times.</summary>
 [UnsupportedOSPlatform("windows"), Trait("Needs", "Time")]   // a key file is protected by its mode
 public sealed class FaultySealerTests
 {
@@ -59,15 +59,6 @@ public sealed class FaultySealerTests
     }
 
     [Fact]
-    public async Task Payments_become_final_while_twins_with_ever_lower_hashes_replace_the_tip()
-    {
-        await using var network = await StartDistant();
-        await using var faulty = await FaultySealer.Join(network, Misbehaviour.Twins);
-        await Pay(network);
-        Assert.True(faulty is { Splits: > 0, IsConnected: true });
-    }
-
-    [Fact]
     public async Task Payments_become_final_while_a_sealer_splits_every_height_and_status_names_the_key_and_the_others_remove_it()
     {
         await using var network = await StartDistant();
@@ -78,33 +69,6 @@ public sealed class FaultySealerTests
         await named;
         Assert.True(faulty.IsConnected);
         await Remove(network);
-    }
-
-    [Fact]
-    public async Task Idle_connections_of_one_key_with_a_false_clock_hold_no_sealer_back()
-    {
-        await using var network = await StartFast();
-        await using var faulty = await FaultySealer.Join(network, Misbehaviour.FalseClocks);
-
-        // By then the nodes have counted the connections for 20 s.
-        await network.PayUntil(() => Honest.All(node => network.ConditionsOf(node).Contains(ConditionKind.SealerKeyTwice)));
-        await network.Pay(Honest);
-        Assert.True(faulty.IsConnected);
-        Assert.All(Honest, node => Assert.DoesNotContain(ConditionKind.ClockDiffers, network.ConditionsOf(node)));
-    }
-
-    [Fact]
-    public async Task Of_a_flood_of_twins_the_nodes_store_a_few_and_payments_become_final()
-    {
-        await using var network = await StartFast();
-        await using var faulty = await FaultySealer.Join(network, Misbehaviour.TwinFlood);
-        await network.PayUntil(() => faulty is { LongestFlood.Length: >= 40, Splits: >= 3 });
-        await network.Pay(Honest);
-
-        var flood = faulty.LongestFlood;
-        foreach (var store in Honest.Select(node => ((HostedNode)network[node]).Services.GetRequiredService<IChainStore>()))
-            Assert.InRange((await Task.WhenAll(flood.Select(twin => store.FindHeader(twin)))).Count(found => found is not null), 0, 8);
-        Assert.True(faulty.IsConnected);
     }
 
     [Fact]

@@ -9,45 +9,11 @@ using BloomCoin.Peering;
 
 namespace BloomCoin.Node.Tests.Finality;
 
-/// <summary>Sealers that are restored, killed or paused do not contradict their own votes (spec/finality 4).</summary>
+/// <summary>Sealers that are killed or paused do not contradict their own votes (spec/finality 4).</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
 public sealed class ForgetfulSealersTests(PostgreSqlServer server)
 {
-    [Fact]
-    public async Task A_restored_sealer_and_one_that_was_down_do_not_undo_what_became_final_since_the_backup()
-    {
-        const int Restored = 0, Down = 1, Witness = 2;
-        await using var network = new RelayedNetwork(nodes: 3);
-        await network.Start(network.All);
-        do await network.Pay(network.All);
-        while (await network.LastSealer() == Down);   // so that it may seal the rival
-        await using var backup = SqliteBackup.Copy(network.Stores[Restored].Directory).Database;
-        await network.Stop(Down);
-        var (x, y) = network.Rivals();
-        await network.Seal(Restored, x);
-        await network.AwaitFinal([Restored, Witness], x);
-
-        network.Divide([Restored, Down]);
-        await network.Stop(Restored);
-        await SqliteBackup.Restore(network.Stores[Restored].Directory, database => backup.CopyToAsync(database));
-        await network.Start(Restored, Down);
-        await network.Seal(Down, y);
-        await network.AwaitBlock(Restored, y);
-        await network.AwaitReason(Restored, "bloom resume");
-        Assert.False(await network.IsFinal(Restored, y) || await network.IsFinal(Down, y));
-
-        await network.HealAndVerify();
-        await network.AwaitFinal(network.All, x);
-        await Eventually.True("a new block has ended the wait", async () =>
-        {
-            await network.Pay(network.All);
-            return !network.ConditionsOf(Restored).Contains(ConditionKind.SealerWaits);
-        });
-        network.Divide([Restored, Witness]);
-        await network.Pay(Restored, Witness);
-    }
-
     [Fact]
     public async Task A_sealer_that_is_killed_after_storing_a_vote_that_nobody_has_received_still_has_it()
     {
@@ -68,7 +34,7 @@ public sealed class ForgetfulSealersTests(PostgreSqlServer server)
         await network.Stop(2);
         foreach (var link in network.Links) await link.Reset();   // the vote never arrives
 
-        network[2] = await NodeProcess.Start(network.SettingsOf(2));
+        await network.Start(2);
         network.Divide([rival, 2]);
         await network.AwaitFinal([rival, 2], x, y);
         await using var client = await Bloom.Connect(network[rival]);

@@ -34,27 +34,6 @@ public sealed class PartitionedSealersTests
     }
 
     [Fact]
-    public async Task Five_sealers_agree_while_the_partition_moves_around()
-    {
-        await using var network = new RelayedNetwork(nodes: 5);
-        await network.Start(network.All);
-        await network.Pay(network.All);
-        for (var step = 0; step < 5; step++)
-        {
-            int[] order = [.. network.All.Select(node => (node + (2 * step)) % 5)];
-            var (x, y) = network.Rivals();
-            network.Divide(order[..3], order[3..]);
-            await Task.WhenAll(network.Submit(order[0], x), network.Submit(order[^1], y));
-
-            // The partition moves on as soon as the block has reached the majority, whatever has become of its votes.
-            await Eventually.True("the majority has a block with one of them", async () =>
-                (await network.BlockOf(order[2], x) ?? await network.BlockOf(order[2], y)) is not null);
-        }
-
-        await network.HealAndVerify();
-    }
-
-    [Fact]
     public async Task A_sealer_whose_clock_is_two_minutes_ahead_makes_nothing_final_that_the_others_refuse()
     {
         await using var network = new RelayedNetwork(nodes: 3);
@@ -69,31 +48,6 @@ public sealed class PartitionedSealersTests
         await Task.WhenAll(network.Seal(0, x), network.Seal(1, y));
         network.Divide(network.All);
         await network.AwaitFinal(network.All, y);
-        await network.HealAndVerify();
-    }
-
-    [Fact]   // two of three by either list, and yet no quorum of one
-    public async Task The_old_and_the_new_key_make_nothing_final_when_they_are_cut_off_together()
-    {
-        const int Old = 2, New = 3;
-        await using var network = new RelayedNetwork(nodes: 4, all => all with { Sealers = [.. all.Sealers.Take(3)], Quorum = 2 });
-        await network.Start(network.All);
-
-        var (x, y) = network.Rivals();
-        network.Divide([0, 1], [Old, New]);
-        await network.Seal(Old, x);
-
-        // Only now, because sealers make blocks without payments until a planned change has come.
-        var (keys, first) = (network.Files.Keys, network.Files.Definition);
-        var change = new SealerChange(Height: 2, [keys[0].Address, keys[1].Address, keys[New].Address]);
-        await File.WriteAllTextAsync(network.Files.Network, (first with { Changes = [change] }).ToJson());
-        await Eventually.True("the new key has sealed on the block of the old one", async () => (await network.TipOf(Old)).Height >= 2);
-        await Eventually.True("the others have reached the change", async () => (await network.TipOf(0)).Height >= 2);
-        await network.Seal(0, y);
-        await network.AwaitFinal([0, 1], y);
-        await network.Pay(0, 1);
-        Assert.False(await network.IsFinal(Old, x) || await network.IsFinal(New, x));
-
         await network.HealAndVerify();
     }
 

@@ -37,13 +37,14 @@ public sealed class ChangedDefinitionTests
     {
         using OwnNetwork network = new(sealers: 1), others = new(sealers: 1);
         using var store = NodeStore.Sqlite();
-        await using var node = await NodeProcess.Start(network.Sealer(0, store));
+        using var log = new NodeLines();
+        await using var node = await HostedNode.Start(network.Sealer(0, store) with { Services = log.AddTo });
         await using var client = await Bloom.Connect(node);
         await Extend(client.Node, 2);
 
         await Write(network, others.Definition);
-        await node.Process.Line("has changed but is not used: it defines another network");
-        await node.Process.Line("could not start with");   // a condition, because the next start would fail
+        await log.Await("has changed but is not used: it defines another network");
+        await log.Await("could not start with");   // a condition, because the next start would fail
         await Extend(client.Node, 1);
 
         await GetBanned(network.Definition, others.Keys[0], node);
@@ -51,8 +52,8 @@ public sealed class ChangedDefinitionTests
 
         SealerChange late = new(1 + 1, [others.Keys[0].Address]) { Reward = 0 }, fixedUp = new(1_000_000, late.Sealers);
         await Write(network, network.Definition with { Changes = [late] });
-        await node.Process.Line("lowers the reward from block 2 on");
-        await node.Process.Line($"came too late for block 2, whose sealer {network.Keys[0].Address} it does not allow");
+        await log.Await("lowers the reward from block 2 on");
+        await log.Await($"came too late for block 2, whose sealer {network.Keys[0].Address} it does not allow");
         await Write(network, network.Definition with { Changes = [fixedUp] });
         await Extend(client.Node, 2);
         await Eventually.True("the stranger is no longer banned", async () => (await client.Node.Reputation.GetBans(0, 10)).Length == 0);
@@ -99,7 +100,7 @@ public sealed class ChangedDefinitionTests
     }
 
     /// <summary>Serves a chain of a sealer that the node does not know, from an address that it does not trust, until the address is banned.</summary>
-    private static async Task GetBanned(NetworkDefinition definition, PrivateKey sealer, NodeProcess node)
+    private static async Task GetBanned(NetworkDefinition definition, PrivateKey sealer, TestNode node)
     {
         var network = ChainParameters.Sealed(definition);
         var end = new SealedBlocks.ChainEnd(network.GenesisHash, 0, network.Genesis.Header.Timestamp, network.Genesis.Header.Difficulty);

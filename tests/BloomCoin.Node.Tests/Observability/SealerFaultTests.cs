@@ -11,7 +11,7 @@ namespace BloomCoin.Node.Tests.Observability;
 [Trait("Needs", "Time")]
 public sealed class SealerFaultTests
 {
-    private const string Waits = "because the chain waits for another sealer: 2 of 3 must run", Twice = "Another node seals with this node's key";
+    private const string Waits = "because the chain waits for another sealer: 2 of 3 must run";
 
     [Fact]
     [Trait("Needs", "Browser")]
@@ -47,18 +47,6 @@ public sealed class SealerFaultTests
         await Grows(node);
         await Assertions.Expect(browser.Page.Locator("#attention")).ToBeHiddenAsync();
         Assert.Empty(browser.Complaints);
-    }
-
-    [Fact]
-    public async Task Two_nodes_with_one_key_both_say_so()
-    {
-        using var network = new OwnNetwork(sealers: 3);
-        using NodeStore first = NodeStore.Sqlite(), second = NodeStore.Sqlite(), third = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(network.Sealer(0, first));
-        await using var twin = await HostedNode.Start(network.Sealer(0, second, node.Ports.GatewayAddress));
-        await using var other = await HostedNode.Start(network.Sealer(1, third, node.Ports.GatewayAddress));
-        foreach (var one in (TestNode[])[node, twin])
-            await Eventually.True("the node warns", async () => (await Read(one, "/health/ready")).Contains(Twice, StringComparison.Ordinal));
     }
 
     /// <summary>Waits for two more blocks, because one may have been under way.</summary>

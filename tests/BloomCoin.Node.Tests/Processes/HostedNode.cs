@@ -1,5 +1,6 @@
 using System.Net;
 using System.Runtime.CompilerServices;
+using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Node.Hosting;
 
 namespace BloomCoin.Node.Tests.Processes;
@@ -36,6 +37,7 @@ internal sealed class HostedNode : TestNode
     /// <summary>Starts a node and waits until it is ready.</summary>
     public static async Task<HostedNode> Start(NodeSettings settings, NodePorts? ports = null)
     {
+        var configure = settings.Services + (services => services.ShareTypeNames());
         for (var attempt = 1; ; attempt++)
         {
             var chosen = ports ?? NodePorts.Free();
@@ -43,7 +45,7 @@ internal sealed class HostedNode : TestNode
             {
                 // On a thread of the pool, so that the node does not share the threads of the tests.
                 var host = await Task.Run(() =>
-                    NodeHost.Start([WithoutDashboard, .. settings.Arguments, .. chosen.Arguments], settings.Services));
+                    NodeHost.Start([WithoutDashboard, .. settings.Arguments, .. chosen.Arguments], configure));
                 return await new HostedNode(host, chosen).BecomeReady();
             }
             catch (StartupException exception) when (attempt < PortAttempts && exception.Lines.Any(IsPortTaken))

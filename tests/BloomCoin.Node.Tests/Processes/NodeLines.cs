@@ -13,6 +13,8 @@ internal sealed class NodeLines : ILoggerProvider, ILogger
 
     public bool Says(string text) => _lines.Any(line => line.Contains(text, StringComparison.Ordinal));
 
+    public Task Await(string text) => Eventually.True($"the log says \"{text}\"", () => Says(text));
+
     public ILogger CreateLogger(string categoryName) => this;
 
     public IDisposable? BeginScope<TState>(TState state)

@@ -10,13 +10,13 @@ public sealed class UnusableSeedTests
     {
         using var seed = new ClosedPort();
         using var store = NodeStore.Sqlite();
-        await using var node = await NodeProcess.Start(new NodeSettings(store, Network: "devnet")
+        using var log = new NodeLines();
+        await using var node = await HostedNode.Start(new NodeSettings(store, Network: "devnet")
         {
             More = ["--Bloom:Gateway:AllowPrivateAddresses=false", $"--Bloom:Gateway:Seeds:0={seed}"],
+            Services = log.AddTo,
         });
 
-        var warning = await node.Process.Line("[3065]");
-
-        Assert.Contains($"The seed at {seed} is never dialled: it is private", warning, StringComparison.Ordinal);
+        await log.Await($"[3065] The seed at {seed} is never dialled: it is private");
     }
 }

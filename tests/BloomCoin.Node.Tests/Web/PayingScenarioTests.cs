@@ -1,15 +1,30 @@
+using System.Net;
+using System.Net.WebSockets;
 using System.Text.Json;
-using BloomCoin.Testing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Node.Tests.Web;
 
 /// <summary>
 /// Plays the scenarios of spec/payments 4 against the state machine of the wallet page, with its own reading of HTTP answers.
 /// </summary>
-[Collection<ExplorerNode>]
 [Trait("Needs", "Browser")]
-public sealed class PayingScenarioTests(ExplorerNode explorer)
+public sealed class PayingScenarioTests
 {
+    /// <summary>Lets the page ask the scenario over a WebSocket. Thousands of calls through Playwright would take a minute.</summary>
+    private const string Connect = """
+        () => new Promise(opened => {
+          const socket = Object.assign(new WebSocket(`ws://${location.host}/scenario`), { onopen: () => opened() });
+          window.ask = (txid, isSubmission, isLost) => new Promise(answered => {
+            socket.onmessage = ({ data }) => answered(data);
+            socket.send(JSON.stringify({ txid, isSubmission, isLost }));
+          });
+        })
+        """;
+
     /// <summary>
     /// Pays one order. At one request the page is "reloaded": that run never continues, and a new one has only the entry.
     /// </summary>
@@ -50,16 +65,11 @@ public sealed class PayingScenarioTests(ExplorerNode explorer)
     [Fact]
     public async Task Every_scenario_pays_at_most_once_also_with_a_reload_at_every_request()
     {
-        await using var browser = await Browser.Open(400, 300);
         PayingScenario scenario = null!;
-        await browser.Page.ExposeFunctionAsync("ask", (string txid, bool isSubmission, bool isLost) =>
-        {
-            var answer = isSubmission ? scenario.Submit(txid) : scenario.Find(txid);
-            if (isLost) scenario.LoseAnswer();
-            return JsonSerializer.Serialize(answer);
-        });
-        await browser.Page.GotoAsync(Browser.At(explorer.Node, "/wallet").AbsoluteUri);
-        await browser.Page.Locator("#make").WaitForAsync();
+        await using var server = await Serve(() => scenario);
+        await using var browser = await Browser.Open(400, 300);
+        await browser.Page.GotoAsync(server.Urls.Single());
+        await browser.Page.EvaluateAsync(Connect);
 
         foreach (var name in PayingScenario.Names)
         {
@@ -82,6 +92,36 @@ public sealed class PayingScenarioTests(ExplorerNode explorer)
             Assert.Equal((what, result == "final", result != "refused"),
                 (what, scenario.IsFinal, run.GetProperty("isStored").GetBoolean()));
             return run.GetProperty("requests").GetInt32();
+        }
+    }
+
+    /// <summary>Serves an empty page, the modules of the wallet, and the answers of the current scenario.</summary>
+    private static async Task<WebApplication> Serve(Func<PayingScenario> current)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        var server = builder.Build();
+        server.UseWebSockets();
+        server.MapGet("/", () => Results.Text("<base href='/'>", "text/html"));
+        server.MapGet("/{name}.js", (string name) =>
+            Results.File(RepositoryFile.Path("src", "BloomCoin.Web", "Page", $"{name}.js"), "text/javascript"));
+        server.Map("/scenario", context => Answer(context, current));
+        await server.StartAsync();
+        return server;
+    }
+
+    private static async Task Answer(HttpContext context, Func<PayingScenario> current)
+    {
+        using var socket = await context.WebSockets.AcceptWebSocketAsync();
+        var (buffer, aborted) = (new byte[1024], context.RequestAborted);
+        while (await socket.ReceiveAsync(buffer, aborted) is { MessageType: WebSocketMessageType.Text, Count: var length })
+        {
+            var (scenario, question) = (current(), JsonElement.Parse(buffer.AsSpan(0, length)));
+            var txid = question.GetProperty("txid").GetString()!;
+            var answer = question.GetProperty("isSubmission").GetBoolean() ? scenario.Submit(txid) : scenario.Find(txid);
+            if (question.GetProperty("isLost").GetBoolean()) scenario.LoseAnswer();
+            await socket.SendAsync(JsonSerializer.SerializeToUtf8Bytes(answer), WebSocketMessageType.Text, endOfMessage: true, aborted);
         }
     }
 }
