@@ -37,7 +37,7 @@ public sealed class AttackTests
         Assert.Equal(0, run.Mistakes);
     }
 
-    [Fact]
+    [Fact, Trait("Part", "Shipping")]
     public void An_attacker_with_few_networks_cannot_isolate_a_node() =>
         Assert.InRange(new EclipseSetting(Networks: 8).Run(Seed).Hostile, 0, 7);
 

@@ -3,7 +3,7 @@ using BloomCoin.Simulation.Cooperation;
 namespace BloomCoin.Simulation.Tests;
 
 /// <summary>Miners that share phases against miners that do not (docs/simulation.md). The seed is fixed, so the limits hold on every machine.</summary>
-[Trait("Needs", "Time")]
+[Trait("Needs", "Time"), Trait("Part", "Shipping")]
 public sealed class CooperationTests
 {
     private const int Seed = 1;

@@ -53,13 +53,13 @@ public sealed class FinalityTests
         Assert.Fail($"No schedule has shown {unseen.FirstOrDefault("an adopted amendment")}");
     }
 
-    [Fact, Trait("Needs", "Time")]
+    [Fact, Trait("Needs", "Time"), Trait("Part", "Shipping")]
     public void Ten_combinations_of_all_faults_end_well() => Assert.All(Enumerable.Range(20, 10), seed =>
     {
         if (!FinalityScenario.Run(Named("combined"), seed).IsGood) Assert.Fail($"Seed {seed}:\n{Tell(Named("combined"), seed).Story}");
     });
 
-    [Theory, InlineData("mixed"), InlineData("cartel"), Trait("Needs", "Time")]
+    [Theory, InlineData("mixed"), InlineData("cartel"), Trait("Needs", "Time"), Trait("Part", "Shipping")]
     public void Seven_sealers_with_two_liars_end_well(string faults)
     {
         var (result, story) = Tell(Named(faults), FindSeeds(Named(faults), sealers: 7).First());
@@ -103,7 +103,7 @@ public sealed class FinalityTests
             run => run.Fault?.Contains("is final on another branch", StringComparison.Ordinal) == true);
     }
 
-    [Theory, InlineData(3), InlineData(21), Trait("Needs", "Time")]
+    [Theory, InlineData(3), InlineData(21), Trait("Needs", "Time"), Trait("Part", "Shipping")]
     public void A_block_is_final_within_two_round_trips_whatever_the_number_of_sealers(int sealers)
     {
         var run = RoundTrips.Measure(sealers, seed: 1);

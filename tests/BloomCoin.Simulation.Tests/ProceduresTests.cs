@@ -5,7 +5,7 @@ namespace BloomCoin.Simulation.Tests;
 /// <summary>A short run of <c>./dev simulate procedures</c>. The seeds are fixed, so the results are the same on every machine.</summary>
 public sealed class ProceduresTests
 {
-    public static TheoryData<int> Networks => [.. Enumerable.Range(0, Procedure.Networks.Count)];
+    public static TheoryData<int> OtherNetworks => [.. Enumerable.Range(0, Procedure.Networks.Count).Except([0, 5])];
 
     [Theory]
     [InlineData("1-open:Switch")]                                // the lost sealer is still a configured peer
@@ -22,7 +22,10 @@ public sealed class ProceduresTests
         Assert.True(result is { HasFailed: false, Case: null }, story);
     }
 
-    [Theory, MemberData(nameof(Networks)), Trait("Needs", "Time")]
+    [Theory, MemberData(nameof(OtherNetworks)), Trait("Needs", "Time"), Trait("Part", "Shipping")]
+    public void The_other_networks_fare_as_well(int number) => Random_sequences_end_well_and_four_fifths_are_judged_whole(number);
+
+    [Theory, InlineData(0), InlineData(5), Trait("Needs", "Time")]
     public void Random_sequences_end_well_and_four_fifths_are_judged_whole(int number)
     {
         var results = Enumerable.Range((5 * number) + 1, 5).Select(Procedure.Networks[number].Draw).Select(ProceduresScenario.Run).ToList();

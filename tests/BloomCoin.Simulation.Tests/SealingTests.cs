@@ -9,6 +9,7 @@ public sealed class SealingTests
     private const int Seed = 1;
 
     [Fact]   // docs/simulation.md
+    [Trait("Part", "Shipping")]
     public void Sharing_phases_saves_rounds_but_keeps_the_mean_block_time()
     {
         const int FirstRunOfThePage = 1_000_003;
@@ -43,7 +44,7 @@ public sealed class SealingTests
     [Theory]   // spec/networks 2.9
     [InlineData(3, null, 0.45, 3)]
     [InlineData(7, null, 0.6, 7)]
-    [InlineData(3, 5, 8, 14)]
+    [InlineData(3, 5, 8, 14), Trait("Part", "Shipping")]
     public void Nineteen_of_twenty_payments_are_in_a_block_and_final_in_time(int sealers, int? perSecond, double inBlock, double final)
     {
         var times = new PaymentSetting(sealers, perSecond).Run(Seed);

@@ -32,7 +32,12 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
         "network change NETWORK --reward 1", Pay, Follow,
     ];
 
-    public static TheoryData<string> Uses => [.. Lines];
+    /// <summary>One use of each way to read an answer: JSON, a stream, a table, a file, and the wallet's.</summary>
+    private static readonly string[] Typical = ["status", "events --count 3", "history BOB --csv", "backup FILE", Pay, Follow];
+
+    public static TheoryData<string> TypicalUses => [.. Typical];
+
+    public static TheoryData<string> OtherUses => [.. Lines.Except(Typical)];
 
     /// <summary>What differs between two right results: the id of a new payment, and its state before it is final.</summary>
     [GeneratedRegex(
@@ -52,7 +57,10 @@ public sealed partial class SpoiledAnswerTests(ProxiedNode node) : IClassFixture
             .Select(name => $"{command.Name} {name}").Concat(command.Action is null ? [] : [command.Name]);
     }
 
-    [Theory, MemberData(nameof(Uses))]
+    [Theory, MemberData(nameof(OtherUses)), Trait("Part", "Shipping")]
+    public Task The_other_uses_fare_as_well(string use) => A_use_recovers_or_says_what_is_wrong(use);
+
+    [Theory, MemberData(nameof(TypicalUses))]
     public async Task A_use_recovers_or_says_what_is_wrong(string use)
     {
         using var honest = new SpoilingProxy(node.Http);

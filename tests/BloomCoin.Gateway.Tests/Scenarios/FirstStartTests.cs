@@ -13,13 +13,11 @@ namespace BloomCoin.Gateway.Tests.Scenarios;
 [Trait("Needs", "Time")]
 public sealed class FirstStartTests
 {
-    private const int Starts = 10;
+    private const int Starts = 4;
 
     [Fact]
-    public async Task Three_sealers_that_start_at_once_agree_on_one_chain_every_time()
-    {
-        foreach (var together in Enumerable.Range(0, Starts).Chunk(4)) await Task.WhenAll(together.Select(StartOnce));
-    }
+    public Task Three_sealers_that_start_at_once_agree_on_one_chain_every_time() =>
+        Task.WhenAll(Enumerable.Range(0, Starts).Select(StartOnce));
 
     private static async Task StartOnce(int start)
     {

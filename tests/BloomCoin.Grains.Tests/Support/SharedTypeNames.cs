@@ -1,7 +1,7 @@
 using Microsoft.Extensions.DependencyInjection;
 using Orleans.Serialization.TypeSystem;
 
-namespace BloomCoin.Grains.Tests.Support;
+namespace BloomCoin.Testing;
 
 /// <summary>The names of types are the same for all silos and clients of a process. Collecting them takes a quarter of a start.</summary>
 internal static class SharedTypeNames

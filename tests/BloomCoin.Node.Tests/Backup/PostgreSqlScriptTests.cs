@@ -7,7 +7,7 @@ using Npgsql;
 namespace BloomCoin.Node.Tests.Backup;
 
 /// <summary>The scripts backup and restore check what they talk to (docs/postgresql.md).</summary>
-[Trait("Needs", "PostgreSQL"), UnsupportedOSPlatform("windows")]
+[Trait("Needs", "PostgreSQL"), UnsupportedOSPlatform("windows"), Trait("Part", "Shipping")]
 public sealed class PostgreSqlScriptTests(PostgreSqlServer server) : IDisposable
 {
     private const string Done = "restore: done; tip at height 0", Refusal = "connect to PostgreSQL itself";

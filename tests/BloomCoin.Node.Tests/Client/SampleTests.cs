@@ -7,7 +7,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace BloomCoin.Node.Tests.Client;
 
 /// <summary>The sample application with a mining node.</summary>
-[Trait("Needs", "Time")]
+[Trait("Needs", "Time"), Trait("Part", "Shipping")]
 public sealed class SampleTests
 {
     [Theory, InlineData("false"), InlineData("true")]

@@ -38,7 +38,7 @@ public sealed class ChangingPageTests : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    [Fact]
+    [Fact, Trait("Part", "Shipping")]
     public async Task Three_sealers_replace_a_key_add_an_organisation_and_go_on_after_losing_their_quorum_while_payments_go_on()
     {
         await using var network = new RelayedNetwork(nodes: 4, all => all with { Sealers = [.. all.Sealers.Take(3)], Quorum = 2 });

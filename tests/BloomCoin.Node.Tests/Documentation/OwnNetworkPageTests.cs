@@ -24,7 +24,7 @@ public sealed class OwnNetworkPageTests : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    [Fact]
+    [Fact, Trait("Part", "Shipping")]
     public async Task Three_commands_run_a_network_of_three_nodes_on_one_machine()
     {
         var commands = CommandTests.CommandsOf(Page[Page.IndexOf(OneMachine, StringComparison.Ordinal)..]).Select(CommandTests.WordsOf).Take(3).ToList();

@@ -12,7 +12,7 @@ namespace BloomCoin.Node.Tests.Documentation;
 
 /// <summary>The program docs/samples/pay.py runs the scenarios of the library and the wallet page.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
-[Trait("Needs", "Python")]
+[Trait("Needs", "Python"), Trait("Part", "Shipping")]
 public sealed class PythonPayerTests
 {
     /// <summary>Makes the program's pauses take no time, and ends it after 30 of them.</summary>

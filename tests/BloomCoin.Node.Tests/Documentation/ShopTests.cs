@@ -10,7 +10,7 @@ namespace BloomCoin.Node.Tests.Documentation;
 /// <summary>Runs the shop as its README says.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Collection<ShopNode>]
-[Trait("Needs", "Time")]
+[Trait("Needs", "Time"), Trait("Part", "Shipping")]
 public sealed class ShopTests(ShopNode network)
 {
     private const ulong Coin = ShopNode.Coin;
@@ -42,7 +42,7 @@ public sealed class ShopTests(ShopNode network)
         Assert.Equal((10, 10), (await network.BalanceOf(customer.Address), await network.BalanceOf(shop.Key.Address)));
     }
 
-    [Fact, Trait("Needs", "Strace"), Trait("Part", "Shipping")]
+    [Fact, Trait("Needs", "Strace")]
     public async Task Killed_at_any_line_the_shop_delivers_once_and_refunds_once()
     {
         const int AtOnce = 4;

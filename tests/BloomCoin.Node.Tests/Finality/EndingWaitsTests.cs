@@ -32,7 +32,7 @@ public sealed class EndingWaitsTests
         Assert.Equal(stop.Hash, (await network.TipOf(A)).Hash);
     }
 
-    [Theory, InlineData(true), InlineData(false)]
+    [Theory, InlineData(true), InlineData(false), Trait("Part", "Shipping")]
     public async Task A_restored_sealer_waits_neither_for_a_removed_key_nor_for_its_address(bool wasSealer)
     {
         await using var network = new RelayedNetwork(nodes: 3, all => wasSealer
@@ -53,7 +53,7 @@ public sealed class EndingWaitsTests
         await network.Pay(B, C);
     }
 
-    [Fact]
+    [Fact, Trait("Part", "Shipping")]
     public async Task Sealers_that_meet_only_at_a_keyless_hub_amend_their_network_and_end_the_wait_after_a_restore()
     {
         const int Hub = 0, Restored = 3;

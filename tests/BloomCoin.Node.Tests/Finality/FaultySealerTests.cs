@@ -2,9 +2,7 @@ using System.Runtime.Versioning;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
-using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Tests.Processes;
-using BloomCoin.Peering;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Finality;
@@ -15,7 +13,7 @@ public sealed class FaultySealerTests
 {
     private static readonly int[] Honest = [0, 1, 2];
 
-    [Fact]
+    [Fact, Trait("Part", "Shipping")]
     public async Task Blocks_go_on_after_false_phases_have_raised_the_difficulty_beyond_any_bloom()
     {
         await using var network = new RelayedNetwork(nodes: 4, all => all with { IdleTime = null });

@@ -1,7 +1,6 @@
 using System.Runtime.Versioning;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain.Finality;
-using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Cluster;
 using BloomCoin.Node.Tests.Processes;

@@ -8,6 +8,7 @@ namespace BloomCoin.Node.Tests.Finality;
 
 /// <summary>spec/members 3.3 on four real sealers and a member. The simulation checks the times.</summary>
 [UnsupportedOSPlatform("windows"), Trait("Needs", "Time")]   // a key file is protected by its mode
+[Trait("Part", "Shipping")]
 public sealed class HoardingKeyTests
 {
     private const int Member = 4, Hoarder = 5, Connections = 7;

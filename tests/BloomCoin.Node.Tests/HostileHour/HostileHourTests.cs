@@ -11,7 +11,7 @@ namespace BloomCoin.Node.Tests.HostileHour;
 /// as specified in spec/wire-protocol 6, and memory must not grow. Takes half a minute; BLOOM_HOSTILE_MINUTES sets another duration.
 /// </summary>
 [Collection(nameof(HostileHourTests)), CollectionDefinition(nameof(HostileHourTests), DisableParallelization = true)]
-[Trait("Needs", "Time")]
+[Trait("Needs", "Time"), Trait("Part", "Shipping")]
 public sealed class HostileHourTests
 {
     private const string Minutes = "BLOOM_HOSTILE_MINUTES";

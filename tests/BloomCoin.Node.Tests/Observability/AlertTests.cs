@@ -29,7 +29,7 @@ public sealed partial class AlertTests
 
     [Theory, InlineData("check", "deploy/prometheus/alerts.yml"), InlineData("check", "deploy/prometheus/jobs.yml")]
     [InlineData("test", "tests/BloomCoin.Node.Tests/Observability/alert-tests.yml")]
-    [Trait("Needs", "Promtool")]
+    [Trait("Needs", "Promtool"), Trait("Part", "Shipping")]
     public async Task Promtool_accepts_the_rules_and_sees_them_fire_in_time(string verb, string file)
     {
         var tool = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Select(folder => Path.Combine(folder, "promtool")).FirstOrDefault(File.Exists);

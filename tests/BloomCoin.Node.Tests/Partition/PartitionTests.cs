@@ -13,7 +13,7 @@ namespace BloomCoin.Node.Tests.Partition;
 /// ensures that there is one tip, even if two silos believe to be the writer.
 /// </summary>
 [Collection(SiloCluster.OnSeparateHosts)]
-[Trait("Needs", "Time"), Trait("Needs", "PostgreSQL"), Trait("Needs", "Namespaces")]
+[Trait("Needs", "Time"), Trait("Needs", "PostgreSQL"), Trait("Needs", "Namespaces"), Trait("Part", "Shipping")]
 public sealed class PartitionTests : IAsyncDisposable
 {
     private NetworkLab? _lab;

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Runtime.CompilerServices;
-using BloomCoin.Grains.Tests.Support;
 using BloomCoin.Node.Hosting;
 
 namespace BloomCoin.Node.Tests.Processes;

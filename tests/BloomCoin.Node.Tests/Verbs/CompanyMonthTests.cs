@@ -13,7 +13,7 @@ namespace BloomCoin.Node.Tests.Verbs;
 
 /// <summary>A company's month on a network of its own: wages, a thousand sales that are paid by link, a lost key, and the books.</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
-[Trait("Needs", "Browser")]
+[Trait("Needs", "Browser"), Trait("Part", "Shipping")]
 public sealed class CompanyMonthTests : IDisposable
 {
     private const ulong Coins = 1_000_000 * Constants.UnitsPerBloom;

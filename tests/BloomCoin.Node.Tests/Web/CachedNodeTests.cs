@@ -31,7 +31,7 @@ public sealed class CachedNodeTests : IDisposable
     }
 
     [Fact]
-    [Trait("Needs", "Browser")]
+    [Trait("Needs", "Browser"), Trait("Part", "Shipping")]
     public async Task Behind_a_cache_and_a_proxy_that_fails_now_and_then_a_payment_is_made_once_and_both_pages_say_so()
     {
         await using var node = await Start();

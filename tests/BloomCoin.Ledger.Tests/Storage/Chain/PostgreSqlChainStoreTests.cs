@@ -58,6 +58,7 @@ public class PostgreSqlChainStoreTests(PostgreSqlServer server) : ChainStoreRule
 }
 
 /// <summary>Runs the rules on a database of an earlier version that was not compacted.</summary>
+[Trait("Part", "Shipping")]
 public sealed class PlainPostgreSqlChainStoreTests(PostgreSqlServer server) : PostgreSqlChainStoreTests(server)
 {
     protected override Compaction Compaction => Compaction.Never;
