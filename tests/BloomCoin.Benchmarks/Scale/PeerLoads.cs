@@ -70,10 +70,13 @@ internal sealed class BlockLoad(ScaledCluster cluster) : PeerLoad(cluster, Peers
 {
     public static readonly int PeersOfAGateway = Sizes.Peers(3000);
 
+    /// <summary>Under a small quota, one garbage collection can use up the time of a block. So a turn needs several blocks.</summary>
+    private static readonly int BlocksOfATurn = Sizes.Runs(6);
+
     public override async Task<CompletedWork> Run(TimeSpan duration)
     {
         var (chain, latencies, blocks, start) = (Cluster.Chain, new List<TimeSpan>(), 0, Stopwatch.GetTimestamp());
-        for (var height = chain.Height + 1; blocks == 0 || Stopwatch.GetElapsedTime(start) < duration; height++)
+        for (var height = chain.Height + 1; blocks < BlocksOfATurn || Stopwatch.GetElapsedTime(start) < duration; height++)
         {
             await Eventually.True($"block {height} is sealed", () => chain.Height >= height);
             var hash = BlockHeader.HashOf(chain.From(height, 1));

@@ -32,6 +32,21 @@ public sealed partial class MinerLoopTests
         Assert.InRange(miner.Chain.Blocks.Count, fewest, most);
     }
 
+    [Theory, InlineData(true, 1000), InlineData(false, 900)]
+    public async Task A_sealer_begins_early_by_the_time_of_its_last_block_unless_it_follows_itself(bool followsItself, int wait)
+    {
+        await using var miner = await StartPaid(Fast with { MinBlockTimeMs = 1000 });
+        var (chain, selections) = (miner.Chain, miner.Chain.Selections);
+        (chain.Sealers, chain.MempoolAnswers) = ([followsItself ? Miner.Key.Address : default], new());
+        miner.RunUntil(() => chain.Selections > selections);
+        miner.Run(TimeSpan.FromMilliseconds(100));
+        chain.MempoolAnswers.SetResult();
+
+        var stored = miner.Time.GetTimestamp();
+        miner.RunUntil(() => chain.Selections > selections + 1);
+        Assert.InRange(miner.Time.GetElapsedTime(stored).TotalMilliseconds, wait, wait + 50);
+    }
+
     [Fact]
     public async Task A_fast_block_begins_from_the_merge_of_its_parent_if_that_is_more_coherent()
     {

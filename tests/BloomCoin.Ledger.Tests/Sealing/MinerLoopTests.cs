@@ -310,6 +310,8 @@ public sealed partial class MinerLoopTests
 
         public TimeSpan TipAge { get; set; }
 
+        public Hash256[] Sealers { get; set; } = [];
+
         /// <summary>Whether each block is final at once.</summary>
         public bool IsFinal { get; set; }
 
@@ -349,7 +351,7 @@ public sealed partial class MinerLoopTests
         }
 
         private async Task<ChainEnd> GetEnd() =>
-            new(await GetTip(), Headers()[^1].Header.Timestamp, Headers()[^1].Header.Difficulty, [])
+            new(await GetTip(), Headers()[^1].Header.Timestamp, Headers()[^1].Header.Difficulty, Sealers)
             {
                 FinalHeight = IsFinal ? Blocks.Count : null,
                 BlocksSincePayment = IsFinal && Headers()[^1].Transactions.Count > 1 ? 0 : null,
