@@ -104,7 +104,7 @@ internal abstract partial class ChainStore : IVoteStore
             fork = tip.Hash == write.Tip ? tip.Height : await SwitchTip(db, tip, write.Tip, expected.Epoch);
             return true;
         }, cancellation);
-        if (fork is not null) OnSaved(expected.Revision + 1);
+        if (fork is not null) OnSaved(expected.Revision + 1, write);
         return fork;
     }
 
@@ -150,7 +150,7 @@ internal abstract partial class ChainStore : IVoteStore
     protected virtual Task<string?> ReadPromotedFrom(StoreSession db, string place) => Task.FromResult<string?>(null);
 
     /// <summary>Called when a step of finality is committed, before its votes leave the node.</summary>
-    protected virtual void OnSaved(long revision)
+    protected virtual void OnSaved(long revision, FinalityWrite write)
     {
     }
 

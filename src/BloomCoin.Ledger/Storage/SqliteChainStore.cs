@@ -3,7 +3,6 @@ using BloomCoin.Chain;
 using BloomCoin.Ledger.Restore;
 using BloomCoin.Peering;
 using Microsoft.Data.Sqlite;
-using SQLitePCL;
 using static BloomCoin.Ledger.Storage.StoredRows;
 
 namespace BloomCoin.Ledger.Storage;
@@ -21,12 +20,6 @@ namespace BloomCoin.Ledger.Storage;
 internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 64_000, int longestLog = SqliteDataSource.LongestLog)
     : ChainStore, IDisposable
 {
-    /// <summary>
-    /// The write-ahead log holds about four appends, and at least 32 MB, so that a page which several appends have changed is copied once.
-    /// A long log of small appends would make one block wait for the pages of hundreds.
-    /// </summary>
-    private const int ShortestLog = 8000, LogPagesPerTransaction = 16;
-
     /// <summary>An append of more blocks changes pages all over five indexes. It gets this much page cache for each of its bytes.</summary>
     private const int ManyBlocks = 500, CachePerByte = 9;
 
@@ -102,7 +95,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     private static readonly TimeSpan UsualWrite = TimeSpan.FromSeconds(1);
 
     private readonly SqliteWriter _writer =
-        new(source, db => db.Execute($"PRAGMA cache_size = -{cacheKiB}; PRAGMA wal_autocheckpoint = {ShortestLog}"));
+        new(source, db => db.Execute($"PRAGMA cache_size = -{cacheKiB}; PRAGMA wal_autocheckpoint = {SqliteCheckpoints.ShortestLog}"));
 
     private readonly SqliteReaders _readers = new(source);
     private readonly RevisionMark _mark = new(source.Path);
@@ -124,6 +117,8 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     protected override SqlDialect Dialect => SqlDialect.Sqlite;
 
     protected override RestoredRows RestoredRows => RestoredRows.Sqlite;
+
+    private SqliteCheckpoints Checkpoints => field ??= new(_writer, longestLog);
 
     /// <summary>
     /// Marks the database as restored if its folder has seen later votes. An emptied one is left alone: it may be for another network.
@@ -210,8 +205,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
         {
             var last = blocks[^1];
             if (!await Move(db, expected, new ChainTip(last.Hash, last.Height, last.Work), epoch)) return false;
-            var logPages = Math.Clamp(blocks.Sum(block => block.Transactions.Count) * LogPagesPerTransaction, ShortestLog, longestLog);
-            raw.sqlite3_wal_autocheckpoint(((SqliteConnection)db.Connection).Handle, logPages);
+            Checkpoints.FitTo(db, blocks.Sum(block => block.Transactions.Count));
             var neededKiB = blocks.Count > ManyBlocks ? blocks.Sum(block => (long)block.Bytes.Length) * CachePerByte / 1024 : 0;
             await SetCache(db, Math.Max(cacheKiB, neededKiB));
             using SqliteStatement best = new(db, InsertBest), body = new(db, InsertBody);
@@ -246,7 +240,11 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
 
     protected override Task<string?> ReadPlace(StoreSession db) => Task.FromResult<string?>(SqlitePlace.Of(source.Path));
 
-    protected override void OnSaved(long revision) => _mark.Write(revision);
+    protected override void OnSaved(long revision, FinalityWrite write)
+    {
+        _mark.Write(revision);
+        if (write.Quorums.Count > 0) _ = Checkpoints.RunIfNearlyFull();
+    }
 
     protected override Task<bool> WriteBlocks(Func<StoreSession, Task<bool>> write, CancellationToken cancellation) => _writer.InTurn(async db =>
     {

@@ -9,7 +9,7 @@ namespace BloomCoin.Ledger.Tests.Storage.Chain;
 // spec/finality 2
 public abstract partial class ChainStoreRules
 {
-    private IVoteStore Votes => _storage.Votes;
+    protected IVoteStore Votes => _storage.Votes;
 
     [Fact]
     public async Task A_step_of_finality_is_stored_with_its_quorums_and_can_lower_the_tip()
@@ -124,6 +124,6 @@ public abstract partial class ChainStoreRules
     private static AmendmentProof ReadVectorProof() => AmendmentProof.Read(Convert.FromHexString(
         (string)JsonNode.Parse(File.ReadAllBytes(RepositoryFile.Path("tests", "vectors", "amendment-vectors.json")))!["proof"]!["bytes"]!));
 
-    private static VoteSet CommitsOf(StoredBlock block) =>
+    private protected static VoteSet CommitsOf(StoredBlock block) =>
         new(new Ballot(VoteKind.Commit, block.Height, block.Hash, default), new Vote(block.Hash, new byte[Vote.SignatureLength]));
 }

@@ -69,6 +69,28 @@ public sealed class SqliteChainStoreTests : ChainStoreRules
     }
 
     [Fact]
+    public async Task The_log_is_copied_into_the_file_after_a_final_block_and_not_while_a_block_is_stored()
+    {
+        var chain = TestChain.New(1500);
+        await Fill(chain[..1]);
+        var (epoch, length, height) = ((await Votes.TakeOver()).Epoch, ReadLength(), 0);
+        while (ReadLength() == length)
+        {
+            var (parent, block) = (chain[height], chain[++height]);
+            Assert.True(await Store.Append(epoch, TestChain.Tip(parent), [block]));
+            Assert.Equal(length, ReadLength());
+            await Votes.Save(await Votes.ReadFence(), new FinalityWrite("{}", height, block.Hash, [CommitsOf(block)]));
+            await Store.StoreBranch([block]);   // changes nothing, and waits for the writer
+        }
+
+        const int FrameBytes = 4096 + 24;
+        var pages = ReadLength("-wal") / FrameBytes;
+        Assert.InRange(pages, SqliteCheckpoints.ShortestLog / 2, SqliteCheckpoints.ShortestLog - 1);
+
+        long ReadLength(string suffix = "") => new FileInfo(Path.Combine(_directory, $"chain.db{suffix}")).Length;
+    }
+
+    [Fact]
     public async Task Probing_a_file_that_cannot_be_written_fails()
     {
         await Fill(TestChain.New(1));
