@@ -46,6 +46,8 @@ internal sealed class NodeUnderTest : IDisposable
     /// <summary>The HTTP port, which serves /metrics.</summary>
     public int HttpPort => _ports.Http;
 
+    public ChildProcess Process => _process;
+
     public int ProcessId => _process.Id;
 
     /// <summary>The lines of the log so far, without the audit trail of requests.</summary>

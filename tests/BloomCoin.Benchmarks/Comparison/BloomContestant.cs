@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Text.Json;
 using BloomCoin.Benchmarks.Payments;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Benchmarks.Comparison;
 
@@ -11,7 +12,7 @@ internal sealed class BloomContestant(Deployment network) : IContestant
 
     public long Fee => (long)Payers.Fee;
 
-    public double Memory => network.Nodes.Average(node => node.Memory);
+    public IEnumerable<ChildProcess> Processes => network.Nodes.Select(node => node.Process);
 
     /// <summary>Starts a network. It has fast blocks if the block time is below two seconds.</summary>
     /// <param name="blockMs">The block time.</param>

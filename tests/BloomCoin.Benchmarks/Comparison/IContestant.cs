@@ -1,4 +1,5 @@
 using BloomCoin.Benchmarks.Payments;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Benchmarks.Comparison;
 
@@ -12,8 +13,7 @@ internal interface IContestant : IAsyncDisposable
     /// <summary>What a payment costs its payer beyond its amount.</summary>
     long Fee { get; }
 
-    /// <summary>The mean resident memory of a validator, in bytes.</summary>
-    double Memory { get; }
+    IEnumerable<ChildProcess> Processes { get; }
 
     /// <summary>Signs a payment for each order. The validators take the requests in turn.</summary>
     LoadDriver Sign(Order[] orders, int together);

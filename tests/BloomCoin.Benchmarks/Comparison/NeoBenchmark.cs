@@ -6,7 +6,10 @@ namespace BloomCoin.Benchmarks.Comparison;
 /// Compares BloomCoin with Neo: four validators of each get the same payments, block time and warm-up, in turns. A payment is final when it
 /// is final on all four. Every payment and balance is checked.
 /// </summary>
-/// <remarks>BLOOM_BENCH_PARTS selects "steady" or "burst". BLOOM_BENCH_BLOCK_MS gives slow cores longer blocks.</remarks>
+/// <remarks>
+/// The speed of a machine drifts within minutes. So both systems stay warm, and the processes of one are paused while the other has its
+/// turn. BLOOM_BENCH_PARTS selects "steady" or "burst". BLOOM_BENCH_BLOCK_MS gives slow cores longer blocks.
+/// </remarks>
 internal sealed class NeoBenchmark(IContestant system, long[] balances)
 {
     public const int MaxAmount = 10_000;
@@ -16,8 +19,8 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     /// <summary>The node optimises a method after 500 calls, and many methods are called once for each block.</summary>
     private const int WarmUpBlocks = 800;
 
-    /// <summary>With short blocks on slow cores, Neo's validators sometimes stall. Such a run is printed, and begins again.</summary>
-    private const int NeoAttempts = 3;
+    /// <summary>The seconds of load after a pause that are not measured.</summary>
+    private const int SettlingSeconds = 5;
 
     private static readonly uint BlockMs = uint.TryParse(Environment.GetEnvironmentVariable("BLOOM_BENCH_BLOCK_MS"), out var ms) ? ms : 200;
 
@@ -40,61 +43,78 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         var parts = Environment.GetEnvironmentVariable("BLOOM_BENCH_PARTS") ?? "steady,burst";
         Console.WriteLine("| load | system | final/s | final, ms: p50 | p99 | blocks/s | cores of a validator | MB |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|");
-        for (var run = 0; run < Runs && parts.Contains("steady", StringComparison.Ordinal); run++)
-            await Compare($"{Rate} a second, blocks of {BlockMs} ms", folder, BlockMs, Payers.Count, one => one.MeasureSteady());
-        if (parts.Contains("burst", StringComparison.Ordinal))
-            await Compare($"a burst of {Burst}, blocks of {BurstBlockMs} ms", folder, BurstBlockMs, Burst, one => one.MeasureBurst());
+        try
+        {
+            if (parts.Contains("steady", StringComparison.Ordinal)) await CompareSteady(folder);
+            if (parts.Contains("burst", StringComparison.Ordinal)) await CompareBurst(folder);
+        }
+        catch (TimeoutException stall)
+        {
+            Console.WriteLine($"{stall.Message}. On slow cores, Neo sometimes stalls: try again, or raise BLOOM_BENCH_BLOCK_MS.");
+            Environment.ExitCode = 1;
+        }
     }
 
-    private static async Task Compare(string title, string folder, uint blockMs, int coins, Func<NeoBenchmark, Task<double[]>> measure)
+    /// <remarks>Neo starts second, so that its pauses stay below the minute after which it drops a silent peer.</remarks>
+    private static async Task CompareSteady(string folder)
     {
-        double[]? theirs = null;
-        for (var attempt = 0; attempt < NeoAttempts && theirs is null; attempt++)
-            theirs = await Measure("Neo", NeoContestant.Start(folder, blockMs));
-        if (theirs is not null && await Measure("BloomCoin", BloomContestant.Start(blockMs, coins)) is { } ours)
-            Print("relative to Neo", ours.Zip(theirs, (one, other) => one / other));
-        else
-            Environment.ExitCode = 1;
+        await using var bloom = await BloomContestant.Start(BlockMs, Payers.Count);
+        var ours = await WarmUp(bloom);
+        await using var neo = await NeoContestant.Start(folder, BlockMs);
+        var theirs = await WarmUp(neo);
+        for (var run = 0; run < Runs; run++)
+            Print($"{Rate} a second, blocks of {BlockMs} ms", await theirs.TakeTurn(), await ours.TakeTurn());
+        await Task.WhenAll(neo.Processes.Concat(bloom.Processes).Select(process => process.Continue()));
+        await theirs.CheckBalances();
+        await ours.CheckBalances();
+    }
 
-        async Task<double[]?> Measure(string name, Task<IContestant> starting)
-        {
-            try
-            {
-                await using var system = await starting;
-                var run = new NeoBenchmark(system, await system.ReadBalances(0));
-                var figures = await measure(run);
-                await run.CheckBalances();
-                Print(system.Name, figures);
-                return figures;
-            }
-            catch (TimeoutException stall)
-            {
-                Console.WriteLine($"| {title} | {name} | {stall.Message}. On slow cores, raise BLOOM_BENCH_BLOCK_MS |");
-                return null;
-            }
-        }
+    private static async Task CompareBurst(string folder) => Print(
+        $"a burst of {Burst}, blocks of {BurstBlockMs} ms",
+        await MeasureBurst(NeoContestant.Start(folder, BurstBlockMs)),
+        await MeasureBurst(BloomContestant.Start(BurstBlockMs, Burst)));
 
-        void Print(string name, IEnumerable<double> figures) =>
+    private static void Print(string title, Row theirs, Row ours)
+    {
+        var ratios = new Row("relative to Neo", [.. ours.Figures.Zip(theirs.Figures, (one, other) => one / other)]);
+        foreach (var (name, figures) in new[] { theirs, ours, ratios })
             Console.WriteLine($"| {title} | {name} | {string.Join(" | ", figures.Select(one => one < 10 ? $"{one:0.00}" : $"{one:0}"))} |");
     }
 
-    /// <summary>The load rises while .NET compiles the hot methods of both systems.</summary>
-    private async Task<double[]> MeasureSteady()
+    /// <summary>Raises the load while .NET compiles the hot methods, and then pauses the system.</summary>
+    private static async Task<NeoBenchmark> WarmUp(IContestant system)
     {
+        var run = new NeoBenchmark(system, await system.ReadBalances(0));
         int[] rates = [Rate / 10, Rate / 5, Rate / 2, Rate];
         var seconds = (int)(WarmUpBlocks * BlockMs / 1000 / rates.Length);
-        foreach (var rate in rates) await Pay(seconds * rate, together: 1, rate);
-        return await Pay(PaymentLoad.SecondsOr(30) * Rate, together: 1, Rate);
+        foreach (var rate in rates) await run.Pay(seconds * rate, together: 1, rate);
+        await run.Pause();
+        return run;
     }
 
-    private async Task<double[]> MeasureBurst()
+    private static async Task<Row> MeasureBurst(Task<IContestant> starting)
     {
-        await Pay(Burst / 2, together: 100, perSecond: null);
-        return await Pay(Burst, together: 100, perSecond: null);
+        await using var system = await starting;
+        var run = new NeoBenchmark(system, await system.ReadBalances(0));
+        await run.Pay(Burst / 2, together: 100, perSecond: null);
+        var row = await run.Pay(Burst, together: 100, perSecond: null);
+        await run.CheckBalances();
+        return row;
     }
 
-    /// <summary>Runs a load, and returns the figures of its row.</summary>
-    private async Task<double[]> Pay(int count, int together, int? perSecond)
+    private async Task<Row> TakeTurn()
+    {
+        await Task.WhenAll(system.Processes.Select(process => process.Continue()));
+        await Pay(SettlingSeconds * Rate / 5, together: 1, Rate / 5);
+        var row = await Pay(PaymentLoad.SecondsOr(30) * Rate, together: 1, Rate);
+        await Pause();
+        return row;
+    }
+
+    private Task Pause() => Task.WhenAll(system.Processes.Select(process => process.Pause()));
+
+    /// <summary>Runs a load, and returns its row.</summary>
+    private async Task<Row> Pay(int count, int together, int? perSecond)
     {
         var orders = DrawOrders().Take(count).ToArray();
         foreach (var (payer, payee, amount) in orders)
@@ -106,9 +126,10 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         var load = system.Sign(orders, together);
         if (perSecond is not null) (load.LookEvery, load.StallTimeout) = (TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(20));
         await load.Run(connections: perSecond is null ? 8 : 64, perSecond);
-        var (megabytes, seconds, final) = (system.Memory / 1e6, load.Duration.TotalSeconds, await load.ReadFinal());
-        var cores = load.Processes.Average(process => process.Cores);
-        return [count / seconds, final.Quantile(0.5), final.Quantile(0.99), (load.Steps.Count - 1) / seconds, cores, megabytes];
+        var megabytes = system.Processes.Average(process => process.WorkingSet) / 1e6;
+        var (seconds, final) = (load.Duration.TotalSeconds, await load.ReadFinal());
+        var (blocks, cores) = (load.Steps.Count - 1, load.Processes.Average(process => process.Cores));
+        return new(system.Name, [count / seconds, final.Quantile(0.5), final.Quantile(0.99), blocks / seconds, cores, megabytes]);
     }
 
     /// <summary>Each round has all accounts in a new order, because a fixed order would always miss Neo's cache of keys.</summary>
@@ -130,4 +151,6 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
             if (!read.SequenceEqual(balances)) throw new InvalidDataException($"a validator of {system.Name} has wrong balances");
         }
     }
+
+    private sealed record Row(string Name, double[] Figures);
 }

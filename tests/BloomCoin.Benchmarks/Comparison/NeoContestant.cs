@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using BloomCoin.Benchmarks.Payments;
 using BloomCoin.Testing;
+using BloomCoin.Testing.Processes;
 using Neo;
 using Neo.Extensions;
 using Neo.Network.P2P.Payloads;
@@ -33,7 +34,7 @@ internal sealed class NeoContestant : IContestant
 
     public long Fee => _fees.System + _fees.Network;
 
-    public double Memory => _validators.Average(validator => validator.Process.WorkingSet);
+    public IEnumerable<ChildProcess> Processes => _validators.Select(validator => validator.Process);
 
     public static async Task<IContestant> Start(string folder, uint blockMs)
     {
