@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.InteropServices;
@@ -97,8 +96,8 @@ internal class LightPeer(int number, Func<int> choosePort)
         {
             case MessageType.Verack:
                 return Verack;
-            case MessageType.Ping:
-                return Encode(new PongMessage(BinaryPrimitives.ReadUInt64LittleEndian(frame.Payload)));
+            case MessageType.Ping when PingMessage.TryRead(frame.Payload, out var ping, out _):
+                return Encode(new PongMessage(ping.Nonce));
             case MessageType.GetHeaders when GetHeadersMessage.TryRead(frame.Payload, out var asked, out _):
                 return Encode(new HeadersMessage(asked.StartHeight, default));
             case MessageType.Headers when HeadersMessage.TryRead(frame.Payload, out var news, out _) && news.Headers.Count > 0:

@@ -69,8 +69,9 @@ internal sealed class DrivenPeer : LightPeer, IDisposable
 
     private async Task ReceiveAll()
     {
-        await Receive(_socket, _port, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _loss = new InvalidOperationException($"a peer has lost its connection to port {_port}");
+        var receiving = Receive(_socket, _port, CancellationToken.None);
+        await receiving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _loss = new InvalidOperationException($"a peer has lost its connection to port {_port}", receiving.Exception);
         _greeted.TrySetException(_loss);
         _acknowledged.Writer.Complete(_loss);
     }
