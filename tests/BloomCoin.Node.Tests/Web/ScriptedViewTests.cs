@@ -30,8 +30,7 @@ public sealed class ScriptedViewTests
         await Shows("stalled", 2, "Needs an operator", "The next block is overdue");
         await Expect(page.Locator("#attention")).ToContainTextAsync("start one of e6babfe1");
         await Shows("unreachable", 2, "Reconnecting", "this page keeps trying");
-        await Skip(page, 88);
-        await Shows("unreachable", 3, "Needs an operator", "The figures are 1 min old");
+        await Shows("unreachable", 90, "Needs an operator", "The figures are 1 min old");
         await Expect(page.Locator("#attention")).ToContainTextAsync("check that it runs");
         await Shows("healthy", 2, "Healthy", "Payments are becoming final");
         Assert.Empty(browser.Complaints);
