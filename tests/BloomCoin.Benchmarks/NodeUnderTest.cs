@@ -48,8 +48,6 @@ internal sealed class NodeUnderTest : IDisposable
 
     public ChildProcess Process => _process;
 
-    public int ProcessId => _process.Id;
-
     /// <summary>The lines of the log so far, without the audit trail of requests.</summary>
     public int LogLines => _process.Output.Count(line => !line.Contains("[4010]", StringComparison.Ordinal));
 
@@ -114,7 +112,7 @@ internal sealed class NodeUnderTest : IDisposable
     /// <summary>Gives all its threads a quarter of the share of the processor that others get. New threads inherit that.</summary>
     public void SlowDown()
     {
-        var threads = Directory.GetDirectories($"/proc/{ProcessId}/task").Select(Path.GetFileName).OfType<string>();
+        var threads = Directory.GetDirectories($"/proc/{_process.Id}/task").Select(Path.GetFileName).OfType<string>();
         using var renice = ChildProcess.StartCommand("renice", ["renice", "-n", "6", "-p", .. threads]);
         renice.Exit().GetAwaiter().GetResult();
     }

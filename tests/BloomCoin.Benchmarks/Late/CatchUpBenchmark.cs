@@ -134,7 +134,7 @@ internal sealed class CatchUpBenchmark(FastChain chain, LateNodes nodes)
         await checkpoint.ExecuteNonQueryAsync();
         var cpu = node.Cpu + Environment.CpuUsage.TotalTime + (_server is null ? TimeSpan.Zero : await Transient.ReadCpu(_server));
         var written = await Transient.Read("the counters", async () => AgedBenchmark.Counters.Of(
-            _server is null ? ["self", node.ProcessId.ToString(CultureInfo.InvariantCulture)] : await _server.GetProcesses(), 0).Written);
+            _server is null ? ["self", node.Process.Id.ToString(CultureInfo.InvariantCulture)] : await _server.GetProcesses(), 0).Written);
         return (cpu, written);
     }
 }

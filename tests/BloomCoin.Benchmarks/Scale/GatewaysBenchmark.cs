@@ -34,7 +34,7 @@ internal static class GatewaysBenchmark
         await using var cluster = await ScaledCluster.Start(
             BlockLoad.PeersOfAGateway, paymentsPerSecond: 10, blockTime: 2, "--Bloom:Gateway:RateLimits:PHASE=0");
         await Grow(cluster);
-        quota?.Assign(cluster.Gateways.Select(gateway => gateway.ProcessId));
+        quota?.Assign(cluster.Gateways.Select(gateway => gateway.Process.Id));
 
         Console.WriteLine();
         Console.WriteLine($"Each gateway may use {ProcessorQuota.Cores} of {Environment.ProcessorCount} cores.");

@@ -70,7 +70,7 @@ internal sealed class BlockLoad(ScaledCluster cluster) : PeerLoad(cluster, Peers
 {
     public static readonly int PeersOfAGateway = Sizes.Peers(3000);
 
-    /// <summary>Under a small quota, one garbage collection can use up the time of a block. So a turn needs several blocks.</summary>
+    /// <summary>Under a small quota, one pause of a gateway can use up the time of a block. So a turn needs several blocks.</summary>
     private static readonly int BlocksOfATurn = Sizes.Runs(6);
 
     public override async Task<CompletedWork> Run(TimeSpan duration)

@@ -69,7 +69,7 @@ internal static class IdleBenchmark
     private static async Task<long> Settled(NodeUnderTest node)
     {
         await Task.Delay(Sizes.Seconds(10), TimeProvider.System);
-        var line = File.ReadLines($"/proc/{node.ProcessId}/status").First(line => line.StartsWith("RssAnon:", StringComparison.Ordinal));
+        var line = File.ReadLines($"/proc/{node.Process.Id}/status").First(line => line.StartsWith("RssAnon:", StringComparison.Ordinal));
         return 1024 * long.Parse(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)[^2], CultureInfo.InvariantCulture);
     }
 }

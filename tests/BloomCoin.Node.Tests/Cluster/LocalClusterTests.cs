@@ -24,7 +24,7 @@ public sealed class LocalClusterTests
         await using var cluster = await LocalCluster.Start(
             "--dashboard", $"--Bloom:Http:Token={NodeProcess.Token}", $"--Bloom:Network={network.Network}",
             $"--Bloom:Mining:KeyFile={network.KeyPath(0)}", "--Bloom:Mining:RoundsPerSecond=300");
-        Assert.Equal((4, 2), await Seen());
+        await Eventually.Passes(async () => Assert.Equal((4, 2), await Seen()));
         await OnePaymentIsOneTrace(cluster, network);
 
         await cluster.Do("kill", "gateway-1");

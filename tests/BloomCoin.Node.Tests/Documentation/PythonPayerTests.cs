@@ -1,12 +1,9 @@
-using System.Net;
 using System.Runtime.Versioning;
 using BloomCoin.Api;
 using BloomCoin.Chain;
 using BloomCoin.Keys;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Node.Tests.Documentation;
 
@@ -30,10 +27,7 @@ public sealed class PythonPayerTests
         var folder = StoreFolder.Create("bloom-python-");
         KeyFile.Create(Path.Combine(folder.FullName, "my.key"), key);
         PayingScenario scenario = null!;
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
-        await using var node = builder.Build();
+        await using var node = TestWebServer.Create();
         node.Run(context => Answer(context, scenario));
         await node.StartAsync();
 

@@ -48,6 +48,9 @@ internal sealed class FaultySealer : IAsyncDisposable
 
     public bool IsConnected => !_running.IsCompleted && _connections.TrueForAll(connection => !connection.Reading.IsCompleted);
 
+    /// <summary>The twins that the flood has sent so far.</summary>
+    public int SentTwins { get; private set; }
+
     public static async Task<FaultySealer> Join(RelayedNetwork network, Misbehaviour what)
     {
         var faulty = new FaultySealer(network, what);
@@ -116,7 +119,9 @@ internal sealed class FaultySealer : IAsyncDisposable
                 }
             }
 
-            if (tick % 2 == 0 && _twins.TryDequeue(out var twin)) await SendToAll(Wire.Block(twin.Bytes.Span));
+            if (tick % 2 != 0 || !_twins.TryDequeue(out var twin)) continue;
+            await SendToAll(Wire.Block(twin.Bytes.Span));
+            SentTwins++;
         }
     }
 

@@ -78,6 +78,7 @@ public sealed class FaultySealerTests
         await using var faulty = await FaultySealer.Join(
             network, Misbehaviour.FalseClocks | Misbehaviour.TwinFlood | Misbehaviour.Rivals | Misbehaviour.FalsePhases);
         await Pay(network);
+        await network.PayUntil(() => faulty.SentTwins >= 100);
 
         var restart = faulty.Restart(Distant);
         await network.PayUntil(() => restart.IsCompleted);   // a payment waits meanwhile, because the other two are no quorum

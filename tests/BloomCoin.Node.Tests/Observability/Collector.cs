@@ -1,8 +1,6 @@
 using System.Collections.Concurrent;
-using System.Net;
 using System.Text;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -24,9 +22,7 @@ internal sealed class Collector : IAsyncDisposable
     /// <param name="protocols">HTTP/2 for gRPC, which is used without TLS here.</param>
     public static async Task<Collector> Start(HttpProtocols protocols = HttpProtocols.Http1)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0, port => port.Protocols = protocols));
-        var collector = new Collector(builder.Build());
+        var collector = new Collector(TestWebServer.Create(protocols));
         collector._application.Run(collector.Take);
         await collector._application.StartAsync();
         return collector;

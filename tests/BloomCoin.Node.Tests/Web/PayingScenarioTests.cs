@@ -1,10 +1,7 @@
-using System.Net;
 using System.Net.WebSockets;
 using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Node.Tests.Web;
 
@@ -98,10 +95,7 @@ public sealed class PayingScenarioTests
     /// <summary>Serves an empty page, the modules of the wallet, and the answers of the current scenario.</summary>
     private static async Task<WebApplication> Serve(Func<PayingScenario> current)
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
-        var server = builder.Build();
+        var server = TestWebServer.Create();
         server.UseWebSockets();
         server.MapGet("/", () => Results.Text("<base href='/'>", "text/html"));
         server.MapGet("/{name}.js", (string name) =>

@@ -1,13 +1,10 @@
-using System.Net;
 using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Extensions;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Primitives;
 
 namespace BloomCoin.Node.Tests.Web;
@@ -31,14 +28,7 @@ internal sealed class ReverseProxy : IAsyncDisposable
     /// <param name="prefix">The path under which the proxy serves the node.</param>
     public static async Task<ReverseProxy> Start(Uri node, string prefix = "")
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(kestrel =>
-        {
-            kestrel.Listen(IPAddress.Loopback, 0);
-            kestrel.Limits.MaxRequestBodySize = null;
-        });
-        var proxy = new ReverseProxy(builder.Build());
+        var proxy = new ReverseProxy(TestWebServer.Create());
         proxy._application.UsePathBase(prefix);
         proxy._application.Run(context => proxy.Forward(context, node));
         await proxy._application.StartAsync();
