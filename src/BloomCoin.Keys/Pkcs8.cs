@@ -15,7 +15,7 @@ internal static class Pkcs8
 
     private const string Ed25519 = "1.3.101.112", Pbes2 = "1.2.840.113549.1.5.13", Pbkdf2 = "1.2.840.113549.1.5.12";
 
-    /// <summary>How often a guess of the password is hashed: a quarter of a second. The highest number is for files of others.</summary>
+    /// <summary>How often a guess of the password is hashed. The highest number is for files of others.</summary>
     private const int Iterations = 600_000, MostIterations = 100_000_000;
 
     /// <summary>The tag before the seed, which its length follows.</summary>
