@@ -48,7 +48,7 @@ public sealed class CollectorTests
         await using var collector = await Collector.Start(HttpProtocols.Http2);
         using var store = NodeStore.Sqlite();
         var settings = new NodeSettings(store, Network: "devnet", RoundsPerSecond: 200) { More = [$"--Bloom:Telemetry:Otlp={collector.Address}"] };
-        await using (await HostedNode.Start(settings))
+        await using (await HostedNode.Start(settings with { HasMetrics = true }))
         {
             await Eventually.True(
                 "traces have arrived", () => collector.Holds("/opentelemetry.proto.collector.trace.v1.TraceService/Export", "bloom.miner.seal", "bloom.store Chain.Append"));

@@ -19,7 +19,7 @@ public sealed class SealerFaultTests
     {
         using var network = new OwnNetwork(sealers: 3);
         using NodeStore first = NodeStore.Sqlite(), second = NodeStore.Sqlite(), third = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(network.Sealer(0, first));
+        await using var node = await HostedNode.Start(network.Sealer(0, first) with { HasMetrics = true });
         await using (await HostedNode.Start(network.Sealer(1, second, node.Ports.GatewayAddress)))
         {
             await using (await HostedNode.Start(network.Sealer(2, third, node.Ports.GatewayAddress)))

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Runtime.CompilerServices;
 using BloomCoin.Node.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using OpenTelemetry.Metrics;
 
 namespace BloomCoin.Node.Tests.Processes;
 
@@ -36,7 +38,7 @@ internal sealed class HostedNode : TestNode
     /// <summary>Starts a node and waits until it is ready.</summary>
     public static async Task<HostedNode> Start(NodeSettings settings, NodePorts? ports = null)
     {
-        var configure = settings.Services + (services => services.ShareTypeNames());
+        var configure = settings.Services + (services => Lighten(services, settings));
         for (var attempt = 1; ; attempt++)
         {
             var chosen = ports ?? NodePorts.Free();
@@ -58,6 +60,13 @@ internal sealed class HostedNode : TestNode
     {
         await _host.Application.StopAsync();
         await _host.DisposeAsync();
+    }
+
+    /// <summary>Each start of a silo forces full garbage collections, which visit the memory of all nodes. Metrics are half of it.</summary>
+    private static void Lighten(IServiceCollection services, NodeSettings settings)
+    {
+        services.ShareTypeNames();
+        if (!settings.HasMetrics) services.ConfigureOpenTelemetryMeterProvider(metrics => metrics.SetMaxMetricStreams(1));   // the least
     }
 
     private async Task<HostedNode> BecomeReady()

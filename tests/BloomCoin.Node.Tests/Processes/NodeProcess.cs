@@ -108,6 +108,9 @@ internal sealed record NodeSettings(NodeStore Store, string Network = "mainnet",
     /// <summary>The setting for trusted peers. By default there are none, so that local peers are treated like remote ones.</summary>
     public string Trust { get; init; } = "Trusted=";
 
+    /// <summary>Whether a <see cref="HostedNode"/> exports its metrics. A process always does.</summary>
+    public bool HasMetrics { get; init; }
+
     /// <summary>Changes the services of a <see cref="HostedNode"/>.</summary>
     public Action<IServiceCollection>? Services { get; init; }
 

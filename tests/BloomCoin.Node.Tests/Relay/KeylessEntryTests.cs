@@ -102,7 +102,7 @@ public sealed class KeylessEntryTests : IAsyncDisposable
 
     private async Task<HostedNode> Start(TestNode? peer = null)
     {
-        var node = await HostedNode.Start(Settings(peer));
+        var node = await HostedNode.Start(Settings(peer) with { HasMetrics = true });
         _nodes.Add(node);
         return node;
     }

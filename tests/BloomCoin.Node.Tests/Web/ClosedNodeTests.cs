@@ -29,7 +29,7 @@ public sealed class ClosedNodeTests
         using var network = new OwnNetwork(sealers: 1);
         using var store = NodeStore.Sqlite();
         var settings = network.Sealer(0, store);
-        await using var node = await HostedNode.Start(settings with { More = [.. settings.More, .. HttpSettings] });
+        await using var node = await HostedNode.Start(settings with { More = [.. settings.More, .. HttpSettings], HasMetrics = true });
         using var stream = await Send(node, "GET /api/v1/events");
         var reading =
             (await stream.EnsureSuccessStatusCode().Content.ReadAsStreamAsync(Cancellation)).CopyToAsync(Stream.Null, Cancellation);
