@@ -71,7 +71,7 @@ public sealed partial class CheckPartsTests : IDisposable
         $"part: [{string.Join(", ", Parts)}]", File.ReadAllText(Path.Combine(Repository.Root.FullName, ".github/workflows/ci.yml")));
 
     [Theory]
-    [InlineData("", "format --check|lint --scripts|prove|test --part core|test --part nodes|kit", "70 passed, 0 failed")]
+    [InlineData("", "format --check|test --part core|test --part nodes|kit|lint --scripts|prove", "70 passed, 0 failed")]
     [InlineData("nodes", "test --part nodes|kit", "40 passed, 0 failed")]
     [InlineData("shipping", "test --part shipping|kit", "40 passed, 0 failed")]
     public async Task A_run_has_the_steps_of_its_parts_and_the_kit(string part, string steps, string totals)
@@ -86,6 +86,7 @@ public sealed partial class CheckPartsTests : IDisposable
 
     [Theory]
     [InlineData("[ $1 != lint ]", "25 passed, 1 failed")]
+    [InlineData("[ $1 != prove ] || { echo '5 passed, 0 failed'; kill -9 $PPID; }", "30 passed, 1 failed")]   // leaves no exit code
     [InlineData("[ \"$3\" != core ] || { echo '5 passed, 2 failed, 3 skipped'; exit 2; }", "30 passed, 2 failed, 3 skipped")]
     [InlineData("[ \"$3\" != nodes ] || { echo '5 passed, 0 failed'; exit 1; }", "30 passed, 1 failed")]
     public async Task A_step_that_fails_is_counted_and_stops_no_other(string dev, string totals)
