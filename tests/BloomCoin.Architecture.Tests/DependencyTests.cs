@@ -14,6 +14,16 @@ public sealed class DependencyTests
     private static readonly List<PortableExecutableReference> Libraries =
         [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(path => MetadataReference.CreateFromFile(path))];
 
+    /// <summary>Without these, most statements have errors, from which the compiler recovers slowly.</summary>
+    private static readonly SyntaxTree ImplicitUsings = CSharpSyntaxTree.ParseText("""
+        global using System;
+        global using System.Collections.Generic;
+        global using System.IO;
+        global using System.Linq;
+        global using System.Threading;
+        global using System.Threading.Tasks;
+        """);
+
     private static readonly ConcurrentDictionary<string, Dictionary<string, HashSet<string>>> UsesOf = new(StringComparer.Ordinal);
 
     /// <summary>The folders of the gateway, and those that each may use: features depend on sessions and sessions on connections, never the other way round.</summary>
@@ -70,7 +80,7 @@ public sealed class DependencyTests
         var root = Path.Combine(Repository.Root.FullName, "src", project);
         var files = Repository.Projects[project].Sources()
             .Select(file => CSharpSyntaxTree.ParseText(File.ReadAllText(file.FullName), path: Path.GetRelativePath(root, file.FullName))).ToList();
-        var compilation = CSharpCompilation.Create(project, files, Libraries);
+        var compilation = CSharpCompilation.Create(project, [.. files, ImplicitUsings], Libraries);
 
         // Only these names can lead to another file. To resolve all names would take twice the time.
         var declared = files.SelectMany(file => file.GetRoot().DescendantNodes()).Select(DeclaredBy).OfType<string>().ToHashSet(StringComparer.Ordinal);

@@ -16,9 +16,14 @@ namespace BloomCoin.Node.Tests;
 /// </summary>
 public sealed class LongestFirst : ITestCollectionOrderer
 {
-    private static readonly string[] Longest = [SiloCluster.OneAtATime, SiloCluster.OnSeparateHosts, nameof(KillTests)];
+    private static readonly string[] Longest =
+        [SiloCluster.OneAtATime, SiloCluster.OnSeparateHosts, nameof(Web.ShopNode), nameof(KillTests)];
+
+    /// <summary>The tests in these folders are short and hardly wait, so they keep the processors busy until the end.</summary>
+    private static readonly string[] Shortest = [".Startup.", ".Configuration.", ".Mining.", ".Corruption."];
 
     public IReadOnlyCollection<T> OrderTestCollections<T>(IReadOnlyCollection<T> testCollections)
-        where T : ITestCollection =>
-        [.. testCollections.OrderBy(collection => Array.FindIndex(Longest, name => collection.TestCollectionDisplayName.Contains(name, StringComparison.Ordinal)) is >= 0 and var place ? place : Longest.Length)];
+        where T : ITestCollection => [.. testCollections.OrderBy(collection => RankOf(collection.TestCollectionDisplayName))];
+
+    private static int RankOf(string name) => Longest.Any(name.Contains) ? 0 : Shortest.Any(name.Contains) ? 2 : 1;
 }

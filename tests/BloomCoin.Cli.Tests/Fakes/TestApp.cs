@@ -51,7 +51,7 @@ internal sealed class TestApp(IBloomClient? node) : IDisposable
     /// <summary>Runs a command until it ends or is cancelled.</summary>
     public async Task<int> Run(CancellationToken stop, params string[] arguments)
     {
-        if (node is not null) _server ??= await NodeServer.Start(node, reasons: CheckHealth, network: Network);
+        if (node is not null) _server ??= await NodeServer.Start(node, reasons: CheckHealth, network: Network, settings: KnowCaller);
         Variables.TryAdd(NodeAddress.Variable, _server?.Address ?? Nowhere);
         var context = new CommandContext(new LineView(_output, TimeProvider.System), _output, _error) { Time = Time, Input = Input, Variable = name => Variables.GetValueOrDefault(name) };
         return await new BloomApp(context).Run(arguments, stop);
@@ -92,6 +92,9 @@ internal sealed class TestApp(IBloomClient? node) : IDisposable
         _server?.Dispose();
         _folder.Delete(recursive: true);
     }
+
+    /// <summary>Spares the server reading all sockets of the machine for each connection. Web.Tests covers that.</summary>
+    private static Web.WebSettings KnowCaller(Web.WebSettings settings) => settings with { IsFromOwnUser = _ => true };
 
     private string CheckHealth()
     {
