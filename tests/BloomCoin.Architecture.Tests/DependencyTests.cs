@@ -14,7 +14,7 @@ public sealed class DependencyTests
     private static readonly List<PortableExecutableReference> Libraries =
         [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(path => MetadataReference.CreateFromFile(path))];
 
-    /// <summary>Without these, most statements have errors, from which the compiler recovers slowly.</summary>
+    /// <summary>The build adds these. Without them, a call of an extension method on a list or a task would not resolve.</summary>
     private static readonly SyntaxTree ImplicitUsings = CSharpSyntaxTree.ParseText("""
         global using System;
         global using System.Collections.Generic;
