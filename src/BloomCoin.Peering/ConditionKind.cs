@@ -45,6 +45,27 @@ public enum ConditionKind
     DatabaseFails = 5,
 
     /// <summary>
+    /// The database's answers or its commits have been <see href="docs/operations.md#when-a-part-is-slow">slow</see> for some seconds. The
+    /// node goes on, and stores more with each write.
+    /// </summary>
+    /// <remarks>
+    /// Check the database's load and disk, and with PostgreSQL the links to the server and its standby. To accept the delay, raise
+    /// <c>Bloom:SlowAfterMs</c>.
+    /// </remarks>
+    // Tests: SlownessTests, SlowPartsTests.
+    DatabaseSlow = 6,
+
+    /// <summary>The silo's work waits for the processor, which is throttled, shared or too small for the load.</summary>
+    /// <remarks>Raise the processor limit of the container, move other work off the machine, or add a gateway.</remarks>
+    // Tests: SlownessTests, SlowPartsTests.
+    ProcessorSlow = 7,
+
+    /// <summary>A silo's calls to the silo of the chain are slow, although no silo reports a slow processor.</summary>
+    /// <remarks>Check the network between the two silos that the message names.</remarks>
+    // Tests: SlowPartsTests.
+    SiloLinkSlow = 8,
+
+    /// <summary>
     /// The clock of this machine is ahead of or behind the peers' clocks. A sealer seals nothing while it is ahead of its trusted peers,
     /// and for a minute after a jump ahead.
     /// </summary>
@@ -291,6 +312,11 @@ public enum ConditionKind
     /// <remarks>Submit fewer payments, or give the node more cores and a faster disk. Retry a payment that gets 503.</remarks>
     // Tests: SubmitQueueTests.
     MempoolSaturated = 61,
+
+    /// <summary>A configured peer or another sealer answers slowly, although no part of this node is slow.</summary>
+    /// <remarks>Check the link to that peer, and ask its operator to run <c>bloom status</c>.</remarks>
+    // Tests: SlowPartsTests.
+    PeerSlow = 62,
 }
 
 /// <summary>What follows from a condition.</summary>

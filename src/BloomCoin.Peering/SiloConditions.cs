@@ -12,7 +12,18 @@ public sealed class SiloConditions(TimeProvider time)
     /// <summary>The longest text. A message of a database or of a peer can be part of it.</summary>
     public const int MaxLength = 1000;
 
+    /// <summary>The conditions under which a node is late by its own fault.</summary>
+    private static readonly ConditionKind[] OwnSlowness =
+    [
+        ConditionKind.DatabaseUnavailable, ConditionKind.TipHeld, ConditionKind.DatabaseFails, ConditionKind.DatabaseSlow,
+        ConditionKind.ProcessorSlow, ConditionKind.SiloLinkSlow,
+    ];
+
     private readonly ConcurrentDictionary<ConditionKind, SiloCondition> _active = new(), _fromPeers = new();
+    private volatile ConditionKind[] _elsewhere = [];
+
+    /// <summary>Whether a part of this node is slow, on any silo. A peer's answer can then be late without the peer's fault.</summary>
+    public bool IsNodeSlow => Array.Exists(OwnSlowness, HoldsInNode);
 
     /// <summary>The conditions that hold now, the most serious first.</summary>
     public IReadOnlyList<SiloCondition> Active =>
@@ -31,6 +42,12 @@ public sealed class SiloConditions(TimeProvider time)
     /// of <see cref="Report"/> comes first.
     /// </summary>
     public void ReportFromPeers(ConditionKind kind, string? text) => Update(_fromPeers, kind, text);
+
+    /// <summary>Notes the conditions that the other silos of the node report.</summary>
+    public void NoteElsewhere(IEnumerable<ConditionKind> kinds) => _elsewhere = [.. kinds];
+
+    /// <summary>Returns whether a condition holds on any silo of the node.</summary>
+    public bool HoldsInNode(ConditionKind kind) => _active.ContainsKey(kind) || _elsewhere.Contains(kind);
 
     private void Update(ConcurrentDictionary<ConditionKind, SiloCondition> active, ConditionKind kind, string? text)
     {

@@ -5,6 +5,7 @@ using BloomCoin.Simulation.Attacks;
 using BloomCoin.Simulation.Cooperation;
 using BloomCoin.Simulation.Finality;
 using BloomCoin.Simulation.Finality.Procedures;
+using BloomCoin.Simulation.Finality.Slowness;
 using BloomCoin.Simulation.Mining;
 using BloomCoin.Simulation.Propagation;
 using BloomCoin.Simulation.Sealing;
@@ -27,7 +28,7 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
     private static readonly IScenario[] Scenarios =
     [
         new GossipScenario(), new CooperationScenario(), new MiningScenario(), new SealingScenario(), new FinalityScenario(),
-        new ProceduresScenario(), new PropagationScenario(), new AttackScenario(),
+        new ProceduresScenario(), new SlownessScenario(), new PropagationScenario(), new AttackScenario(),
     ];
 
     public async Task<int> Run(IReadOnlyList<string> arguments, CancellationToken cancellation = default)

@@ -186,7 +186,11 @@ internal sealed class Connection : RelayPeer, IPeerLink
         }
     }
 
-    Task IPeerLink.Note(PeerEvent what, int count) => Task.CompletedTask;
+    public Task Note(PeerEvent what, int count)
+    {
+        if (what == PeerEvent.SlowResponse) Node.Links.OnPenalty?.Invoke(Node, Remote);
+        return Task.CompletedTask;
+    }
 
     Task IPeerLink.Disconnect(PeerSocket socket, PeerFault fault, string detail)
     {
@@ -381,7 +385,7 @@ internal sealed class BlockLink(Connection connection, Gateway gateway) : BlockP
 
     public override bool TryPush(Hash256 hash, byte[] block)
     {
-        if (!Link.Limits.TryTake(MessageType.Block)) return false;
+        if (connection.Remote.GetsOnlyHeaders || !Link.Limits.TryTake(MessageType.Block)) return false;
         Link.Send(new BlockMessage(block));
         return true;
     }
@@ -400,9 +404,7 @@ internal sealed class BlockLink(Connection connection, Gateway gateway) : BlockP
     {
     }
 
-    public override void Note(PeerEvent what, int count)
-    {
-    }
+    public override void Note(PeerEvent what, int count) => _ = connection.Note(what, count);
 
     public override void Punish(string reason) => connection.Disconnect(reason);
 }

@@ -52,6 +52,12 @@ internal sealed class Links
     /// <summary>Sees every node that has stored a block of its own miner.</summary>
     public Action<Silo>? OnSealed { get; set; }
 
+    /// <summary>Sees every node that lowers the score of a peer for a late answer, and that peer.</summary>
+    public Action<Machine, Machine>? OnPenalty { get; set; }
+
+    /// <summary>Sees every warning and error in a node's log.</summary>
+    public Action<string>? OnWarning { get; set; }
+
     public Guid NewConnectionId() => new(++_connections, 0, 0, new byte[8]);
 }
 

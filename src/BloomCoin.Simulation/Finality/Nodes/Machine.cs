@@ -72,6 +72,12 @@ internal sealed class Machine
     /// <summary>How far its clock is ahead.</summary>
     public TimeSpan ClockError { get; set; }
 
+    /// <summary>Whether its silos measure their processor and their database.</summary>
+    public bool WatchesDelays { get; init; }
+
+    /// <summary>Whether its peers announce their blocks to it, and push none.</summary>
+    public bool GetsOnlyHeaders { get; set; }
+
     public bool IsLiar { get; set; }
 
     /// <summary>Whether its silo keeps its connections, but sends nothing.</summary>

@@ -39,7 +39,8 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
     {
         var (database, parameters, key) = (machine.Database, ChainParameters.Sealed(machine.File), machine.Key);
         (Process, Machine, Database, Parameters, _key) = (process, machine, database, parameters, key);
-        (_store, _log, Conditions) = (new StoreConnection(database, process), new StoryLog(process, database), new SiloConditions(Time));
+        (_store, Conditions) = (new StoreConnection(database, process), new SiloConditions(Time));
+        _log = new StoryLog(process, database) { OnWarning = machine.Links.OnWarning };
         var (cores, verified, meters) = (new VirtualCores(process), new VerifiedTransactions(), NoMeters.Instance);
         _miner = new(machine.Seals ? key : null, KuramotoProfile.Standard, RoundsPerSecond, GossipInterval: TimeSpan.FromSeconds(1));
         var setup = new ReplicaSetup(_store, _store, _store, parameters, Time, verified, new(meters, Time), Conditions, _log, _miner);
@@ -116,6 +117,7 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         Every(TimeSpan.FromSeconds(1), FollowFile);
         Every(new MempoolLimits().Upkeep, Pool.Upkeep);
         Every(Parameters.BlockTime, Pool.Retry);
+        if (Machine.WatchesDelays) WatchDelays();
         if (!Machine.Seals && !Machine.OnlyMines) return;
         while (!Parameters.Definition!.MaySeal(_key.Address)) await Task.Delay(TimeSpan.FromSeconds(1), Time);
         var rules = (SealedRules)Parameters.Rules;
@@ -284,6 +286,14 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
     private Connection FindPeer(string key) => Connections.First(peer => peer.Address == key);
 
     private void Push(Action<Gateway> news) => Gateways.FindAll(gateway => !gateway.Drops()).ForEach(news);
+
+    private void WatchDelays()
+    {
+        var limits = new SlowLimits(TimeSpan.FromMilliseconds(SlowLimits.DefaultMilliseconds));
+        var watch = new DelayWatch(_store, _store.Commits, limits, Conditions, Time);
+        Every(TimeSpan.Zero, () => watch.CheckProcessor(CancellationToken.None));
+        Every(DelayWatch.Period, watch.CheckDatabase);
+    }
 
     private void StartSync()
     {

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Runtime.CompilerServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain.Rules;
 using BloomCoin.Keys;
@@ -20,11 +21,15 @@ internal sealed class StoreConnection(Database database, VirtualProcess process)
     /// <summary>Runs when this connection has stored a step of finality, whether or not the process learns of that.</summary>
     public Action? OnSaved { get; set; }
 
-    protected override Task<T> Call<T>(Func<T> transaction)
+    public CommitTimes Commits { get; } = new(process.Time);
+
+    protected override Task<T> Call<T>(Func<T> transaction, [CallerMemberName] string method = "")
     {
-        var answer = new TaskCompletionSource<T>();
-        _world.Time.Schedule(NextDelay(), () =>
+        var (answer, (trips, commits)) = (new TaskCompletionSource<T>(), CostOf(method));
+        var timing = method == nameof(Save) ? Commits.Begin() : (CommitTimes.Timing?)null;
+        _world.Time.Schedule(NextDelay() + (trips * _database.AnswerDelay) + (commits * _database.CommitDelay), () =>
         {
+            timing?.Dispose();
             try
             {
                 if (_world.Time.Elapsed < _database.DownUntil || _world.Chance(_database.FailureRate)) throw Failure("the database fails");
@@ -40,6 +45,18 @@ internal sealed class StoreConnection(Database database, VirtualProcess process)
         });
         return answer.Task;
     }
+
+    /// <summary>Returns the round trips and the commits of a call on PostgreSQL. StatementCountTests counts the frequent ones.</summary>
+    private static (int Trips, int Commits) CostOf(string method) => method switch
+    {
+        nameof(Append) => (3, 1),
+        nameof(Save) => (6, 1),
+        nameof(Change) or nameof(AddEvidence) or nameof(AddProposal) => (1, 1),
+        nameof(StoreBranch) or nameof(TakeOver) => (4, 1),
+        nameof(Reorganise) => (25, 1),
+        nameof(ReadState) => (3, 0),
+        _ => (1, 0),
+    };
 
     private static ChainStoreException Failure(string message) => new(message, isTransient: true, inner: null);
 
@@ -75,6 +92,9 @@ internal sealed class StoryLog(VirtualProcess process, Database database) : ILog
 {
     private readonly int _setbacks = database.Setbacks;
 
+    /// <inheritdoc cref="Links.OnWarning"/>
+    public Action<string>? OnWarning { get; init; }
+
     /// <summary>Handles an exception that ends a call.</summary>
     public void Note(Exception exception)
     {
@@ -91,6 +111,7 @@ internal sealed class StoryLog(VirtualProcess process, Database database) : ILog
         LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
         process.World.Story?.Tell(process.Name, formatter(state, exception));
+        if (logLevel >= LogLevel.Warning) OnWarning?.Invoke(formatter(state, exception));
         if (exception is not null) Judge(exception);
     }
 

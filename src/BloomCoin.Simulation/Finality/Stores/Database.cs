@@ -26,6 +26,12 @@ internal sealed class Database
     /// <summary>The probability that a call fails, that it takes effect and then fails, and that it takes seconds.</summary>
     public double FailureRate { get; set; }
 
+    /// <summary>The further time for each round trip, and for each commit.</summary>
+    public TimeSpan AnswerDelay { get; set; }
+
+    /// <inheritdoc cref="AnswerDelay"/>
+    public TimeSpan CommitDelay { get; set; }
+
     /// <summary>Returns the number of writes since its tip was last at or below a height.</summary>
     public int CountWritesAbove(int height) => Writes - _history.FindLastIndex(state => (state.Tip?.Height ?? 0) <= height);
 

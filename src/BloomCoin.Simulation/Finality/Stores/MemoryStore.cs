@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
@@ -190,7 +191,7 @@ internal class MemoryStore(Database database) : IChainStore, ICoinStore, IVoteSt
     Task<Supply> ICoinStore.ReadSupply(CancellationToken cancellation) => throw Unused();
 
     /// <summary>Runs one transaction of the database.</summary>
-    protected virtual Task<T> Call<T>(Func<T> transaction) => Task.FromResult(transaction());
+    protected virtual Task<T> Call<T>(Func<T> transaction, [CallerMemberName] string method = "") => Task.FromResult(transaction());
 
     private static NotSupportedException Unused() => new("the writer, the votes and the mempool do not call this");
 
