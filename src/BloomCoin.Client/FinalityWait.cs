@@ -23,7 +23,11 @@ internal sealed class FinalityWait(IBloomClient node, TimeProvider time)
     public static FinalityWait Of(IBloomClient node, TimeProvider time) => Shared.GetValue(node, _ => new FinalityWait(node, time));
 
     /// <summary>Returns true as soon as a transaction is in a final block, or false after <paramref name="longest"/>.</summary>
-    public async Task<bool> Wait(Hash256 txid, TimeSpan longest, CancellationToken cancellation)
+    public async Task<bool> Wait(Hash256 txid, TimeSpan longest, CancellationToken cancellation) =>
+        await FindWhenFinal(txid, longest, cancellation) is not null;
+
+    /// <summary>Returns a transaction as soon as it is in a final block, or null after <paramref name="longest"/>.</summary>
+    public async Task<FoundTransaction?> FindWhenFinal(Hash256 txid, TimeSpan longest, CancellationToken cancellation)
     {
         using var timeout = new CancellationTokenSource(longest, time);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
@@ -34,13 +38,13 @@ internal sealed class FinalityWait(IBloomClient node, TimeProvider time)
                 // The reader has its position before the question, so it cannot miss what happens after the answer.
                 var (started, ended) = JoinReader();
                 await started.WaitAsync(end.Token);
-                if (await node.Chain.FindTransaction(txid, end.Token) is { } found && found.Confirmations?.IsFinal != false) return true;
+                if (await node.Chain.FindTransaction(txid, end.Token) is { } found && found.Confirmations?.IsFinal != false) return found;
                 await ended.WaitAsync(end.Token);
             }
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            return false;
+            return null;
         }
     }
 

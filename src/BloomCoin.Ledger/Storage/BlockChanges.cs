@@ -127,8 +127,8 @@ internal sealed class CoinChanges
     /// Creates the exception for a block that spends a missing or spent output. Stored branches are valid, so it means a bug or a database
     /// that was edited by hand.
     /// </summary>
-    public static ChainStoreException NotUnspent(int expected, int found) => new(
-        $"the outputs in the chain store do not match its blocks: of {expected} outputs to spend, {found} exist and are unspent", isTransient: false, null);
+    public static ChainStoreException NotUnspent() => new(
+        "the outputs in the chain store do not match its blocks: an output to spend is missing, or already spent", isTransient: false, null);
 
     private void Spend(OutPoint output, int height)
     {
@@ -191,7 +191,7 @@ internal sealed class HistoryChanges(int start)
     /// <summary>Returns the rows in the order of the chain.</summary>
     public List<HistoryRow> Rows(HistoryBefore before)
     {
-        if (before.Spent.Count != _spent.Count) throw CoinChanges.NotUnspent(_spent.Count, before.Spent.Count);
+        if (before.Spent.Count != _spent.Count) throw CoinChanges.NotUnspent();
         var (rows, latest, supply) = (new List<HistoryRow>(_transactions.Count), new Dictionary<Hash256, HistoryRow>(), before.Supply);
         foreach (var (place, transaction, isLast) in _transactions)
         {

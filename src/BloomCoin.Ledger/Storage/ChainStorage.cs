@@ -52,6 +52,8 @@ public sealed class ChainStorage : IAsyncDisposable
 
     public IDatabaseState State => _store;
 
+    public CommitTimes Commits => _store.Commits;
+
     public IWriterStore Writers { get; private init; }
 
     internal IAuditStore Audit => _store;

@@ -23,7 +23,7 @@ internal abstract partial class ChainStore : IVoteStore
     private const string SelectFinality =
         "SELECT f.state, t.revision, EXISTS (SELECT 1 FROM restored) FROM finality f, tip t WHERE f.id = 1";
 
-    private const string PassFence = """
+    protected const string PassFence = """
         UPDATE tip SET revision = revision + 1, final_height = @final WHERE hash = @hash AND epoch = @epoch AND revision = @revision
         """;
 
@@ -84,13 +84,28 @@ internal abstract partial class ChainStore : IVoteStore
 
     public async Task<int?> Save(ChainFence expected, FinalityWrite write, CancellationToken cancellation = default)
     {
+        var isOrdinary = write is { NotesRestore: false, StaysFinal: null, Amendments.Count: 0 } && write.Tip == expected.Tip;
+        using var timing = isOrdinary ? Commits.Begin() : (CommitTimes.Timing?)null;
+        var fork = await (isOrdinary ? SaveOrdinary(expected, write, cancellation) : SaveAny(expected, write, cancellation));
+        if (fork is null) return null;
+        _replicatedHeight = Math.Max(_replicatedHeight, write.FinalHeight);   // the commit has waited for the standby
+        OnSaved(expected.Revision + 1, write);
+        return fork;
+    }
+
+    /// <summary>Saves a step that has only a state and quorums, as nearly all do.</summary>
+    protected virtual Task<int?> SaveOrdinary(ChainFence expected, FinalityWrite write, CancellationToken cancellation) =>
+        SaveAny(expected, write, cancellation);
+
+    protected static (string Name, object? Value)[] ParametersOf(ChainFence expected, FinalityWrite write) =>
+        [("@final", write.FinalHeight), ("@hash", expected.Tip.ToArray()), ("@epoch", expected.Epoch), ("@revision", expected.Revision)];
+
+    private async Task<int?> SaveAny(ChainFence expected, FinalityWrite write, CancellationToken cancellation)
+    {
         int? fork = null;
         await WriteBlocks(async db =>
         {
-            var passed = await db.Execute(PassFence,
-                ("@final", write.FinalHeight), ("@hash", expected.Tip.ToArray()), ("@epoch", expected.Epoch),
-                ("@revision", expected.Revision));
-            if (passed != 1) return false;
+            if (await db.Execute(PassFence, ParametersOf(expected, write)) != 1) return false;
 
             await db.Execute("UPDATE finality SET state = @state", ("@state", write.State));
             if (write.NotesRestore) await db.Execute("DELETE FROM restored");
@@ -104,7 +119,6 @@ internal abstract partial class ChainStore : IVoteStore
             fork = tip.Hash == write.Tip ? tip.Height : await SwitchTip(db, tip, write.Tip, expected.Epoch);
             return true;
         }, cancellation);
-        if (fork is not null) OnSaved(expected.Revision + 1, write);
         return fork;
     }
 

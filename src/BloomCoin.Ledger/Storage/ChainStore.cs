@@ -161,6 +161,8 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
     /// </summary>
     private static readonly SemaphoreSlim SumTurn = new(1, 1);
 
+    public CommitTimes Commits { get; } = new(TimeProvider.System);
+
     protected abstract LedgerStatements Ledger { get; }
 
     public Task<bool> Append(ChainTip? expected, IReadOnlyList<StoredBlock> blocks, CancellationToken cancellation = default) =>

@@ -91,6 +91,23 @@ public interface IChainStore
     Task<string?> ProbeWrite(CancellationToken cancellation = default);
 }
 
+/// <summary>Questions that follow from those of <see cref="IChainStore"/>.</summary>
+internal static class ChainStoreExtensions
+{
+    /// <summary>Counts the leading blocks that are stored, on any branch. Those on the best chain cost one query together.</summary>
+    public static async Task<int> CountStored(this IChainStore store, List<Hash256> hashes)
+    {
+        var count = 0;
+        while (count < hashes.Count && await store.FindHeader(hashes[count]) is { } header)
+        {
+            if (++count < hashes.Count && header.OnBestChain)
+                count += (await store.Locate(hashes[count..])).TakeWhile(height => height >= 0).Count();
+        }
+
+        return count;
+    }
+}
+
 /// <summary>A valid block to store. <paramref name="Work"/> is the total work of its chain, this block included.</summary>
 public sealed record StoredBlock(Block Block, int Height, ChainWork Work)
 {

@@ -112,6 +112,16 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
     /// <summary>The error code that the function require_epoch raises for an old epoch.</summary>
     private const string Superseded = "WF001";
 
+    /// <summary>Stores a state and its quorums if the fence lets them pass, and then returns the height of the tip.</summary>
+    private const string SaveVotes = $"""
+        WITH passed AS ({PassFence} RETURNING height),
+            saved AS (UPDATE finality SET state = @state WHERE EXISTS (SELECT FROM passed)),
+            kept AS (
+                INSERT INTO quorum (height, votes) SELECT * FROM unnest(@heights, @votes) WHERE EXISTS (SELECT FROM passed)
+                ON CONFLICT (height) DO NOTHING)
+        SELECT height FROM passed
+        """;
+
     private const string FindRows = "SELECT hash, id, height FROM header WHERE hash = ANY (@hashes)";
 
     private const string InsertHeaders = """
@@ -160,8 +170,9 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
         long epoch, ChainTip? expected, IReadOnlyList<StoredBlock> blocks, CancellationToken cancellation = default)
     {
         Placement.RequireChain(expected, blocks);
-        return Transact(async db =>
+        return Read(async db =>
         {
+            await using var transaction = await db.Connection.BeginTransactionAsync(cancellation);
             var last = blocks[^1];
             var move = new NpgsqlBatchCommand(MoveTip) { Parameters = { new("hash", last.Hash.ToArray()), new("height", last.Height), new("work", last.Work.ToArray()), Expected() } };
             move.Parameters.AddWithValue("epoch", epoch);
@@ -174,7 +185,10 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
             Add(batch, CommitDurably);
             AddBlocks(batch, placed);
             Add(batch, InsertBest, ("heights", placed.ConvertAll(row => row.Block.Height)), ("ids", placed.ConvertAll(row => row.Id)));
-            await WriteCoins(batch, CoinChanges.Of(blocks), index.RecordsAffected == 1 ? changes.Rows(before!) : [], cancellation);
+            AddCoins(batch, CoinChanges.Of(blocks));
+            if (index.RecordsAffected == 1) AddHistory(batch, changes.Rows(before!));
+            Add(batch, "COMMIT");   // saves a round trip. PostgreSQL skips it after an error
+            await RunWithCoins(batch, cancellation);
             return true;
         }, cancellation);
 
@@ -189,6 +203,15 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
         await using var transaction = await db.Connection.BeginTransactionAsync(IsolationLevel.RepeatableRead, cancellation);
         return await query(db);
     }, cancellation);
+
+    /// <remarks>One round trip, where the statements one by one take six.</remarks>
+    protected override async Task<int?> SaveOrdinary(ChainFence expected, FinalityWrite write, CancellationToken cancellation) =>
+        (int?)await Write(null, [new(SaveVotes,
+        [
+            .. ParametersOf(expected, write), ("state", write.State),
+            ("heights", write.Quorums.Select(quorum => quorum.Ballot.Height).ToArray()),
+            ("votes", write.Quorums.Select(quorum => quorum.ToArray()).ToArray()),
+        ])], cancellation);
 
     protected override Task AwaitStandby(StoreSession db) => db.Execute(FlushStandby);
 
@@ -244,7 +267,8 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
     protected override async Task WriteCoins(StoreSession db, CoinChanges changes)
     {
         await using var batch = BatchOf(db);
-        await WriteCoins(batch, changes, history: [], db.Cancellation);
+        AddCoins(batch, changes);
+        if (batch.BatchCommands.Count > 0) await RunWithCoins(batch, db.Cancellation);
     }
 
     protected override Task UndoCoins(StoreSession db, int height) =>
@@ -284,7 +308,7 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
     {
         await using var transaction = await db.Connection.BeginTransactionAsync(cancellation);
         if (!await write(db)) return false;
-        await transaction.CommitAsync(cancellation);
+        using (Commits.Begin()) await transaction.CommitAsync(cancellation);
         return true;
     }, cancellation);
 
@@ -351,18 +375,27 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
         Add(batch, InsertBodies, ("ids", ids), ("bodies", added.ConvertAll(row => row.Block.Bytes[BlockHeader.Length..])));
     }
 
-    /// <summary>Adds the changes of the outputs and rows of the history to a batch and runs it.</summary>
-    private async Task WriteCoins(NpgsqlBatch batch, CoinChanges changes, List<HistoryRow> history, CancellationToken cancellation)
+    /// <summary>Adds the changes of the outputs to a batch, which then fails unless each spent output was unspent.</summary>
+    /// <remarks>Plain SQL cannot raise an error of its own, so the check divides by zero.</remarks>
+    private void AddCoins(NpgsqlBatch batch, CoinChanges changes)
     {
         if (changes.Made.Count > 0) AddMade(batch, changes.Made);
-        var outputs = changes.Spent.Select(spent => spent.Output).ToList();
-        var spend = outputs.Count == 0 ? null : Add(batch, layout.SpendCoins,
-            ("txids", Txids(outputs)), ("positions", Positions(outputs)), ("heights", changes.Spent.Select(spent => spent.Height).ToArray()));
-        AddHistory(batch, history);
-        if (batch.BatchCommands.Count == 0) return;
+        if (changes.Spent.Select(spent => spent.Output).ToList() is not { Count: > 0 } outputs) return;
+        Add(batch, $"WITH spent AS ({layout.SpendCoins} RETURNING 1) SELECT 1 / CAST(count(*) = @count AS integer) FROM spent",
+            ("txids", Txids(outputs)), ("positions", Positions(outputs)), ("count", outputs.Count),
+            ("heights", changes.Spent.Select(spent => spent.Height).ToArray()));
+    }
 
-        await batch.ExecuteNonQueryAsync(cancellation);
-        if (spend is not null && spend.RecordsAffected != outputs.Count) throw CoinChanges.NotUnspent(outputs.Count, spend.RecordsAffected);
+    private static async Task RunWithCoins(NpgsqlBatch batch, CancellationToken cancellation)
+    {
+        try
+        {
+            await batch.ExecuteNonQueryAsync(cancellation);
+        }
+        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.DivisionByZero)
+        {
+            throw CoinChanges.NotUnspent();
+        }
     }
 
     private void AddMade(NpgsqlBatch batch, IReadOnlyDictionary<OutPoint, StoredCoin> made)

@@ -384,7 +384,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
         Execute(connection, "PRAGMA busy_timeout = 0");
         try
         {
-            Execute(connection, $"PRAGMA user_version = {++_probes}");
+            using (Commits.Begin()) Execute(connection, $"PRAGMA user_version = {++_probes}");
         }
         catch (SqliteException e) when (IsLock(e))
         {

@@ -69,7 +69,7 @@ internal sealed class SqliteLedger(StoreSession db) : IDisposable
             spend.With(height).With(_selectOutput.Number(5)).Run();
         }
 
-        if (_spent.Count != changes.Spent.Count) throw CoinChanges.NotUnspent(changes.Spent.Count, _spent.Count);
+        if (_spent.Count != changes.Spent.Count) throw CoinChanges.NotUnspent();
         foreach (var (output, (coin, spentHeight)) in changes.Made)
         {
             var id = insert.With(output.Index).With(output.TxId).With(spentHeight).With(OwnerOf(coin.Address)).With((long)coin.Amount).With(coin.Height).With(coin.IsCoinbase).Insert();

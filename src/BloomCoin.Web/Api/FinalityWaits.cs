@@ -1,3 +1,4 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using Microsoft.Extensions.Hosting;
@@ -17,11 +18,11 @@ internal sealed class FinalityWaits(IBloomClient node, IHostApplicationLifetime 
 
     private readonly OpenStreams _open = new(Limit, LimitPerAddress);
 
-    /// <summary>Returns when the transaction is final or the time is over, and at once if too many requests wait.</summary>
+    /// <summary>Returns the transaction when it is final; null when the time is over, and at once if too many requests wait.</summary>
     /// <exception cref="OperationCanceledException">The node stops, and <see cref="StoppingNode"/> answers.</exception>
-    public async Task Wait(HttpContext request, Hash256 txid, TimeSpan longest, CancellationToken cancellation)
+    public async Task<FoundTransaction?> Wait(HttpContext request, Hash256 txid, TimeSpan longest, CancellationToken cancellation)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, lifetime.ApplicationStopping);
-        if (_open.Enter(request) is null) await FinalityWait.Of(node, time).Wait(txid, longest, end.Token);
+        return _open.Enter(request) is null ? await FinalityWait.Of(node, time).FindWhenFinal(txid, longest, end.Token) : null;
     }
 }

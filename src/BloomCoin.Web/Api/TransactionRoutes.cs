@@ -52,14 +52,19 @@ internal static class TransactionRoutes
     {
         if (!Hash256.TryParse(txid, out var id)) return Problem.Malformed($"{txid} is not a transaction id of 64 hexadecimal digits");
         var known = await Find(node, id, cancellation);
+        var facts = known is { } first ? await Describe(first.Transaction) : null;   // before the wait, so that it delays no "final"
         if (wait > 0 && known is null or { Found: null or { Confirmations.IsFinal: false } })
         {
-            await waits.Wait(http, id, TimeSpan.FromSeconds(wait.Value), cancellation);
-            known = await Find(node, id, cancellation);
+            var before = known?.Transaction;
+            known = await waits.Wait(http, id, TimeSpan.FromSeconds(wait.Value), cancellation) is { } final
+                ? (final.Parse(), final)
+                : await Find(node, id, cancellation);
+
+            // A txid does not cover the signatures.
+            if (known?.Transaction is { } now && before?.Bytes.Span.SequenceEqual(now.Bytes.Span) != true) facts = await Describe(now);
         }
 
-        if (known is not var (transaction, found)) return Problem.Missing(Unknown(id));
-        var facts = (await SpentOutputs.Describe(node, [transaction], cancellation))[0];
+        if (known is not var (_, found) || facts is null) return Problem.Missing(Unknown(id));
         if (found is null)
         {
             var received = (await mempool.Read(cancellation)).FirstOrDefault(one => one.Facts.Txid == facts.Txid)?.Received;
@@ -67,6 +72,9 @@ internal static class TransactionRoutes
         }
 
         return TypedResults.Ok(new FoundTransactionFacts(facts, BlockPlaceFacts.Of(found.Height, found.Header, found.Confirmations)));
+
+        async Task<TransactionFacts> Describe(Transaction transaction) =>
+            (await SpentOutputs.Describe(node, [transaction], cancellation))[0];
     }
 
     private static async Task<Results<FileContentHttpResult, ProblemHttpResult>> GetBytes(

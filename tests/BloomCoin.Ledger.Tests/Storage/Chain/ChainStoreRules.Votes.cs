@@ -124,6 +124,6 @@ public abstract partial class ChainStoreRules
     private static AmendmentProof ReadVectorProof() => AmendmentProof.Read(Convert.FromHexString(
         (string)JsonNode.Parse(File.ReadAllBytes(RepositoryFile.Path("tests", "vectors", "amendment-vectors.json")))!["proof"]!["bytes"]!));
 
-    private protected static VoteSet CommitsOf(StoredBlock block) =>
+    internal static VoteSet CommitsOf(StoredBlock block) =>
         new(new Ballot(VoteKind.Commit, block.Height, block.Hash, default), new Vote(block.Hash, new byte[Vote.SignatureLength]));
 }

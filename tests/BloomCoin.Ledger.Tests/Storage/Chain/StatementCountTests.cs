@@ -13,7 +13,7 @@ public sealed class StatementCountTests(PostgreSqlServer server)
 {
     [Theory]
     [InlineData(1, 2)]
-    [InlineData(500, 2)]   // one batch of a sync; the commit is another round trip
+    [InlineData(500, 2)]   // one batch of a sync
     public async Task An_append_needs_the_same_number_of_round_trips_for_any_number_of_blocks(int blocks, int roundTrips)
     {
         var connectionString = await server.CreateDatabase();
@@ -33,6 +33,19 @@ public sealed class StatementCountTests(PostgreSqlServer server)
         var writer = await storage.Writers.TakeOver("mempool");
         var transactions = TestChain.New(10).Select(block => new KeptTransaction(0, block.Hash, DateTimeOffset.UnixEpoch, IsLocal: true, new byte[100])).ToList();
         Assert.Equal(1, await Count(connectionString, () => storage.Mempool.Change(writer, new MempoolChange(transactions, [], []))));
+    }
+
+    [Fact]
+    public async Task A_step_of_finality_takes_its_fence_and_its_quorums_along_in_one_question()
+    {
+        var connectionString = await server.CreateDatabase();
+        await using var storage = await ChainStorage.OpenPostgreSql(connectionString);
+        var chain = TestChain.New(20);
+        Assert.True(await storage.Chain.Append(null, chain));
+        var fence = await storage.Votes.TakeOver();
+        var write = new FinalityWrite("{}", 19, fence.Tip, [.. chain[1..].Select(ChainStoreRules.CommitsOf)]);
+        Assert.Equal(1, await Count(connectionString, async () => Assert.Equal(19, await storage.Votes.Save(fence, write))));
+        Assert.Equal((19, 7), (await storage.Votes.ReadFinalHeight(), (await storage.Votes.FindCommits(7))?.Ballot.Height));
     }
 
     private static async Task<int> Count(string connectionString, Func<Task> work)
