@@ -35,11 +35,13 @@ internal sealed class StopBlocks(IBlockSource blocks, Hash256 genesis, Signature
         return stop is null || AmendmentRules.IsRetryBlock(await blocks.Read(block.Id.Hash), block.Id.Height, stop.Value, network);
     }
 
-    /// <summary>Notes consecutive blocks that are stored now, which saves reading them again.</summary>
+    /// <summary>Notes consecutive blocks that are stored now. That saves a query for each one whose commits have arrived before it.</summary>
     public void Note(IReadOnlyList<Block> stored)
     {
-        if (stored.Count > 0 && _known.TryGetValue(stored[0].Header.PrevHash, out var stop) && !stored.Any(MayCarry))
-            Remember(stored[^1].Hash, stop);
+        if (stored.Count == 0 || !_known.TryGetValue(stored[0].Header.PrevHash, out var stop)) return;
+        var plain = stored.TakeWhile(block => !MayCarry(block)).TakeLast(MaxKnown / 2).ToList();
+        if (_known.Count + plain.Count > MaxKnown) _known.Clear();
+        foreach (var block in plain) Remember(block.Hash, stop);
     }
 
     public static bool MayCarry(Block block) => block.Header.Nonce == Proposal.CarrierNonce;

@@ -29,7 +29,7 @@ internal sealed partial class Decision
         var now = circumstances.Uptime!.Value;
         foreach (var block in round.FindRecommended(_schedule.At(_tip.Height)!, votes, now).Where(block => block.Height > passed))
         {
-            if (!await tree.Has(block)) _recommended ??= block;
+            if (IsAboveGap(block) || !await tree.Has(block)) _recommended ??= block;
             else if (await MayPrepare(block, circumstances.Now)) return block;
         }
 

@@ -7,7 +7,7 @@ namespace BloomCoin.Chain.Finality;
 /// </remarks>
 internal sealed class VotePool
 {
-    /// <summary>The most quorums that the limits of single votes do not apply to. The lowest one makes room for the next.</summary>
+    /// <summary>The most quorums that the limits of single votes do not apply to.</summary>
     public const int MaxQuorums = 32;
 
     /// <summary>The most votes of one key, kind and height. Two prove that the key is in two places.</summary>
@@ -41,7 +41,7 @@ internal sealed class VotePool
     {
         using var locked = _lock.EnterScope();
         var (ballot, added) = (votes.Ballot, new List<Vote>());
-        if (isQuorum && _quorums.Count == MaxQuorums && !_quorums.Contains(ballot)) Remove(_quorums.MinBy(quorum => quorum.Height));
+        if (isQuorum && _quorums.Count == MaxQuorums && !_quorums.Contains(ballot)) Remove(FindLeastNeeded());
         if (isQuorum) _quorums.Add(ballot);
         foreach (var vote in votes.Votes)
         {
@@ -73,6 +73,13 @@ internal sealed class VotePool
         return snapshot;
     }
 
+    /// <summary>Removes the votes for the ballots of some quorums.</summary>
+    public void Forget(IEnumerable<VoteSet> quorums)
+    {
+        using var locked = _lock.EnterScope();
+        foreach (var quorum in quorums) Remove(quorum.Ballot);
+    }
+
     /// <summary>Returns whether any key but one has voted for a block.</summary>
     public bool HasVoteFor(BlockId block, Hash256 except)
     {
@@ -95,6 +102,19 @@ internal sealed class VotePool
     /// <summary>Puts votes into as few messages as they need. Only a handover through three long lists needs more than one.</summary>
     public static List<VoteSet> Split(Ballot ballot, IEnumerable<Vote> votes) =>
         [.. votes.Chunk(VoteSet.MaxVotes).Select(chunk => new VoteSet(ballot, chunk))];
+
+    /// <summary>
+    /// Returns the quorum that makes room for another: the lowest of prepares, or else the commits that are closest to their neighbours.
+    /// A node that is behind so keeps commits all along its backlog, and each write makes blocks final.
+    /// </summary>
+    private Ballot FindLeastNeeded()
+    {
+        var quorums = _quorums.OrderBy(quorum => quorum.Height).ToList();
+        var lowerPrepares = quorums.FindIndex(quorum => quorum.Kind == VoteKind.Prepare && quorum.Height < quorums[^1].Height);
+        return quorums[lowerPrepares >= 0
+            ? lowerPrepares
+            : Enumerable.Range(1, quorums.Count - 2).MinBy(index => quorums[index + 1].Height - quorums[index - 1].Height)];
+    }
 
     private VoteSet GetVote(Ballot ballot, Hash256 key) => new(ballot, _votes[ballot].First(vote => vote.Key == key));
 

@@ -84,6 +84,7 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
     {
         (_state, Wanted, _round) = (step.State, step.Wanted, step.Round);
         if (step.Dropped is { } dropped) (_chosenUnder, _dropped, Early) = (step.Early.Count > 0 ? null : network, dropped, step.Early);
+        _pool.Forget(step.Quorums);   // otherwise the next step would ask the store about each of them
         var proofs = new List<DoubleVote>();
         foreach (var own in (VoteSet?[])[.. step.Votes, _state.OwnPrepare, _state.OwnCommit])
         {

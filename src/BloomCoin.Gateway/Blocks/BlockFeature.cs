@@ -22,12 +22,13 @@ internal sealed class BlockFeature : IPeerFeature
     private volatile bool _isWithdrawn;
 
     public BlockFeature(
-        GatewayContext context, SessionRegistry sessions, PeerState<RelayPeer> links, VoteAudience voters, IOptions<GossipOptions> options)
+        GatewayContext context, SessionRegistry sessions, PeerState<RelayPeer> links, VoteAudience voters, IOptions<GossipOptions> options,
+        SiloConditions conditions)
     {
         var downloads = new SyncDownloads();
         (_context, _sessions, _memory) = (context, sessions, new BlockMemory(context.Capacity));
         Peers = new PeerState<PeerBlocks>(peer => new PeerBlocks(peer, links[peer], _memory, downloads));
-        _host = new BlockHost(context, sessions, Peers, downloads);
+        _host = new BlockHost(context, sessions, Peers, downloads, conditions);
         Relay = new BlockRelay(context, _host, voters, options.Value.Fanout);
     }
 

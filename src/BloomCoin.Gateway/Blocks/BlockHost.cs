@@ -8,7 +8,8 @@ using BloomCoin.Peering.Relay.Blocks;
 namespace BloomCoin.Gateway.Blocks;
 
 /// <summary>Connects the relay of blocks to the gateway's sessions and to the grains.</summary>
-internal sealed class BlockHost(GatewayContext context, SessionRegistry sessions, PeerState<PeerBlocks> peers, SyncDownloads downloads)
+internal sealed class BlockHost(
+    GatewayContext context, SessionRegistry sessions, PeerState<PeerBlocks> peers, SyncDownloads downloads, SiloConditions conditions)
     : IBlockHost
 {
     public IEnumerable<BlockPeer> Peers => sessions.AllEstablished.Select(session => peers[session]);
@@ -16,6 +17,8 @@ internal sealed class BlockHost(GatewayContext context, SessionRegistry sessions
     public IEnumerable<BlockPeer> KnownPeers => sessions.KnownEstablished.Select(session => peers[session]);
 
     public Task Redefined => context.Network.Redefined;
+
+    public bool IsNodeSlow => conditions.IsNodeSlow;
 
     private IChainGrain Chain => field ??= context.Grains.GetGrain<IChainGrain>(0);
 

@@ -8,6 +8,7 @@ using BloomCoin.Grains.Hosting;
 using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Ledger.Sync;
+using BloomCoin.Peering;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -30,12 +31,16 @@ internal sealed class SyncGrain : Grain, ISyncGrain, ISyncFeed, IDisposable
     private Task _run = Task.CompletedTask;
 
     public SyncGrain(
-        IChainStore store, ChainParameters parameters, SyncMetrics metrics, StoreWatch writes, IHostApplicationLifetime silo, TimeProvider time, ILogger<SyncGrain> log)
+        IChainStore store, ChainParameters parameters, SyncMetrics metrics, StoreWatch writes, SiloConditions conditions,
+        IHostApplicationLifetime silo, TimeProvider time, ILogger<SyncGrain> log)
     {
         _stopping = CancellationTokenSource.CreateLinkedTokenSource(silo.ApplicationStopping);
         (_writes, _log) = (writes, log);
         _coordinator = new SyncCoordinator(
-            key => new PeerLink(GrainFactory.GetGrain<IPeerGrain>(key)), new ChainLink(GrainFactory), store, parameters, time, log);
+            key => new PeerLink(GrainFactory.GetGrain<IPeerGrain>(key)), new ChainLink(GrainFactory), store, parameters, time, log)
+        {
+            IsNodeSlow = () => conditions.IsNodeSlow,
+        };
         _shown = metrics.Show(_coordinator);
     }
 

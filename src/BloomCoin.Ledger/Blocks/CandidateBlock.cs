@@ -12,6 +12,9 @@ internal sealed class CandidateBlock
 {
     private const int ParentOffset = sizeof(uint);
 
+    /// <summary>The most bytes of single blocks that share a write: 20 000 payments, beside which a round trip does not matter.</summary>
+    private const int MaxSharedBytes = 4 << 20;
+
     /// <summary>The definition by which its sealer was checked; null on mainnet.</summary>
     private NetworkDefinition? _judgedBy;
 
@@ -66,6 +69,16 @@ internal sealed class CandidateBlock
 
     /// <summary>Returns whether the network still has the definition by which it was judged.</summary>
     public bool IsJudgedBy(ChainParameters network) => ReferenceEquals(_judgedBy, network.Definition);
+
+    /// <summary>Returns a child of this block among others, a child of that child, and so on, for one write. Earlier ones win.</summary>
+    public CandidateBlock[] FindFollowers(IEnumerable<CandidateBlock> others)
+    {
+        var children = others.Where(other => other.Violation is null).ToLookup(other => other.Parent);
+        var (followers, last, bytes) = (new List<CandidateBlock>(), this, (long)Bytes.Length);
+        while (last.Violation is null && children[last.Hash].FirstOrDefault() is { } next && (bytes += next.Bytes.Length) <= MaxSharedBytes)
+            followers.Add(last = next);
+        return [.. followers];
+    }
 
     /// <summary>Returns a valid candidate with bytes of its own. The original's are a view of the batch in which it arrived.</summary>
     public CandidateBlock Copy()

@@ -19,7 +19,8 @@ namespace BloomCoin.Ledger.Blocks;
 /// </para>
 /// <para>
 /// Calls may overlap. They run one at a time, in the order of their arrival. Only while a call verifies signatures, which can take seconds
-/// for one block, do the others continue (<see cref="VerifyWithoutLock"/>).
+/// for one block, do the others continue (<see cref="VerifyWithoutLock"/>). Calls that wait together share their work: pushed blocks one
+/// write, and votes one step. So a slow store makes the writes larger, and the queue no longer.
 /// </para>
 /// <para>
 /// Blocks that were judged by the outputs of an outdated chain may be judged wrongly, so every result is checked against the store's tip: a
@@ -43,7 +44,8 @@ internal sealed class ChainWriter : IDisposable
     private readonly Refusals _refusals;
     private readonly Arrivals _arrivals;
     private readonly AppendPipeline _pipeline = new();
-    private readonly SemaphoreSlim _lock = new(1, 1);
+    private readonly WaitingOffers _offers = new();
+    private readonly WriterLock _lock;
 
     /// <summary>The number of calls that may have stored blocks.</summary>
     private long _calls;
@@ -56,7 +58,7 @@ internal sealed class ChainWriter : IDisposable
         ILogger log, Func<TipChange, Task> publish, IFinality? finality = null)
     {
         (_store, _coins, _parameters, _metrics, _keys, _time, _log) = (store, coins, parameters, metrics, keys, time, log);
-        _arrivals = new Arrivals(time);
+        (_arrivals, _lock) = (new Arrivals(time), new WriterLock(time));
         (_finality, _branches) = (finality ?? new NoVotes(store), new Branches(store, coins, parameters.Rules));
         _refusals = new Refusals(parameters, metrics, log);
         Stored = new StoredTip(store, _branches, _finality, keys, time, log, publish)
@@ -87,6 +89,9 @@ internal sealed class ChainWriter : IDisposable
     /// <summary>The number of blocks that wait for their parent.</summary>
     public int Orphans => _refusals.Orphans.Count;
 
+    /// <summary>Whether calls are failing, or have kept the writer busy for seconds. Blocks and votes of peers may then be waiting.</summary>
+    public bool IsHeldUp => Stored.IsUncertain || _lock.IsCongested;
+
     private Branch Best => Stored.Best;
 
     /// <summary>Changes whenever something happens after which a run must be judged again.</summary>
@@ -109,13 +114,12 @@ internal sealed class ChainWriter : IDisposable
     {
         var candidates = await CandidateBlock.JudgeAll(block, _parameters, Cores);
         if (candidates.Length != 1) throw new ArgumentException($"{candidates.Length} blocks were offered; expected 1", nameof(block));
-        var report = await WithLock(async () =>
+        var offer = new BlockOffer(candidates[0], source);
+        var report = await _offers.Run(offer, () => WithLock(async () =>
         {
-            var parent = candidates[0].Parent is { } hash && hash != Best.Hash ? await _store.FindHeader(hash) : null;
-            if (parent is null || parent.Height + 1 >= Best.Height - NewsDepth) return await Take(candidates, source, batch: null);
-            var reason = $"it was not requested and lies more than {NewsDepth} blocks below the tip";
-            return new AppendReport(0, Tip, Refusals.NotNews(parent.Height + 1, candidates[0], reason));
-        });
+            if (_offers.Remove(offer)) await TakeOffers(offer);
+            return Tip;
+        }));
         if (report.New > 0) _keys.TakeNews(candidates[0].Block!);
         return report;
     });
@@ -160,8 +164,7 @@ internal sealed class ChainWriter : IDisposable
         {
             var candidates = await CandidateBlock.JudgeAll(blocks, _parameters, Cores);
             if (candidates.Length > 0) await batch.Follow(candidates[0].Parent, branch => JudgeAhead(branch, candidates));
-            return await WithLock(async () =>
-                blocks.IsSealedHere && !await IsNext(candidates[0]) ? new AppendReport(0, Tip, null) : await Take(candidates, null, batch));
+            return await WithLock(() => Take(candidates, null, batch));
         }
         finally
         {
@@ -172,7 +175,7 @@ internal sealed class ChainWriter : IDisposable
     /// <summary>Runs a call while no other runs. If it fails, it may have moved the store's tip all the same.</summary>
     private async Task<T> WithLock<T>(Func<Task<T>> call)
     {
-        await _lock.WaitAsync();
+        await _lock.Enter();
         try
         {
             await Prepare();
@@ -185,7 +188,7 @@ internal sealed class ChainWriter : IDisposable
         }
         finally
         {
-            _lock.Release();
+            _lock.Exit();
         }
     }
 
@@ -225,9 +228,9 @@ internal sealed class ChainWriter : IDisposable
     /// Returns whether a block of this node's miner still follows the tip. If another one came first, the miner gives its block up.
     /// Otherwise two miners with the same key could seal two blocks on one parent, by which others recognise a key on two nodes.
     /// </summary>
-    private async Task<bool> IsNext(CandidateBlock candidate) =>
-        candidate.Parent == Best.Hash && (candidate.Block is not { } block || _finality.Gate?.MaySeal(Stored, block) != false)
-        && await Stored.MatchesStore();
+    /// <remarks>It needs no query: the write fails if the store has another tip, and the block is then judged again.</remarks>
+    private bool IsNext(CandidateBlock candidate) =>
+        candidate.Parent == Best.Hash && (candidate.Block is not { } block || _finality.Gate?.MaySeal(Stored, block) != false);
 
     private async Task<BranchRun?> JudgeAhead(Branch branch, CandidateBlock[] candidates)
     {
@@ -235,43 +238,86 @@ internal sealed class ChainWriter : IDisposable
         return await run.Signatures.Verify(Verified, Cores) ? run : null;
     }
 
-    /// <summary>Stores candidates up to the first that is refused, then the orphans that follow them.</summary>
+    /// <summary>Stores a pushed block together with its descendants that wait, and gives each of them its report.</summary>
+    private async Task TakeOffers(BlockOffer first)
+    {
+        var parent = first.Block.Parent is { } hash && hash != Best.Hash ? await _store.FindHeader(hash) : null;
+        if (parent?.Height + 1 < Best.Height - NewsDepth)
+        {
+            var reason = $"it was not requested and lies more than {NewsDepth} blocks below the tip";
+            first.Report.SetResult(new AppendReport(0, Tip, Refusals.NotNews(parent!.Height + 1, first.Block, reason)));
+            return;
+        }
+
+        BlockOffer[] line = [first, .. _offers.RemoveFollowers(first)];
+        try
+        {
+            var source = Array.TrueForAll(line, offer => offer.Source == first.Source) ? first.Source : null;
+            var (accepted, tip, refusal, stored) = await Take(Array.ConvertAll(line, offer => offer.Block), source, batch: null);
+            foreach (var (index, offer) in line.Index())
+            {
+                offer.Report.SetResult(index < accepted
+                    ? new AppendReport(1, tip, null, New: index < accepted - stored ? 0 : 1)
+                    : new AppendReport(0, tip, index == accepted ? refusal : Note(_refusals.RefuseFollower(offer.Block), offer.Block)));
+            }
+        }
+        catch (Exception failure)
+        {
+            foreach (var follower in line.Skip(1)) follower.Report.TrySetException(failure);
+            throw;
+        }
+    }
+
+    /// <summary>Stores candidates up to the first that is refused, and the orphans that follow them. Finality follows each write.</summary>
     private async Task<AppendReport> Take(Memory<CandidateBlock> candidates, Guid? source, AppendedBatch? batch)
     {
         using var span = Instrumentation.Source.StartActivity("bloom.chain.take");
         _calls++;
-        var (accepted, stored) = (0, 0);
+        var (accepted, stored, taken) = (0, 0, -1);
         BlockRefusal? refusal = null;
-        while (accepted < candidates.Length && refusal is null)
+        while (accepted < candidates.Length && refusal is null && taken != 0)
         {
-            (var taken, var areNew, refusal) = await TakeRun(candidates[accepted..], source, batch);
-            await TakeOrphans(candidates.Slice(accepted, taken));
+            (taken, var areNew, refusal) = await TakeRun(candidates[accepted..], source, batch);
+            var haveOrphansFollowed = await TakeOrphans(candidates.Slice(accepted, taken));
             accepted += taken;
             if (areNew) stored += taken;
+            if (refusal is not null) Note(refusal, candidates.Span[accepted]);
+            if ((areNew && taken > 0) || haveOrphansFollowed || refusal?.Kind == RefusalKind.NotNews) await TakeSteps();
         }
 
-        if (refusal?.Kind == RefusalKind.Orphan) _refusals.Orphans.Add(candidates.Span[accepted]);
-        if (refusal is not null) _refusals.Report(refusal, Best.Hash);
         span?.SetTag("bloom.blocks", candidates.Length).SetTag("bloom.accepted", accepted).SetTag("bloom.height", Best.Height)
             .SetTag("bloom.refusal", refusal?.Kind);
-        if (stored > 0 || refusal?.Kind == RefusalKind.NotNews) await TakeSteps();
         return new AppendReport(accepted, Tip, refusal, stored);
     }
 
-    /// <summary>Stores the orphans whose parents were just stored, then the orphans that follow those, and so on.</summary>
-    private async Task TakeOrphans(ReadOnlyMemory<CandidateBlock> stored)
+    private BlockRefusal Note(BlockRefusal refusal, CandidateBlock refused)
     {
-        if (Orphans == 0) return;
-        var parents = new Queue<Hash256>(stored.ToArray().Select(candidate => candidate.Hash!.Value));
+        if (refusal.Kind == RefusalKind.Orphan) _refusals.Orphans.Add(refused);
+        _refusals.Report(refusal, Best.Hash);
+        return refusal;
+    }
+
+    /// <summary>Stores the orphans that descend from blocks that were just stored, a whole line of them in one write.</summary>
+    /// <returns>Whether there were any.</returns>
+    private async Task<bool> TakeOrphans(ReadOnlyMemory<CandidateBlock> stored)
+    {
+        if (Orphans == 0) return false;
+        var (orphans, parents) = (_refusals.Orphans, new Queue<Hash256>(stored.ToArray().Select(candidate => candidate.Hash!.Value)));
+        var known = parents.ToHashSet();
         while (Orphans > 0 && parents.TryDequeue(out var parent))
         {
-            foreach (var child in _refusals.Orphans.TakeChildren(parent))
+            foreach (var child in orphans.TakeChildren(parent).Where(child => !known.Contains(child.Hash!.Value)))
             {
-                var taken = await TakeRun(new[] { child }, source: null, batch: null);
-                if (taken.Refusal is { } refusal) _refusals.Report(refusal, Best.Hash);
-                else parents.Enqueue(child.Hash!.Value);
+                CandidateBlock[] line = [child, .. child.FindFollowers(orphans.All)];
+                var (count, _, refusal) = await TakeRun(line, source: null, batch: null);
+                foreach (var hash in line[..count].Select(block => block.Hash!.Value).Where(known.Add)) parents.Enqueue(hash);
+                if (refusal is null) continue;
+                orphans.Remove(line[count]);
+                _refusals.Report(refusal, Best.Hash);
             }
         }
+
+        return known.Count > stored.Length;
     }
 
     /// <summary>Stores a run: the leading candidates that follow each other on one branch.</summary>
@@ -292,7 +338,8 @@ internal sealed class ChainWriter : IDisposable
         if (_refusals.CheckCondemned(first) is { } known) return new(0, false, _refusals.Refuse(-1, candidates, known));
 
         var onTip = first.Parent == Best.Hash;
-        if (!onTip && first.Block is { } block && await _store.FindHeader(block.Hash) is not null) return new(1, false, null);
+        if (batch is { IsSealedHere: true } && !IsNext(first)) return new(0, false, null);
+        if (!onTip && await CountStored(candidates) is > 0 and var stored) return new(stored, false, null);
 
         var branch = onTip ? Best : first.Parent is { } parent ? await _branches.Find(parent) : null;
         var (count, reason) = await _finality.Branches.Screen(Stored, branch, candidates, _refusals.Orphans, batch is not null);
@@ -305,6 +352,7 @@ internal sealed class ChainWriter : IDisposable
         }
 
         if (branch is null) return new(0, false, _refusals.RefuseWithoutParent(candidates));
+        if (!onTip && batch is null) count = 1;   // each block of a side branch that nobody has requested counts against its key
         var run = _pipeline.TakeAhead(batch, Stored) is { } ahead && count == candidates.Length
             ? ahead
             : await branch.Extend(candidates[..count], _parameters, _time.GetUtcNow(), Cores);
@@ -323,12 +371,15 @@ internal sealed class ChainWriter : IDisposable
         }
     }
 
+    private Task<int> CountStored(ReadOnlyMemory<CandidateBlock> candidates) =>
+        _store.CountStored([.. candidates.ToArray().TakeWhile(one => one.Block is not null).Select(one => one.Block!.Hash)]);
+
     /// <summary>Verifies the signatures of a run and lets other calls proceed meanwhile.</summary>
     /// <returns>True if the run can be stored as it was judged: all signatures are valid, and nothing has happened to the chain.</returns>
     private async Task<bool> VerifyWithoutLock(BranchRun run)
     {
         var age = Age;
-        _lock.Release();
+        _lock.Exit();
         bool isValid;
         try
         {
@@ -336,7 +387,7 @@ internal sealed class ChainWriter : IDisposable
         }
         finally
         {
-            await _lock.WaitAsync();
+            await _lock.Enter();
         }
 
         await Prepare();
@@ -392,6 +443,6 @@ internal sealed class ChainWriter : IDisposable
 
     /// <param name="Count">How many candidates are stored now.</param>
     /// <param name="AreNew">Whether this call has stored them.</param>
-    /// <param name="Refusal">Why the next one was refused.</param>
+    /// <param name="Refusal">Why the next one was refused; null also if the miner must give its block up.</param>
     private readonly record struct TakenRun(int Count, bool AreNew, BlockRefusal? Refusal);
 }

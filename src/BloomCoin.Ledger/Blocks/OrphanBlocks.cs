@@ -58,6 +58,11 @@ internal sealed class OrphanBlocks
         return children;
     }
 
+    public void Remove(CandidateBlock orphan)
+    {
+        if (_orphans.Find(orphan) is { } node) Remove(node);
+    }
+
     public void Clear()
     {
         _orphans.Clear();

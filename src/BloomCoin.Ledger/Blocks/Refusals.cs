@@ -78,6 +78,10 @@ internal sealed class Refusals(ChainParameters parameters, ChainMetrics metrics,
             ? broken
             : new(Fault.DoesNotLink, $"its parent {candidates.Span[0].Parent} is unknown"));
 
+    /// <summary>Refuses a block whose parent was just refused, without asking the store.</summary>
+    public BlockRefusal RefuseFollower(CandidateBlock follower) =>
+        CheckCondemned(follower) is { } known ? Refuse(-1, new[] { follower }, known) : RefuseWithoutParent(new[] { follower });
+
     /// <summary>Refuses a block that may be valid, without blaming its sender.</summary>
     public static BlockRefusal NotNews(int height, CandidateBlock candidate, string reason) =>
         new(height, (int)Rule.Parent, reason, RefusalKind.NotNews, candidate.Hash);

@@ -29,6 +29,8 @@ internal sealed class ChainWatch(
 
     private readonly MissedTurns? _turns = parameters.Definition is not null && miner?.Key is { } key ? new MissedTurns(parameters, key.Address) : null;
 
+    private bool _isDatabaseSlow;
+
     private Hash256? Own => miner?.Key?.Address;
 
     /// <summary>Whether it is a fault if two nodes have the same key. Everybody has the key of the devnet.</summary>
@@ -89,10 +91,24 @@ internal sealed class ChainWatch(
         conditions.Report(ConditionKind.SealerWaits, report.DescribeWait(votes.Recovery.Status, votes.Uptime));
         conditions.Report(ConditionKind.SealerNotVoting, report.DescribeAbsent(votes.Turnout));
         conditions.Report(ConditionKind.SealerLate, report.DescribeLate(votes.Turnout));
-        conditions.Report(ConditionKind.DiskSlow, Own is null ? null : votes.Writes.Describe());
-        conditions.Report(ConditionKind.FinalityStalled, _pace.LacksVotes ? report.DescribeStall(votes.Turnout) : null);
+        conditions.Report(ConditionKind.DiskSlow, DescribeDisk(votes.Writes));
+        conditions.Report(ConditionKind.FinalityStalled, _pace.LacksVotes && !IsOwnFault(chain) ? report.DescribeStall(votes.Turnout) : null);
         conditions.Report(ConditionKind.FinalityContradicted, report.DescribeContradiction(now));
         conditions.Report(ConditionKind.ParentNeeded, report.DescribeParent(votes.Turnout, isStalled: Pace?.State == PaceState.Stalled));
+    }
+
+    /// <summary>
+    /// Returns whether a slow part of this node explains why nothing moves. Another condition then names that part. A writer that has
+    /// time to spare has seen all that its peers have sent, so a slow part alone excuses no sealer.
+    /// </summary>
+    private bool IsOwnFault(ChainWriter chain) => conditions.IsNodeSlow && chain.IsHeldUp;
+
+    /// <summary>The times of votes include the wait for the processor, and an idle sealer has no quick one that ends the report.</summary>
+    private string? DescribeDisk(WriteTimes writes)
+    {
+        (var wasSlow, _isDatabaseSlow) = (_isDatabaseSlow, conditions.HoldsInNode(ConditionKind.DatabaseSlow));
+        if (!_isDatabaseSlow && (wasSlow || conditions.HoldsInNode(ConditionKind.ProcessorSlow))) writes.Forget();
+        return Own is null ? null : writes.Describe();
     }
 
     /// <summary>Reports whether the chain stands still, or goes on without this node.</summary>
@@ -104,7 +120,8 @@ internal sealed class ChainWatch(
         var (end, before) = (chain.End, Pace);
         Pace = await _pace.Judge(network, end, hasPayments, async () => await sync() is { Source: not null });
         if (Pace is { State: PaceState.Idle, NextBlockBy: { } latest } && before?.State != PaceState.Idle) log.ChainIdle(Stall.Format(latest));
-        conditions.Report(ConditionKind.TooFewSealers, _pace.LacksBlocks ? await DescribeStall(network, chain, votes) : null);
+        var lacksSealers = _pace.LacksBlocks && !IsOwnFault(chain);
+        conditions.Report(ConditionKind.TooFewSealers, lacksSealers ? await DescribeStall(network, chain, votes) : null);
         if (_turns is null) return;
         var ageAtArrival = time.GetUtcNow() - time.GetElapsedTime(chain.Stored.Since) - DateTimeOffset.FromUnixTimeSeconds(end.Timestamp);
         var wasNews = ageAtArrival <= PaceWatch.LongestWait(network) && !end.IsSealingHeld;   // a sealer that must wait misses no turn

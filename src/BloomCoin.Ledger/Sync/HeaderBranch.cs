@@ -71,6 +71,12 @@ internal sealed class HeaderBranch(
     /// <summary>The highest hash in <see cref="Hashes"/>.</summary>
     private Hash256 _lastHash;
 
+    /// <summary>The timestamp of the request that the peer has not answered; null while there is none.</summary>
+    private long? _askedAt;
+
+    /// <summary>How long the peer has had a request. The time of this node's own chain and store does not count against the peer.</summary>
+    public TimeSpan Waiting => _askedAt is { } since ? time.GetElapsedTime(since) : TimeSpan.Zero;
+
     /// <summary>A block that makes the branch worth downloading even if it is not better than our tip; null if there is none.</summary>
     public BlockId? Wanted { get; init; }
 
@@ -123,12 +129,25 @@ internal sealed class HeaderBranch(
     public HeaderStep JudgeUndelivered(string detail) =>
         source.IsChosen ? HeaderStep.Pause(detail, HeaderSource.RetryAfter) : HeaderStep.Fault(detail);
 
+    private async Task<T> Ask<T>(Task<T> answer)
+    {
+        _askedAt = time.GetTimestamp();
+        try
+        {
+            return await answer;
+        }
+        finally
+        {
+            _askedAt = null;
+        }
+    }
+
     /// <summary>Requests headers after our tip, or further back after each answer that follows no known block.</summary>
     private async Task<HeaderStep> FindFork()
     {
         if (_start == 0 && await Begin() is { } nothing) return nothing;
 
-        var headers = await peer.RequestHeaders(_start, IChainSegmentGrain.Heights);
+        var headers = await Ask(peer.RequestHeaders(_start, IChainSegmentGrain.Heights));
         if (headers.Count > 0 && await chain.GetAncestors(ParentOf(headers), HeaderWindow.Length) is { } known)
         {
             if (known.Headers.End != _start) return HeaderStep.Fault($"its header {_start} follows our block {known.Headers.End - 1}");
@@ -158,7 +177,8 @@ internal sealed class HeaderBranch(
 
     private async Task<HeaderStep> FollowOn(IReadOnlyList<HeaderRange> before)
     {
-        var headers = await peer.RequestHeaders(_window!.Height + 1 + before.Sum(range => range.Count), IChainSegmentGrain.Heights);
+        var start = _window!.Height + 1 + before.Sum(range => range.Count);
+        var headers = await Ask(peer.RequestHeaders(start, IChainSegmentGrain.Heights));
         if (before.Count > 0 && (headers.Count == 0 || !IsConfirmed(before, ParentOf(headers)))) return HeaderStep.Refuted;
         foreach (var range in before)
         {
@@ -196,7 +216,8 @@ internal sealed class HeaderBranch(
         if (await chain.FindCondemned(BlockRequest.For(hashes, 0).Hashes) is >= 0 and var condemned)
             return HeaderStep.Fault($"its block {headers.Start + condemned}, {hashes[condemned]}, is known to be invalid");
 
-        var known = !IsProven && Hashes.Count == 0 ? await CountKnown(hashes) : 0;
+        // After a step back, the first headers are those of our own chain.
+        var known = !IsProven && Hashes.Count == 0 ? await store.CountStored(hashes) : 0;
         var now = time.GetUtcNow();
         for (var index = 0; index < headers.Count; index++)
         {
@@ -223,7 +244,7 @@ internal sealed class HeaderBranch(
     {
         IsVouching = true;
         var height = Hashes.Start;
-        var answer = await peer.RequestBlocks(BlockRequest.For(Hashes.Slice(height, 1), Constants.MaxBlockLength));
+        var answer = await Ask(peer.RequestBlocks(BlockRequest.For(Hashes.Slice(height, 1), Constants.MaxBlockLength)));
         IsVouching = false;
         if (answer.Blob.Length == 0)
         {
@@ -281,14 +302,6 @@ internal sealed class HeaderBranch(
         return IsProven && _commitments.Count > 0 ? HeaderStep.More : step;
     }
 
-    /// <summary>Counts the leading hashes whose blocks are stored here. After a step back, the first headers are those of our own chain.</summary>
-    private async Task<int> CountKnown(List<Hash256> hashes)
-    {
-        var known = (await store.Locate(hashes)).TakeWhile(height => height >= 0).Count();
-        while (known < hashes.Count && await store.FindHeader(hashes[known]) is not null) known++;
-        return known;
-    }
-
     /// <summary>Stores a hash while there is space, and beyond that the last hash of every 2000.</summary>
     private void Hold(Hash256 hash)
     {
@@ -319,7 +332,7 @@ internal sealed class HeaderBranch(
     {
         var (height, committed) = _commitments.Peek();
         var (start, last) = (Hashes.End, _lastHash);
-        var headers = await peer.RequestHeaders(start, height + 1 - start);
+        var headers = await Ask(peer.RequestHeaders(start, height + 1 - start));
         var again = new List<Hash256>(headers.Count);
         for (var index = 0; index < headers.Count; index++)
         {

@@ -12,7 +12,6 @@ internal sealed class HeaderSource(SyncCandidate candidate, HeaderBranch branch,
     public static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(10);
 
     private readonly long _started = time.GetTimestamp();
-    private long _askedAt;
 
     public SyncCandidate Candidate => candidate;
 
@@ -26,8 +25,8 @@ internal sealed class HeaderSource(SyncCandidate candidate, HeaderBranch branch,
 
     public TimeSpan Age => time.GetElapsedTime(_started);
 
-    /// <summary>The age of the request in flight; zero if there is none.</summary>
-    public TimeSpan Waiting => Request is null ? TimeSpan.Zero : time.GetElapsedTime(_askedAt);
+    /// <inheritdoc cref="HeaderBranch.Waiting"/>
+    public TimeSpan Waiting => Request is null ? TimeSpan.Zero : branch.Waiting;
 
     /// <summary>True if the next request may be sent.</summary>
     public bool MayAsk => Request is null && candidate.HeaderPace.HasToken;
@@ -36,7 +35,6 @@ internal sealed class HeaderSource(SyncCandidate candidate, HeaderBranch branch,
     public void Ask(params IReadOnlyList<HeaderRange> before)
     {
         candidate.HeaderPace.Reserve();
-        _askedAt = time.GetTimestamp();
         Request = branch.Advance(before);
     }
 
@@ -47,7 +45,7 @@ internal sealed class HeaderSource(SyncCandidate candidate, HeaderBranch branch,
     public HeaderStep? Take(PeerVerdicts verdicts)
     {
         if (Request is not { } request) return null;
-        var age = time.GetElapsedTime(_askedAt);
+        var age = Waiting;
         if (!request.IsCompleted)
         {
             if (age < candidate.HeaderDeadline.Current) return null;
@@ -298,6 +296,9 @@ internal sealed class RemotePeer(IPeerLink link, string key, PeerSocket socket)
 /// </summary>
 internal sealed class PeerVerdicts(ILogger log)
 {
+    /// <summary>Returns <see cref="Peering.SiloConditions.IsNodeSlow"/>.</summary>
+    public Func<bool> IsNodeSlow { get; set; } = () => false;
+
     public void Note(RemotePeer peer, PeerEvent what, int count = 1) => LogFailure(peer, peer.Note(what, count));
 
     /// <summary>Reports that the peer broke a rule, and disconnects it.</summary>
@@ -307,9 +308,10 @@ internal sealed class PeerVerdicts(ILogger log)
         LogFailure(peer, peer.Disconnect(fault, detail));
     }
 
-    /// <summary>Reports that the peer missed a deadline.</summary>
+    /// <summary>Reports that the peer missed a deadline, unless this node may have delayed the answer itself.</summary>
     public void Slow(RemotePeer peer, string what, TimeSpan after)
     {
+        if (IsNodeSlow()) return;
         log.PeerSlow(peer.Address, what, after);
         Note(peer, PeerEvent.SlowResponse);
     }

@@ -18,6 +18,9 @@ internal sealed class SplitVotes(IChainStore chain, TimeProvider time)
     /// <summary>The most splits that are remembered, and the most blocks of one height.</summary>
     private const int MaxSplits = 20, MaxRivals = 16;
 
+    /// <summary>The heights without a split after which the earlier ones are forgotten. Only fast blocks get there in ten block times.</summary>
+    private const int CalmHeights = 30;
+
     private readonly Lock _lock = new();
 
     /// <summary>The blocks with prepares at the heights that are not judged yet.</summary>
@@ -27,7 +30,7 @@ internal sealed class SplitVotes(IChainStore chain, TimeProvider time)
     private readonly Queue<Hash256[]> _splits = [];
 
     private int _judged;
-    private long _lastSplit;
+    private (long At, int Height) _lastSplit;
 
     public void Add(Ballot ballot)
     {
@@ -46,7 +49,8 @@ internal sealed class SplitVotes(IChainStore chain, TimeProvider time)
     /// <summary>Judges the heights that the votes have left, and names the key; null while splits are rare. One call at a time.</summary>
     public async Task<string?> Describe(NetworkDefinition network, int finalHeight, int tipHeight)
     {
-        if (time.GetElapsedTime(_lastSplit) > PaceWatch.LongestWait(network)) _splits.Clear();
+        if (time.GetElapsedTime(_lastSplit.At) > PaceWatch.LongestWait(network) || finalHeight > _lastSplit.Height + CalmHeights)
+            _splits.Clear();
         foreach (var rivals in TakeRivals(Math.Max(finalHeight, tipHeight - Round.WithoutLeader))) await Count(rivals);
         var sealers = network.SealersAt(tipHeight + 1);
         var most = _splits.SelectMany(keys => keys).CountBy(key => key).GroupBy(one => one.Value, one => one.Key).MaxBy(keys => keys.Key);
@@ -76,6 +80,6 @@ internal sealed class SplitVotes(IChainStore chain, TimeProvider time)
         if (sealers.Count < 2) return;
         if (_splits.Count == MaxSplits) _splits.Dequeue();
         _splits.Enqueue([.. sealers.Distinct()]);
-        _lastSplit = time.GetTimestamp();
+        _lastSplit = (time.GetTimestamp(), _judged);
     }
 }

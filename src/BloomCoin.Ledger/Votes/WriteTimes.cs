@@ -31,6 +31,8 @@ internal sealed class WriteTimes(ChainParameters parameters, TimeProvider time)
         return result;
     }
 
+    public void Forget() => _slow = null;
+
     /// <summary>Says that the disk is slow; null unless it is.</summary>
     public string? Describe() => _slow is { Count: LeastSlow } slow && time.GetElapsedTime(slow.Last) < Lifetime
         ? $"The disk is slow: the database takes at least {slow.Quickest.TotalMilliseconds:0} ms to store a vote, and a sealer needs "

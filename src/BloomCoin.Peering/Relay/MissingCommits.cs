@@ -16,7 +16,7 @@ internal sealed class MissingCommits(IRelayHost host, VoteAudience audience)
     /// <summary>The time after which a search that found something missing is repeated.</summary>
     private static readonly TimeSpan SearchAgainAfter = TimeSpan.FromMinutes(1);
 
-    private int _turn, _lastTip = -1;
+    private int _turn, _lastTip = -1, _lastFinal = -1;
 
     /// <summary>The height from which the current search goes on; null between searches.</summary>
     private int? _next;
@@ -32,8 +32,9 @@ internal sealed class MissingCommits(IRelayHost host, VoteAudience audience)
     {
         if (audience.SingleVotePeers is not { Count: > 0 } peers) return;
         var peer = peers[_turn = (_turn + 1) % peers.Count];
-        if (!view.IsTipFinal && view.Scope.TipHeight == _lastTip) peer.RequestVotes(_lastTip);
-        _lastTip = view.Scope.TipHeight;
+        var (tip, final) = (view.Scope.TipHeight, view.Scope.FinalHeight);
+        if (!view.IsTipFinal && (tip == _lastTip || (final == _lastFinal && _lastTip > final))) peer.RequestVotes(tip);
+        (_lastTip, _lastFinal) = (tip, final);
 
         var isDue = view.Scope.TipHeight - _searchedAt >= Stretch
             || (_requested is { } last && host.Time.GetElapsedTime(last) >= SearchAgainAfter);

@@ -33,6 +33,11 @@ public sealed class UndeliveredCounts
         lock (_lock) _accepted += transactions;
     }
 
+    public void Forget()
+    {
+        lock (_lock) _failures.Clear();
+    }
+
     /// <summary>Called once a second.</summary>
     public void Decay()
     {

@@ -61,7 +61,7 @@ internal sealed class SessionContext : IDisposable, IAsyncDisposable
             Nonce = nonce,
         };
         Votes = new FinalityFeature(Context, Sessions, new SeenVotes(Time));
-        Blocks = new BlockFeature(Context, Sessions, Votes.Peers, Votes.Relay.Votes.Audience, gossip);
+        Blocks = new BlockFeature(Context, Sessions, Votes.Peers, Votes.Relay.Votes.Audience, gossip, new SiloConditions(Time));
         Transactions = new TransactionFeature(Context);
         Gossip = new PhaseGossip(Context, Sessions, gossip);
         Addresses = new AddressRelay(Context, Sessions);

@@ -33,6 +33,9 @@ internal sealed class MemoryChain : IChainLink, IChainStore
     /// <summary>Runs before each append.</summary>
     public Func<Task> BeforeAppend { get; set; } = () => Task.CompletedTask;
 
+    /// <summary>Runs before ancestors are read.</summary>
+    public Func<Task> BeforeAncestors { get; set; } = () => Task.CompletedTask;
+
     /// <summary>The result of <see cref="IChainStore.ProbeWrite"/>.</summary>
     public Func<Task<string?>> Probe { get; set; } = () => Task.FromResult<string?>(null);
 
@@ -56,14 +59,15 @@ internal sealed class MemoryChain : IChainLink, IChainStore
         Enumerable.Range(0, hashes.Length / Hash256.Length)
             .FirstOrDefault(index => Condemned.Contains(new Hash256(hashes.AsSpan(index * Hash256.Length))), -1));
 
-    public Task<Ancestry?> GetAncestors(Hash256 block, int count)
+    public async Task<Ancestry?> GetAncestors(Hash256 block, int count)
     {
-        if (!_headers.TryGetValue(block, out var last)) return Task.FromResult<Ancestry?>(null);
+        await BeforeAncestors();
+        if (!_headers.TryGetValue(block, out var last)) return null;
         var headers = new List<byte[]>();
         for (var header = last; header is not null && headers.Count < count; header = ParentOf(header)) headers.Add(header.Header);
         headers.Reverse();
         var range = new HeaderRange(last.Height + 1 - headers.Count, (byte[])[.. headers.SelectMany(header => header)]);
-        return Task.FromResult<Ancestry?>(new Ancestry(range, last.Work));
+        return new Ancestry(range, last.Work);
     }
 
     public Task<StoredHeader?> FindHeader(Hash256 hash, CancellationToken cancellation = default) =>

@@ -30,7 +30,6 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
     private readonly IChainStore _chain = DispatchProxy.Create<IChainStore, ReplaceableStore>();
     private readonly ICoinStore _coins = DispatchProxy.Create<ICoinStore, ReplaceableStore>();
     private readonly IVoteStore _votes = DispatchProxy.Create<IVoteStore, FailingVotes>();
-    private SiloConditions _conditions = null!;
     private ChainReplica? _replica;
     private string _directory = "";
 
@@ -51,6 +50,8 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
     public Voting Voting => _replica?.Voting!;
 
     public Amending Amending => _replica!.Amending!;
+
+    public SiloConditions Conditions { get; private set; } = null!;
 
     public HeldCores Cores { get; } = new();
 
@@ -184,10 +185,10 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
     public async Task<Voting> Restart(char? key = 'a', bool triesNodes = true)
     {
         var (before, own) = (Voting, key is { } letter ? _keys[letter - 'a'] : null);
-        _conditions = new SiloConditions(Time);
+        Conditions = new SiloConditions(Time);
         var miner = new MinerSettings(own, KuramotoProfile.Standard, 0, TimeSpan.FromSeconds(1));
         var (log, metrics) = (NullLogger<ChainWatch>.Instance, new ChainMetrics(new TestMeters(), Time));
-        var setup = new ReplicaSetup(_chain, _coins, _votes, Network, Time, new VerifiedTransactions(), metrics, _conditions, log, miner);
+        var setup = new ReplicaSetup(_chain, _coins, _votes, Network, Time, new VerifiedTransactions(), metrics, Conditions, log, miner);
         _replica = new ChainReplica(setup with { Cores = Cores }, this, log);
         await _replica.Start(CancellationToken.None);
         await Writer.Settle();
@@ -241,7 +242,7 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
     public async Task<string?> Read(ConditionKind kind)
     {
         await _replica!.ReportConditions();
-        return _conditions.Active.FirstOrDefault(condition => condition.Kind == kind)?.Text;
+        return Conditions.Active.FirstOrDefault(condition => condition.Kind == kind)?.Text;
     }
 
     public async Task<string?> ReadAfterStall()

@@ -53,6 +53,16 @@ public sealed class HeaderDeadlineTests
         Assert.Equal(slow, peer.CountOf(PeerEvent.SlowResponse));
     }
 
+    [Fact]
+    public void The_time_of_the_own_chain_does_not_count_against_a_peer()
+    {
+        var (scene, branch) = (new SyncScene(Genesis), TestBranch.FromGenesis().Extend(3, nonce: 1));
+        scene.Chain.BeforeAncestors = () => Task.Delay(TimeSpan.FromSeconds(20), scene.Time);
+        var peer = scene.Connect(new ScriptedPeer("peer:quick", branch), 3);
+        scene.UntilTip(branch.Tip, withinSeconds: 22);
+        Assert.Equal(0, peer.CountOf(PeerEvent.SlowResponse));
+    }
+
     [Fact]   // spec/wire-protocol 6.3: any other type, 100 per minute and peer
     public void A_peer_gets_100_requests_for_headers_at_once_and_then_one_every_600_ms()
     {

@@ -66,7 +66,7 @@ internal sealed class DirectFetch(IRelayContext context, IBlockHost host, Unaske
     private async Task Receive(BlockPeer peer, Hash256 hash, Task<BlockBatch> answer)
     {
         await Task.WhenAny(answer, Task.Delay(BlockSources<BlockPeer>.Allowed, context.Time));
-        if (answer is { IsCompleted: false } or { IsCompletedSuccessfully: true, Result.Blob.Length: 0 })
+        if (answer is { IsCompletedSuccessfully: true, Result.Blob.Length: 0 } || (!answer.IsCompleted && !host.IsNodeSlow))
             peer.Note(PeerEvent.SlowResponse, 1);
         await ((Task)answer).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         if (answer is { IsCompletedSuccessfully: true, Result: { Blob.Length: > 0 } block })

@@ -15,6 +15,9 @@ public interface IBlockHost
     /// <inheritdoc cref="ChainParameters.Redefined"/>
     Task Redefined { get; }
 
+    /// <inheritdoc cref="SiloConditions.IsNodeSlow"/>
+    bool IsNodeSlow { get; }
+
     BlockPeer? Find(Guid connection);
 
     /// <summary>Returns whether the sync has requested a block that has not arrived.</summary>

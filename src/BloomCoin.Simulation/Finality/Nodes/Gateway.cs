@@ -128,6 +128,8 @@ internal sealed class Gateway : IRelayHost, IBlockHost, ITransactionHost
     IEnumerable<BlockPeer> IBlockHost.KnownPeers =>
         Connections.FindAll(peer => peer.IsOutbound || peer.Key is not null).ConvertAll(peer => peer.Blocks);
 
+    bool IBlockHost.IsNodeSlow => Silo.Conditions.IsNodeSlow;
+
     private Machine Node => Silo.Machine;
 
     private World World => Silo.Process.World;

@@ -51,7 +51,7 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
             if (step.Votes.Count > 0) machine.Links.OnSigned?.Invoke(this);
             _store.OnSaved = () => machine.Links.OnStep?.Invoke(machine, network, before, step);
         };
-        _sync = new SyncCoordinator(FindPeer, _replica, _store, parameters, Time, _log);
+        _sync = new SyncCoordinator(FindPeer, _replica, _store, parameters, Time, _log) { IsNodeSlow = () => Conditions.IsNodeSlow };
         Nonce = ((ulong)Time.GetUtcNow().ToUnixTimeSeconds() << 32) | (uint)process.World.Random.Next();
         Pool = new Mempool(
             this, _store, this, _store, _store, cores, verified, parameters, new MempoolLimits(), new MempoolMetrics(meters), Time,

@@ -49,9 +49,8 @@ internal sealed class StoreConnection(Database database, VirtualProcess process)
     /// <summary>Returns the round trips and the commits of a call on PostgreSQL. StatementCountTests counts the frequent ones.</summary>
     private static (int Trips, int Commits) CostOf(string method) => method switch
     {
-        nameof(Append) => (3, 1),
-        nameof(Save) => (6, 1),
-        nameof(Change) or nameof(AddEvidence) or nameof(AddProposal) => (1, 1),
+        nameof(Append) => (2, 1),
+        nameof(Save) or nameof(Change) or nameof(AddEvidence) or nameof(AddProposal) => (1, 1),
         nameof(StoreBranch) or nameof(TakeOver) => (4, 1),
         nameof(Reorganise) => (25, 1),
         nameof(ReadState) => (3, 0),

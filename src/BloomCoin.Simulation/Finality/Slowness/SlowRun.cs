@@ -1,5 +1,6 @@
 using BloomCoin.Chain;
 using BloomCoin.Keys;
+using BloomCoin.Ledger.Sealing;
 using BloomCoin.Peering;
 using BloomCoin.Simulation.Finality.Nodes;
 
@@ -30,9 +31,9 @@ internal sealed class SlowRun : IDisposable
     private double? _namedAfter;
     private int _warnings;
 
-    public SlowRun(SlowSetting setting, int seed, bool tellsStory = false)
+    public SlowRun(SlowSetting setting, int seed)
     {
-        (_setting, _world) = (setting, new World(seed, tellsStory));
+        (_setting, _world) = (setting, new World(seed, tellsStory: false));
         _payer = _world.NewKey();
         var (sealers, nodes) = setting.Node switch { SlowNode.OnlySealer => (1, 1), SlowNode.OneOfFour => (4, 4), _ => (1, 2) };
         var keys = Enumerable.Range(0, nodes).Select(_ => _world.NewKey()).ToList();
@@ -53,8 +54,6 @@ internal sealed class SlowRun : IDisposable
         else AddReader();
         foreach (var node in _nodes) node.Database.Written += _ => NoteFinal(node);
     }
-
-    public string? Story => _world.Story?.ToString();
 
     private Machine Slow => _nodes[^1];
 
@@ -141,7 +140,7 @@ internal sealed class SlowRun : IDisposable
         ConditionKind.DiskSlow => node == Slow && _setting.Condition == ConditionKind.DatabaseSlow,
         ConditionKind.NotSealing => node == Slow,
         ConditionKind.SealerLate or ConditionKind.SealerNotVoting or ConditionKind.VotesSplit =>
-            _nodes.TrueForAll(other => other == Slow || !text.Contains(Ledger.Sealing.Stall.Short(other.Key.Address), StringComparison.Ordinal)),
+            _nodes.TrueForAll(other => other == Slow || !text.Contains(Stall.Short(other.Key.Address), StringComparison.Ordinal)),
         _ => false,
     };
 
