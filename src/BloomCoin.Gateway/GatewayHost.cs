@@ -26,6 +26,7 @@ internal sealed class GatewayHost(
     PeerConditions conditions,
     KeyConditions keyConditions,
     SaturationWatch saturation,
+    SlowPeers slowPeers,
     GatewayState state) : BackgroundService
 {
     private static readonly TimeSpan BeatEvery = TimeSpan.FromSeconds(1);
@@ -151,6 +152,7 @@ internal sealed class GatewayHost(
                 conditions.Beat();
                 keyConditions.Beat();
                 saturation.Beat();
+                slowPeers.Beat();
             }
         }
         catch (OperationCanceledException) when (stopping.IsCancellationRequested)

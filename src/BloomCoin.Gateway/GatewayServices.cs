@@ -61,6 +61,7 @@ public static class GatewayServices
             .AddSingleton<KeyConditions>()
 
             .AddSingleton<SaturationWatch>()
+            .AddSingleton<SlowPeers>()
             .AddSingleton<ConnectedPeers>()
             .AddSingleton<GatewayMetrics>()
             .AddSingleton<GossipMetrics>()

@@ -28,6 +28,7 @@ internal sealed class KeyConditions(
         if (keys.IsEmpty) return;
         if (admission.Others > 0 || sessions.AllEstablished.Any()) _connected = context.Time.GetTimestamp();
         conditions.Report(ConditionKind.NotAdmitted, keys.IsPrivate && renewal.IsAnswered ? DescribeRefusal(keys) : null);
+        if (conditions.IsNodeSlow) transactions.Undelivered.Forget();   // it may have asked too late
         conditions.Report(ConditionKind.PaymentsWithheld, DescribeWithholding(transactions.Undelivered.FindWithholding()));
         var duplicate = FindDuplicate(keys);
         conditions.ReportFromPeers(ConditionKind.SealerKeyTwice, duplicate is null ? null : Describe(duplicate));

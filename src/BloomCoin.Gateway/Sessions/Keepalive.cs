@@ -43,6 +43,15 @@ internal sealed class Keepalive(PeerConnection connection, bool outbound, TimePr
     /// <summary>The shortest round trip, which is closest to the network's delay; null before the first.</summary>
     public TimeSpan? BestRoundTrip => Interlocked.Read(ref _best) is var best and not 0 ? TimeSpan.FromTicks(best) : null;
 
+    /// <summary>Whether a PING waits for its PONG.</summary>
+    public bool IsWaiting
+    {
+        get
+        {
+            lock (_lock) return _pinged != 0;
+        }
+    }
+
     /// <summary>Measures the round trip now if it was never measured. Does nothing while a PING waits for its PONG.</summary>
     public void Probe()
     {

@@ -54,6 +54,7 @@ public sealed class NodeConditions : BackgroundService
         {
             LogChanges();
             await Exchange(stoppingToken);
+            _own.NoteElsewhere(_others.SelectMany(silo => silo.Conditions).Select(condition => (ConditionKind)condition.Kind));
         }
     }
 
@@ -105,6 +106,7 @@ public sealed record NodeCondition(ConditionKind Kind, string Text, bool IsHere)
     public string PublicText => Kind switch
     {
         ConditionKind.PeerUnreachable => "a configured peer cannot be reached; bloom status names it with the node's token",
+        ConditionKind.PeerSlow => "the link to a peer is slow, or that peer's machine; bloom status names the peer with the node's token",
         ConditionKind.DatabaseDeleted => $"the database was deleted or replaced while the node runs; {AskWithToken}",
         ConditionKind.DatabaseUnavailable => $"the database does not answer; {AskWithToken}",
         ConditionKind.DatabaseReadOnly => $"the store cannot write blocks; {AskWithToken}",

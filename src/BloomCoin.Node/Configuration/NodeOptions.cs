@@ -41,6 +41,14 @@ public sealed class NodeOptions
     /// <value>By default <c>Bloom:Mining:KeyFile</c>.</value>
     [MinLength(1), Description("the path of a key file, as bloom keygen writes it")]
     public string? NodeKeyFile { get; init; }
+
+    /// <summary>
+    /// The milliseconds for an answer of the database or of another silo from which on the node
+    /// <see href="docs/operations.md#when-a-part-is-slow">names that part as slow</see>. The limits of other parts are multiples of it.
+    /// With 0, the node measures and names none.
+    /// </summary>
+    [Range(0, 10_000), Description("0 to 10000")]
+    public int SlowAfterMs { get; init; } = SlowLimits.DefaultMilliseconds;
 }
 
 /// <summary>The database of the chain and of the grain state. Section <c>Bloom:Storage</c>.</summary>

@@ -6,7 +6,9 @@ using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
 using BloomCoin.Grains.Chain;
+using BloomCoin.Grains.Health;
 using BloomCoin.Grains.Peers;
+using BloomCoin.Ledger.Replica;
 using BloomCoin.Ledger.Restore;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Configuration;
@@ -99,6 +101,9 @@ internal sealed class NodeComposition(
         services.AddSingleton(storage.State).AddSingleton(configuration.Bind<StorageOptions>(StorageOptions.Section))
             .AddHostedService<DatabaseWatch>();
         if (restored is not null) services.AddSingleton(restored).AddHostedService<RestoreWatch>();
+        if (_node.SlowAfterMs == 0) return;
+        services.AddSingleton(new SlowLimits(TimeSpan.FromMilliseconds(_node.SlowAfterMs))).AddSingleton(storage.Commits)
+            .AddSingleton<DelayWatch>().AddHostedService<SlowPartsWatch>();
     }
 
     private void AddWeb(IServiceCollection services)

@@ -137,6 +137,7 @@ internal sealed class TemporaryNode : IDisposable
                 $"--Bloom:Http:Token={RandomNumberGenerator.GetHexString(32, lowercase: true)}",
                 "--Bloom:Http:RequestsPerSecond=1000000",
                 "--Bloom:Mining:RoundsPerSecond=0",
+                "--Bloom:SlowAfterMs=0",   // the machines of tests are busy
                 "--Logging:LogLevel:Default=Warning",
             ];
             try

@@ -96,8 +96,13 @@ internal sealed class NodeProcess : TestNode
 /// <param name="RoundsPerSecond">The speed of its miner; null to disable mining.</param>
 internal sealed record NodeSettings(NodeStore Store, string Network = "mainnet", string? Connect = null, int? RoundsPerSecond = null)
 {
+    private const string Current = "BloomCoin.Node";
+
     /// <summary>The program to run; the current version by default.</summary>
-    public string Program { get; init; } = "BloomCoin.Node";
+    public string Program { get; init; } = Current;
+
+    /// <summary>Whether the node names its slow parts, as in production. Tests fill the processors, so by default it does not.</summary>
+    public bool NamesSlowParts { get; init; }
 
     /// <summary>A command that runs the program, such as ip netns exec; none by default.</summary>
     public IReadOnlyList<string> Under { get; init; } = [];
@@ -124,6 +129,7 @@ internal sealed record NodeSettings(NodeStore Store, string Network = "mainnet",
         $"--Bloom:Gateway:{Trust}",
         "--Bloom:Gateway:BandwidthLimit=0",   // no limit, because tests transfer whole chains; other tests cover the limit
         RoundsPerSecond is { } pace ? $"--Bloom:Mining:RoundsPerSecond={pace}" : "--Bloom:Mining:Enabled=false",
+        .. NamesSlowParts || Program != Current ? Array.Empty<string>() : ["--Bloom:SlowAfterMs=0"],
         .. More,
         .. Store.Arguments,
         .. Connect is null ? Array.Empty<string>() : [$"--Bloom:Gateway:Connect:0={Connect}"],

@@ -14,7 +14,7 @@ public sealed class Link : IAsyncDisposable
     private readonly Lock _lock = new();
     private TaskCompletionSource _up = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenSource _connections = new();
-    private int _dials, _silenced;
+    private int _dials, _silenced, _roundTrips;
 
     /// <param name="target">Returns the port of the node that is dialled; null while it does not run.</param>
     public Link(Func<int?> target)
@@ -25,6 +25,11 @@ public sealed class Link : IAsyncDisposable
     }
 
     public string Address => _server.Address;
+
+    public int Port => _server.Port;
+
+    /// <summary>The longest series of requests so far, on any connections, in which each was sent after the answer to the one before.</summary>
+    public int RoundTrips => Volatile.Read(ref _roundTrips);
 
     /// <summary>The number of connections so far.</summary>
     public int Dials => Volatile.Read(ref _dials);
@@ -74,11 +79,19 @@ public sealed class Link : IAsyncDisposable
     private async Task Relay(Socket near, Socket far, int port, int number, CancellationToken reset)
     {
         await far.ConnectAsync(IPAddress.Loopback, port, reset);
-        await Task.WhenAny(Pump(near, far, number, reset), Pump(far, near, number, reset));
+        var request = 0;
+        await Task.WhenAny(
+            Pump(near, far, number, onReceived: () => request = RoundTrips + 1, onSending: null, reset),
+            Pump(far, near, number, onReceived: null, onSending: CountAnswer, reset));
+
+        void CountAnswer()
+        {
+            lock (_lock) _roundTrips = Math.Max(_roundTrips, request);
+        }
     }
 
     /// <summary>Receives while earlier bytes are under way, so that the delays do not add up.</summary>
-    private async Task Pump(Socket from, Socket to, int number, CancellationToken reset)
+    private async Task Pump(Socket from, Socket to, int number, Action? onReceived, Action? onSending, CancellationToken reset)
     {
         var (time, underWay) = (TimeProvider.System, Channel.CreateBounded<(byte[] Bytes, long Since)>(64));
         _ = Receive();
@@ -87,6 +100,7 @@ public sealed class Link : IAsyncDisposable
         {
             if (Delay - time.GetElapsedTime(since) is { Ticks: > 0 } left) await Task.Delay(left, time, reset);
             await _up.Task.WaitAsync(reset);
+            onSending?.Invoke();
             if (!IsSilent(number)) await output.WriteAsync(bytes, reset);
         }
 
@@ -96,7 +110,10 @@ public sealed class Link : IAsyncDisposable
             {
                 var buffer = new byte[16 * 1024];
                 while (await from.ReceiveAsync(buffer, reset) is > 0 and var count)
+                {
+                    onReceived?.Invoke();
                     await underWay.Writer.WriteAsync((buffer[..count], time.GetTimestamp()), reset);
+                }
             }
             finally
             {
