@@ -35,7 +35,7 @@ internal sealed class StopBlocks(IBlockSource blocks, Hash256 genesis, Signature
         return stop is null || AmendmentRules.IsRetryBlock(await blocks.Read(block.Id.Hash), block.Id.Height, stop.Value, network);
     }
 
-    /// <summary>Notes consecutive blocks that are stored now. That saves a query for each one whose commits have arrived before it.</summary>
+    /// <summary>Notes consecutive blocks that are stored now. That saves a query for each one whose commits came first.</summary>
     public void Note(IReadOnlyList<Block> stored)
     {
         if (stored.Count == 0 || !_known.TryGetValue(stored[0].Header.PrevHash, out var stop)) return;

@@ -89,7 +89,7 @@ internal sealed class ChainWriter : IDisposable
     /// <summary>The number of blocks that wait for their parent.</summary>
     public int Orphans => _refusals.Orphans.Count;
 
-    /// <summary>Whether calls are failing, or have kept the writer busy for seconds. Blocks and votes of peers may then be waiting.</summary>
+    /// <summary>Whether calls are failing, or have kept the writer busy for seconds. Blocks and votes may then be waiting.</summary>
     public bool IsHeldUp => Stored.IsUncertain || _lock.IsCongested;
 
     private Branch Best => Stored.Best;

@@ -92,7 +92,8 @@ internal sealed class ChainWatch(
         conditions.Report(ConditionKind.SealerNotVoting, report.DescribeAbsent(votes.Turnout));
         conditions.Report(ConditionKind.SealerLate, report.DescribeLate(votes.Turnout));
         conditions.Report(ConditionKind.DiskSlow, DescribeDisk(votes.Writes));
-        conditions.Report(ConditionKind.FinalityStalled, _pace.LacksVotes && !IsOwnFault(chain) ? report.DescribeStall(votes.Turnout) : null);
+        var lacksVotes = _pace.LacksVotes && !IsOwnFault(chain);
+        conditions.Report(ConditionKind.FinalityStalled, lacksVotes ? report.DescribeStall(votes.Turnout) : null);
         conditions.Report(ConditionKind.FinalityContradicted, report.DescribeContradiction(now));
         conditions.Report(ConditionKind.ParentNeeded, report.DescribeParent(votes.Turnout, isStalled: Pace?.State == PaceState.Stalled));
     }

@@ -128,7 +128,7 @@ internal sealed class CoinChanges
     /// that was edited by hand.
     /// </summary>
     public static ChainStoreException NotUnspent() => new(
-        "the outputs in the chain store do not match its blocks: an output to spend is missing, or already spent", isTransient: false, null);
+        "the outputs in the chain store do not match its blocks: an output to spend is missing or spent", isTransient: false, null);
 
     private void Spend(OutPoint output, int height)
     {

@@ -16,15 +16,16 @@ namespace BloomCoin.Ledger.Sync;
 /// bounded time:
 /// </para>
 /// <list type="bullet">
-/// <item>A peer has at most 30 s for an answer with headers, after which it is paused (<see cref="HeaderSource"/>). An answer with fewer than
-/// 2000 headers is the peer's last. A search on one peer ends at a bound on its headers, and after a minute if other peers are waiting. A peer whose
-/// headers delay the download is replaced (<see cref="HeaderScouts"/>). Each peer that helps it delays its next request by at most 2 s, and once
-/// (<see cref="UnconfirmedHeaders"/>).</item>
+/// <item>A peer has at most 30 s for an answer with headers, after which it is paused (<see cref="HeaderSource"/>). An answer with fewer
+/// than 2000 headers is the peer's last. A search on one peer ends at a bound on its headers, and after a minute if other peers are
+/// waiting. A peer whose headers delay the download is replaced (<see cref="HeaderScouts"/>). Each peer that helps it delays its next
+/// request by at most 2 s, and once (<see cref="UnconfirmedHeaders"/>).</item>
 /// <item>A request for blocks has a deadline of at most 64 s, and a shorter one if the other blocks wait for it. Then other peers are asked
 /// (<see cref="BlockWindow.Assign"/>). If there are none, the round ends (<see cref="BlockWindow.CanGoOn"/>).</item>
 /// <item>Delivered blocks wait at most 5 s for more while the chain is idle (<see cref="AppendSize"/>).</item>
 /// <item>A round without a new header or a stored block for 300 s ends, and other peers are preferred (<see cref="SyncRound.Timeout"/>).</item>
-/// <item>Calls to the chain and the store have their own time limits. A failed one ends the run. The next report of a gateway, two seconds later, starts another.</item>
+/// <item>Calls to the chain and the store have their own time limits. A failed one ends the run. The next report of a gateway,
+/// two seconds later, starts another.</item>
 /// </list>
 /// <para>A crash loses nothing: the store has the chain, and the gateways report their peers again.</para>
 /// </remarks>

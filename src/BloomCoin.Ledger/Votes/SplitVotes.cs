@@ -18,7 +18,7 @@ internal sealed class SplitVotes(IChainStore chain, TimeProvider time)
     /// <summary>The most splits that are remembered, and the most blocks of one height.</summary>
     private const int MaxSplits = 20, MaxRivals = 16;
 
-    /// <summary>The heights without a split after which the earlier ones are forgotten. Only fast blocks get there in ten block times.</summary>
+    /// <summary>The heights without a split that end the report. Only fast blocks get there within ten block times.</summary>
     private const int CalmHeights = 30;
 
     private readonly Lock _lock = new();

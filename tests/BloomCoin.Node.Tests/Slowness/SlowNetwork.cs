@@ -122,8 +122,9 @@ internal sealed class SlowNetwork(SlowNode role, SlowPart part, PostgreSqlServer
 
     private static async Task DelayFlushes(int process, TimeSpan delay, CancellationToken end)
     {
-        await using var strace = ChildProcess.StartCommand("strace",
-            ["strace", "-f", "-o", "/dev/null", "--trace=fsync,fdatasync", $"--inject=all:delay_enter={delay.TotalMilliseconds}ms", "-p", $"{process}"]);
+        var inject = $"--inject=all:delay_enter={delay.TotalMilliseconds}ms";
+        await using var strace = ChildProcess.StartCommand(
+            "strace", ["strace", "-f", "-o", "/dev/null", "--trace=fsync,fdatasync", inject, "-p", $"{process}"]);
         await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await strace.Terminate();
         await strace.Exit();
@@ -132,9 +133,8 @@ internal sealed class SlowNetwork(SlowNode role, SlowPart part, PostgreSqlServer
     /// <remarks>A shell sends the signals, because starting a program for each one would take longer than the process may run.</remarks>
     private static async Task Throttle(ChildProcess process, TimeSpan delay, CancellationToken end)
     {
-        var pause = FormattableString.Invariant($"{delay.TotalSeconds}");
-        await using (ChildProcess.StartCommand("bash",
-            ["bash", "-c", $"exec 3<> <(:); while kill -STOP {process.Id}; do read -rt {pause} -u 3; kill -CONT {process.Id}; read -rt 0.02 -u 3; done"]))
+        const string Script = "exec 3<> <(:); while kill -STOP $0; do read -rt $1 -u 3; kill -CONT $0; read -rt 0.02 -u 3; done";
+        await using (ChildProcess.StartCommand("bash", ["bash", "-c", Script, $"{process.Id}", $"{delay.TotalSeconds}"]))
         {
             await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, end).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -174,11 +174,12 @@ internal sealed class SlowNetwork(SlowNode role, SlowPart part, PostgreSqlServer
 
     private async Task Launch(NodeSettings settings, string[] more)
     {
+        var name = $"--Bloom:Cluster:SiloName=silo-{_nodes.Count}";
         settings = settings with
         {
             NamesSlowParts = true,
             IsUnderLoad = true,
-            More = [.. settings.More, .. more, "--Bloom:Gateway:AllowPrivateAddresses=false", $"--Bloom:Cluster:SiloName=silo-{_nodes.Count}"],
+            More = [.. settings.More, .. more, "--Bloom:Gateway:AllowPrivateAddresses=false", name],
         };
         _nodes.Add(part == SlowPart.SiloLink
             ? await HostedNode.Start(settings with { Services = services => services.PostConfigure<EndpointOptions>(ListenBehindLink) })

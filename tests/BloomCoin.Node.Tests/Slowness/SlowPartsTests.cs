@@ -60,9 +60,9 @@ public sealed class SlowPartsTests(PostgreSqlServer server, ITestOutputHelper ou
     private static void AssertQuietLog(TestNode node)
     {
         if (node is not NodeProcess { Process.Output: var log }) return;   // a hosted node writes into the test's output
-        string[] blame = ["[2023]", "FinalityStalled:", "TooFewSealers:", "   at "];
+        string[] blame = ["[2023]", "FinalityStalled:", "TooFewSealers:", "   at "], levels = [" warn: ", " fail: "];
         Assert.Empty(log.Where(line => blame.Any(line.Contains)).ToList());
-        Assert.InRange(log.Count(line => line.Contains(" warn: ", StringComparison.Ordinal) || line.Contains(" fail: ", StringComparison.Ordinal)), 1, 20);
+        Assert.InRange(log.Count(line => levels.Any(line.Contains)), 1, 20);
     }
 
     private async Task Sweep(PostgreSqlServer database, SlowNode node, SlowPart part, string words, int[] delays)

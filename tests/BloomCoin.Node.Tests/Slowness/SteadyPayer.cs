@@ -24,8 +24,8 @@ internal sealed class SteadyPayer(OwnNetwork network, TestNode node) : IAsyncDis
     /// <summary>Shorter than a block, and not in step with it.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(70);
 
-    private readonly ConcurrentQueue<(OutPoint Output, ulong Amount)> _free =
-        new(Enumerable.Repeat(network.Definition.CreateGenesisTransaction()!.Id, Coins).Select((id, at) => (new OutPoint(id, (uint)at), Coin)));
+    private readonly ConcurrentQueue<(OutPoint Output, ulong Amount)> _free = new(
+        Enumerable.Repeat(network.Definition.CreateGenesisTransaction()!.Id, Coins).Select((id, at) => (new OutPoint(id, (uint)at), Coin)));
 
     private readonly ConcurrentQueue<TimeSpan> _times = [];
     private readonly CancellationTokenSource _end = new();

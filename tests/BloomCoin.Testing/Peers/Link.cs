@@ -28,7 +28,7 @@ public sealed class Link : IAsyncDisposable
 
     public int Port => _server.Port;
 
-    /// <summary>The longest series of requests so far, on any connections, in which each was sent after the answer to the one before.</summary>
+    /// <summary>The longest series of requests so far, on any connections, of which each followed the answer to the one before.</summary>
     public int RoundTrips => Volatile.Read(ref _roundTrips);
 
     /// <summary>The number of connections so far.</summary>
