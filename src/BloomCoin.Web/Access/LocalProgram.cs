@@ -1,6 +1,4 @@
-using System.Globalization;
 using System.Net;
-using System.Runtime.InteropServices;
 using Microsoft.AspNetCore.Connections.Features;
 
 namespace BloomCoin.Web.Access;
@@ -12,23 +10,19 @@ namespace BloomCoin.Web.Access;
 /// </remarks>
 internal static class LocalProgram
 {
-    private const string Listening = "0A";
-
-    /// <summary>The columns of /proc/net/tcp (proc_pid_net(5)).</summary>
-    private const int Local = 1, Remote = 2, State = 3, Inode = 9;
-
-    private static readonly string[] Tables = ["/proc/net/tcp", "/proc/net/tcp6"];
-
     private static readonly object Answer = new();
 
     /// <summary>The number of processes in <see cref="_servers"/>: enough for a proxy with a process for each core.</summary>
     private const int MaxServers = 64;
 
     /// <summary>
-    /// The processes that accept connections and have sent requests. They are looked at first, because to look at all processes takes up to 0.1 s, which strangers must
-    /// not be able to cause with each request through a proxy.
+    /// The processes that accept connections and have sent requests. They are looked at first, because strangers must not be able
+    /// to cause a search of all processes with each request through a proxy.
     /// </summary>
-    private static List<string> _servers = [];
+    private static List<int> _servers = [];
+
+    /// <summary>The process that was last recognised. It is searched first, because a browser opens many connections.</summary>
+    private static int _lastOwner;
 
     /// <summary>Returns whether such a program sent a request. The answer is the same for all requests of a connection.</summary>
     public static bool Sent(HttpContext context)
@@ -43,62 +37,34 @@ internal static class LocalProgram
     }
 
     /// <summary>Returns whether a program that accepts no connections has opened the one between two end points of this machine.</summary>
+    /// <remarks>The search cannot stop at the socket's first owner: a relay may share it with a child that serves nobody.</remarks>
     internal static bool Opened(IPEndPoint client, IPEndPoint server)
     {
         if (!OperatingSystem.IsLinux()) return false;
-        var sockets = Tables.Where(File.Exists).SelectMany(File.ReadLines)
-            .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Where(row => row.Length > Inode && row[Local].Contains(':', StringComparison.Ordinal)).ToList();
-        if (sockets.Find(row => IsAt(row[Local], client) && IsAt(row[Remote], server)) is not { } opened) return false;
+        var table = SocketTable.Read();
+        if (table.Find(client, server) is not { } inode || _servers.Exists(IsProxy)) return false;
 
-        var (socket, serving) = (NameOf(opened), FindServing(sockets));
-        if (_servers.Exists(IsServer)) return false;
-        if (SocketsOf($"{Environment.ProcessId}").Contains(socket)) return true;   // the node accepts connections, but passes nothing on
-        var owners = Directory.EnumerateDirectories("/proc").Select(directory => Path.GetFileName(directory))
-            .Where(name => char.IsAsciiDigit(name[0]) && SocketsOf(name).Contains(socket)).ToList();
-        if (owners.Find(IsServer) is not { } proxy) return owners.Count > 0;
+        // The node comes last, because it has a socket for each peer. It accepts connections, but passes nothing on.
+        var (node, last, others) = (Environment.ProcessId, _lastOwner, ProcessFiles.ListProcesses());
+        others.Remove(node);
+        if (others.Remove(last)) others.Insert(0, last);
+        if (others.SelectMany(FindIn).FirstOrDefault() is not { Process: > 0 } owner) return FindIn(node).Any();
+
+        var proxy = others.SkipWhile(process => process != owner.Process)
+            .FirstOrDefault(process => ProcessFiles.Shares(process, owner) && IsProxy(process));
+        if (proxy == 0)
+        {
+            _lastOwner = owner.Process;
+            return FindIn(owner.Process).Contains(owner) || FindIn(node).Any();   // otherwise the comparisons were with another file
+        }
+
+        if (FindIn(node).Any()) return true;
         _servers = [proxy, .. _servers.Take(MaxServers - 1)];
         return false;
 
-        bool IsServer(string process) => SocketsOf(process) is var own && own.Contains(socket) && serving.Overlaps(own);
+        IEnumerable<OpenSocket> FindIn(int process) => ProcessFiles.ListSockets(process).Where(socket => socket.Inode == inode);
+
+        bool IsProxy(int process) => ProcessFiles.ListSockets(process).ConvertAll(socket => socket.Inode) is var own
+            && own.Contains(inode) && table.IsAnyServing(own);
     }
-
-    /// <summary>
-    /// Returns the sockets that listen, and those that they have accepted: a relay that forks leaves the former to its parent.
-    /// </summary>
-    private static HashSet<string> FindServing(List<string[]> sockets)
-    {
-        var listeners = sockets.Where(row => row[State] == Listening).Select(row => row[Local]).ToHashSet(StringComparer.Ordinal);
-        return [.. sockets.Where(row => listeners.Contains(row[Local]) || listeners.Contains(OnAnyAddress(row[Local]))).Select(NameOf)];
-
-        static string OnAnyAddress(string local) =>
-            local.Split(':') is [var address, var port] ? $"{new string('0', address.Length)}:{port}" : local;
-    }
-
-    /// <summary>Returns what the links in /proc/PID/fd call the socket in a row.</summary>
-    private static string NameOf(string[] row) => $"socket:[{row[Inode]}]";
-
-    /// <summary>Returns the sockets of a process; none if it has ended or this process may not look at it.</summary>
-    private static HashSet<string> SocketsOf(string process)
-    {
-        try
-        {
-            return [.. new DirectoryInfo($"/proc/{process}/fd").EnumerateFileSystemInfos("*", new EnumerationOptions { IgnoreInaccessible = true })
-                .Select(file => file.LinkTarget).Where(target => target is not null).Cast<string>()];
-        }
-        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
-        {
-            return [];
-        }
-    }
-
-    /// <summary>Compares an address and port as the kernel writes them, such as 0100007F:1F90: words of the address in the order of the processor, and the port.</summary>
-    private static bool IsAt(string text, IPEndPoint endPoint)
-    {
-        var colon = text.IndexOf(':', StringComparison.Ordinal);
-        if (int.Parse(text.AsSpan(colon + 1), NumberStyles.HexNumber, CultureInfo.InvariantCulture) != endPoint.Port) return false;
-        var words = text[..colon].Chunk(2 * sizeof(uint)).Select(word => uint.Parse(word, NumberStyles.HexNumber, CultureInfo.InvariantCulture)).ToArray();
-        return Plain(new IPAddress(MemoryMarshal.AsBytes<uint>(words))).Equals(Plain(endPoint.Address));
-    }
-
-    private static IPAddress Plain(IPAddress address) => address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address;
 }
