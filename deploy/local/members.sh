@@ -92,18 +92,18 @@ silo_settings() {
     cat "$folder/run/arguments"
 }
 
-# state_of NAME: prints stopped, starting (no answer yet), ready, or unready followed by lines with the reasons.
+# state_of NAME: prints stopped, starting (its port is not open yet), no answer, ready, or unready followed by lines with the reasons.
 state_of() {
-    local answer
+    local answer code=0 refused=7
     runs "$1" || {
         echo stopped
         return
     }
-    answer="$(curl -s -m 5 --noproxy '*' -w '\n%{http_code}' "$(url "$1")/health/ready")" || true
+    answer="$(curl -s -m 5 --noproxy '*' -w '\n%{http_code}' "$(url "$1")/health/ready")" || code=$?
     case "${answer##*$'\n'}" in
         200) echo ready ;;
         503) printf 'unready\n%s\n' "${answer%$'\n'*}" ;;
-        *) echo starting ;;
+        *) if [ "$code" = "$refused" ]; then echo starting; else echo 'no answer'; fi ;;
     esac
 }
 

@@ -78,6 +78,7 @@ internal sealed class ChainWatch(
 
         var report = new FinalityReport(parameters.Definition!, votes.State, new BlockId(chain.Tip.Height, chain.Tip.Hash), Own)
         {
+            IsStarting = votes.Recovery.Status.IsStarting(votes.Uptime),
             Stop = votes.Gate.Stop,
             AwaitsChain = votes.AwaitsChain(chain.Tip.Height),
             Proofs = parameters.Proofs,

@@ -27,6 +27,9 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     /// <inheritdoc cref="Findings.AwaitsChain"/>
     public bool AwaitsChain { get; init; }
 
+    /// <summary>Whether the node's own sealer does not vote yet, and will do so by itself.</summary>
+    public bool IsStarting { get; init; }
+
     /// <summary>Returns whether a sealer is known to run.</summary>
     public required Func<Hash256, bool> IsRunning { get; init; }
 
@@ -57,7 +60,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
 
         if (recovery.Standing == Standing.Tries || state.Wait is not { } wait)
         {
-            return uptime < SealerWait.ClockMargin ? null   // every start passes through this
+            return recovery.IsStarting(uptime) ? null
                 : $"{sealer} {(state.Wait is null ? "has started" : "is new to this database")}, and waits until the node has tried its "
                     + "peers and seeds and has their blocks. Check that a gateway runs";
         }
@@ -176,7 +179,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     private string? DescribeSilent(Turnout turnout, bool areRunning, string relation)
     {
         if (state.FinalList is not { } list || turnout.FindSilent(list) is not { Count: > 0 } silent) return null;
-        return silent.Where(key => IsRunning(key) == areRunning).ToList() is not { Count: > 0 } named ? null
+        return silent.Where(key => IsRunning(key) == areRunning && !(IsStarting && key == own)).ToList() is not [_, ..] named ? null
             : $"Blocks become final {relation} {Name(named)}. {list.Quorum} of {list.Sealers.Count} sealers must vote, so "
                 + $"{Math.Max(0, list.MayFail - silent.Count)} more may fail. {Advise(named)}";
     }

@@ -133,6 +133,7 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         _status = new RecoveryStatus(standing, [.. _awaited.Select(node => node.Label)], mayLackBlocks)
         {
             IsKeyConnected = isHeld && network.HasVotes && news.IsConnected(key!.Value),
+            IsCatchingUp = news.IsBehind,
         };
     }
 
@@ -227,6 +228,16 @@ internal sealed record Assessment(FinalityState State, VoteMemory Memory, bool M
 /// <param name="MayLackBlocks">Whether the node knows that others may have later final blocks.</param>
 internal sealed record RecoveryStatus(Standing Standing, IReadOnlyList<string> Awaited, bool MayLackBlocks)
 {
+    /// <summary>How long a start may take before an operator is asked: as long as the live view waits for an unready silo.</summary>
+    public static readonly TimeSpan LongestStart = TimeSpan.FromSeconds(90);
+
+    /// <inheritdoc cref="PeerNews.IsBehind"/>
+    public bool IsCatchingUp { get; init; }
+
     /// <inheritdoc cref="Findings.IsKeyConnected"/>
     public bool IsKeyConnected { get; init; }
+
+    /// <summary>Returns whether the sealer is in the part of each start that ends by itself, as after a silo has failed.</summary>
+    /// <param name="uptime">The time since the chain's writer has started.</param>
+    public bool IsStarting(TimeSpan uptime) => Standing == Standing.Tries && (uptime < LongestStart || IsCatchingUp);
 }

@@ -30,6 +30,17 @@ public sealed class LocalProcessesTests : IDisposable
         gone former && echo 'former is gone'
         """));
 
+    [Theory, InlineData(7, "000", "starting"), InlineData(28, "000", "no answer"), InlineData(56, "000", "no answer")]
+    [InlineData(0, "200", "ready")]
+    public async Task Only_a_silo_that_refuses_connections_is_starting(int curlCode, string status, string state) =>
+        Assert.Equal(state, await Run($$"""
+            port=1000
+            source "${2%/*}/members.sh"
+            runs() { true; }
+            curl() { printf '\n{{status}}'; return {{curlCode}}; }
+            state_of compute-1
+            """));
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     private async Task<string> Run(string steps)
