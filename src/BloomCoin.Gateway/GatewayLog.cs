@@ -91,8 +91,9 @@ internal static partial class GatewayLog
     [LoggerMessage(3081, LogLevel.Debug, "Requests for bans have ended because the gateway stops")]
     public static partial void BansNoLongerAsked(this ILogger log);
 
-    [LoggerMessage(3082, LogLevel.Warning, "{Address}: its message budget could not be leased; a quarter of it is used meanwhile")]
-    public static partial void LeaseFailed(this ILogger log, Exception exception, string address);
+    [LoggerMessage(3082, LogLevel.Warning, "{Address}: its message budget could not be leased; a quarter of it is used meanwhile: "
+        + "{Reason}. Logged once a minute")]
+    public static partial void LeaseFailed(this ILogger log, string address, string reason);
 
     // Blocks.
 

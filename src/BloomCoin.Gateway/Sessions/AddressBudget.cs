@@ -248,6 +248,7 @@ internal sealed class AddressBudgets(
     private static readonly TimeSpan PauseAfterFailure = TimeSpan.FromSeconds(1);
 
     private readonly SemaphoreSlim _calls = new(MaxCalls);
+    private readonly OncePerMinute _failures = new(time);
     private readonly Lock _lock = new();
     private readonly Dictionary<string, AddressBudget> _budgets = new(StringComparer.Ordinal);
 
@@ -297,7 +298,8 @@ internal sealed class AddressBudgets(
     public async Task<MessageBudget[]?> Lease(AddressBudget budget, SpentBudget[] spent)
     {
         MessageBudget[]? leased = null;
-        if (await Call(async () => leased = await budget.Grain.Lease(gateway, spent)) is { } fault) log.LeaseFailed(fault, budget.Account);
+        if (await Call(async () => leased = await budget.Grain.Lease(gateway, spent)) is { } fault && _failures.TryTake())
+            log.LeaseFailed(budget.Account, fault.Message);
         return leased;
     }
 

@@ -9,9 +9,14 @@ internal sealed class NodeLines : ILoggerProvider, ILogger
 {
     private readonly ConcurrentQueue<string> _lines = new();
 
+    /// <summary>The warnings and errors that have a stack trace.</summary>
+    public ConcurrentQueue<string> Traces { get; } = new();
+
     public void AddTo(IServiceCollection services) => services.AddSingleton<ILoggerProvider>(this);
 
     public bool Says(string text) => _lines.Any(line => line.Contains(text, StringComparison.Ordinal));
+
+    public int Count(string text) => _lines.Count(line => line.Contains(text, StringComparison.Ordinal));
 
     public Task Await(string text) => Eventually.True($"the log says \"{text}\"", () => Says(text));
 
@@ -23,8 +28,11 @@ internal sealed class NodeLines : ILoggerProvider, ILogger
     public bool IsEnabled(LogLevel logLevel) => true;
 
     public void Log<TState>(
-        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    {
         _lines.Enqueue($"[{eventId.Id}] {formatter(state, exception)} {exception?.Message}");
+        if (logLevel >= LogLevel.Warning && exception is not null) Traces.Enqueue($"[{eventId}] {formatter(state, exception)} {exception}");
+    }
 
     public void Dispose()
     {

@@ -1,3 +1,6 @@
+using System.Reflection;
+using BloomCoin.Abstractions;
+using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Processes;
 using Microsoft.Extensions.DependencyInjection;
@@ -5,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Node.Tests.Startup;
 
-/// <summary>What a gateway logs while it waits for the first compute silo.</summary>
+/// <summary>The errors of Orleans that are no fault of the program leave no stack trace.</summary>
 public sealed class OrleansLogTests
 {
     [Theory]
@@ -15,12 +18,67 @@ public sealed class OrleansLogTests
         using var lines = new NodeLines();
         var services = new ServiceCollection().AddLogging(logging => logging.SetMinimumLevel(LogLevel.Information));
         lines.AddTo(services);
-        OrleansLog.AddTo(services);
+        OrleansLog.AddTo(services.AddSingleton(TimeProvider.System));
         using var provider = services.BuildServiceProvider();
 
         provider.GetRequiredService<ILoggerFactory>().CreateLogger("Orleans.Messaging")
             .Log(LogLevel.Error, id, "not addressed", isOfOrleans ? new OrleansException() : new InvalidDataException(), (text, _) => text);
 
         Assert.Equal(isLogged, lines.Says("not addressed"));
+    }
+
+    [Fact, Trait("Needs", "Time")]
+    public async Task Grains_that_cannot_start_while_the_database_is_busy_leave_one_line()
+    {
+        using var store = NodeStore.Sqlite();
+        using var lines = new NodeLines();
+        await using var node = await HostedNode.Start(new NodeSettings(store) { Services = services => lines.AddTo(MakeBusy(services)) });
+        var grains = node.Services.GetRequiredService<IGrainFactory>();
+
+        await Task.WhenAll(Enumerable.Range(1, 20).Select(host =>
+            Assert.ThrowsAsync<StoreUnavailableException>(grains.GetGrain<IReputationGrain>($"ip:192.0.2.{host}").GetReputation)));
+
+        Assert.InRange(lines.Count("and tries again with its next call: the database is busy"), 1, 3);   // one for each minute
+        Assert.DoesNotContain(lines.Traces, trace => trace.Contains("is busy", StringComparison.Ordinal));
+
+        static IServiceCollection MakeBusy(IServiceCollection services)
+        {
+            var create = services.Last(service => service.ServiceType == typeof(IReputationStore)).ImplementationFactory!;
+            return services.AddSingleton(provider =>
+            {
+                var busy = DispatchProxy.Create<IReputationStore, BusyScores>();
+                ((BusyScores)busy).Store = create(provider);
+                return busy;
+            });
+        }
+    }
+
+    [Fact, Trait("Needs", "Time")]
+    public async Task The_last_silo_stops_quietly_while_calls_wait_for_a_grain()
+    {
+        using var store = NodeStore.Sqlite();
+        using var lines = new NodeLines();
+        var node = await HostedNode.Start(new NodeSettings(store, "devnet") { Services = lines.AddTo });
+        var mempool = node.Services.GetRequiredService<IGrainFactory>().GetGrain<IMempoolGrain>(0);
+        await mempool.List(1);
+
+        // Orleans tries to move a grain whose calls arrive while it is deactivated.
+        var stopping = Task.Run(() => node.DisposeAsync().AsTask());
+        using var often = new PeriodicTimer(TimeSpan.FromMilliseconds(1));
+        while (!stopping.IsCompleted && await often.WaitForNextTickAsync()) Task.Run(() => mempool.List(1)).Ignore();
+        await stopping;
+
+        Assert.DoesNotContain(lines.Traces, trace => trace.Contains("mempool/0", StringComparison.Ordinal));
+    }
+
+    /// <summary>A store that cannot read scores. Not sealed, because <see cref="DispatchProxy"/> derives from it.</summary>
+    public class BusyScores : DispatchProxy
+    {
+        public object? Store { get; set; }
+
+        protected override object? Invoke(MethodInfo? targetMethod, object?[]? args) =>
+            targetMethod!.Name == nameof(IReputationStore.ReadScore)
+                ? Task.FromException<StoredScore?>(new ChainStoreException("the database is busy", isTransient: true, null))
+                : targetMethod.Invoke(Store, args);
     }
 }
