@@ -61,28 +61,45 @@ internal static class Telemetry
 
     private static void AddOtlp(this WebApplicationBuilder builder, OpenTelemetryBuilder telemetry, TelemetryOptions options)
     {
+        var exporters = new Exporters(options);
+        builder.Services.AddHostedService(services =>
+        {
+            exporters.Log = services.GetRequiredService<ILogger<CollectorWatch>>();
+            return exporters;
+        });
         telemetry
-            .WithMetrics(metrics => metrics.AddOtlpExporter(exporter => Configure(exporter, options, "v1/metrics")))
-            .WithLogging(logs => logs.AddOtlpExporter(exporter => Configure(exporter, options, "v1/logs")), logs => logs.IncludeFormattedMessage = true)
+            .WithMetrics(metrics => metrics.AddOtlpExporter(exporter => exporters.Configure(exporter, "metrics")))
+            .WithLogging(logs => logs.AddOtlpExporter(exporter => exporters.Configure(exporter, "logs")),
+                logs => logs.IncludeFormattedMessage = true)
             .WithTracing(tracing => tracing
                 .AddSource(Sources)
                 .AddAspNetCoreInstrumentation(http => http.Filter = IsTraced)
                 .SetSampler(new ParentBasedSampler(new WorkSampler(options.SampleRatio)))
-                .AddOtlpExporter(exporter => Configure(exporter, options, "v1/traces")));
+                .AddOtlpExporter(exporter => exporters.Configure(exporter, "traces")));
         builder.UseOrleans(silo => silo.AddActivityPropagation());
     }
 
     /// <summary>Returns true for requests that change something. Probes, pages and streams of events would bury them.</summary>
     private static bool IsTraced(HttpContext context) => HttpMethods.IsPost(context.Request.Method) || HttpMethods.IsDelete(context.Request.Method);
 
-    /// <summary>
-    /// Configures the exporter. The path must be part of the address, because the exporter appends it only to an address from the environment.
-    /// </summary>
-    private static void Configure(OtlpExporterOptions exporter, TelemetryOptions options, string path)
+    /// <summary>Configures the exporters. It is a service only to get the log, which does not exist before its own exporter.</summary>
+    private sealed class Exporters(TelemetryOptions options) : IHostedService
     {
-        var address = new Uri(options.Otlp!);
-        exporter.Protocol = options.Protocol == OtlpProtocol.Grpc ? OtlpExportProtocol.Grpc : OtlpExportProtocol.HttpProtobuf;
-        exporter.Endpoint = options.Protocol == OtlpProtocol.Grpc ? address : new Uri($"{address.AbsoluteUri.TrimEnd('/')}/{path}");
+        public ILogger? Log { get; set; }
+
+        /// <summary>The address must have the path, which the exporter appends only to an address from the environment.</summary>
+        public void Configure(OtlpExporterOptions exporter, string signal)
+        {
+            var (address, isGrpc) = (new Uri(options.Otlp!), options.Protocol == OtlpProtocol.Grpc);
+            exporter.Protocol = isGrpc ? OtlpExportProtocol.Grpc : OtlpExportProtocol.HttpProtobuf;
+            exporter.Endpoint = isGrpc ? address : new Uri($"{address.AbsoluteUri.TrimEnd('/')}/v1/{signal}");
+            var own = exporter.HttpClientFactory;
+            exporter.HttpClientFactory = () => new CollectorWatch(signal, own, () => Log, TimeProvider.System).CreateExporterClient();
+        }
+
+        public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 
     /// <summary>

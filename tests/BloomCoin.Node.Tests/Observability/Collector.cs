@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace BloomCoin.Node.Tests.Observability;
 
-/// <summary>A fake OpenTelemetry collector that accepts all requests with 200.</summary>
+/// <summary>A fake OpenTelemetry collector that accepts all requests with 200, unless it has a refusal.</summary>
 internal sealed class Collector : IAsyncDisposable
 {
     private readonly WebApplication _application;
@@ -16,6 +16,9 @@ internal sealed class Collector : IAsyncDisposable
     private Collector(WebApplication application) => _application = application;
 
     public IReadOnlyCollection<Post> Posts => _posts;
+
+    /// <summary>Writes the answer instead; null to accept.</summary>
+    public Func<HttpResponse, Task>? Refusal { get; set; }
 
     public string Address => _application.Urls.Single();
 
@@ -57,6 +60,12 @@ internal sealed class Collector : IAsyncDisposable
         context.Features.Get<IHttpMaxRequestBodySizeFeature>()!.MaxRequestBodySize = null;
         using var body = new MemoryStream();
         await context.Request.Body.CopyToAsync(body);
+        if (Refusal is { } refuse)
+        {
+            await refuse(context.Response);
+            return;
+        }
+
         _posts.Enqueue(new Post(context.Request.Path, context.Request.ContentType ?? "", body.ToArray()));
         context.Response.ContentType = context.Request.ContentType;
         if (!context.Response.SupportsTrailers()) return;

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using BloomCoin.Node.Tests.Processes;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -56,6 +57,38 @@ public sealed class CollectorTests
 
         Assert.True(collector.Holds("/opentelemetry.proto.collector.metrics.v1.MetricsService/Export", "bloom.chain.blocks"));
         Assert.All(collector.Posts, post => Assert.Equal("application/grpc", post.ContentType));
+    }
+
+    [Theory, NeedsLinux("env")]
+    [InlineData("HttpProtobuf", "v1/metrics", "it answers 401 Unauthorized")]
+    [InlineData("Grpc", "opentelemetry.proto.collector.metrics.v1.MetricsService/Export", "it answers with gRPC status 16 no token")]
+    public async Task A_node_warns_once_of_a_collector_that_refuses_and_says_when_that_ends(string protocol, string path, string cause)
+    {
+        await using var collector = await Collector.Start(protocol == "Grpc" ? HttpProtocols.Http2 : HttpProtocols.Http1);
+        var tokens = new ConcurrentBag<string?>();
+        collector.Refusal = answer =>
+        {
+            if (answer.HttpContext.Request is var request && request.Path == $"/{path}") tokens.Add(request.Headers["token"]);
+            if (protocol == "Grpc") (answer.Headers.GrpcStatus, answer.Headers.GrpcMessage) = ("16", "no%0Atoken");
+            else answer.StatusCode = 401;
+            return Task.CompletedTask;
+        };
+        using var store = NodeStore.Sqlite();
+        await using var node = await NodeProcess.Start(new NodeSettings(store)
+        {
+            Under =
+                ["env", "OTEL_METRIC_EXPORT_INTERVAL=200", "OTEL_EXPORTER_OTLP_HEADERS=token=secret", "OTEL_EXPORTER_OTLP_TIMEOUT=180000"],
+            More = [$"--Bloom:Telemetry:Otlp={collector.Address}", $"--Bloom:Telemetry:Protocol={protocol}"],
+        });
+
+        await node.Process.Line($"collector at {collector.Address}/{path} does not take the metrics, which are dropped: {cause}.");
+        var refused = tokens.Count;
+        await Eventually.True("further batches are refused", () => tokens.Count > refused + 2);
+        collector.Refusal = null;
+        await node.Process.Line("takes the metrics again");
+
+        Assert.Single(node.Process.Output, line => line.Contains("does not take the metrics", StringComparison.Ordinal));
+        Assert.All(tokens, token => Assert.Equal("secret", token));
     }
 
     private static string TraceOf(JsonElement line) => line.GetProperty("Scopes").EnumerateArray()

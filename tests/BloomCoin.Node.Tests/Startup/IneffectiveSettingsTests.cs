@@ -2,6 +2,7 @@ using System.Runtime.Versioning;
 using BloomCoin.Chain;
 using BloomCoin.Node.Configuration;
 using BloomCoin.Node.Tests.Processes;
+using Microsoft.Extensions.Configuration;
 
 namespace BloomCoin.Node.Tests.Startup;
 
@@ -22,6 +23,32 @@ public sealed class IneffectiveSettingsTests
     {
         var configuration = NodeConfiguration.ReadChecked(arguments, environment, out ChainParameters network);
         Assert.Equal(named, IneffectiveSettings.In(configuration, network).SingleOrDefault().Setting);
+    }
+
+    [Theory]
+    [InlineData("ENDPOINT", "http://other:4317", null, true), InlineData("ENDPOINT", "http://other:4317", "Grpc", true)]
+    [InlineData("ENDPOINT", "http://collector:4317/", "Grpc", false), InlineData("LOGS_ENDPOINT", "http://other:4317", "Grpc", true)]
+    [InlineData("LOGS_ENDPOINT", "http://collector:4317/v1/logs", "HttpProtobuf", false)]
+    [InlineData("PROTOCOL", "http/protobuf", "Grpc", true), InlineData("TRACES_PROTOCOL", "grpc", "HttpProtobuf", true)]
+    [InlineData("PROTOCOL", "grpc", "Grpc", false), InlineData("PROTOCOL", "http/protobuf", null, false)]
+    public void A_variable_of_OpenTelemetry_is_named_if_the_node_does_otherwise(string name, string value, string? protocol, bool isNamed)
+    {
+        var variable = $"OTEL_EXPORTER_OTLP_{name}";
+        string[] own = protocol is null ? [] : ["--Bloom:Telemetry:Otlp=http://collector:4317", $"--Bloom:Telemetry:Protocol={protocol}"];
+        var configuration = new ConfigurationBuilder().AddCommandLine([.. own, $"--{variable}={value}"]).Build();
+        Assert.Equal(isNamed ? variable : null, IneffectiveSettings.In(configuration, ChainParameters.Devnet).SingleOrDefault().Setting);
+    }
+
+    [Fact]
+    public async Task The_variables_of_OpenTelemetry_are_read_from_the_environment()
+    {
+        using var store = NodeStore.Sqlite();
+        await using var process = ChildProcess.Start(
+            "BloomCoin.Node", ["--migrate", .. store.Arguments], environment: [("OTEL_EXPORTER_OTLP_ENDPOINT", "http://collector:4317")]);
+
+        Assert.Equal(0, await process.Exit());
+        Assert.Equal(
+            "warning: OTEL_EXPORTER_OTLP_ENDPOINT is ignored: only Bloom:Telemetry:Otlp names the collector", process.Errors.First());
     }
 
     [Fact, UnsupportedOSPlatform("windows")]
