@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.RegularExpressions;
 
 namespace BloomCoin.Node.Tests.Observability;
@@ -14,11 +13,11 @@ public sealed partial class AlertTests
     public void Names_are_unique() => Assert.Distinct(Alert.All.Select(alert => alert.Name));
 
     [Theory, MemberData(nameof(Names))]
-    public void An_alert_has_a_severity_a_summary_and_an_existing_runbook(string name)
+    public void An_alert_has_a_severity_a_summary_that_names_the_node_and_an_existing_runbook(string name)
     {
         var alert = Alert.All.Single(alert => alert.Name == name);
         Assert.Contains(alert.Severity, Severities);
-        Assert.NotEmpty(alert.Summary);
+        Assert.Contains("{{ $labels.job }}", alert.Summary, StringComparison.Ordinal);
         var (page, anchor) = alert.Runbook.Split('#') is [var file, var heading] ? (file, heading) : (alert.Runbook, "");
         Assert.Contains(anchor, AnchorsOf(page));
     }
@@ -30,16 +29,8 @@ public sealed partial class AlertTests
     [Theory, InlineData("check", "deploy/prometheus/alerts.yml"), InlineData("check", "deploy/prometheus/jobs.yml")]
     [InlineData("test", "tests/BloomCoin.Node.Tests/Observability/alert-tests.yml")]
     [Trait("Needs", "Promtool"), Trait("Part", "Shipping")]
-    public async Task Promtool_accepts_the_rules_and_sees_them_fire_in_time(string verb, string file)
-    {
-        var tool = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator).Select(folder => Path.Combine(folder, "promtool")).FirstOrDefault(File.Exists);
-        if (tool is null) Assert.Skip(MissingTool.SkipReason("promtool, of Debian's package prometheus, is not installed"));
-        string[] arguments = [verb, "rules", RepositoryFile.Path(file)];
-        using var check = Process.Start(new ProcessStartInfo(tool!, arguments) { UseShellExecute = false, RedirectStandardOutput = true, RedirectStandardError = true })!;
-        var output = await check.StandardOutput.ReadToEndAsync() + await check.StandardError.ReadToEndAsync();
-        await check.WaitForExitAsync();
-        Assert.True(check.ExitCode == 0, output);
-    }
+    public Task Promtool_accepts_the_rules_and_sees_them_fire_in_time(string verb, string file) =>
+        Promtool.Run(verb, RepositoryFile.Path(file));
 
     /// <summary>Returns the anchors in the table of alerts.</summary>
     private static IEnumerable<string> AnchorsOf(string page) =>

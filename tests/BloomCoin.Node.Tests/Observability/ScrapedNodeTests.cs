@@ -49,6 +49,7 @@ public sealed class ScrapedNodeTests(ScrapedNode node) : IClassFixture<ScrapedNo
 
     private void Judge(Query query)
     {
+        if (query.Metrics.All(metric => metric.Name.StartsWith("ALERTS", StringComparison.Ordinal))) return;   // Prometheus' own
         Assert.All(query.Metrics.Where(metric => metric.Name != "up"), metric =>
         {
             Assert.True(node.Seen.Has(metric.Name), $"no node shows {metric.Name}: {query.Expression}");
