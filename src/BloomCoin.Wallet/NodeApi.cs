@@ -21,6 +21,12 @@ public sealed class NodeApi : IDisposable
     /// <summary>How long to wait for an answer of a node that is one of several.</summary>
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(3);
 
+    /// <summary>
+    /// How long a connection takes new requests. Only a new connection resolves the host name, which may have moved from a proxy that still
+    /// answers. An open stream is not ended.
+    /// </summary>
+    private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromSeconds(30);
+
     /// <summary>Connects with the token in the environment variable BLOOM_TOKEN, if there is one.</summary>
     /// <param name="node">The address, such as http://127.0.0.1:8080/.</param>
     public NodeApi(Uri node)
@@ -187,8 +193,13 @@ public sealed class NodeApi : IDisposable
     /// <summary>Describes a failure while the body of an answer was read.</summary>
     public NodeException Lost(Exception failure) => NodeException.Lost(Address, failure);
 
-    internal static HttpMessageHandler CreateHandler(Uri node) =>
-        new SocketsHttpHandler { UseProxy = !node.IsLoopback, ConnectTimeout = NodeReader.AnswerTimeout, AllowAutoRedirect = false };
+    internal static HttpMessageHandler CreateHandler(Uri node) => new SocketsHttpHandler
+    {
+        UseProxy = !node.IsLoopback,
+        ConnectTimeout = NodeReader.AnswerTimeout,
+        AllowAutoRedirect = false,
+        PooledConnectionLifetime = ConnectionLifetime,
+    };
 
     /// <summary>Returns a view that shares this object's connections, and must not be disposed.</summary>
     internal NodeApi With(Action<string>? onNote, bool waitsIfUnavailable = true) =>
