@@ -10,7 +10,7 @@ public sealed class ReleasedLinksTests
     [
         "deploy/azure/README.md", "deploy/kubernetes/README.md", "docs/bloom.md", "docs/conditions.md", "docs/configuration.md",
         "docs/getting-started.md", "docs/install.md", "docs/operations.md", "docs/own-network.md", "docs/platforms.md", "docs/recovery.md",
-        "docs/security.md", "docs/upgrading.md",
+        "docs/security.md", "docs/upgrading.md", "docs/contributing.md", "docs/limits.md", "docs/postgresql.md",
     ];
 
     /// <summary>The sections that released alerts, messages and scripts name.</summary>
@@ -28,8 +28,8 @@ public sealed class ReleasedLinksTests
         { "docs/operations.md", "run-a-silo-as-a-service" },
     };
 
-    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.8.0.</summary>
-    public static TheoryData<string> Runbooks =>
+    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.9.0.</summary>
+    private static readonly string[] Alerts =
     [
         "bloomcallsslow", "bloomdeepreorganisation", "bloomfilesnearlimit", "bloominternalerrors", "bloommanybans", "bloommanyviolations",
         "bloommemorynearlimit", "bloommempoolfull", "bloomminingstopped", "bloomneedsattention", "bloomnopeers", "bloomnosilo",
@@ -37,6 +37,17 @@ public sealed class ReleasedLinksTests
         "bloomsilosdisagree", "bloomstoreerrors", "bloomstoreslow", "bloomsyncstuck", "bloomtiptooold", "bloombandwidthnearlimit",
         "bloomcertificateends", "bloomdiskfillsup", "bloomdisknearlyfull", "bloomfinalityslow",
     ];
+
+    public static TheoryData<string> Runbooks => [.. Alerts];
+
+    [Fact]   // operators route and silence alerts by name. Two early ones have become conditions
+    public void Released_alerts_keep_their_names()
+    {
+        var rules = File.ReadAllText(Path.Combine(Repository.Root.FullName, "deploy", "prometheus", "alerts.yml")).ReplaceLineEndings("\n");
+        Assert.Equal(
+            ["bloomminingstopped", "bloomtiptooold"],
+            Alerts.Where(alert => !rules.Contains($"- alert: {alert}\n", StringComparison.OrdinalIgnoreCase)));
+    }
 
     [Theory, MemberData(nameof(Pages))]
     public void A_page_that_a_released_message_names_exists(string page) =>

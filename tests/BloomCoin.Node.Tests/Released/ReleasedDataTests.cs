@@ -1,8 +1,14 @@
+using System.Data.Common;
 using System.Text.Json.Nodes;
+using BloomCoin.Grains.Health;
 using BloomCoin.Node.Configuration;
 using BloomCoin.Node.Tests.Backup;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Web;
+using BloomCoin.Peering;
+using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
 using static BloomCoin.Node.Tests.Released.ReleasedNetwork;
 
 namespace BloomCoin.Node.Tests.Released;
@@ -16,7 +22,11 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
 {
     private const ulong Coin = 100_000_000;
 
+    private const string HasId = "This node's ID is ";
+
     public static TheoryData<string> Releases => [.. ReleasedBuild.Versions];
+
+    public static TheoryData<string> ReleasesWithIds => [.. ReleasedBuild.Since("0.9.0")];
 
     [Theory, MemberData(nameof(Releases))]
     public async Task The_present_version_goes_on_with_the_store_and_the_backup_of_a_release(string version)
@@ -32,6 +42,66 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
             ? BackupTests.Run("restore", database, backup)
             : ChildProcess.Run("BloomCoin.Node", ["--restore", backup, $"--Bloom:Network={network.Definition}", .. restored.Arguments]));
         await GoOn(network, restored, written);
+    }
+
+    /// <summary>A restored sealer waits for the IDs that its store records. With another ID, its standby would answer in vain.</summary>
+    [Theory, MemberData(nameof(ReleasesWithIds))]
+    public async Task The_present_version_keeps_the_node_IDs_and_the_known_nodes_of_a_release(string version)
+    {
+        using var network = new ReleasedNetwork(version);
+        using NodeStore own = await NodeStore.Create(provider, server), other = await NodeStore.Create(provider, server);
+        var (sealerId, standbyId) = await WriteIds(network, own, other);
+
+        using NodeLines sealerLog = new(), standbyLog = new();
+        await using (var upgraded = await HostedNode.Start(network.Settings(own, seals: true) with { Services = sealerLog.AddTo }))
+        {
+            await sealerLog.Await(HasId + sealerId);
+            await Succeed(Bloom.Run(upgraded, network.Pay("new")));
+        }
+
+        Assert.Equal([standbyId], await ReadKnownIds(own));
+        await using (var storage = await own.Open()) await storage.MarkRestored();
+        await using var sealer = await HostedNode.Start(network.Settings(own, seals: true));
+        await Eventually.True("the restored sealer waits", Waits);
+        await using var standby = await HostedNode.Start(StandbyOf(sealer, network, other) with { Services = standbyLog.AddTo });
+        await standbyLog.Await(HasId + standbyId);
+        await Eventually.True("the standby ends the wait", () => !Waits());
+        await Succeed(Bloom.Run(sealer, network.Pay("after the restore")));
+
+        bool Waits() => sealer.Services.GetRequiredService<NodeConditions>().Active.Any(one => one.Kind == ConditionKind.SealerWaits);
+    }
+
+    /// <summary>Lets a sealer and its standby of the release meet, and returns the IDs that they log.</summary>
+    private static async Task<(string Sealer, string Standby)> WriteIds(ReleasedNetwork network, NodeStore own, NodeStore other)
+    {
+        await network.Create();
+        var program = await ReleasedBuild.ProgramOf(network.Version);
+        await using var sealer = await NodeProcess.Start(network.Settings(own, seals: true) with { Program = program });
+        await using var standby = await NodeProcess.Start(StandbyOf(sealer, network, other) with { Program = program });
+        await network.Run(sealer, network.Pay("final"));
+        var (sealerId, standbyId) = (await IdOf(sealer), await IdOf(standby));
+        await Eventually.Passes(async () => Assert.Equal([standbyId], await ReadKnownIds(own)));
+        await Stop(standby);
+        await Stop(sealer);
+        return (sealerId, standbyId);
+
+        static async Task<string> IdOf(NodeProcess node) => (await node.Process.Line(HasId)).Split(HasId)[1];
+    }
+
+    private static NodeSettings StandbyOf(TestNode sealer, ReleasedNetwork network, NodeStore store) =>
+        new(store, network.Definition, Connect: $"127.0.0.1:{sealer.Ports.Gateway}");
+
+    /// <summary>Reads the table itself, because opening the store would update its schema.</summary>
+    private static async Task<IEnumerable<string?>> ReadKnownIds(NodeStore store)
+    {
+        await using DbConnection connection = store.Database is { } database
+            ? new NpgsqlConnection(database)
+            : new SqliteConnection($"Data Source={store.Directory}/chain.db;Pooling=false");
+        await connection.OpenAsync();
+        await using var select = connection.CreateCommand();
+        select.CommandText = "SELECT state FROM finality";
+        var state = JsonNode.Parse(await select.ExecuteScalarAsync() as string ?? "{}")!;
+        return state["KnownNodes"]?.AsArray().Select(node => (string?)node!["Id"]) ?? [];
     }
 
     /// <summary>Runs only programs of the release.</summary>
