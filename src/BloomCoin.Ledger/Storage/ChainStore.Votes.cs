@@ -123,10 +123,10 @@ internal abstract partial class ChainStore : IVoteStore
     }
 
     public Task<int> ReadFinalHeight(CancellationToken cancellation = default) =>
-        ReadFinal(db => db.First("SELECT final_height FROM tip", row => row.GetInt32(0)), height => height, cancellation);
+        ReadFinal("final height", db => db.First("SELECT final_height FROM tip", row => row.GetInt32(0)), height => height, cancellation);
 
     public Task<VoteSet?> FindCommits(int height, CancellationToken cancellation = default) => ReadFinal(
-        db => db.First(SelectQuorum, row => VoteSet.Read(BytesOf(row, 0)), ("@height", height)),
+        $"commits {height}", db => db.First(SelectQuorum, row => VoteSet.Read(BytesOf(row, 0)), ("@height", height)),
         commits => commits?.Ballot.Height ?? 0, cancellation);
 
     public async Task<int?> FindGap(int start, int length, int end, CancellationToken cancellation = default)
@@ -169,9 +169,10 @@ internal abstract partial class ChainStore : IVoteStore
     }
 
     /// <summary>Runs a query whose result says that a height is final, and returns only when the standby has that result.</summary>
-    private async Task<T> ReadFinal<T>(Func<StoreSession, Task<T>> query, Func<T, int> heightOf, CancellationToken cancellation)
+    private async Task<T> ReadFinal<T>(
+        string question, Func<StoreSession, Task<T>> query, Func<T, int> heightOf, CancellationToken cancellation)
     {
-        var result = await Read(async db =>
+        var result = await ReadAlike(question, async db =>
         {
             var found = await query(db);
             if (heightOf(found) > _replicatedHeight) await AwaitStandby(db);

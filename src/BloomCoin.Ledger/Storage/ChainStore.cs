@@ -1,3 +1,4 @@
+using System.Data.Common;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using static BloomCoin.Ledger.Storage.StoredRows;
@@ -231,8 +232,8 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
 
     public abstract Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default);
 
-    public Task<StoredTransaction?> FindTransaction(Hash256 txid, CancellationToken cancellation = default) =>
-        Read(db => db.First(Ledger.SelectHolder, row =>
+    public async Task<StoredTransaction?> FindTransaction(Hash256 txid, CancellationToken cancellation = default) =>
+        (await ReadRows(new(Ledger.SelectHolder, ("@txid", txid.ToArray())), (db, row) =>
         {
             var (header, body) = (BytesOf(row, 0), BytesOf(row, 1));
             var bytes = row.IsDBNull(3) ? null : ReadTransaction(db, body, row.GetInt32(3));
@@ -241,12 +242,13 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
             if (bytes is null || !Transaction.TryParse(bytes, out var found, out _) || found.Id != txid)
                 bytes = BlockOf(ReadBlock(db, header, body)).Transactions.FirstOrDefault(one => one.Id == txid)?.Bytes.ToArray();
             return new StoredTransaction(bytes, row.GetInt32(2), header);
-        }, ("@txid", txid.ToArray())), cancellation);
+        }, cancellation)) is [var transaction, ..] ? transaction : null;
 
     public async Task<AddressBalance> ReadBalance(Hash256 address, CancellationToken cancellation = default) =>
-        await Read(db => db.First(
-            Ledger.SelectBalance, BalanceOf, ("@address", address.ToArray()), ("@maturity", Constants.CoinbaseMaturity)), cancellation)
-        ?? await Sum(async db =>
+        await ReadRows(
+            new(Ledger.SelectBalance, ("@address", address.ToArray()), ("@maturity", Constants.CoinbaseMaturity)),
+            (_, row) => BalanceOf(row), cancellation) is [var balance, ..] ? balance
+        : await Sum(async db =>
         {
             var tip = await db.First(SelectTip, TipOf);
             var mature = (tip?.Height ?? 0) + 1 - Constants.CoinbaseMaturity;   // the newest coinbase that the next block may spend (rule 6)
@@ -266,9 +268,10 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
             ("@address", address.ToArray()), ("@txid", after?.TxId.ToArray() ?? []), ("@position", after?.Index ?? -1L), ("@count", count)), cancellation);
 
     public Task<IReadOnlyList<Unspent>> ReadLargest(Hash256 address, Unspent? after, int count, CancellationToken cancellation = default) =>
-        Read(db => db.All(Ledger.SelectLargest, UnspentOf,
+        ReadRows(new(Ledger.SelectLargest,
             ("@address", address.ToArray()), ("@amount", (long?)after?.Amount ?? long.MaxValue),
-            ("@txid", after?.Output.TxId.ToArray() ?? []), ("@position", after?.Output.Index ?? 0L), ("@count", count)), cancellation);
+            ("@txid", after?.Output.TxId.ToArray() ?? []), ("@position", after?.Output.Index ?? 0L), ("@count", count)),
+            (_, row) => UnspentOf(row), cancellation);
 
     public Task<AddressPayments> ReadHistory(Hash256 address, TransactionPlace? before, int count, CancellationToken cancellation = default) =>
         ReadSnapshot(async db => new AddressPayments((await ReachOf(db)).Height, [.. await db.All(Ledger.SelectHistory, HistoryOf,
@@ -290,6 +293,15 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
 
     /// <summary>Runs a query that needs no transaction, because it has only one statement.</summary>
     protected abstract Task<T> Read<T>(Func<StoreSession, Task<T>> query, CancellationToken cancellation);
+
+    /// <summary>Runs a query. Under load, callers with the same <paramref name="question"/> may share one run.</summary>
+    protected virtual Task<T> ReadAlike<T>(string question, Func<StoreSession, Task<T>> query, CancellationToken cancellation) =>
+        Read(query, cancellation);
+
+    /// <summary>Reads the rows of a quick query. Under load, it may share a round trip with others.</summary>
+    protected virtual Task<IReadOnlyList<T>> ReadRows<T>(
+        Statement query, Func<StoreSession, DbDataReader, T> read, CancellationToken cancellation) =>
+        Read(db => db.All(query.Sql, row => read(db, row), query.Parameters), cancellation);
 
     /// <summary>Runs several statements on one state of the database.</summary>
     protected virtual Task<T> ReadSnapshot<T>(Func<StoreSession, Task<T>> query, CancellationToken cancellation) => Read(query, cancellation);

@@ -154,14 +154,16 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
         Read(db => db.All(SelectBlocks, row => row.IsDBNull(0) ? null : BytesOf(row, 0), ("hashes", Bytes(hashes)), ("max", maxBytes)), cancellation);
 
     public override Task<IReadOnlyList<BlockOutline>> ReadOutlines(int start, int count, CancellationToken cancellation = default) =>
-        Read(db => db.All(SelectOutlines, OutlineOf, ("start", start), ("count", count), ("length", OutlineLength)), cancellation);
+        ReadRows(
+            new(SelectOutlines, ("start", start), ("count", count), ("length", OutlineLength)), (_, row) => OutlineOf(row), cancellation);
 
     public override Task<IReadOnlyList<BlockOutline>> ReadOutlines(Hash256 hash, int count, CancellationToken cancellation = default) =>
         Read(db => db.All(SelectAncestorOutlines, OutlineOf, ("hash", hash.ToArray()), ("count", count), ("length", OutlineLength)), cancellation);
 
-    public override Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default) => Read(
-        db => db.All(layout.SelectCoins, row => row.IsDBNull(0) ? (StoredCoin?)null : CoinOf(row),
-            ("txids", Txids(outputs)), ("positions", Positions(outputs))), cancellation);
+    public override Task<IReadOnlyList<StoredCoin?>> ReadCoins(IReadOnlyList<OutPoint> outputs, CancellationToken cancellation = default) =>
+        ReadRows(
+            new(layout.SelectCoins, ("txids", Txids(outputs)), ("positions", Positions(outputs))),
+            (_, row) => row.IsDBNull(0) ? (StoredCoin?)null : CoinOf(row), cancellation);
 
     public override Task<IReadOnlyList<BlockPayment>> ReadPayments(int start, int count, int perBlock, CancellationToken cancellation = default) =>
         Read(db => db.All(SelectPayments, PaymentOf, ("start", start), ("end", start + count), ("perblock", perBlock)), cancellation);

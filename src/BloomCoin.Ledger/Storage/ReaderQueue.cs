@@ -10,12 +10,20 @@ internal sealed class ReaderQueue(int connections) : IDisposable
     /// <summary>The connections that readers leave free; half of a small pool.</summary>
     public const int Reserved = 8;
 
+    /// <summary>The most questions that share a connection.</summary>
+    public const int MaxShared = 50;
+
     /// <summary>How long a reader waits for a connection. Its caller waits twice as long for the answer.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
 
     private static readonly AsyncLocal<bool> Flag = new();
 
     private readonly SemaphoreSlim _free = new(connections - Math.Min(Reserved, connections / 2));
+
+    private readonly Lock _lock = new();
+
+    /// <summary>For each kind of question, the group that waits for a connection and still takes members.</summary>
+    private readonly Dictionary<object, object> _groups = [];
 
     /// <summary>Whether the caller is a reader. This does not pass on to the grains that it calls.</summary>
     public static bool IsReader => Flag.Value;
@@ -57,5 +65,64 @@ internal sealed class ReaderQueue(int connections) : IDisposable
         }
     }
 
+    /// <summary>
+    /// Asks a question like <see cref="Run"/>. Questions of one kind that must wait are asked together on the next free connection.
+    /// Otherwise a slow database would limit a silo to a dozen questions for each round trip.
+    /// </summary>
+    /// <param name="kind">Equal for the questions that <paramref name="ask"/> can answer together.</param>
+    /// <param name="question">The question.</param>
+    /// <param name="ask">Answers questions in their order. It begins after they were asked, so no answer is stale.</param>
+    /// <param name="cancellation">Ends the wait. A group goes on for its other members.</param>
+    public async Task<TAnswer> Share<TQuestion, TAnswer>(
+        object kind, TQuestion question, Func<IReadOnlyList<TQuestion>, CancellationToken, Task<TAnswer[]>> ask,
+        CancellationToken cancellation)
+    {
+        if (!IsReader || _free.CurrentCount > 0) return (await Run(() => ask([question], cancellation), cancellation))[0];
+
+        Group<TQuestion, TAnswer> group;
+        int index;
+        lock (_lock)
+        {
+            if (_groups.GetValueOrDefault(kind) is Group<TQuestion, TAnswer> { Questions.Count: < MaxShared } open) group = open;
+            else _groups[kind] = group = new Group<TQuestion, TAnswer>(waiting => AskTogether(kind, waiting, ask));
+            index = group.Questions.Count;
+            group.Questions.Add(question);
+        }
+
+        return (await group.Answers.WaitAsync(cancellation))[index];
+    }
+
     public void Dispose() => _free.Dispose();
+
+    private async Task<TAnswer[]> AskTogether<TQuestion, TAnswer>(
+        object kind, Group<TQuestion, TAnswer> group, Func<IReadOnlyList<TQuestion>, CancellationToken, Task<TAnswer[]>> ask)
+    {
+        try
+        {
+            return await Run(() => ask(Close(), CancellationToken.None), CancellationToken.None);
+        }
+        finally
+        {
+            Close();   // also if no connection has become free
+        }
+
+        List<TQuestion> Close()
+        {
+            using var locked = _lock.EnterScope();
+            if (_groups.GetValueOrDefault(kind) == group) _groups.Remove(kind);
+            return group.Questions;
+        }
+    }
+
+    private sealed class Group<TQuestion, TAnswer>
+    {
+        private readonly Lazy<Task<TAnswer[]>> _answers;
+
+        public Group(Func<Group<TQuestion, TAnswer>, Task<TAnswer[]>> ask) => _answers = new(() => ask(this));
+
+        public List<TQuestion> Questions { get; } = [];
+
+        /// <summary>The first use begins the wait for a connection.</summary>
+        public Task<TAnswer[]> Answers => _answers.Value;
+    }
 }

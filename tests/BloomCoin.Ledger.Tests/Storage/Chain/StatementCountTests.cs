@@ -48,7 +48,7 @@ public sealed class StatementCountTests(PostgreSqlServer server)
         Assert.Equal((19, 7), (await storage.Votes.ReadFinalHeight(), (await storage.Votes.FindCommits(7))?.Ballot.Height));
     }
 
-    private static async Task<int> Count(string connectionString, Func<Task> work)
+    internal static async Task<int> Count(string connectionString, Func<Task> work)
     {
         var database = new NpgsqlConnectionStringBuilder(connectionString).Database;
         var count = 0;

@@ -29,6 +29,46 @@ public sealed class PoolTests(PostgreSqlServer server)
         Assert.Null(await ReaderQueue.AsReader(() => silo.Reputation.ReadScore("192.0.2.1")));
     }
 
+    [Theory, InlineData(Compaction.IfEmpty), InlineData(Compaction.Never)]
+    public async Task Questions_that_wait_together_share_their_round_trips_and_get_the_current_answers(Compaction layout)
+    {
+        var database = await server.CreateDatabase();
+        await using var silo = await ChainStorage.OpenPostgreSql($"{database};MaxPoolSize=4", null, null, layout, CancellationToken.None);
+        var chain = TestChain.New(60);
+        Assert.True(await silo.Chain.Append(null, chain[..30]));
+        await using var other = await Open(database, Lock);
+        var hanging = Task.WhenAll(Enumerable.Range(0, 2).Select(_ => ReaderQueue.AsReader(() => silo.Reputation.ReadScore("192.0.2.1"))));
+        await Eventually.True("the readers have their connections", async () => await CountWaiting(database) == 2);
+        Assert.True(await silo.Chain.Append(TestChain.Tip(chain[29]), chain[30..50]));
+
+        string[] together = [];
+        var trips = await StatementCountTests.Count(database, async () =>
+        {
+            var asking = ReaderQueue.AsReader(AskAll);
+            await other.CloseAsync();
+            together = await asking;
+        });
+        await hanging;
+
+        Assert.Equal(await AskAll(), together);
+        Assert.InRange(trips, 1, 20);   // for over 300 questions of 6 kinds, also about blocks that are not stored
+
+        Task<string[]> AskAll() => Task.WhenAll(chain.Where(block => block.Transactions.Count > 0).SelectMany(Ask));
+
+        IEnumerable<Task<string>> Ask(StoredBlock block)
+        {
+            var (txid, owner) = (block.Transactions[0].Id, block.Transactions[0].Outputs[0].Address);
+            yield return Print(silo.Coins.FindTransaction(txid), found => found?.Height);
+            yield return Print(silo.Coins.ReadCoins([new(txid, 0)]), coins => coins[0]);
+            yield return Print(silo.Coins.ReadBalance(owner), balance => balance);
+            yield return Print(silo.Coins.ReadLargest(owner, null, 1 + block.Height), outputs => string.Join(' ', outputs));
+            yield return Print(silo.Chain.ReadOutlines(block.Height, 3), outlines => outlines.Sum(one => one.Header[4]));
+            yield return Print(silo.Votes.ReadFinalHeight(), height => height);
+        }
+
+        static async Task<string> Print<T>(Task<T> answer, Func<T, object?> select) => $"{select(await answer)}";
+    }
+
     [Theory, InlineData("", 20), InlineData(";MaxPoolSize=25", 25)]
     public async Task A_silo_opens_20_connections_unless_it_is_told_otherwise(string setting, int connections)
     {

@@ -1,0 +1,45 @@
+using System.Data.Common;
+
+namespace BloomCoin.Ledger.Storage;
+
+// The frequent questions of clients, which share a round trip while all connections for readers are in use.
+internal sealed partial class PostgreSqlChainStore
+{
+    protected override Task<T> ReadAlike<T>(string question, Func<StoreSession, Task<T>> query, CancellationToken cancellation) =>
+        source.Readers.Share<string, T>(
+            question, question, async (alike, end) => [.. Enumerable.Repeat(await source.Run(query, end), alike.Count)], cancellation);
+
+    protected override Task<IReadOnlyList<T>> ReadRows<T>(
+        Statement query, Func<StoreSession, DbDataReader, T> read, CancellationToken cancellation) =>
+        source.Readers.Share<RowQuery<T>, IReadOnlyList<T>>(
+            query.Sql, new(query, read), (queries, end) => source.Run(db => ReadTogether(db, queries), end), cancellation);
+
+    /// <summary>Sends queries with the same text in one round trip, and returns the rows of each.</summary>
+    private static async Task<IReadOnlyList<T>[]> ReadTogether<T>(StoreSession db, IReadOnlyList<RowQuery<T>> queries)
+    {
+        var sql = queries[0].Query.Sql;
+        if (queries is [var only]) return [await db.All(sql, row => only.Read(db, row), only.Query.Parameters)];
+
+        // A command of a batch has only one statement.
+        await using var batch = BatchOf(db);
+        var hasSettings = sql.StartsWith(PostgreSqlLayout.UseIndexes, StringComparison.Ordinal);
+        if (hasSettings) Add(batch, PostgreSqlLayout.UseIndexes);
+        sql = hasSettings ? sql[PostgreSqlLayout.UseIndexes.Length..].TrimStart(';') : sql;
+        foreach (var one in queries) Add(batch, sql, one.Query.Parameters);
+
+        await using var reader = await batch.ExecuteReaderAsync(db.Cancellation);
+        if (reader.FieldCount == 0) await reader.NextResultAsync(db.Cancellation);
+        var results = new List<IReadOnlyList<T>>(queries.Count);
+        foreach (var one in queries)
+        {
+            var rows = new List<T>();
+            while (await reader.ReadAsync(db.Cancellation)) rows.Add(one.Read(db, reader));
+            results.Add(rows);
+            await reader.NextResultAsync(db.Cancellation);
+        }
+
+        return [.. results];
+    }
+
+    private readonly record struct RowQuery<T>(Statement Query, Func<StoreSession, DbDataReader, T> Read);
+}
