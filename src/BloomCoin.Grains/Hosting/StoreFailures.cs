@@ -1,12 +1,17 @@
+using System.Collections.Concurrent;
 using BloomCoin.Abstractions;
 using BloomCoin.Ledger.Storage;
+using BloomCoin.Peering;
 using Microsoft.Extensions.Logging;
 
 namespace BloomCoin.Grains.Hosting;
 
 /// <summary>Converts exceptions of the store to those of the grain interfaces, because clients do not have the store's classes.</summary>
-internal sealed class StoreFailures(ILogger<StoreFailures> log) : IIncomingGrainCallFilter
+internal sealed class StoreFailures(TimeProvider time, ILogger<StoreFailures> log) : IIncomingGrainCallFilter
 {
+    /// <summary>For each method. While the database is slow or down, thousands of calls fail for the same reason.</summary>
+    private readonly ConcurrentDictionary<string, OncePerMinute> _logged = new(StringComparer.Ordinal);
+
     public async Task Invoke(IIncomingGrainCallContext context)
     {
         try
@@ -20,7 +25,8 @@ internal sealed class StoreFailures(ILogger<StoreFailures> log) : IIncomingGrain
         }
         catch (StorageException exception)
         {
-            log.StoreFailed($"{context.InterfaceName}.{context.MethodName}", exception.Message);
+            var call = $"{context.InterfaceName}.{context.MethodName}";
+            if (_logged.GetOrAdd(call, new OncePerMinute(time)).TryTake()) log.StoreFailed(call, exception.Message);
             throw Unavailable(exception);
         }
     }

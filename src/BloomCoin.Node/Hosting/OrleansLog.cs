@@ -1,14 +1,21 @@
+using System.Collections.Concurrent;
 using BloomCoin.Abstractions;
+using BloomCoin.Ledger.Storage;
 using BloomCoin.Peering;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace BloomCoin.Node.Hosting;
 
-/// <summary>Lowers those errors of Orleans to Debug that are no fault of the program. Settings can only hide a whole category.</summary>
-/// <remarks>The caller of the grain gets the same exception, and repeats the call or reports it.</remarks>
+/// <summary>Keeps the stack traces of failures that are no fault of the program out of the log.</summary>
+/// <remarks>
+/// Such errors of Orleans are lowered to Debug, because the caller of the grain gets the same exception. A timeout or a failure of the
+/// database in the node's own work is logged with its reason, once a minute. Settings could only hide a whole category.
+/// </remarks>
 internal sealed partial class OrleansLog(LoggerFactory loggers, TimeProvider time) : ILoggerFactory
 {
     private const string Messaging = "Orleans.Messaging", Activations = "Orleans.Grain";
+
+    private const string RequestTimeouts = "Microsoft.AspNetCore.Http.Timeouts.RequestTimeoutsMiddleware";
 
     private const int NotAddressed = 100071;
 
@@ -17,11 +24,15 @@ internal sealed partial class OrleansLog(LoggerFactory loggers, TimeProvider tim
 
     private readonly OncePerMinute _storeFailures = new(time);
 
+    private readonly ConcurrentDictionary<int, OncePerMinute> _delays = new();
+
     public static void AddTo(IServiceCollection services) =>
         services.AddSingleton<LoggerFactory>().Replace(ServiceDescriptor.Singleton<ILoggerFactory, OrleansLog>());
 
-    public ILogger CreateLogger(string categoryName) => categoryName is Messaging or Activations
-        ? new Filtered(loggers.CreateLogger(categoryName), this)
+    public ILogger CreateLogger(string categoryName) =>
+        categoryName is Messaging or Activations ? new Filtered(loggers.CreateLogger(categoryName), this, isOfOrleans: true)
+        : categoryName is RequestTimeouts || categoryName.Split('.') is ["BloomCoin", "Grains" or "Gateway", ..]
+            ? new Filtered(loggers.CreateLogger(categoryName), this, isOfOrleans: false)
         : loggers.CreateLogger(categoryName);
 
     public void AddProvider(ILoggerProvider provider) => loggers.AddProvider(provider);
@@ -49,11 +60,16 @@ internal sealed partial class OrleansLog(LoggerFactory loggers, TimeProvider tim
         }
     }
 
+    private bool IsDue(EventId eventId) => _delays.GetOrAdd(eventId.Id, new OncePerMinute(time)).TryTake();
+
+    private static bool IsDelay(Exception failure) =>
+        failure is TimeoutException or OperationCanceledException or StoreUnavailableException or ChainStoreException { IsTransient: true };
+
     [LoggerMessage(1080, LogLevel.Warning, "A grain cannot start because of the store, and tries again with its next call: {Reason}. "
         + "Logged once a minute")]
     private static partial void GrainLacksStore(ILogger log, string reason);
 
-    private sealed class Filtered(ILogger log, OrleansLog filter) : ILogger
+    private sealed class Filtered(ILogger log, OrleansLog filter, bool isOfOrleans) : ILogger
     {
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => log.BeginScope(state);
@@ -63,8 +79,17 @@ internal sealed partial class OrleansLog(LoggerFactory loggers, TimeProvider tim
         public void Log<TState>(
             LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
-            var level = filter.Judge(logLevel, eventId, exception);
-            log.Log(level, eventId, state, exception, formatter);
+            if (isOfOrleans)
+            {
+                logLevel = filter.Judge(logLevel, eventId, exception);
+            }
+            else if (logLevel >= LogLevel.Warning && exception is not null && IsDelay(exception))
+            {
+                var line = $"{formatter(state, exception)} ({exception.Message})";
+                (logLevel, exception, formatter) = (filter.IsDue(eventId) ? logLevel : LogLevel.Debug, null, (_, _) => line);
+            }
+
+            log.Log(logLevel, eventId, state, exception, formatter);
         }
     }
 }

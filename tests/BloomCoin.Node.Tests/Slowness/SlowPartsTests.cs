@@ -26,7 +26,7 @@ public sealed class SlowPartsTests(PostgreSqlServer server, ITestOutputHelper ou
 
     [Theory, Trait("Part", "Shipping")]
     [InlineData(SlowNode.Reader, SlowPart.Answers, Answers, 0, 5, 20, 60, 100)]
-    [InlineData(SlowNode.OnlySealer, SlowPart.Answers, Answers, 0, 5, 20, 60, 100)]
+    [InlineData(SlowNode.OnlySealer, SlowPart.Answers, Answers, 0, 5, 20, 60, 100, 250)]
     [InlineData(SlowNode.OneOfFour, SlowPart.Answers, Answers, 0, 20, 60, 100)]
     [InlineData(SlowNode.Gateway, SlowPart.Answers, Answers, 0, 20, 100)]
     [InlineData(SlowNode.Reader, SlowPart.Processor, Processor, 0, 60, 300)]

@@ -5,6 +5,7 @@ using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Tests.Processes;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Node.Tests.Startup;
 
@@ -25,6 +26,23 @@ public sealed class OrleansLogTests
             .Log(LogLevel.Error, id, "not addressed", isOfOrleans ? new OrleansException() : new InvalidDataException(), (text, _) => text);
 
         Assert.Equal(isLogged, lines.Says("not addressed"));
+    }
+
+    [Fact]
+    public void A_call_that_keeps_timing_out_leaves_one_line_with_its_reason_while_a_bug_keeps_its_stack_trace()
+    {
+        using var lines = new NodeLines();
+        var services = new ServiceCollection().AddLogging(logging => logging.SetMinimumLevel(LogLevel.Information));
+        lines.AddTo(services);
+        OrleansLog.AddTo(services.AddSingleton<TimeProvider>(new FakeTimeProvider()));
+        using var provider = services.BuildServiceProvider();
+        var log = provider.GetRequiredService<ILoggerFactory>().CreateLogger("BloomCoin.Grains.Sync.SyncGrain");
+
+        Exception[] failures = [new TimeoutException("too late"), new TimeoutException("too late"), new InvalidDataException("a bug")];
+        foreach (var failure in failures) log.Log(LogLevel.Error, 2022, "The sync failed", failure, (text, _) => text);
+
+        Assert.Equal(1, lines.Count("The sync failed (too late)"));
+        Assert.Contains("a bug", Assert.Single(lines.Traces), StringComparison.Ordinal);
     }
 
     [Fact, Trait("Needs", "Time")]
