@@ -17,15 +17,15 @@ public sealed class SetUpTests : IAsyncDisposable
     /// </remarks>
     private const string Table = """
         own client   | none   | bare   | local  | node   | finds  | other  | twin   | +bare  | +local | +node  | +finds | +other
-        nothing      | 5678   | 5678   | 578    | 5678   | 5678   | 678    | 678    | 5678   | 5678   | 5678   | 5678   | -
-        UseTls       | -      | 5678   | 57     | 57     | 5      | 678    | 678    | 5678   | 5678   | 5678   | 5678   | -
-        our TLS      | 5678   | 5678   | 578    | 578    | 5      | 678    | 678    | 5678   | 5678   | 5678   | 5678   | -
-        both TLS     | 5678   | -      | -      | 6      | 678    | 678    | 678    | -      | -      | -      | -      | -
-        both, later  | -      | -      | -      | 6      | 678    | 678    | 678    | -      | -      | -      | -      | -
-        filter, log  | 5678   | 5678   | 57     | 57     | 5      | 678    | 678    | 5678   | 5678   | 5678   | 5678   | -
-        own context  | -      | -      | 8      | 68     | 678    | 678    | 678    | -      | -      | -      | -      | -
-        id in code   | 5678   | 5678   | 57     | 57     | 5      | 678    | 678    | 5678   | 5678   | 5678   | 5678   | -
-        node in code | 5678   | 5678   | 58     | 5678   | 5678   | 678    | 678    | 5678   | 5678   | 5678   | 5678   | -
+        nothing      | 56789  | 56789  | 5789   | 56789  | 56789  | 6789   | 6789   | 56789  | 56789  | 56789  | 56789  | -
+        UseTls       | -      | 56789  | 579    | 579    | 59     | 6789   | 6789   | 56789  | 56789  | 56789  | 56789  | -
+        our TLS      | 56789  | 56789  | 5789   | 5789   | 59     | 6789   | 6789   | 56789  | 56789  | 56789  | 56789  | -
+        both TLS     | 56789  | 9      | 9      | 69     | 6789   | 6789   | 6789   | -      | -      | -      | -      | -
+        both, later  | -      | -      | 9      | 69     | 6789   | 6789   | 6789   | -      | -      | -      | -      | -
+        filter, log  | 56789  | 56789  | 579    | 579    | 59     | 6789   | 6789   | 56789  | 56789  | 56789  | 56789  | -
+        own context  | -      | -      | 89     | 689    | 6789   | 6789   | 6789   | -      | -      | -      | -      | -
+        id in code   | 56789  | 56789  | 579    | 579    | 59     | 6789   | 6789   | 56789  | 56789  | 56789  | 56789  | -
+        node in code | 56789  | 56789  | 589    | 56789  | 56789  | 6789   | 6789   | 56789  | 56789  | 56789  | 56789  | -
         """;
 
     private readonly TestAuthority _authority = new("cluster CA");
@@ -44,7 +44,7 @@ public sealed class SetUpTests : IAsyncDisposable
     }
 
     [Theory, InlineData('5', "0.5.0"), InlineData('6', "0.6.0"), InlineData('7', "0.7.0"), InlineData('8', "0.8.0")]
-    [Trait("Needs", "Releases")]
+    [InlineData('9', "0.9.0"), Trait("Needs", "Releases")]
     public async Task The_table_is_true_of_a_release(char release, string version)
     {
         var cells = (await StartClusters()).ToLookup(cell => cell.Releases.Contains(release), cell => cell.SetUp);
