@@ -48,6 +48,13 @@ internal sealed partial class AmountColumn
     /// <summary>Returns whether a text is an amount, be it an ambiguous one.</summary>
     public bool IsAmount(string cell) => Number().IsMatch(Clean(cell));
 
+    /// <summary>Returns whether two texts are the same amount.</summary>
+    public bool AreEqual(string one, string other) =>
+        Read(one, out var first) is null && Read(other, out var second) is null && first == second;
+
+    /// <summary>Returns whether a text is an amount that is not a whole number.</summary>
+    public bool HasFraction(string cell) => Read(cell, out var units) is null && units % Constants.UnitsPerBloom != 0;
+
     /// <summary>Returns whether a text is an amount whose decimal mark does not contradict the other amounts.</summary>
     public bool Fits(string cell) => Number().Match(Clean(cell)) is { Success: true } number
         && (_mark is null || IsAmbiguous(number) || MarkOf(number) == _mark);

@@ -15,6 +15,8 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
     private readonly bool _namesCoins = columns.Names is { } names
         && WordsOf(names[columns.Amount]).Contains(symbol, StringComparer.OrdinalIgnoreCase);
 
+    private AmountQualifiers Qualifiers => field ??= new(columns, amounts, rows, symbol, _namesCoins);
+
     /// <summary>Returns the words in the name of a column, also of one like tokenAddress or net_amount.</summary>
     public static IEnumerable<string> WordsOf(string name) => Word().Matches(TableRow.Excerpt(name)).Select(word => word.Value);
 
@@ -26,10 +28,20 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
         if (columns.Chosen.Contains(column) || (columns.IsRead(column) && !isAssumed)) return null;
         var filled = rows.FindAll(row => row[column].Length > 0);
         if (filled.Count == 0) return null;
-        var name = string.Join(' ', WordsOf(columns.Names?[column] ?? ""));
+        var name = columns.WordsOf(column);
         return FindAddresses(column, name, filled) ?? FindMark(column, name, filled)
-            ?? FindAmounts(column, name, filled) ?? FindCurrency(column, name, filled);
+            ?? FindAmounts(column, name, filled) ?? FindCurrency(column, name, filled) ?? FindQualifier(column, filled);
     }
+
+    /// <summary>Returns the same for a line above the row of names.</summary>
+    public string? Find(TableRow title) => columns.IgnoredLines.Contains(title.Line) || !Qualifiers.IsQualifiedBy(title) ? null
+        : $"line {title.Line}: \"{TableRow.Excerpt(title.Text)}\" can mean that the amounts are not in {symbol}: "
+            + $"write the amounts in {symbol}, and delete the line or ignore \"line {title.Line}\" like a column";
+
+    private string? FindQualifier(int column, List<TableRow> filled) => Say(
+        Qualifiers.Find(column, filled),
+        row => $"\"{TableRow.Excerpt(row[column])}\" in {columns.Describe(column)} can change what the amount means: "
+            + $"write the amounts in {symbol}, and delete or ignore the column");
 
     private string? FindAddresses(int column, string name, List<TableRow> filled) =>
         columns.Chosen.Contains(columns.Address) || NoPayeeName().IsMatch(name) ? null : Say(
@@ -79,8 +91,7 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
             !IsSame(cell, symbol) && !IsSame(cell, "native") && (columns.Names is not null || Currencies.Contains(cell));
     }
 
-    private bool IsSameAmount(TableRow row, int column) =>
-        amounts.Read(row[column], out var other) is null && amounts.Read(row[columns.Amount], out var paid) is null && other == paid;
+    private bool IsSameAmount(TableRow row, int column) => amounts.AreEqual(row[column], row[columns.Amount]);
 
     private static bool IsSame(string one, string other) => one.Equals(other, StringComparison.OrdinalIgnoreCase);
 
@@ -136,7 +147,7 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
     private static partial Regex StatusName();
 
     [GeneratedRegex("^(1|y|yes|true|x|ok|ja|oui|wahr|✓|✔)$", Options, Timeout.Infinite)]
-    private static partial Regex Yes();
+    public static partial Regex Yes();
 
     [GeneratedRegex("^(0+([.,]0+)?|n|no|false|-|n/a|none|null|nein|non|falsch)$", Options, Timeout.Infinite)]
     private static partial Regex No();

@@ -9,6 +9,6 @@ public sealed class ColumnChoice
     /// <summary>The column with the amounts to pay; null to find it by its name.</summary>
     public string? Amount { get; init; }
 
-    /// <summary>The columns that say nothing about the payments, whatever they contain.</summary>
+    /// <summary>The columns that say nothing about the payments, whatever they contain. "line 1" means that line of a title.</summary>
     public IReadOnlyList<string> Ignored { get; init; } = [];
 }

@@ -22,6 +22,9 @@ internal sealed partial record PayeeColumns(TableRow? Names, int Address, int Am
     /// <summary>The columns that the payer has chosen, to be read or ignored. They need no second look.</summary>
     public IReadOnlySet<int> Chosen { get; private init; } = new HashSet<int>();
 
+    /// <summary>The numbers of the lines of the title that the payer has chosen to ignore.</summary>
+    public IReadOnlySet<int> IgnoredLines { get; private init; } = new HashSet<int>();
+
     /// <summary>Returns whether a row names the columns of addresses and of amounts.</summary>
     public static bool AreNamedBy(TableRow row, ColumnChoice choice)
     {
@@ -40,7 +43,8 @@ internal sealed partial record PayeeColumns(TableRow? Names, int Address, int Am
     {
         List<string> cells = row is null ? ["address", "amount", "reference"] : [.. row.Cells.Select(cell => cell.Text)];
         var (chosen, byName) = (new HashSet<int>(), Enumerable.Range(0, cells.Count).ToLookup(column => NameOf(cells[column])));
-        foreach (var name in choice.Ignored.Append(choice.Address).Append(choice.Amount).OfType<string>().DistinctBy(NameOf))
+        var lines = choice.Ignored.ToLookup(name => byName.Contains(NameOf(name)) ? null : FindTitle(name, row));
+        foreach (var name in lines[null].Append(choice.Address).Append(choice.Amount).OfType<string>().DistinctBy(NameOf))
         {
             var found = FindChosen(name);
             if (found.Count == 0) return (null, $"has no column \"{TableRow.Excerpt(name)}\"");
@@ -60,11 +64,15 @@ internal sealed partial record PayeeColumns(TableRow? Names, int Address, int Am
             : currencies.Count > 1 ? "currency" : null;
         if (twice is not null) return (null, $"names the column {twice} twice");
         var foreign = amounts is [var only]
-            ? (ColumnAmbiguity.WordsOf(cells[only]).Any(word => !IsSymbol(word) && Currencies.Contains(word)) ? only : -1)
+            ? (HasOtherUnit(cells[only]) ? only : -1)
             : names.FindIndex(AmountName().IsMatch);
         if (foreign >= 0) return (null, $"has the column {TableRow.Excerpt(cells[foreign])}, but the coins are {symbol}");
         if (addresses.Count == 0 || amounts.Count == 0) return (null, "has no column left for the addresses or the amounts");
-        return (new(row, addresses[0], amounts[0], references.FirstOrDefault(-1), currencies.FirstOrDefault(-1)) { Chosen = chosen }, null);
+        var columns = new PayeeColumns(row, addresses[0], amounts[0], references.FirstOrDefault(-1), currencies.FirstOrDefault(-1));
+        return (columns with { Chosen = chosen, IgnoredLines = lines.Select(line => line.Key).OfType<int>().ToHashSet() }, null);
+
+        bool HasOtherUnit(string name) =>
+            UnitName.HasScale(name, symbol) || ColumnAmbiguity.WordsOf(name).Any(word => !IsSymbol(word) && Currencies.Contains(word));
 
         bool IsSymbol(string text) => text.Equals(symbol, StringComparison.OrdinalIgnoreCase);
 
@@ -85,6 +93,14 @@ internal sealed partial record PayeeColumns(TableRow? Names, int Address, int Am
     public string Describe(int column) => Names?[column] is { Length: > 0 } name
         ? $"the column \"{TableRow.Excerpt(name)}\""
         : $"column {column + 1}";
+
+    /// <summary>Returns the words in the name of a column, with blanks between them.</summary>
+    public string WordsOf(int column) => string.Join(' ', ColumnAmbiguity.WordsOf(Names?[column] ?? ""));
+
+    /// <summary>Returns the line above the row of names that a choice such as "line 1" means; null if it means none.</summary>
+    private static int? FindTitle(string choice, TableRow? names) =>
+        NameOf(choice).Split(' ') is ["line", var digits] && int.TryParse(digits, CultureInfo.InvariantCulture, out var line)
+        && line >= 1 && line < names?.Line ? line : null;
 
     private static string NameOf(string cell) => cell.Length > 40 ? "" : Blanks().Replace(cell, " ").Trim().ToLowerInvariant();
 

@@ -85,7 +85,8 @@ internal sealed partial class PayeeTableReader
         if (ignored.Count > MaxIgnored) faults.Add($"it has more than {MaxIgnored} columns and lines that would be ignored: delete them");
         if (payees.Count + faults.Count == 0) faults.Add("it names nobody to pay");
         var ambiguity = new ColumnAmbiguity(_columns, _amounts, read, _symbol);
-        List<string> ambiguities = ignored.Count > MaxIgnored ? [] : [.. filled.Order().Select(ambiguity.Find).OfType<string>()];
+        List<string> ambiguities = ignored.Count > MaxIgnored ? []
+            : [.. titles.Select(ambiguity.Find).Concat(filled.Order().Select(ambiguity.Find)).OfType<string>()];
         var columns = $"addresses from {_columns.Describe(_columns.Address)}"
             + $", amounts in {_symbol} from {_columns.Describe(_columns.Amount)}"
             + (filled.Contains(_columns.Reference) ? $", references from {_columns.Describe(_columns.Reference)}" : "");
@@ -102,8 +103,7 @@ internal sealed partial class PayeeTableReader
 
     private static bool HasAddress(TableRow row) => row.Cells.Any(cell => LikeAddress().IsMatch(cell.Text));
 
-    private static string Describe(TableRow title) =>
-        $"line {title.Line}: {TableRow.Excerpt(string.Join(' ', title.Cells.Select(cell => cell.Text).Where(text => text.Length > 0)))}";
+    private static string Describe(TableRow title) => $"line {title.Line}: {TableRow.Excerpt(title.Text)}";
 
     /// <summary>Returns why the cells of a row may not be what their columns say; null if they are.</summary>
     private string? FindFault(TableRow row)

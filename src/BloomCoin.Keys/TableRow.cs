@@ -23,6 +23,9 @@ internal sealed record TableRow(int Line, IReadOnlyList<TableCell> Cells, string
     /// <summary>Returns the text of a cell; empty if the row is shorter, or if the column is negative.</summary>
     public string this[int column] => column >= 0 && column < Cells.Count ? Cells[column].Text : "";
 
+    /// <summary>The cells that are not empty, with blanks between them.</summary>
+    public string Text => string.Join(' ', Cells.Select(cell => cell.Text).Where(text => text.Length > 0));
+
     /// <summary>Returns the rows of a table that are not empty.</summary>
     public static IEnumerable<TableRow> Split(string text, char separator)
     {

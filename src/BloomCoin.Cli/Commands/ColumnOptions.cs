@@ -25,7 +25,7 @@ internal sealed class ColumnOptions
 
     public Option<string[]> Ignored { get; } = new("--ignore-column")
     {
-        Description = "A column of the table that does not count, even if it marks rows as paid or names a currency. Can be repeated.",
+        Description = "A column of the table that does not count, even if it marks rows as paid or names a unit. Can be repeated.",
         HelpName = "COLUMN",
     };
 
