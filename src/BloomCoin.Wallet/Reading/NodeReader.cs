@@ -103,7 +103,7 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
                 return await OpenOnce(request, asked, cancellation);
             }
             catch (NodeException failure) when (failure.RetryAfter is { } pause && pause <= LongestPause && MayRepeat(request, failure)
-                && attempt < MaxAttempts && Time.GetElapsedTime(begun) < RepeatTimeout)
+                && attempt < MaxAttempts && IsInTime(Time.GetElapsedTime(begun), pause, failure))
             {
                 if (failure.Message != told) OnNote?.Invoke($"{failure.Message}; trying again in {pause.TotalSeconds:0} s");
                 told = failure.Message;
@@ -111,6 +111,10 @@ internal sealed record NodeReader(HttpClient Http, Uri Node, TimeProvider Time)
             }
         }
     }
+
+    /// <summary>A quota is awaited to its end. After 503, a caller such as a monitor must hear of the outage within the limit.</summary>
+    private static bool IsInTime(TimeSpan elapsed, TimeSpan pause, NodeException failure) =>
+        elapsed < RepeatTimeout && (failure.IsOverRate || elapsed + pause <= RepeatTimeout);
 
     /// <summary>
     /// After 503, a change may have been made, and a refusal of the second request would hide that. A node that is behind can take hours.

@@ -104,6 +104,13 @@ public sealed class ReadingLimitsTests(ProxiedNode node) : IClassFixture<Proxied
         Assert.True(await Assert.ThrowsAsync<NodeException>(() => refused) is { IsBusy: true, RetryAfter: not null });
     }
 
+    [Theory, InlineData(503, 120, 1), InlineData(503, 25, 3), InlineData(503, 60, 2), InlineData(429, 120, 2)]
+    public async Task After_503_no_pause_ends_later_than_a_minute_after_the_first_request(int status, int retryAfter, int requests)
+    {
+        using var proxy = new ScriptedProxy(_ => Problem(status, "not now", retryAfter));
+        Assert.Equal((2, requests), ((await proxy.Run("tip")).Code, proxy.Requests.Count));
+    }
+
     [Fact]
     public async Task A_long_Retry_After_is_named_and_not_awaited()
     {
