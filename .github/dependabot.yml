@@ -14,7 +14,7 @@ updates:
         patterns: ["*"]
         update-types: [minor, patch]
   - package-ecosystem: npm
-    directory: /.ci/lint
+    directories: [/.ci/lint, /.ci/clients]
     schedule:
       interval: monthly
     groups:

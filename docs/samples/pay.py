@@ -1,12 +1,13 @@
 # Pays once over HTTP, with the key in my.key: python3 pay.py ID ADDRESS UNITS. Needs the package cryptography.
+# The variable BLOOM_TOKEN has the token for a node of a private network.
 #
 # Unlike BloomCoin.Wallet, this script does not join small outputs, raise a fee, warn of a lost journal, or remember the payments whose
 # change it spends. If it waits for ever, run "bloom pay my.key my.key all". The stored transaction then either becomes final or loses its
 # inputs, and the script continues.
-import hashlib, http.client, json, os, sqlite3, struct, sys, time, urllib.error, urllib.request
+import hashlib, http.client, json, os, re, sqlite3, struct, sys, time, urllib.error, urllib.request
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 
-node = "http://127.0.0.1:8080/api/v1"
+node, token = "http://127.0.0.1:8080/api/v1", os.environ.get("BLOOM_TOKEN", "").strip()
 fields = dict(line.split() for line in open("my.key") if line.startswith(("address", "seed")))
 key, me = Ed25519PrivateKey.from_private_bytes(bytes.fromhex(fields["seed"])), fields["address"]
 journal = sqlite3.connect("payments.db", isolation_level=None)
@@ -14,10 +15,16 @@ journal.execute("CREATE TABLE IF NOT EXISTS payment (id TEXT PRIMARY KEY, payee,
 
 def ask(path, body=None):   # returns the status and the answer; 0 if there is none
     request = urllib.request.Request(node + path, body and json.dumps(body).encode(), {"Content-Type": "application/json"})
+    if token: request.add_unredirected_header("Authorization", f"Bearer {token}")
     try:
         try: return 200, json.load(urllib.request.urlopen(request, timeout=15))
-        except urllib.error.HTTPError as error: return error.code, json.load(error)
-    except (OSError, ValueError, http.client.HTTPException): return 0, {}
+        except urllib.error.HTTPError as error:
+            if error.headers.get_content_type() == "application/problem+json": return error.code, json.load(error)
+            return 0, {"detail": f"{node} answers {error.code}, but not as a node"}
+    except (OSError, ValueError, http.client.HTTPException) as error: return 0, {"detail": f"no answer from {node}: {error}"}
+
+def reason(status, answer):
+    return answer.get("detail", f"the status {status}")
 
 def is_final(block):
     return block is not None and block.get("confirmations", {"final": True})["final"]
@@ -37,19 +44,25 @@ def sign(funds, payee, units):   # returns the txid and the bytes
     return hashlib.sha256(hashlib.sha256(signed).digest()).hexdigest(), whole.hex()
 
 def pay(id, payee, units):   # returns the txid when the payment is final
+    told = None
     while True:
         stored = journal.execute("SELECT payee, units, txid, hex FROM payment WHERE id = ?", [id]).fetchone()
         if stored is None:
-            status, funds = ask(f"/addresses/{me}/available")
+            status, answer = ask(f"/payment-request?to={payee}")   # refuses a mistyped address, to which the network would pay
+            if status == 200: status, answer = ask(f"/addresses/{me}/available")
             if status == 200:
-                journal.execute("INSERT OR IGNORE INTO payment VALUES (?, ?, ?, ?, ?)", [id, payee, units, *sign(funds, payee, units)])
+                journal.execute("INSERT OR IGNORE INTO payment VALUES (?, ?, ?, ?, ?)", [id, payee, units, *sign(answer, payee, units)])
+            elif status in (400, 401, 403): sys.exit(f"nothing was signed: {reason(status, answer)}")
         else:
             if stored[:2] != (payee, units): sys.exit(f"{id} has a payment with another order")
             status, answer = ask(f"/transactions/{stored[2]}")
             if is_final(answer.get("block")): return stored[2]
             if status == 404: status, answer = ask("/transactions", {"hex": stored[3]})
             if is_final(answer.get("rival")): journal.execute("DELETE FROM payment WHERE id = ? AND txid = ?", [id, stored[2]])
-            elif status != 200: print("still waiting:", answer.get("detail", "no answer"), file=sys.stderr)
+            elif status in (401, 403): sys.exit(f"{id} is signed and may be paid, so run this again with that id: {reason(status, answer)}")
+        if status != 200 and told != (told := reason(status, answer)): print("still waiting:", told, file=sys.stderr)
         time.sleep(0.2)
 
+if len(sys.argv) != 4 or not re.fullmatch("[0-9a-fA-F]{64}", sys.argv[2]) or int(sys.argv[3] if sys.argv[3].isdecimal() else 0) == 0:
+    sys.exit("give an id, an address of 64 hexadecimal digits, and a whole number of units above 0")
 print(pay(sys.argv[1].strip("\ufeff \t\r\n"), sys.argv[2], int(sys.argv[3])), "is final")

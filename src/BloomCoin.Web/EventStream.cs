@@ -28,6 +28,9 @@ internal sealed class EventStream(IAsyncEnumerable<SseItem<string>> events, Time
     /// </summary>
     public Func<CancellationToken, Task<string>>? FirstId { get; init; }
 
+    /// <summary>Makes an event of <see cref="FirstId"/>, for readers that forget an id without data; null to send only the id.</summary>
+    public Func<string, SseItem<string>>? FirstEvent { get; init; }
+
     /// <summary>
     /// The type of the heartbeat, for pages, which see no comments. Its data is why the node is not current, or is empty.
     /// </summary>
@@ -51,12 +54,14 @@ internal sealed class EventStream(IAsyncEnumerable<SseItem<string>> events, Time
             if (FirstId?.Invoke(end.Token) is { } id)
             {
                 if (!id.IsCompleted) await response.Body.FlushAsync(end.Token);   // the client waits only briefly for the headers
-                await response.WriteAsync($"id: {await Await(id, lag, response, end.Token)}\n\n", end.Token);
+                var first = await Await(id, lag, response, end.Token);
+                await (FirstEvent is null ? response.WriteAsync($"id: {first}\n\n", end.Token)
+                    : Write(FirstEvent(first), response, end.Token));
             }
 
             await using var reader = events.GetAsyncEnumerator(end.Token);
             while (await Await(reader.MoveNextAsync().AsTask(), lag, response, end.Token))
-                await SseFormatter.WriteAsync(new[] { reader.Current }.ToAsyncEnumerable(), response.Body, end.Token);
+                await Write(reader.Current, response, end.Token);
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
@@ -67,6 +72,9 @@ internal sealed class EventStream(IAsyncEnumerable<SseItem<string>> events, Time
             // The client is told the reason when it reconnects.
         }
     }
+
+    private static Task Write(SseItem<string> item, HttpResponse response, CancellationToken end) =>
+        SseFormatter.WriteAsync(new[] { item }.ToAsyncEnumerable(), response.Body, end);
 
     /// <summary>Waits for the next event. It must not return before, because an enumerator cannot be disposed while it moves.</summary>
     private async Task<T> Await<T>(Task<T> next, SyncLag? lag, HttpResponse response, CancellationToken end)

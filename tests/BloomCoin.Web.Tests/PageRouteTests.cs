@@ -57,6 +57,18 @@ public sealed class PageRouteTests
     }
 
     [Fact]
+    public async Task The_API_page_leads_back_to_the_live_view_and_has_the_version_of_the_node()
+    {
+        using var web = await WebServer.Start();
+        using var page = await web.Get("/api/index.html", HttpVersion.Version11, HttpMethod.Get);
+        using var description = await web.Get("/openapi/v1.json", HttpVersion.Version11, HttpMethod.Get);
+        var cancellation = TestContext.Current.CancellationToken;
+        Assert.Contains("<body><nav><a href=\"../\">", await page.Content.ReadAsStringAsync(cancellation), StringComparison.Ordinal);
+        var version = typeof(EventStream).Assembly.GetName().Version!.ToString(3);
+        Assert.Contains($"\"version\": \"{version}\"", await description.Content.ReadAsStringAsync(cancellation), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_script_of_the_API_page_arrives_whole_when_that_takes_longer_than_a_request_may()
     {
         await using var application = Build(SilentNode.Make().Client, TimeProvider.System);

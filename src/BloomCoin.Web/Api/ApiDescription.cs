@@ -1,4 +1,6 @@
+using System.Text;
 using Microsoft.AspNetCore.OpenApi;
+using Microsoft.Extensions.DependencyInjection;
 using Microsoft.OpenApi;
 
 namespace BloomCoin.Web.Api;
@@ -11,11 +13,17 @@ internal static class ApiDescription
     /// <summary>Swagger UI sets style attributes and embeds its images.</summary>
     private const string Policy = "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; connect-src 'self'; base-uri 'none'; frame-ancestors 'none'";
 
-    /// <summary>Makes the page fit a phone, and hides the choice of a description and of a server, because there is only one.</summary>
+    /// <summary>Makes the page fit a phone, and hides Swagger's bar and the choice of a server, because there is only one.</summary>
     private const string Head = """
         <meta name="viewport" content="width=device-width, initial-scale=1">
-        <style>.swagger-ui .download-url-wrapper, .swagger-ui .servers-title, .swagger-ui .servers { display: none !important }</style>
+        <style>
+          .swagger-ui .topbar, .swagger-ui .servers-title, .swagger-ui .servers { display: none !important }
+          body > nav { padding: 14px 20px; background: #1b1b1b; font: 600 16px sans-serif }
+          body > nav a { color: #fff }
+        </style>
         """;
+
+    private const string Body = """<body><nav><a href="../">&larr; BloomCoin live view</a></nav>""";
 
     public static void Configure(OpenApiOptions options)
     {
@@ -23,6 +31,7 @@ internal static class ApiDescription
         options.AddDocumentTransformer((document, _, _) =>
         {
             document.Info.Title = "BloomCoin node";
+            document.Info.Version = typeof(ApiDescription).Assembly.GetName().Version!.ToString(3);
             document.Info.Description = "Queries and controls a node, and submits transactions. Amounts are integers in units: 10^8 units are one BLOOM. Hashes, transaction ids and "
                 + "addresses are 64 hexadecimal digits. Errors are problem details (RFC 9457).";
             document.Servers = [new OpenApiServer { Url = ".." }];   // the server from which clients got the document, relative to it, also below a path of a proxy
@@ -40,13 +49,13 @@ internal static class ApiDescription
         });
         options.AddOperationTransformer((operation, context, _) =>
         {
+            // A generated client sends its token only to operations that name one, and may meet a closed node later.
+            operation.Security = [new OpenApiSecurityRequirement { [new OpenApiSecuritySchemeReference(Scheme, context.Document)] = [] }];
             if (context.Description.ActionDescriptor.EndpointMetadata.OfType<RightRequirement>()
                 .LastOrDefault() is { IsPublic: false } needed)
-            {
-                operation.Security = [new OpenApiSecurityRequirement { [new OpenApiSecuritySchemeReference(Scheme, context.Document)] = [] }];
                 operation.Description = $"{operation.Description} Needs the right to {needed.Right.Name}.".TrimStart();
-            }
-
+            else if (!context.ApplicationServices.GetRequiredService<WebSettings>().IsClosed())
+                operation.Security.Add([]);   // the token is optional
             return Task.CompletedTask;
         });
     }
@@ -72,6 +81,14 @@ internal static class ApiDescription
                 page.SwaggerEndpoint($"../openapi/{ApiPath.Version}.json", ApiPath.Version);
                 page.DisplayRequestDuration();
                 page.HeadContent = Head;
+                var template = page.IndexStream;
+                page.IndexStream = () => AddLinkBack(template());
             });
         });
+
+    private static MemoryStream AddLinkBack(Stream template)
+    {
+        using var reader = new StreamReader(template);
+        return new MemoryStream(Encoding.UTF8.GetBytes(reader.ReadToEnd().Replace("<body>", Body, StringComparison.Ordinal)));
+    }
 }

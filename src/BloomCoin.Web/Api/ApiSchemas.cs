@@ -14,7 +14,7 @@ internal static class ApiSchemas
     /// <summary>The properties whose text is one of a fixed set.</summary>
     private static readonly Dictionary<(Type Record, string Property), string[]> Choices = new()
     {
-        [(typeof(PaymentEventFacts), "state")] = ["pending", "in_block", "final", "undone"],
+        [(typeof(PaymentEventFacts), "state")] = ["pending", "in_block", "final", "undone", "start"],
         [(typeof(PaceFacts), "state")] = ["idle", "working", "stalled"],
         [(typeof(HeaderFacts), "branch")] = ["best", "side"],
         [(typeof(SearchFacts), "kind")] = ["block", "transaction", "address"],

@@ -17,6 +17,8 @@ internal static class EventsRoute
     /// <summary>The header in which a browser sends the position of the last event when it reconnects.</summary>
     private const string LastEvent = "Last-Event-ID";
 
+    private const string Start = "start";
+
     public static void Map(IEndpointRouteBuilder api)
     {
         api.MapGet("/events", ReadEvents)
@@ -72,7 +74,11 @@ internal static class EventsRoute
             // The wait for the node has no limit, so it belongs into the stream, which has heartbeats.
             var reached = position is { } last ? Math.Max(last.Final, last.Height) : (int?)null;
             if (await CatchUp.Of(node, time).IsCurrent(reached, context.RequestAborted)) await FindStart(context.RequestAborted);
-            return new EventStream(ReadPayments(CancellationToken.None), time) { FirstId = FindStart };
+            return new EventStream(ReadPayments(CancellationToken.None), time)
+            {
+                FirstId = FindStart,
+                FirstEvent = position is null && IsEventSource(context) ? id => WriteStart(id, json) : null,
+            };
         }
         catch (ChainReorganisedException missing)
         {
@@ -96,6 +102,18 @@ internal static class EventsRoute
     private static string? PositionOf(HttpContext context, string? after) =>
         context.Request.Headers[LastEvent].FirstOrDefault() is { Length: > 0 } last ? last : after;
 
+    /// <summary>
+    /// Returns whether the reader is a library for server-sent events. Released wallets, which take all data for a payment, name no type.
+    /// </summary>
+    private static bool IsEventSource(HttpContext context) =>
+        context.Request.Headers.Accept.ToString().Contains("text/event-stream", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>
+    /// Returns an event that only gives the position. Its type keeps it from onmessage. It has all fields, for readers that ignore types.
+    /// </summary>
+    private static SseItem<string> WriteStart(string position, IOptions<JsonOptions> json) =>
+        new(Write(new PaymentEventFacts(position, Start, "", 0, null, null), position, json).Data, Start) { EventId = position };
+
     private static SseItem<string> Write<T>(T facts, string position, IOptions<JsonOptions> json) =>
         new(JsonSerializer.Serialize(facts, json.Value.SerializerOptions)) { EventId = position };
 
@@ -103,7 +121,7 @@ internal static class EventsRoute
         IBloomClient node, TimeProvider time, EventPosition? after, bool withBans, [EnumeratorCancellation] CancellationToken end = default)
     {
         var start = after ?? await node.Events.GetPosition(end);
-        yield return new EventFacts(start.ToString(), UtcTime.Format(time.GetUtcNow()), "start", $"events after {start}");
+        yield return new EventFacts(start.ToString(), UtcTime.Format(time.GetUtcNow()), Start, $"events after {start}");
         await foreach (var what in node.Events.Read(start, end))
         {
             if (withBans || what is not (AddressBanned or AddressUnbanned)) yield return EventFacts.Of(what);

@@ -70,11 +70,14 @@ internal static class PythonPayer
     /// <param name="folder">The folder with my.key.</param>
     /// <param name="arguments">The id, the payee and the amount in units.</param>
     /// <param name="before">Python that runs first.</param>
-    public static async Task<(int Code, string Lines)> Run(Uri node, string folder, string[] arguments, string before = "")
+    /// <param name="token">The token for the node.</param>
+    public static async Task<(int Code, string Lines)> Run(
+        Uri node, string folder, string[] arguments, string before = "", string token = "")
     {
         var program = (await File.ReadAllTextAsync(RepositoryFile.Path("docs", "samples", "pay.py")))
             .Replace("127.0.0.1:8080", node.Authority, StringComparison.Ordinal);
-        await using var python = ChildProcess.StartCommand("payer", ["python3", "-c", before + program, .. arguments], folder);
+        await using var python = ChildProcess.StartCommand(
+            "payer", ["python3", "-c", before + program, .. arguments], folder, [("BLOOM_TOKEN", token)]);
         var (code, lines) = await python.ExitAndLines();
         if (lines.Contains("No module named 'cryptography'", StringComparison.Ordinal))
             Assert.Skip(MissingTool.SkipReason("Python's package cryptography is not installed"));

@@ -107,10 +107,11 @@ public sealed class QualifiedAmountTests
     [Fact]
     public void Beside_one_unit_no_other_text_is_paid_in_any_row_or_order_of_columns()
     {
+        int[] columns = [0, 1, 2, 3];
         var unknown = Gen.String[Gen.Char["bcdfgjqvwz"], 4, 12];
         var cases = Gen.Select(
             OneOf("unit", "Units", "UOM", "denomination", "amount unit"), OneOf("SHOP", "shop", "coins"), unknown,
-            Gen.Int[2, 30].SelectMany(count => Gen.Int[0, count - 1].Select(odd => (count, odd))), Gen.Shuffle(new[] { 0, 1, 2, 3 }));
+            Gen.Int[2, 30].SelectMany(count => Gen.Int[0, count - 1].Select(odd => (count, odd))), Gen.Shuffle(columns));
         cases.Seeded().Sample((name, coins, text, rows, order) =>
         {
             string[][] table = [["address", "amount", name, "note"],
