@@ -32,7 +32,7 @@ jobs:
           global-json-file: global.json
       - name: Keep the builds of earlier versions
         if: matrix.part == 'shipping'
-        uses: actions/cache@v4
+        uses: actions/cache@v5
         with:
           path: ${{ runner.temp }}/cache/bloomcoin/releases
           key: releases-${{ hashFiles('tests/releases.txt', 'tests/build-release') }}
@@ -43,7 +43,7 @@ jobs:
           sudo env CI=true "PATH=$PATH" "DOTNET_ROOT=$DOTNET_ROOT" "XDG_CACHE_HOME=$RUNNER_TEMP/cache" bash .ci/run ${{ matrix.part }}
       - name: Keep the reports and the logs
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: reports-${{ matrix.part }}-${{ github.run_attempt }}
           path: TestResults
@@ -68,7 +68,7 @@ jobs:
       - run: dotnet test --configuration Release --no-build --report-xunit-xml --results-directory TestResults
       - name: Keep the reports and the logs
         if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v6
         with:
           name: reports-${{ matrix.system }}-${{ github.run_attempt }}
           path: TestResults
