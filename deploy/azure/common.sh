@@ -14,8 +14,46 @@ fail() {
     exit 1
 }
 
-# WSL also finds the Azure CLI of Windows, which has az.cmd beside it, needs the paths of Windows, and ends its lines with CR.
+# The file with the errors of the last call of az, which is empty unless that call has failed. Subshells can write to it.
+az_error="$(mktemp)"
+trap end EXIT
+
+end() {
+    [[ $? -eq 0 || ! -s "$az_error" ]] || say "a call of az has failed. Unless its error asks for a change, run this again"
+    rm -f "$az_error"
+}
+
+# Succeeds if the last call has failed for a quota or the capacity of the region. A region without capacity is closed to new customers.
+lacks_capacity() {
+    grep --quiet --extended-regexp --ignore-case --regexp '\bQuotaExceeded|Insufficient[a-z]*(Quota|Capacity)|exceeding approved .*quota' \
+        --regexp 'Allocation(Failed|Request)|AKSCapacity|CapacityNotAvailable|SkuNotAvailable|PublicIPCountLimitReached' \
+        --regexp 'IsOfferRestricted|accept.* new customers' "$az_error"
+}
+
+# Succeeds if the last call has failed with an error that passes by itself. OperationNotAllowed is also the code for a quota.
+is_busy() {
+    ! lacks_capacity && grep --quiet --extended-regexp --ignore-case \
+        --regexp 'ServerIsBusy|Server ?Busy|OperationNotAllowed|OperationInProgress|OperationPreempted|DeploymentActive|RetryableError' \
+        --regexp 'Too ?Many ?Requests|Throttl|Service ?Unavailable|Internal ?(Server ?|Operation)Error|Bad ?Gateway|PrincipalNotFound' \
+        --regexp '(Gateway|Server|Request) ?Time-?out|Connection (aborted|reset)|Max retries exceeded|Read timed out' "$az_error"
+}
+
+# Repeats a call while Azure is busy, for up to 15 minutes or $az_attempts times. Each call of these scripts is safe to repeat.
 az() {
+    local attempt pause=30
+    for ((attempt = 1; ; attempt++)); do
+        if { az_once "$@" 2>&1 >&5 5>&- | tee "$az_error" >&2 5>&-; } 5>&1; then break; fi
+        [ -s "$az_error" ] || echo failed >"$az_error"
+        ((attempt < ${az_attempts:-6})) && is_busy || return 1
+        say "Azure is busy; trying again in $pause s"
+        sleep "$pause"
+        pause=$((pause * 2))
+    done
+    : >"$az_error"
+}
+
+# WSL also finds the Azure CLI of Windows, which has az.cmd beside it, needs the paths of Windows, and ends its lines with CR.
+az_once() {
     local argument arguments=()
     for argument in "$@"; do
         if [[ "$argument" == /* && -f "$(type -P az).cmd" ]]; then argument="$(wslpath -w "${argument%/*}")\\${argument##*/}"; fi

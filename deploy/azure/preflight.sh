@@ -114,7 +114,7 @@ find_builder() {
 }
 
 # ask_azure PATH: prints the answer of the Resource Manager, or an empty object: a warning is not worth a failure.
-ask_azure() { az rest --method get --url "https://management.azure.com/$1" --output json 2>/dev/null || echo '{}'; }
+ask_azure() { az_once rest --method get --url "https://management.azure.com/$1" --output json 2>/dev/null || echo '{}'; }
 
 # find_warnings SUBSCRIPTION REGION PARAMETERS: prints one line for each thing that may stop up or the cluster after the billing has begun.
 find_warnings() {

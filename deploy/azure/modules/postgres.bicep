@@ -41,13 +41,6 @@ resource server 'Microsoft.DBforPostgreSQL/flexibleServers@2025-08-01' = {
     name: 'bloomcoin'
     properties: { charset: 'UTF8', collation: 'en_US.utf8' }
   }
-
-  // Of the settings in docs/postgresql.md, Azure fits shared_buffers and max_wal_size to the server, and turns wal_compression on.
-  resource checkpoints 'configurations' = {
-    name: 'checkpoint_timeout'
-    properties: { value: '1800', source: 'user-override' }
-    dependsOn: [database] // one change of the server at a time
-  }
 }
 
 // The only stable API version of this type, from 2016, lacks category groups.
