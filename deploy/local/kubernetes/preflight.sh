@@ -39,6 +39,11 @@ check_engine() {
     cores="${BASH_REMATCH[1]}" mebibytes=$((BASH_REMATCH[2] / 1048576))
     ((cores >= 2 && mebibytes >= 5120)) ||
         fail "Docker needs 2 cores and 6 GB of memory, and has $cores and $mebibytes MiB: raise them in its settings, or in .wslconfig"
+
+    # From Kubernetes 1.35 on, the kubelet refuses cgroup v1. kind starts such a version from 0.31 on, and only warns.
+    [[ -z "$context" && "$(docker info --format '{{.CgroupVersion}}')" = 1 && "$(kind version)" =~ v([0-9]+)\.([0-9]+) ]] || return 0
+    ((BASH_REMATCH[1] * 1000 + BASH_REMATCH[2] < 31)) ||
+        fail "Docker uses cgroup v1, which the Kubernetes of this kind refuses: enable cgroup v2 (WSL: wsl --update), or use kind 0.30"
 }
 
 # The silos' preStop.sleep needs Kubernetes 1.30.

@@ -79,6 +79,18 @@ public sealed class TrialTests : IDisposable
         Assert.Equal(first, Read("manifests.yaml"));
     }
 
+    [Fact]
+    public async Task Docker_with_cgroup_v1_is_refused_only_with_a_kind_whose_Kubernetes_needs_v2()
+    {
+        _copy.Write("cgroups", "1");
+        _copy.Write("kind-version", "v0.31.0");
+        Assert.Contains("Docker uses cgroup v1", await Run(1, ""));
+        Assert.DoesNotContain("kind create", Read("calls"));
+
+        _copy.Write("kind-version", "v0.30.0");
+        await Run(0, "");
+    }
+
     [Theory]
     [InlineData("kind-version", "v0.24.0", "kind 0.25 or later"), InlineData("kind-version", "v0.9.0-alpha+1", "kind 0.25 or later")]
     [InlineData("kind-version", "unknown", "cannot read the version"), InlineData("server", "v1.29.14-eks-1", "Kubernetes 1.30 or later")]
