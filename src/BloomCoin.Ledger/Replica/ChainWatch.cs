@@ -93,17 +93,18 @@ internal sealed class ChainWatch(
         conditions.Report(ConditionKind.SealerNotVoting, report.DescribeAbsent(votes.Turnout));
         conditions.Report(ConditionKind.SealerLate, report.DescribeLate(votes.Turnout));
         conditions.Report(ConditionKind.DiskSlow, DescribeDisk(votes.Writes));
-        var lacksVotes = _pace.LacksVotes && !IsOwnFault(chain);
+        var lacksVotes = _pace.LacksVotes && !IsOwnFault(chain, votes);
         conditions.Report(ConditionKind.FinalityStalled, lacksVotes ? report.DescribeStall(votes.Turnout) : null);
         conditions.Report(ConditionKind.FinalityContradicted, report.DescribeContradiction(now));
         conditions.Report(ConditionKind.ParentNeeded, report.DescribeParent(votes.Turnout, isStalled: Pace?.State == PaceState.Stalled));
     }
 
     /// <summary>
-    /// Returns whether a slow part of this node explains why nothing moves. Another condition then names that part. A writer that has
-    /// time to spare has seen all that its peers have sent, so a slow part alone excuses no sealer.
+    /// Returns whether this node explains why nothing moves: its sealer is starting, or a part is slow, which another condition names. A
+    /// writer that has time to spare has seen all that its peers have sent, so a slow part alone excuses no sealer.
     /// </summary>
-    private bool IsOwnFault(ChainWriter chain) => conditions.IsNodeSlow && chain.IsHeldUp;
+    private bool IsOwnFault(ChainWriter chain, ChainVotes? votes) => (conditions.IsNodeSlow && chain.IsHeldUp)
+        || (chain.End.IsSealingHeld && votes is not null && votes.Recovery.Status.IsStarting(votes.Uptime));
 
     /// <summary>The times of votes include the wait for the processor, and an idle sealer has no quick one that ends the report.</summary>
     private string? DescribeDisk(WriteTimes writes)
@@ -122,7 +123,7 @@ internal sealed class ChainWatch(
         var (end, before) = (chain.End, Pace);
         Pace = await _pace.Judge(network, end, hasPayments, async () => await sync() is { Source: not null });
         if (Pace is { State: PaceState.Idle, NextBlockBy: { } latest } && before?.State != PaceState.Idle) log.ChainIdle(Stall.Format(latest));
-        var lacksSealers = _pace.LacksBlocks && !IsOwnFault(chain);
+        var lacksSealers = _pace.LacksBlocks && !IsOwnFault(chain, votes);
         conditions.Report(ConditionKind.TooFewSealers, lacksSealers ? await DescribeStall(network, chain, votes) : null);
         if (_turns is null) return;
         var ageAtArrival = time.GetUtcNow() - time.GetElapsedTime(chain.Stored.Since) - DateTimeOffset.FromUnixTimeSeconds(end.Timestamp);

@@ -67,7 +67,7 @@ public sealed class BacklogTests
         {
             offers.AddRange(blocks.Select(node.Offer));
             node.Faults.IsBroken = true;
-        }).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         foreach (var offer in offers) await Assert.ThrowsAsync<ChainStoreException>(() => offer);
     }
 

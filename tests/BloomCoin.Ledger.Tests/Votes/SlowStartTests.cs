@@ -24,6 +24,19 @@ public sealed class SlowStartTests
     }
 
     [Fact]
+    public async Task A_sealer_that_starts_blames_no_other_sealer_for_a_stall()
+    {
+        await using var node = await VotingScene.Start();
+        await node.Restart(triesNodes: false);
+        await node.Add(node.Genesis, "bcb");
+        for (var second = 0; second < 88; second += 2, node.Time.Advance(TimeSpan.FromSeconds(2)))
+            Assert.Null(await node.Read(ConditionKind.FinalityStalled) ?? await node.Read(ConditionKind.TooFewSealers));
+
+        node.Time.Advance(TimeSpan.FromSeconds(2));
+        Assert.NotNull(await node.Read(ConditionKind.FinalityStalled) ?? await node.Read(ConditionKind.TooFewSealers));
+    }
+
+    [Fact]
     public async Task A_sealer_that_starts_does_not_report_its_own_missing_votes()
     {
         await using var node = await VotingScene.Start();
