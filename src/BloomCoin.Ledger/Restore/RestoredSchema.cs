@@ -20,20 +20,30 @@ internal static class RestoredSchema
     /// <summary>
     /// Describes the objects with these names in a schema, and all that hangs on them. A row has the object, its definition, and for an
     /// attachment the statements that drop it and make it. The first is empty for a plain index, which cannot change a result. It is NULL
-    /// for a key on which a view relies, because the view would go with it.
+    /// for a key on which a view relies, because the view would go with it. A table may differ only in its owner, grants, tablespace and
+    /// replica identity, and in how its columns are compressed and sampled.
     /// </summary>
     private const string Describe = """
         WITH own AS (
-            SELECT oid, relname, relkind, relrowsecurity FROM pg_class
+            SELECT * FROM pg_class
             WHERE relnamespace = CAST(@schema AS regnamespace) AND relname = ANY (@names))
-        SELECT 'table or view ' || relname, concat_ws(' ', relkind, relrowsecurity, pg_get_viewdef(oid, true),
-            EXISTS (SELECT FROM pg_inherits WHERE own.oid IN (inhrelid, inhparent))), NULL, NULL
+        SELECT 'table or view ' || relname, concat_ws(' ', relkind, relpersistence IN ('p', 't'), relam, reloftype, relrowsecurity,
+            relforcerowsecurity, pg_get_viewdef(oid, true), EXISTS (SELECT FROM pg_inherits WHERE own.oid IN (inhrelid, inhparent))),
+            NULL, NULL
         FROM own
+        UNION ALL
+        SELECT concat('setting ', prefix, option_name, ' of ', relname), concat(prefix, option_name, '=', option_value, ' of ', relname),
+            format('ALTER TABLE %s RESET (%s%I)', own.oid::regclass, prefix, option_name),
+            format('ALTER TABLE %s SET (%s%I = %L)', own.oid::regclass, prefix, option_name, option_value)
+        FROM own,
+            LATERAL (VALUES ('', reloptions), ('toast.', (SELECT reloptions FROM pg_class WHERE oid = own.reltoastrelid))) o (prefix, list),
+            pg_options_to_table(list)
         UNION ALL
         SELECT 'column ' || relname || '.' || attname, concat_ws(' ', atttypid, atttypmod, attnotnull, attidentity, attgenerated,
             (SELECT pg_get_expr(adbin, adrelid) FROM pg_attrdef WHERE (adrelid, adnum) = (attrelid, attnum)),
             (SELECT collisdeterministic FROM pg_collation WHERE oid = attcollation),
-            (SELECT (seqincrement, seqmin, seqmax)::text FROM pg_sequence
+            (SELECT (seqincrement, seqmin, seqmax, seqcache, seqcycle, s.relpersistence IN ('p', 't'))::text
+                FROM pg_sequence JOIN pg_class s ON s.oid = seqrelid
                 WHERE seqrelid = pg_get_serial_sequence(attrelid::regclass::text, attname)::regclass)), NULL, NULL
         FROM own JOIN pg_attribute ON attrelid = own.oid WHERE attnum > 0 AND NOT attisdropped
         UNION ALL

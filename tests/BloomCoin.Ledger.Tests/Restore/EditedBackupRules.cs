@@ -1,4 +1,6 @@
 using System.Data.Common;
+using BloomCoin.Chain;
+using BloomCoin.Ledger.Tests.Support;
 using BloomCoin.Ledger.Votes;
 using BloomCoin.Testing;
 using CsCheck;
@@ -61,6 +63,31 @@ public abstract class EditedBackupRules : IAsyncLifetime
         Assert.Equal((FinalityJson.Write(Backup.State), true), (stored.State, stored.IsRestored));
         await Backup.AssertTrue(storage);
         Assert.Equal(_synced, await Backup.ReadAnswers(storage));
+        await AssertRestoredAgain(storage);
+    }
+
+    /// <summary>A repair undoes blocks as a reorganisation does. A restore deletes the unused address, so the ids have a gap.</summary>
+    [Fact]
+    public async Task A_store_that_has_undone_the_only_payment_to_an_address_is_backed_up_and_restored_again_and_again()
+    {
+        var (storage, paid) = (await OpenEmpty(), new Owner("paid"));
+        var chain = new RestoredChain(storage);
+        await chain.Add(1);
+        await chain.Add(1, change: payment => PayTo(new Owner("undone"), payment));
+        await chain.Add(1, parent: 1, change: payment => PayTo(paid, payment));
+        await chain.Commit(2);
+        var balance = await storage.Coins.ReadBalance(paid.Address);
+        for (var round = 0; round < 3; round++)
+        {
+            await using (var former = storage) storage = await RestoreFile(await BackUp(former));
+            await RestoredChain.Finish(await RestoredChain.Open(storage, chain.Network, TimeProvider.System));
+            Assert.Equal(balance, await storage.Coins.ReadBalance(paid.Address));
+        }
+
+        await storage.DisposeAsync();
+
+        static Transaction PayTo(Owner payee, Transaction payment) => RestoredChain.Payer.Key.Sign(
+            Transaction.Create([.. payment.Inputs], [payment.Outputs[0], new(RestoredChain.Price, payee.Address)]));
     }
 
     [Fact]
@@ -100,6 +127,7 @@ public abstract class EditedBackupRules : IAsyncLifetime
         Assert.False(await storage.Audit.IsForeign(CancellationToken.None));
         await Backup.AssertTrue(storage);
         Assert.Equal(_synced, await Backup.ReadAnswers(storage));
+        await AssertRestoredAgain(storage);
     }
 
     /// <summary>Tries each kind of edit on each column, in a row that the seed chooses, or a sample of these edits.</summary>
@@ -143,6 +171,15 @@ public abstract class EditedBackupRules : IAsyncLifetime
 
     protected abstract Task<DbConnection> ConnectToBackup();
 
+    /// <summary>Backs the store up that was opened last, with the operator's command and its check, and returns the file.</summary>
+    protected abstract Task<string> BackUp(ChainStorage storage);
+
+    /// <summary>Restores such a file with the operator's command, and opens the result.</summary>
+    protected abstract Task<ChainStorage> RestoreFile(string file);
+
+    /// <summary>Whether each edit that passes is also restored a second time, and not only backed up.</summary>
+    protected virtual bool RestoresEachAgain => true;
+
     /// <summary>Edits a copy of the backup, restores it and opens it.</summary>
     /// <returns>Null if the database cannot hold the edit.</returns>
     private protected abstract Task<ChainStorage?> Restore(Statement edit, string afterRestore = "SELECT 1");
@@ -158,6 +195,14 @@ public abstract class EditedBackupRules : IAsyncLifetime
         {
             return false;
         }
+    }
+
+    /// <summary>What the check of a restore has accepted must pass the check of a backup, and that of a restore again.</summary>
+    private async Task AssertRestoredAgain(ChainStorage storage)
+    {
+        await using var again = await RestoreFile(await BackUp(storage));
+        await SmallBackup.Check(again);
+        Assert.Equal(await storage.Coins.ReadSupply(), await again.Coins.ReadSupply());
     }
 
     private async Task<IReadOnlyList<(string Table, string Name)>> ReadColumns()
@@ -206,6 +251,7 @@ public abstract class EditedBackupRules : IAsyncLifetime
                 isChecked = true;
                 await Backup.AssertTrue(storage);
                 Assert.Equal(_synced, await Backup.ReadAnswers(storage));
+                await (RestoresEachAgain ? AssertRestoredAgain(storage) : BackUp(storage));
                 passed.Add(edit);
             }
             catch (Exception refusal) when (!isChecked && refusal is (StorageException or InvalidDataException))

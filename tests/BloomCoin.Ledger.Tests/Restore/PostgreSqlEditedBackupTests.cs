@@ -1,5 +1,6 @@
 using System.Data.Common;
 using BloomCoin.Testing;
+using BloomCoin.Testing.Processes;
 using Npgsql;
 
 namespace BloomCoin.Ledger.Tests.Restore;
@@ -8,8 +9,11 @@ namespace BloomCoin.Ledger.Tests.Restore;
 public abstract class PostgreSqlEditedBackupRules(PostgreSqlServer server, Compaction compaction, string outputs) : EditedBackupRules
 {
     private readonly List<string> _notices = [];
-    private string _backup = "";
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-dumps-");
+    private string _backup = "", _opened = "";
     private string? _restored;
+
+    protected override bool RestoresEachAgain => false;   // the script takes a second
 
     protected override string SelectColumns => """
         SELECT table_name::text, column_name::text FROM information_schema.columns
@@ -47,6 +51,25 @@ public abstract class PostgreSqlEditedBackupRules(PostgreSqlServer server, Compa
     [Fact, Trait("Needs", "Time"), Trait("Part", "Shipping")]
     public Task No_cell_or_row_of_a_larger_sample_changes_an_answer() => AssertCellsHarmless(most: 80);
 
+    [Theory]
+    [InlineData("ALTER TABLE quorum SET UNLOGGED", "table or view quorum")]
+    [InlineData("ALTER SEQUENCE mempool_number_seq SET UNLOGGED", "column mempool.number")]
+    [InlineData("ALTER TABLE mempool ALTER number SET CYCLE", "column mempool.number")]
+    public Task A_property_that_the_node_does_not_set_is_refused(string edit, string name) => AssertRefused(edit, name);
+
+    [Fact]
+    public async Task Settings_of_tables_are_dropped_and_their_statements_are_kept()
+    {
+        const string Count = "SELECT count(*) FROM pg_class WHERE array_to_string(reloptions, '') LIKE 'autovacuum%'";
+        var edit = new Statement("ALTER TABLE body SET (autovacuum_enabled = false, toast.autovacuum_enabled = false)");
+        await (await Restore(edit))!.DisposeAsync();
+
+        Assert.Contains("setting toast.autovacuum_enabled of body", Assert.Single(_notices), StringComparison.Ordinal);
+        Assert.Equal(0L, await Sql.Run(_restored!, Count));
+        await Sql.Run(_restored!, $"{await Sql.Run(_restored!, "SELECT string_agg(statement, ';') FROM dropped_by_restore_1")}");
+        Assert.Equal(2L, await Sql.Run(_restored!, Count));
+    }
+
     [Fact]
     public async Task Orleans_tables_are_as_new_and_the_operators_views_and_plain_indexes_stay()
     {
@@ -73,11 +96,26 @@ public abstract class PostgreSqlEditedBackupRules(PostgreSqlServer server, Compa
     public override ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);
+        _folder.Delete(recursive: true);
         return ValueTask.CompletedTask;
     }
 
-    protected override async Task<ChainStorage> OpenEmpty() =>
-        await ChainStorage.OpenPostgreSql(_backup = await server.CreateDatabase(), null, null, compaction, CancellationToken.None);
+    protected override async Task<ChainStorage> OpenEmpty() => await ChainStorage.OpenPostgreSql(
+        _opened = _backup = await server.CreateDatabase(), null, null, compaction, CancellationToken.None);
+
+    protected override async Task<string> BackUp(ChainStorage storage)
+    {
+        var file = Path.Combine(_folder.FullName, Path.GetRandomFileName());
+        await RunScript("backup", file);
+        return file;
+    }
+
+    protected override async Task<ChainStorage> RestoreFile(string file)
+    {
+        _opened = await server.CreateDatabase();
+        await RunScript("restore", file);
+        return await ChainStorage.OpenPostgreSql(_opened, Doubting, CancellationToken.None);
+    }
 
     protected override async Task MakeBackup()
     {
@@ -98,7 +136,16 @@ public abstract class PostgreSqlEditedBackupRules(PostgreSqlServer server, Compa
 
         await Sql.Run(_restored, ChainStore.MarkRestored);
         await Sql.Run(_restored, afterRestore);
-        return await ChainStorage.OpenPostgreSql(_restored, Doubting with { OnNotice = _notices.Add }, CancellationToken.None);
+        return await ChainStorage.OpenPostgreSql(_opened = _restored, Doubting with { OnNotice = _notices.Add }, CancellationToken.None);
+    }
+
+    private async Task RunScript(string name, string file)
+    {
+        var parts = new NpgsqlConnectionStringBuilder(_opened);
+        var url = $"postgresql://{parts.Username}@{parts.Host}:{parts.Port}/{parts.Database}";
+        await using var script = ChildProcess.StartCommand(name, ["bash", RepositoryFile.Path("deploy", "postgresql", name), url, file]);
+        var (code, lines) = await script.ExitAndLines();
+        Assert.True(code == 0, lines);
     }
 
     private static async Task<DbConnection> Connect(string database)

@@ -100,8 +100,22 @@ public sealed class SqliteEditedBackupTests : EditedBackupRules
     {
         await using var storage = await OpenEmpty();
         await Backup.Write(storage);
-        await using Stream copy = SqliteBackup.Copy(storage.DataDirectory!).Database, file = File.Create(BackupFile);
+        File.Move(await BackUp(storage), BackupFile);
+    }
+
+    protected override async Task<string> BackUp(ChainStorage storage)
+    {
+        var path = BackupFile + ".next";
+        await using Stream copy = SqliteBackup.Copy(storage.DataDirectory!).Database, file = File.Create(path);
         await copy.CopyToAsync(file);
+        return path;
+    }
+
+    protected override async Task<ChainStorage> RestoreFile(string file)
+    {
+        var folder = Path.Combine(_folder.FullName, Path.GetRandomFileName());
+        await SqliteBackup.Restore(folder, async target => await target.WriteAsync(await File.ReadAllBytesAsync(file)));
+        return await ChainStorage.OpenSqlite(folder, Doubting, CancellationToken.None);
     }
 
     protected override Task<DbConnection> ConnectToBackup() => Task.FromResult<DbConnection>(Connect(BackupFile));
