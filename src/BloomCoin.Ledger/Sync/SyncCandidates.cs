@@ -1,6 +1,5 @@
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
-using BloomCoin.Ledger.Votes;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
@@ -23,12 +22,6 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
 
     /// <summary>The time for which the last report of a gateway is valid.</summary>
     private static readonly TimeSpan ReportLifetime = TimeSpan.FromSeconds(10);
-
-    /// <summary>The ended connections after which a key counts as tried. Otherwise it could delay a new sealer by dialling again.</summary>
-    private const int TriesOfKey = 2 * Bounds.SyncPeersPerKey;
-
-    /// <summary>For the keys of chosen peers, how many of their connections have ended, up to <see cref="TriesOfKey"/>.</summary>
-    private readonly RecentMap<string, int> _ended = new(2 * NetworkLimits.MaxMembers);
 
     private readonly Dictionary<string, Report> _gateways = [];
     private readonly Dictionary<Guid, SyncCandidate> _candidates = [];
@@ -53,66 +46,12 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
         }
     }
 
-    /// <summary>
-    /// Whether the gateways have dialled their configured peers and seeds, and each chosen peer was asked for its headers. Of strangers,
-    /// who could delay this for ever, one is enough.
-    /// </summary>
-    public bool AreTried => _gateways.Count > 0
-        && !_gateways.Values.Any(report => report.Peers.IsDialling)
-        && _candidates.Values.All(one => !one.Peer.IsChosen || one.WasTried || CountEnded(one.Peer) == TriesOfKey)
-        && (_candidates.Count == 0 || _candidates.Values.Any(candidate => candidate.WasTried));
-
-    /// <summary>Whether all configured peers and seeds are connected, and each chosen peer has shown all its headers.</summary>
-    public bool AreExamined => !_gateways.Values.Any(report => report.Peers.MissesPeers)
-        && _candidates.Values.All(candidate => !candidate.Peer.IsChosen || candidate.IsExamined);
-
-    /// <summary>Whether a connected peer has shown all its headers.</summary>
-    public bool HasContact => Reports.Any() && _candidates.Values.Any(candidate => candidate.WasExamined);
-
-    /// <summary>Whether the node has configured peers or seeds, or a peer that it has dialled or trusts.</summary>
-    /// <remarks>A gateway that stops also reports that it is dialling, but without <see cref="GatewayPeers.HasConfiguredPeers"/>.</remarks>
-    public bool ExpectsPeers => Reports.Any(report =>
-        report.MissesPeers || report is { IsDialling: true, HasConfiguredPeers: true } || report.Peers.Any(peer => peer.IsChosen));
-
-    /// <summary>The greatest height that a chosen peer claims which has not shown all its headers yet; 0 if there is none.</summary>
-    public int HighestOpenClaim => int.CreateSaturating(
-        _candidates.Values.Where(one => one.Peer.IsChosen && !one.IsExamined).Max(one => (uint?)one.Peer.ClaimedHeight) ?? 0);
-
     /// <summary>The last report of each gateway that still reports.</summary>
     public IEnumerable<GatewayPeers> Reports =>
         _gateways.Values.Where(report => time.GetElapsedTime(report.ReceivedAt) <= ReportLifetime).Select(report => report.Peers);
 
-    /// <summary>Returns the names of the peers that have shown all their headers; null if there are none.</summary>
-    public string[]? FindExamined() =>
-        _candidates.Values.Where(one => one.IsExamined).Select(one => one.Peer.Name).OfType<string>().Distinct().ToArray()
-            is { Length: > 0 } names ? names : null;
-
-    /// <inheritdoc cref="SyncStatus.Unexamined"/>
-    public string[] FindUnexamined() =>
-        [.. _candidates.Values.Where(one => one.Peer.IsChosen && !one.IsExamined).Select(one => one.Peer.Name ?? one.Peer.Key).Distinct()];
-
-    /// <inheritdoc cref="SyncStatus.Dialled"/>
-    /// <remarks>One gateway's connection is enough to get a peer's chain.</remarks>
-    public DialledPeer[]? ListDialled() => Reports.Select(report => report.Dialled).OfType<DialledPeer[]>().ToList() is { Count: > 0 } all
-        ? [.. all.SelectMany(peers => peers).OrderBy(peer => peer.Name is null).DistinctBy(peer => peer.Address)]
-        : null;
-
-    /// <inheritdoc cref="SyncStatus.Nodes"/>
-    public ConnectedNode[] ListNodes()
-    {
-        var dialled = Reports.SelectMany(report => report.Dialled ?? []).ToList();
-        return
-        [
-            .. from one in _candidates.Values
-               where one.IsExamined || one.Peer.IsChosen
-               let addresses = dialled.Where(at => at.Connection == one.Peer.Connection || NodesWithoutId.IsAt(one.Peer, at))
-               select (one.Peer.Identity ?? new ConnectedNode(one.Peer.Name ?? one.Peer.Key, [])) with
-               {
-                   IsExamined = one.IsExamined,
-                   Addresses = [.. addresses.Select(at => at.Address)],
-               },
-        ];
-    }
+    /// <summary>Which of the peers have answered.</summary>
+    public PeerEvidence Evidence => field ??= new(All, Reports, _gateways.Values.Select(report => report.Peers));
 
     /// <summary>Lets all peers be asked for their headers again, whatever they have announced.</summary>
     public void Reconsider()
@@ -150,7 +89,7 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
         foreach (var peer in _candidates.Values.Select(one => one.Peer).Where(peer => !connections.Contains(peer.Connection)).ToList())
         {
             if (_candidates.Remove(peer.Connection, out var ended)) _waitsSince.Remove(ended);
-            if (peer.IsChosen && Hash256.TryParse(peer.Name, out _)) _ended.Set(peer.Name!, Math.Min(TriesOfKey, CountEnded(peer) + 1));
+            Evidence.NoteEnded(peer);
         }
 
         Count = _candidates.Values.DistinctBy(candidate => candidate.Peer.Node ?? candidate.Peer.Key, StringComparer.Ordinal).Count();
@@ -206,8 +145,6 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
     {
         foreach (var candidate in _candidates.Values.Where(candidate => used.Contains(candidate.Load))) candidate.Avoid();
     }
-
-    private int CountEnded(SyncPeer peer) => peer.Name is { } name && _ended.TryGetValue(name, out var count) ? count : 0;
 
     private IEnumerable<SyncCandidate> Askable(int height) =>
         _candidates.Values.Where(candidate => candidate.IsWorthAsking(height) && candidate.MayBeAsked);

@@ -93,10 +93,11 @@ internal sealed class SyncCoordinator
         var isOnlySealer = network?.SealersAt(_height + 1) is [var only] && only == sealer;
 
         // On mainnet and on the devnet, a node without any peer is a common way to work with imported blocks.
-        var needsPeers = !isOnlySealer && ((network is not null && _parameters != ChainParameters.Devnet) || _candidates.ExpectsPeers);
+        var needsPeers = !isOnlySealer
+            && ((network is not null && _parameters != ChainParameters.Devnet) || _candidates.Evidence.ExpectsPeers);
         var doubt = end.Pace?.State == PaceState.Stalled ? SyncDoubt.Stalled
             : needsPeers && storeFault is not null ? SyncDoubt.StoreFails
-            : needsPeers && !_candidates.HasContact ? SyncDoubt.NoContact
+            : needsPeers && !_candidates.Evidence.HasContact ? SyncDoubt.NoContact
             : end.MayLackBlocks ? SyncDoubt.SealerWaits
             : SyncDoubt.None;
         return Status(isRunning) with { StoreFault = storeFault, Doubt = doubt };
@@ -111,14 +112,14 @@ internal sealed class SyncCoordinator
         _candidates.Count)
     {
         WaitsForPeers = _round is { Download.IsAppending: false },
-        HasTriedPeers = _round is null && _candidates.AreTried,
-        HasAllChains = _round is null && _candidates.AreTried && _candidates.AreExamined,
+        HasTriedPeers = _round is null && _candidates.Evidence.AreTried,
+        HasAllChains = _round is null && _candidates.Evidence.AreTried && _candidates.Evidence.AreExamined,
         HasConfiguredPeers = _candidates.Reports.All(report => report.HasConfiguredPeers),
-        Examined = _candidates.FindExamined(),
+        Examined = _candidates.Evidence.FindExamined(),
         IsBehind = ProvenRound is { IsCatchingUp: true } current && current.Source.Branch.Height > _height,
         MissingBlocks = Math.Max(
             _wanted.CountMissing(_height),
-            _height == 0 ? _round?.CountMissing(0) ?? _candidates.HighestOpenClaim : ProvenRound?.CountMissing(_height) ?? 0),
+            _height == 0 ? _round?.CountMissing(0) ?? _candidates.Evidence.HighestOpenClaim : ProvenRound?.CountMissing(_height) ?? 0),
         IsClockAhead = _candidates.Reports.Any() && _candidates.Reports.All(report => report.IsClockAhead),
         IsKeyShared = _candidates.Reports.Any(report => report.IsKeyShared),
         IsBlockRequested = _candidates.Reports.Any(report => report.IsBlockRequested),
@@ -127,9 +128,9 @@ internal sealed class SyncCoordinator
     /// <summary>Returns the status with the names of the peers that a sealer may wait for.</summary>
     public SyncStatus News(bool isRunning) => Status(isRunning) with
     {
-        Dialled = _candidates.ListDialled(),
-        Unexamined = _candidates.FindUnexamined(),
-        Nodes = _candidates.ListNodes(),
+        Dialled = _candidates.Evidence.ListDialled(),
+        Unexamined = _candidates.Evidence.FindUnexamined(),
+        Nodes = _candidates.Evidence.ListNodes(),
     };
 
     /// <summary>Takes over a gateway's report of its peers.</summary>

@@ -35,7 +35,7 @@ public sealed class SyncCandidatesTests
         for (var ended = 0; ended <= 4; ended++)
         {
             Report(honest, Peer(20) with { IsChosen = true, Name = hasKey ? $"{Block}" : "10.0.0.1" });
-            Assert.Equal(hasKey && ended == 4, _candidates.AreTried);
+            Assert.Equal(hasKey && ended == 4, _candidates.Evidence.AreTried);
         }
     }
 
