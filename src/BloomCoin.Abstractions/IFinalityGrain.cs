@@ -49,6 +49,19 @@ public interface IFinalityGrain : IGrainWithIntegerKey
     /// <param name="node">The name or address with which the sealer's condition lists the node.</param>
     [Alias("lost"), Needs(Right.Operate)]
     Task<LostReport> DeclareLost(string node) => throw new NotSupportedException("this node cannot declare another one lost");
+
+    /// <summary>Declares all awaited nodes of an IP address lost that are not connected, except configured peers and seeds.</summary>
+    [Alias("all-lost"), Needs(Right.Operate)]
+    Task<LostReport> DeclareAllLost(string host) => throw new NotSupportedException("this node cannot declare several nodes lost");
+
+    /// <summary>Returns the nodes for which a sealer on this node's store waits after a restore. Never waits for the store.</summary>
+    [Alias("known"), AlwaysInterleave, Needs(Right.Operate)]
+    Task<KnownNodeList> ListKnownNodes() => throw new NotSupportedException("this node does not list its known nodes");
+
+    /// <summary>Drops absent nodes from that list, unless the sealer waits.</summary>
+    /// <param name="name">A node's name, ID or key, or the IP address of any number of nodes.</param>
+    [Alias("forget"), Needs(Right.Operate)]
+    Task<ForgetReport> ForgetNodes(string name) => throw new NotSupportedException("this node cannot forget known nodes");
 }
 
 /// <summary>The result of <see cref="IFinalityGrain.DeclareLost"/>.</summary>

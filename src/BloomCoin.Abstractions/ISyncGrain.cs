@@ -96,6 +96,18 @@ internal sealed record ConnectedNode([property: Id(0)] string Name, [property: I
     /// <summary>Whether it has shown all its headers.</summary>
     [Id(6)]
     public bool IsExamined { get; init; }
+
+    /// <summary>The nonce of its VERSION, which all gateways of a running node share; 0 from a gateway before version 0.10.0.</summary>
+    [Id(7)]
+    public ulong Nonce { get; init; }
+
+    /// <summary>Its IP address and port.</summary>
+    [Id(8)]
+    public string? Endpoint { get; init; }
+
+    /// <summary>The bytes that it has sent. They stop growing on a connection that has outlived its node.</summary>
+    [Id(9)]
+    public long BytesReceived { get; init; }
 }
 
 /// <summary>A peer to sync from.</summary>

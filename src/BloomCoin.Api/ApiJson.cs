@@ -44,6 +44,8 @@ namespace BloomCoin.Api;
 [JsonSerializable(typeof(DisconnectedFacts))]
 [JsonSerializable(typeof(ResumedFacts))]
 [JsonSerializable(typeof(LostFacts))]
+[JsonSerializable(typeof(KnownNodesFacts))]
+[JsonSerializable(typeof(ForgottenFacts))]
 [JsonSerializable(typeof(ScoresFacts))]
 [JsonSerializable(typeof(BansFacts))]
 [JsonSerializable(typeof(AddressToBan))]

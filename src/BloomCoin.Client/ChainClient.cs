@@ -83,6 +83,18 @@ public interface IChainClient
     Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default) =>
         throw new NotSupportedException("this client cannot declare a node lost");
 
+    /// <summary>Does the same for all absent nodes of an IP address, except configured peers and seeds.</summary>
+    Task<LostReport> DeclareAllLost(string host, CancellationToken cancellation = default) =>
+        throw new NotSupportedException("this client cannot declare several nodes lost");
+
+    /// <summary>Returns the nodes for which a sealer on this node's database would wait after a restore.</summary>
+    Task<KnownNodeList> ListKnownNodes(CancellationToken cancellation = default) =>
+        throw new NotSupportedException("this client cannot list known nodes");
+
+    /// <summary>Drops the absent nodes with a name, ID, key or IP address from that list. A sealer that waits refuses.</summary>
+    Task<ForgetReport> ForgetNodes(string name, CancellationToken cancellation = default) =>
+        throw new NotSupportedException("this client cannot forget known nodes");
+
     /// <summary>
     /// Submits consecutive blocks, oldest first. Blocks that the node already has count as accepted, so submitting them again is harmless.
     /// </summary>
@@ -175,6 +187,15 @@ internal sealed class ChainClient(IGrainFactory grains, NodeCalls calls) : IChai
 
     public Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default) =>
         calls.Retry(() => grains.GetGrain<IFinalityGrain>(0).DeclareLost(node), cancellation);
+
+    public Task<LostReport> DeclareAllLost(string host, CancellationToken cancellation = default) =>
+        calls.Retry(() => grains.GetGrain<IFinalityGrain>(0).DeclareAllLost(host), cancellation);
+
+    public Task<KnownNodeList> ListKnownNodes(CancellationToken cancellation = default) =>
+        calls.Retry(() => grains.GetGrain<IFinalityGrain>(0).ListKnownNodes(), cancellation);
+
+    public Task<ForgetReport> ForgetNodes(string name, CancellationToken cancellation = default) =>
+        calls.Once(() => grains.GetGrain<IFinalityGrain>(0).ForgetNodes(name), cancellation);
 
     public Task<AppendReport> Append(BlockBatch blocks, CancellationToken cancellation = default) => calls.RetryLong(() => Chain.Append(blocks), cancellation);
 }

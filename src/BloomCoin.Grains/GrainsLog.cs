@@ -88,6 +88,12 @@ internal static partial class GrainsLog
     [LoggerMessage(2110, LogLevel.Warning, "An operator has declared the node {Node} lost; the sealer does not wait for its chain")]
     public static partial void NodeDeclaredLost(this ILogger log, string node);
 
+    [LoggerMessage(2230, LogLevel.Warning, "An operator has declared the absent nodes at {Host} lost; the sealer does not wait for them")]
+    public static partial void NodesDeclaredLost(this ILogger log, string host);
+
+    [LoggerMessage(2231, LogLevel.Information, "An operator has dropped {Count} of the known nodes, by the name {Name}")]
+    public static partial void NodesForgotten(this ILogger log, int count, string name);
+
     [LoggerMessage(2108, LogLevel.Information, "The sealer has approved the amendment {Id}")]
     public static partial void AmendmentApproved(this ILogger log, Hash256 id);
 

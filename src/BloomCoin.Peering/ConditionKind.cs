@@ -232,6 +232,27 @@ public enum ConditionKind
     // Tests: PrivateNetworkTests.
     NotAdmitted = 30,
 
+    /// <summary>
+    /// Two running nodes have one node ID, because one runs on a snapshot, a machine image or another physical copy of the other's data.
+    /// </summary>
+    /// <remarks>
+    /// Stop the copy, run <c>bloomcoin --mark-restored</c> there, and start it again. Then run <c>bloom forget ID</c> at the sealer and its
+    /// standby, which otherwise expect two answers for a week.
+    /// </remarks>
+    // Tests: KnownNodesTests, KnownNodesTrialTests.
+    NodeIdTwice = 31,
+
+    /// <summary>
+    /// The sealer's <see href="docs/recovery.md#known-nodes">list of known nodes</see> is full, so after a restore the sealer may not wait
+    /// for a node that has final payments.
+    /// </summary>
+    /// <remarks>
+    /// Look at <c>bloom nodes</c>, and drop the nodes that are gone with <c>bloom forget</c>. If all are connected, let strangers connect
+    /// to another node, or run three sealers.
+    /// </remarks>
+    // Tests: KnownNodesTests, KnownNodesTrialTests.
+    KnownNodesFull = 32,
+
     /// <summary>The compute silos have had different sealer's keys for 15 minutes. The delay allows a rollout to change the key.</summary>
     /// <remarks>Give all compute silos the same <c>Bloom:Mining</c> settings, and restart the named silos.</remarks>
     // Tests: SealerKeyRolloutTests.
@@ -307,6 +328,7 @@ public static class ConditionKinds
         or ConditionKind.NotSealing or ConditionKind.DefinitionTooLate or ConditionKind.FinalityStalled or ConditionKind.SealerNotVoting
         or ConditionKind.SealerWaits or ConditionKind.FinalityContradicted or ConditionKind.ParentNeeded or ConditionKind.VotesSplit
         or ConditionKind.HeightsRunOut or ConditionKind.SealerLate or ConditionKind.DiskSlow or ConditionKind.PaymentsWithheld
+        or ConditionKind.NodeIdTwice or ConditionKind.KnownNodesFull
         or ConditionKind.NotAdmitted or ConditionKind.SiloKeysDiffer or ConditionKind.SiloSettingsDiffer or ConditionKind.NoGateway
         or ConditionKind.MempoolSaturated;
 }

@@ -44,6 +44,16 @@ public sealed class ProceduresTests
         Assert.True(result is { HasFailed: false, Reverted: > 0 } && result.Case == named, $"{result}\n{story}");
     }
 
+    [Theory]
+    [InlineData("1-open:RestoreOwn", nameof(Step.RestoreOwn), null)]
+    [InlineData("1-open:CutQuorum,Switch", nameof(Step.Switch), FaultModel.Lost)]
+    public void The_result_says_which_losses_the_wait_has_prevented(string name, string step, string? loss)
+    {
+        var (result, story) = Tell(Procedure.Parse(name)!);
+        Assert.False(result.HasFailed, story);
+        Assert.Equal(new Danger(Enum.Parse<Step>(step), loss), result.Dangers[0]);
+    }
+
     [Fact]
     public void A_name_repeats_its_sequence()
     {

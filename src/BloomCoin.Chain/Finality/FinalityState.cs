@@ -58,6 +58,9 @@ internal sealed record FinalityState(BlockId Final, BlockId Anchor)
     /// <summary>The nodes that a sealer on this store asks after a start, and waits for after a restore; null if there are none.</summary>
     public IReadOnlyList<KnownNode>? KnownNodes { get; init; }
 
+    /// <summary>The nodes that the operator has declared lost during the present wait; null if there are none.</summary>
+    public LostNodes? Lost { get; init; }
+
     /// <summary>The height and the list of the stop block that the anchor is or descends from; null if there is none.</summary>
     public TermId? Stop { get; init; }
 

@@ -11,6 +11,9 @@ internal sealed record KnownNode(string Name, DateTimeOffset Seen)
     /// <summary>The most nodes that are recorded. A full list may lack some, so only the operator ends a wait for it.</summary>
     public const int Limit = 64;
 
+    /// <summary>The word that stands for the unknown address of the node whose backup or copy the store is.</summary>
+    public const string Backup = "backup";
+
     /// <summary>The time after which an absent node is forgotten.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromDays(7);
 
@@ -23,9 +26,28 @@ internal sealed record KnownNode(string Name, DateTimeOffset Seen)
     /// <summary>The configured peer or seed as which it was last dialled; null if there is none.</summary>
     public string? Address { get; init; }
 
+    /// <summary>Whether the record came with a backup or a copy, and so lasts until the node is met or the store's sealer votes.</summary>
+    public bool? IsInherited { get; init; }
+
+    /// <summary>The nodes that were connected with its ID at the same time; null if there was only one.</summary>
+    public NodeCopies? Copies { get; init; }
+
+    /// <summary>Whether it is the node whose backup or copy the store is, and has not been connected since.</summary>
+    internal bool IsOriginal => Id is not null && Host is null;
+
     /// <summary>What tells it from all other nodes.</summary>
     internal string Identity => Id is { } id ? $"id:{id}" : Name;
 
     /// <summary>The key that it has last proved; null if it has proved none.</summary>
     internal Hash256? Key => Hash256.TryParse(Name, out var key) ? key : null;
 }
+
+/// <summary>Several running nodes with one ID, as after a physical copy of a database.</summary>
+/// <param name="Count">Their number.</param>
+/// <param name="Seen">When they were last connected together, to a day.</param>
+internal sealed record NodeCopies(int Count, DateTimeOffset Seen);
+
+/// <summary>What the operator has declared lost during one wait.</summary>
+/// <param name="Identities">The identities and the dialled addresses of the nodes.</param>
+/// <param name="Words">The operator's words for them. A repeated command must not drop a further node that has the same IP address.</param>
+internal sealed record LostNodes(IReadOnlyList<string> Identities, IReadOnlyList<string> Words);

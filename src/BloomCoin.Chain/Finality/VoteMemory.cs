@@ -16,6 +16,12 @@ internal sealed record VoteMemory(SealerWait? Wait, SealerWait? Suspended, bool 
     /// <summary>How long a start waits for known nodes that do not answer. Nodes dial a silent peer about once a second.</summary>
     public static readonly TimeSpan LongestTry = TimeSpan.FromSeconds(5);
 
+    /// <summary>
+    /// How long a wait for the chains of all nodes gives unknown nodes to dial in. A node pauses for up to 15 s before it dials a seed or
+    /// a sealer again, and then needs a moment to connect.
+    /// </summary>
+    public static readonly TimeSpan LongestRedial = TimeSpan.FromSeconds(18);
+
     public Standing Standing => Wait?.Cause switch
     {
         null => HasTriedNodes ? Standing.Votes : Standing.Tries,
@@ -138,7 +144,7 @@ internal sealed record Findings
     /// <summary>Whether the node has peers, and the chains of all that it dials. Those that its store records do not matter.</summary>
     public bool HasChainsOfPeers { get; init; }
 
-    /// <summary>Whether a gateway has run for <see cref="VoteMemory.LongestTry"/>.</summary>
+    /// <summary>Whether a gateway has run for <see cref="VoteMemory.LongestTry"/>, or for <see cref="VoteMemory.LongestRedial"/>.</summary>
     public bool HasTriedLongEnough { get; init; }
 
     /// <summary>Whether another node answers that proves this sealer's key.</summary>

@@ -72,6 +72,8 @@ public static class BloomCommand
             ImportCommand.Create(context, node),
             ExportCommand.Create(context, node),
             BackupCommand.Create(context, node),
+            NodesCommand.Create(context, node),
+            ForgetCommand.Create(context, node),
             LostCommand.Create(context, node),
             ResumeCommand.Create(context, node),
             NetworkCommand.Create(context, node),

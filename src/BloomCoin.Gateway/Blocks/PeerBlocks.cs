@@ -57,6 +57,15 @@ internal sealed class PeerBlocks : BlockPeer
 
     public override bool OffersFastSync => Session.OffersFastSync;
 
+    public override ulong Nonce => Session.Peer!.Nonce;
+
+    public override long BytesReceived => Session.Connection.BytesReceived;
+
+    public override void Probe()
+    {
+        if (Session.Connection.Silence >= SyncHeartbeat.Period) Session.Keepalive.Ping();
+    }
+
     public override BlockArrival Match(Hash256 hash, BlockMessage block)
     {
         var arrival = BlockRequests.Deliver(hash, block) ? BlockArrival.Requested

@@ -43,9 +43,9 @@ internal sealed record OwnVersion(Hash256? Key, ulong Nonce, bool OffersNodeId)
     }
 
     /// <summary>
-    /// Returns whether a new encrypted connection would show another key. The same holds for the nonce beside a key, because peers take one
-    /// key with two nonces for two nodes.
+    /// Returns whether a new connection of the same kind would show another key. The same holds for the nonce beside a key or a node ID,
+    /// because peers take either with two nonces for two nodes.
     /// </summary>
-    public bool IsOutdated(GatewayContext context) =>
-        Key != context.Membership.Credential?.Key || (Key is not null && Nonce != context.Nonce);
+    public bool IsOutdated(GatewayContext context, bool isEncrypted, bool provesId) =>
+        (isEncrypted && Key != context.Membership.Credential?.Key) || ((Key is not null || provesId) && Nonce != context.Nonce);
 }

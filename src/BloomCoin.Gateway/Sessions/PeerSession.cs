@@ -273,7 +273,7 @@ internal sealed class PeerSession : IFrameSink
         }
 
         if (Trust.Refusal is { } refusal) Connection.Close(refusal.Reason, refusal.Detail);
-        if (WantsTls || (Connection.IsEncrypted && _shown!.IsOutdated(Context)))
+        if (WantsTls || _shown!.IsOutdated(Context, Connection.IsEncrypted, KnowsNodeIds))
             Connection.Close(DisconnectReason.Reconnecting, "this node has a new key or nonce");
         if (Connection.FrameAge >= Connection.FrameAllowance)
             Connection.Close(DisconnectReason.MessageTimeout, $"a message is still arriving after {Connection.FrameAllowance.TotalSeconds:0} s");

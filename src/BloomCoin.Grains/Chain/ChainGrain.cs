@@ -143,6 +143,22 @@ internal sealed class ChainGrain
         return report;
     }
 
+    public async Task<LostReport> DeclareAllLost(string host)
+    {
+        var report = Voting is null ? new LostReport(IsLost: false, []) : await Voting.DeclareAllLost(host);
+        if (report.IsLost) _log.NodesDeclaredLost(host);
+        return report;
+    }
+
+    public Task<KnownNodeList> ListKnownNodes() => Task.FromResult(Voting?.ListKnownNodes() ?? new KnownNodeList([], IsFull: false));
+
+    public async Task<ForgetReport> ForgetNodes(string name)
+    {
+        var report = Voting is null ? new ForgetReport([], NoVotes) : await Voting.ForgetNodes(name);
+        if (report.Refusal is null) _log.NodesForgotten(report.Forgotten.Length, name);
+        return report;
+    }
+
     public Task Ignore(Hash256 descendant, Hash256 refused) => _replica.Ignore(descendant, refused);
 
     public Task<AmendmentView> GetAmendments() =>

@@ -105,6 +105,8 @@ public sealed record NodeCondition(ConditionKind Kind, string Text, bool IsHere)
     public string PublicText => Kind switch
     {
         ConditionKind.PeerUnreachable => "a configured peer cannot be reached; bloom status names it with the node's token",
+        ConditionKind.NodeIdTwice => $"two running nodes have one node ID; {AskWithToken}",
+        ConditionKind.KnownNodesFull => $"the sealer's list of known nodes is full; {AskWithToken}",
         ConditionKind.DatabaseDeleted => $"the database was deleted or replaced while the node runs; {AskWithToken}",
         ConditionKind.DatabaseUnavailable => $"the database does not answer; {AskWithToken}",
         ConditionKind.DatabaseReadOnly => $"the store cannot write blocks; {AskWithToken}",

@@ -48,7 +48,8 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
             Addresses = [.. report.Addresses.Take(MaxAddresses)],
             Networks = [.. report.Networks.OrderByDescending(network => network.Connections).Take(MaxNetworks)],
         };
-        if (_node == 0) _node = report.Nonce;
+        // A new gateway can be the first to report to a new directory. The older nonce of the others is in far more connections.
+        if (_node == 0 || (!_members.IsSettled && report.Nonce >> 32 < _node >> 32)) _node = report.Nonce;
         var isNews = _members.Find(report.Gateway) is not { } known
             || known.Nonce != kept.Nonce || !known.Addresses.SequenceEqual(kept.Addresses, StringComparer.Ordinal)
             || !(known.Sealers ?? []).SequenceEqual(kept.Sealers ?? []);

@@ -22,7 +22,8 @@ internal sealed class ChainWatch(
         ConditionKind.TooFewSealers, ConditionKind.NotSealing, ConditionKind.SealerKeyTwice, ConditionKind.ConfirmedBlockUndone,
         ConditionKind.BlocksLost, ConditionKind.FinalityStalled, ConditionKind.SealerNotVoting, ConditionKind.SealerWaits,
         ConditionKind.FinalityContradicted, ConditionKind.ParentNeeded, ConditionKind.ClockDiffers, ConditionKind.VotesSplit,
-        ConditionKind.HeightsRunOut, ConditionKind.SealerLate, ConditionKind.DiskSlow,
+        ConditionKind.HeightsRunOut, ConditionKind.SealerLate, ConditionKind.DiskSlow, ConditionKind.NodeIdTwice,
+        ConditionKind.KnownNodesFull,
     ];
 
     private readonly PaceWatch _pace = new(time);
@@ -93,6 +94,17 @@ internal sealed class ChainWatch(
         conditions.Report(ConditionKind.FinalityStalled, _pace.LacksVotes ? report.DescribeStall(votes.Turnout) : null);
         conditions.Report(ConditionKind.FinalityContradicted, report.DescribeContradiction(now));
         conditions.Report(ConditionKind.ParentNeeded, report.DescribeParent(votes.Turnout, isStalled: Pace?.State == PaceState.Stalled));
+        ReportKnownNodes(parameters.Definition!, votes, chain.Stored.Best.Id);
+    }
+
+    /// <remarks>Most nodes without a key serve strangers and never become the sealer, so their full list is no fault.</remarks>
+    private void ReportKnownNodes(NetworkDefinition network, ChainVotes votes, BlockId tip)
+    {
+        var report = new KnownNodesReport(votes.State, votes.Gate.News);
+        var needsList = Own is { } key && votes.State.IsSealer(network, key) && votes.State.Wait is null
+            && SealerWait.GetGoal(key, votes.State.ScopeAt(tip).InCharge(network, tip.Height + 1)) == WaitGoal.Chains;
+        conditions.Report(ConditionKind.NodeIdTwice, report.DescribeSharedId());
+        conditions.Report(ConditionKind.KnownNodesFull, needsList ? report.DescribeFull() : null);
     }
 
     /// <summary>Reports whether the chain stands still, or goes on without this node.</summary>

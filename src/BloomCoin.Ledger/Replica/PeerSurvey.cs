@@ -10,6 +10,7 @@ internal sealed class PeerSurvey(Voting voting, IReplicaHost host, TimeProvider 
     private static readonly TimeSpan RequestPeriod = TimeSpan.FromSeconds(1);
 
     private readonly long _started = time.GetTimestamp();
+    private readonly SharedIdWatch _sharedIds = new(time);
     private PeerNews _news = PeerNews.None;
 
     /// <summary>The timestamp since which a gateway reports, so that other nodes can connect; null before that.</summary>
@@ -37,14 +38,19 @@ internal sealed class PeerSurvey(Voting voting, IReplicaHost host, TimeProvider 
             var sync = await host.ReadSync();
             if (sync.Dialled is not null || sync.HasTriedPeers) _listensSince ??= time.GetTimestamp();
             if (isHeld && !sync.HasAllChains) RequestReports();
+            var nodes = sync.Nodes ?? NodesWithoutId.ListConnected(sync.Examined ?? [], sync.Unexamined ?? [], sync.Dialled ?? []);
+            var needsAllChains = wait is { Cause: not WaitCause.NewKey } && voting.Votes.Key is { } key
+                && SealerWait.GetGoal(key, scope.InCharge(network, scope.TipHeight + 1)) == WaitGoal.Chains;
+            var longest = needsAllChains ? VoteMemory.LongestRedial : VoteMemory.LongestTry;
             _news = new PeerNews
             {
                 Contact = isHeld ? await JudgeContact(sync) : PeerContact.Trying,
                 AskedUnder = (network, wait),
                 HasTriedLongEnough = _listensSince is { } since
-                    && (time.GetElapsedTime(since) >= VoteMemory.LongestTry || voting.Votes.Miner is { IsKeyUnused: true }),
+                    && (time.GetElapsedTime(since) >= longest || voting.Votes.Miner is { IsKeyUnused: true }),
                 Dialled = sync.Dialled ?? [],
-                Nodes = sync.Nodes ?? NodesWithoutId.ListConnected(sync.Examined ?? [], sync.Unexamined ?? [], sync.Dialled ?? []),
+                Nodes = nodes,
+                SharedIds = _sharedIds.Observe(nodes, voting.Votes.Id.Current?.Id),
                 IsBehind = sync.IsBehind,
                 IsClockAhead = sync.IsClockAhead,
                 IsKeyShared = sync.IsKeyShared,
@@ -67,9 +73,12 @@ internal sealed class PeerSurvey(Voting voting, IReplicaHost host, TimeProvider 
         host.RequestReports();
     }
 
-    /// <remarks>A missing peer that no gateway names can neither answer nor be declared lost.</remarks>
+    /// <remarks>
+    /// A missing peer that no gateway names can neither answer nor be declared lost. Nor can an entry of the address
+    /// book, so that counts only until the store says that it knows nobody.
+    /// </remarks>
     private async Task<PeerContact> JudgeContact(SyncStatus sync) =>
         sync is { HasTriedPeers: false } or { HasAllChains: false, Dialled: null } ? PeerContact.Trying
-        : sync.HasAllChains && (sync.Peers > 0 || !await host.HasAddresses()) ? PeerContact.Complete
+        : sync.HasAllChains && (sync.Peers > 0 || voting.Votes.State.KnownNodes is [] || !await host.HasAddresses()) ? PeerContact.Complete
         : PeerContact.Partial;
 }

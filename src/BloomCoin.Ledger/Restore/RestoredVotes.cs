@@ -95,6 +95,7 @@ internal sealed class RestoredVotes(ChainStorage storage, ChainParameters parame
             Contradiction = null,
             Stop = null,
             FileMembers = null,
+            Lost = null,
         };
 
         VoteSet? KeepOwn(VoteSet? vote, VoteKind kind) =>

@@ -162,6 +162,7 @@ internal sealed class ChainVotes : IFinality
         if (hasMoved || stored.IsRestored)
         {
             Recovery.Suspect(stored.IsRestored ? WaitCause.Restored : WaitCause.Moved);
+            Recovery.Nodes.NoteCopy(state);
             Id.Disown(state);
         }
 

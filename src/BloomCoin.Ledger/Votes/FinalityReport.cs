@@ -70,7 +70,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
             _ => "its key may have signed blocks or votes that its database does not record",
         };
         return $"{sealer} may have forgotten what it has signed, because {cause}. It neither seals nor votes, and waits until "
-            + DescribeGoal(key, wait, recovery.Awaited);
+            + DescribeGoal(key, wait, recovery);
     }
 
     /// <summary>Names the sealers without which blocks become final, and of which there is no sign of life.</summary>
@@ -186,7 +186,7 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         ? $"Running, but late: {Name([.. keys])}. Run bloom status there, which names a slow disk, a wrong clock or a pause"
         : $"No sign of life: {Name([.. keys])}. A sealer must run with this definition, and reach the others"));
 
-    private string DescribeGoal(Hash256 key, SealerWait wait, IReadOnlyList<string> awaited)
+    private string DescribeGoal(Hash256 key, SealerWait wait, RecoveryStatus recovery)
     {
         const string Risk = "can revert final payments that exist only on";
         var lists = InCharge(tip.Height + 1);
@@ -200,9 +200,9 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
         }
 
         var until = $"it has the chain of all other nodes that it knows{(goal == WaitGoal.Chains ? "" : ", for at most a minute")}. ";
-        return until + (awaited.Count > 0
-            ? $"It waits for: {string.Join(", ", awaited)}. Start these nodes, and connect this node to them. If one is lost for good, "
-                + $"or has got another database, name it with bloom lost, which {Risk} that node"
+        return until + (recovery.Nodes.Count > 0 ? KnownNodesReport.DescribeAwaited(recovery.Nodes)
+            : goal == WaitGoal.Chains && !recovery.HasTriedLongEnough
+                ? $"It gives further nodes {VoteMemory.LongestRedial.TotalSeconds:0} s from the start of its gateway to connect"
             : $"Start the other nodes, and connect this node to them. If this lasts although all of them run, or they are lost, run "
                 + $"bloom resume, which {Risk} unreachable nodes");
     }

@@ -31,11 +31,16 @@ internal sealed class OwnNodeId(Random random)
     /// <summary>Takes over a step that is stored.</summary>
     public void Apply(FinalityState state)
     {
-        if (state.IdSeed is not { } seed || seed == _current?.Seed) return;
-        using var key = PrivateKey.FromSeed(seed.ToArray());
-        _current = new NodeIdKey(key.Address, seed);
+        if (state.IdSeed is { } seed && seed != _current?.Seed) _current = NodeIdKey.Of(seed);
     }
 }
 
 /// <summary>A node ID, which is a public key, and the seed of its private key.</summary>
-internal sealed record NodeIdKey(Hash256 Id, Hash256 Seed);
+internal sealed record NodeIdKey(Hash256 Id, Hash256 Seed)
+{
+    public static NodeIdKey Of(Hash256 seed)
+    {
+        using var key = PrivateKey.FromSeed(seed.ToArray());
+        return new NodeIdKey(key.Address, seed);
+    }
+}

@@ -24,6 +24,9 @@ internal sealed record PeerNews
     /// <summary>The connections that are chosen or examined.</summary>
     public IReadOnlyList<ConnectedNode> Nodes { get; init; } = [];
 
+    /// <summary>The node IDs that several running nodes have.</summary>
+    public IReadOnlyList<SharedId> SharedIds { get; init; } = [];
+
     /// <summary>Whether this node is downloading blocks that a peer has. A block of its own would be for an old height.</summary>
     public bool IsBehind { get; init; }
 

@@ -17,16 +17,8 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
 {
     private readonly DateTimeOffset _started = time.GetUtcNow();
 
-    /// <summary>The nodes that the operator has declared lost. A start forgets them, because one may have had the key meanwhile.</summary>
-    private readonly HashSet<string> _lost = [];
-
-    /// <summary>The operator's words for them. A repeated command must not drop a further node that has the same IP address.</summary>
-    private readonly HashSet<string> _declared = [];
-
-    private IReadOnlyList<AwaitedNode> _awaited = [];
-
-    /// <summary>The news from which the stored list of known nodes follows. Most steps bring none.</summary>
-    private (PeerNews? News, IReadOnlyList<KnownNode>? Known) _recorded;
+    /// <summary>The declarations that the next step stores; null if the operator has made no new one.</summary>
+    private LostNodes? _declared;
 
     private volatile RecoveryStatus _status = new(Standing.Tries, [], MayLackBlocks: false);
 
@@ -36,8 +28,12 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     /// <summary>The result of the last stored step. May be read on any thread.</summary>
     public RecoveryStatus Status => _status;
 
+    public NodeRecorder Nodes { get; } = new(key, time);
+
     /// <summary>Whether the next step records a restore, and so must clear the store's mark.</summary>
     public bool NotesRestore => _doubt == WaitCause.Restored;
+
+    private LostNodes? Lost => _declared ?? voter.State.Lost;
 
     /// <summary>Notes the store as it is read before the first step, because the node answers queries from then on.</summary>
     public void Load(StoredFinality stored) => _status = _status with
@@ -58,14 +54,25 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     public void Resume() => _isResumed = true;
 
     /// <summary>Stops waiting for one node. Returns false unless the word names exactly one awaited node, or has done so before.</summary>
+    /// <remarks>An ID names only a database. Another one may be at its address now, so the sealer still waits for the address.</remarks>
     public bool DeclareLost(string word)
     {
-        var labelled = _awaited.Where(node => node.Label == word).ToList();
-        var named = labelled.Count > 0 || _declared.Contains(word) ? labelled : [.. _awaited.Where(node => node.Aliases.Contains(word))];
-        if (Status.Standing != Standing.Waits || named is not [var only]) return _declared.Contains(word);
-        _lost.UnionWith(only.Identities);
-        _declared.Add(word);
+        var (awaited, isRepeated) = (Status.Nodes, Lost?.Words.Contains(word) == true);
+        var labelled = awaited.Where(node => node.Label == word || node.HasId(word)).ToList();
+        var named = labelled.Count > 0 || isRepeated ? labelled : [.. awaited.Where(node => node.Aliases.Contains(word))];
+        if (Status.Standing != Standing.Waits || named is not [var only]) return isRepeated;
+        Declare(word, only.HasId(word) ? [only.Record!.Identity] : only.Identities);
         return true;
+    }
+
+    /// <summary>Stops waiting for the absent nodes of an IP address. Returns false unless there are some, or were before.</summary>
+    /// <remarks>The addresses that the sealer dials stay, because the operator has chosen each of them.</remarks>
+    public bool DeclareAllLost(string host)
+    {
+        var absent = Status.Nodes.Where(node => !node.IsConnected).Select(node => node.Record).OfType<KnownNode>()
+            .Where(node => node.Address is null && (node.Host ?? node.Name) == host).ToList();
+        if (Status.Standing == Standing.Waits && absent.Count > 0) Declare(host, absent.Select(node => node.Identity));
+        return Lost?.Words.Contains(host) == true;
     }
 
     /// <summary>Returns the state from which the next step is decided, and whether the sealer may vote in that step.</summary>
@@ -78,6 +85,9 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         var (state, now) = (voter.State, time.GetUtcNow());
         var memory = new VoteMemory(state.Wait, state.SuspendedWait, _hasTriedNodes);
         var isKeyNew = key is not null && key != state.Key;
+
+        // A declaration lasts for one wait. In another one, its node may have come back and had the key.
+        state = With(state, Nodes.Prepare(network, state, tree.Tip), key is null || isKeyNew || _doubt is not null ? null : Lost);
         if (isKeyNew)
         {
             // A node that has followed a network without votes has nothing to forget.
@@ -111,8 +121,9 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         if (step.HasFoundOwnVote) memory = memory.SeeOwnSignature(now);
 
         // A sealer that does not vote must not forget the nodes that it waits for, and strangers must not add to them.
-        var known = key is not null && memory.Standing != Standing.Votes ? voter.State.KnownNodes : Record(network, step, news, now);
-        if (!ReferenceEquals(state.KnownNodes, known)) state = state with { KnownNodes = known };
+        var (known, lost) = (before.State.KnownNodes, before.State.Lost);
+        if (key is null || memory.Standing == Standing.Votes) known = Nodes.Record(network, step, known, lost?.Identities ?? [], news);
+        state = With(state, known, memory is { Wait: null, Suspended: null } ? null : lost);
         return before with { State = With(state, memory), Memory = memory };
     }
 
@@ -121,17 +132,15 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
     {
         var (state, standing) = (step.State, step.Memory.Standing);
         (_hasStarted, _hasTriedNodes, _doubt, _hasSeenOwnBlock, _isResumed) = (true, step.Memory.HasTriedNodes, null, false, false);
-        if (standing == Standing.Votes && state.SuspendedWait is null)
-        {
-            _lost.Clear();
-            _declared.Clear();
-        }
+        _declared = null;
+        Nodes.Apply();
 
         var isHeld = key is { } own && standing is Standing.Tries or Standing.Waits && state.IsSealer(network, own);
-        _awaited = isHeld ? new Witnesses(network, state, tipHeight, news, _lost).ListAwaited() : [];
-        var mayLackBlocks = isHeld && (standing == Standing.Waits || _awaited.Count > 0 || (awaitsChain && state.Wait is not null));
-        _status = new RecoveryStatus(standing, [.. _awaited.Select(node => node.Label)], mayLackBlocks)
+        var awaited = isHeld ? Ask(network, state, tipHeight, news).ListAwaited() : [];
+        var mayLackBlocks = isHeld && (standing == Standing.Waits || awaited.Count > 0 || (awaitsChain && state.Wait is not null));
+        _status = new RecoveryStatus(standing, awaited, mayLackBlocks)
         {
+            HasTriedLongEnough = news.HasTriedLongEnough,
             IsKeyConnected = isHeld && network.HasVotes && news.IsConnected(key!.Value),
         };
     }
@@ -144,18 +153,29 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
             ? state
             : state with { Wait = memory.Wait, SuspendedWait = memory.Suspended };
 
+    private static FinalityState With(FinalityState state, IReadOnlyList<KnownNode>? known, LostNodes? lost) =>
+        ReferenceEquals(state.KnownNodes, known) && ReferenceEquals(state.Lost, lost)
+            ? state
+            : state with { KnownNodes = known, Lost = lost };
+
+    private static Witnesses Ask(NetworkDefinition network, FinalityState state, int tipHeight, PeerNews news) =>
+        new(network, state, tipHeight, news, (state.Lost?.Identities ?? []).ToHashSet());
+
     private static bool HasVoted(FinalityState state) => state is not { OwnPrepare: null, OwnCommit: null };
 
     /// <summary>Returns the list that has committed the final block. The state lacks it after an amendment.</summary>
     private static SealerList? FinalListOf(NetworkDefinition network, FinalityState state) =>
         state.FinalList ?? (state.Final.Height == 0 ? null : SealerList.At(network, state.Final.Height));
 
+    private void Declare(string word, IEnumerable<string> identities) =>
+        _declared = new([.. (Lost?.Identities ?? []).Union(identities)], [.. (Lost?.Words ?? []).Union([word])]);
+
     private bool WasSealer(NetworkDefinition network, FinalityState state) => FinalListOf(network, state)?.Contains(key!.Value) == true;
 
     private async Task<Findings> Examine(NetworkDefinition network, FinalityState state, IBlockTree tree, PeerNews news)
     {
         var (own, lists) = (key!.Value, state.ScopeAt(tree.Tip).InCharge(network, tree.Tip.Height + 1));
-        var witnesses = new Witnesses(network, state, tree.Tip.Height, news, _lost);
+        var witnesses = Ask(network, state, tree.Tip.Height, news);
 
         // A block with a quorum that the node lacks is in a chain that it has not got, whoever has answered.
         var hasBlocks = voter.Wanted is null && !news.HasRefusedBlocks;
@@ -197,22 +217,6 @@ internal sealed class SealerRecovery(Hash256? key, Voter voter, TimeProvider tim
         && await tree.Find(state.Final.Hash) is { } final
             ? DateTimeOffset.FromUnixTimeSeconds(final.Timestamp)
             : null;
-
-    /// <summary>Returns the known nodes after a step. Where the other sealers are a quorum, a sealer needs only them.</summary>
-    private IReadOnlyList<KnownNode>? Record(NetworkDefinition network, FinalityStep step, PeerNews news, DateTimeOffset now)
-    {
-        var known = voter.State.KnownNodes;
-        if (ReferenceEquals(_recorded.News, news) && ReferenceEquals(_recorded.Known, known) && _lost.Count == 0) return known;
-        var lists = step.State.ScopeAt(step.Tip).InCharge(network, step.Tip.Height + 1);
-        var isSealer = key is { } own && network.MaySeal(own);
-        var recordsAll = IsEveryNodeAWitness(lists) || (isSealer && lists.Count == 0);
-        if (!recordsAll && !isSealer) return null;
-        var updated = KnownNodes.Update(known ?? [], news, new NetworkKeys(network, step.State.Final.Height), now)
-            .Where(node => !_lost.Contains(node.Identity) && (recordsAll || (node.Key is { } other && network.MaySeal(other))))
-            .Take(KnownNode.Limit).ToList();
-        _recorded = (news, updated.SequenceEqual(known ?? []) ? known : updated);
-        return _recorded.Known;
-    }
 }
 
 /// <summary>A state of finality with its <see cref="VoteMemory"/>.</summary>
@@ -223,10 +227,16 @@ internal sealed record Assessment(FinalityState State, VoteMemory Memory, bool M
 
 /// <summary>Where a sealer stands, for its miner and its operator.</summary>
 /// <param name="Standing">The state of its <see cref="VoteMemory"/>.</param>
-/// <param name="Awaited">The nodes whose chains it lacks while it tries or waits.</param>
+/// <param name="Nodes">The nodes whose chains it lacks while it tries or waits.</param>
 /// <param name="MayLackBlocks">Whether the node knows that others may have later final blocks.</param>
-internal sealed record RecoveryStatus(Standing Standing, IReadOnlyList<string> Awaited, bool MayLackBlocks)
+internal sealed record RecoveryStatus(Standing Standing, IReadOnlyList<ListedNode> Nodes, bool MayLackBlocks)
 {
+    /// <summary>The labels of <see cref="Nodes"/>.</summary>
+    public IReadOnlyList<string> Awaited => [.. Nodes.Select(node => node.Label)];
+
+    /// <inheritdoc cref="Findings.HasTriedLongEnough"/>
+    public bool HasTriedLongEnough { get; init; }
+
     /// <inheritdoc cref="Findings.IsKeyConnected"/>
     public bool IsKeyConnected { get; init; }
 }

@@ -97,12 +97,25 @@ internal sealed class Voting(
     }
 
     /// <inheritdoc cref="IFinalityGrain.DeclareLost"/>
-    public async Task<LostReport> DeclareLost(string node)
+    public Task<LostReport> DeclareLost(string node) => Declare(() => votes.Recovery.DeclareLost(node));
+
+    /// <inheritdoc cref="IFinalityGrain.DeclareAllLost"/>
+    public Task<LostReport> DeclareAllLost(string host) => Declare(() => votes.Recovery.DeclareAllLost(host));
+
+    /// <inheritdoc cref="IFinalityGrain.ListKnownNodes"/>
+    public KnownNodeList ListKnownNodes() =>
+        new KnownNodesReport(votes.State, votes.Gate.News).List(votes.Recovery.Status, time.GetUtcNow());
+
+    /// <inheritdoc cref="IFinalityGrain.ForgetNodes"/>
+    public async Task<ForgetReport> ForgetNodes(string name)
     {
-        var isLost = false;
-        await writer.Settle(() => isLost = votes.Recovery.DeclareLost(node));
-        var status = votes.Recovery.Status;
-        return new LostReport(isLost, status.Standing == Standing.Waits ? [.. status.Awaited] : []);
+        var report = new ForgetReport([], "the sealer waits, so forgetting a node can revert final payments: use bloom lost");
+        await writer.Settle(() =>
+        {
+            if (votes is { Key: null } or { State.Wait: null })
+                report = votes.Recovery.Nodes.Forget(name, votes.State.KnownNodes ?? [], votes.Gate.News);
+        });
+        return report;
     }
 
     /// <inheritdoc cref="ChainVotes.ReportPeers"/>
@@ -110,6 +123,14 @@ internal sealed class Voting(
 
     /// <inheritdoc cref="BranchJudge.Ignore"/>
     public Task Ignore(Hash256 descendant, Hash256 refused) => writer.Settle(() => votes.Branches.Ignore(descendant, refused));
+
+    private async Task<LostReport> Declare(Func<bool> declare)
+    {
+        var isLost = false;
+        await writer.Settle(() => isLost = declare());
+        var status = votes.Recovery.Status;
+        return new LostReport(isLost, status.Standing == Standing.Waits ? [.. status.Awaited] : []);
+    }
 
     private byte[] SignBlockRequest()
     {

@@ -1,4 +1,3 @@
-using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Finality;
 
@@ -14,9 +13,11 @@ internal sealed class Witnesses(NetworkDefinition network, FinalityState state, 
 {
     private readonly NetworkKeys _keys = new(network, state.Final.Height);
     private readonly IReadOnlyList<KnownNode> _known = state.KnownNodes ?? [];
+    private readonly NodeAnswers _answers = new(news, tipHeight, state.KnownNodes ?? []);
 
-    /// <summary>Whether no node is awaited. A full list may lack some.</summary>
-    public bool HaveAnswered => HaveDialledAnswered && _known.Count < KnownNode.Limit && !SilentNodes.Any();
+    /// <summary>Whether no node is awaited. A full list may lack some, so the operator must have dropped one.</summary>
+    public bool HaveAnswered =>
+        HaveDialledAnswered && _known.Count(node => !lost.Contains(node.Identity)) < KnownNode.Limit && !SilentNodes.Any();
 
     /// <summary>Whether no configured peer or seed is awaited.</summary>
     /// <remarks>Without any of those, a partial contact means that the node is alone although its address book has entries.</remarks>
@@ -35,38 +36,24 @@ internal sealed class Witnesses(NetworkDefinition network, FinalityState state, 
             .Where(key => key != state.Key && _keys.RoleOf(key) == KeyRole.Sealer),
     ];
 
-    /// <remarks>A stranger could pass on a node's proof, and show a shorter chain. So the height in the proof counts too.</remarks>
-    private List<ConnectedNode> Answers => field ??=
-        [.. news.Nodes.Where(peer => peer is { IsExamined: true, IsIdPending: false } && peer.FinalHeight <= tipHeight)];
-
     /// <summary>The recorded nodes and the connected chosen peers that have not answered.</summary>
     private IEnumerable<KnownNode> SilentNodes => _known.Where(node => !HasHandedOver(node) && !IsRemoved(node))
         .UnionBy(news.Nodes.Where(peer => !peer.IsExamined).Select(KnownNodes.Describe), node => node.Identity)
-        .Where(node => !lost.Contains(node.Identity)
-            && !Answers.Exists(peer => node.Id is null ? NodesWithoutId.MayBe(node, peer, _known) : peer.Id == node.Id));
+        .Where(node => !lost.Contains(node.Identity) && !_answers.Include(node));
 
     private IEnumerable<string> SilentAddresses => news.Dialled.Select(peer => peer.Address).Where(address => !lost.Contains(address)
-        && !Answers.Exists(peer => peer.Addresses.Contains(address)) && !_known.Any(node => node.Address == address && IsRemoved(node)));
+        && !_answers.Include(address) && !_known.Any(node => node.Address == address && IsRemoved(node)));
 
     /// <summary>Returns one entry for each node that the sealer still waits for.</summary>
-    /// <remarks>A label must not depend on who has answered so far, because the operator repeats it.</remarks>
-    public IReadOnlyList<AwaitedNode> ListAwaited()
+    public IReadOnlyList<ListedNode> ListAwaited()
     {
-        var nodes = SilentNodes.ToList();
-        var unknown = SilentAddresses.Where(address => !nodes.Exists(node => node.Address == address));
+        var (nodes, connected) = (SilentNodes.ToList(), KnownNodes.ListConnected(news));
         return
         [
-            .. unknown.Select(address => new AwaitedNode(address, [address], [])),
-            .. nodes.GroupBy(LabelOf).Select(same => new AwaitedNode(
-                same.Key,
-                [.. same.SelectMany(node => new[] { node.Identity, node.Address }).OfType<string>()],
-                [.. same.SelectMany(node => new[] { node.Name, node.Host, node.Address, node.Id?.ToString() }).OfType<string>()])),
+            .. SilentAddresses.Where(address => !nodes.Exists(node => node.Address == address)).Select(ListedNode.Of),
+            .. nodes.GroupBy(node => ListedNode.LabelOf(node, _known)).Select(same => ListedNode.Of([.. same], _known, connected)),
         ];
     }
-
-    private string LabelOf(KnownNode node) => node.Id is not { } id ? node.Address ?? node.Name
-        : node.Address is { } address && _known.All(other => other.Id == id || other.Address != address) ? address
-        : $"{AwaitedNode.Shorten(id)}@{node.Address ?? node.Host}";
 
     /// <summary>Returns whether a sealer's key is now on another node. Among several sealers, each remembers for the others.</summary>
     private bool HasHandedOver(KnownNode node) => !IsOnlySealer && node.Key is { } key
@@ -76,14 +63,4 @@ internal sealed class Witnesses(NetworkDefinition network, FinalityState state, 
     private bool IsRemoved(KnownNode node) => _keys.RoleOf(node.Key) == KeyRole.Stranger && (IsOnlySealer
         ? network.Members?.All(key => key == state.Key || news.IsConnected(key)) == true
         : _keys.IsPrivate || (node.Key is { } retired && network.MaySeal(retired)));
-}
-
-/// <summary>A node that a sealer waits for.</summary>
-/// <param name="Label">Its entry in the status.</param>
-/// <param name="Identities">What counts as lost with it.</param>
-/// <param name="Aliases">Other words for it, which further nodes may share.</param>
-internal sealed record AwaitedNode(string Label, IReadOnlyList<string> Identities, IReadOnlyList<string> Aliases)
-{
-    /// <summary>Returns the first 64 bits of a node ID, which no stranger can match.</summary>
-    public static string Shorten(Hash256 id) => id.ToString()[..16];
 }

@@ -1,4 +1,5 @@
 using BloomCoin.Chain.Finality;
+using BloomCoin.Ledger.Votes;
 using BloomCoin.Peering;
 using BloomCoin.Simulation.Finality.Nodes;
 
@@ -69,14 +70,16 @@ internal sealed class Remedies(World world, List<Machine> nodes, Operators opera
     {
         foreach (var entry in silo.Votes.Recovery.Status.Awaited)
         {
-            if (!nodes.Exists(other => Names(entry, other) && IsReplaced(other, silo))) continue;
+            var isGone = entry.EndsWith($"@{KnownNode.Backup}", StringComparison.Ordinal) && !nodes.Exists(one => Names(entry, one));
+            if (!isGone && !nodes.Exists(other => Names(entry, other) && IsReplaced(other, silo))) continue;
             silo.Machine.Tell($"IS TOLD that {entry} is lost");
             silo.Begin(() => silo.Voting.DeclareLost(entry));
         }
     }
 
     private static bool Names(string entry, Machine node) =>
-        entry.Split('@')[^1] is var place && (place == node.Address || place == node.Host || place == $"{node.NodeKey}");
+        entry.Split('@')[^1] is var place && (place == node.Address || place == node.Host || place == $"{node.NodeKey}"
+            || (node.Stored.IdSeed is { } seed && entry == $"{ListedNode.Shorten(NodeIdKey.Of(seed).Id)}@{KnownNode.Backup}"));
 
     private static bool IsReplaced(Machine other, Silo waiting) => !other.IsLeft
         || (other.Database is { Setbacks: > 0 } or { Place: > 0 }

@@ -40,6 +40,7 @@ internal static class ApiRoutes
         BanRoutes.Map(api);
         BackupRoute.Map(api);
         ResumeRoute.Map(api);
+        KnownNodeRoutes.Map(api);
         ProposalRoutes.Map(api);
     }
 }

@@ -23,13 +23,14 @@ internal static class ResumeRoute
 
     private static async Task<Results<Ok<LostFacts>, ProblemHttpResult>> DeclareLost(
         IBloomClient client, [Description("The node's address or key, as the status shows it.")] string node,
-        CancellationToken cancellation)
+        [Description("Whether node is an IP address, and stands for all its absent nodes.")] bool? all, CancellationToken cancellation)
     {
         var name = Uri.UnescapeDataString(node);   // routing leaves an escaped slash as it is
-        var report = await client.Chain.DeclareLost(name, cancellation);
+        var report = await (all == true ? client.Chain.DeclareAllLost(name, cancellation) : client.Chain.DeclareLost(name, cancellation));
         return report.IsLost ? TypedResults.Ok(new LostFacts(name, report.Awaited))
             : Problem.Missing(report.Awaited.Length == 0
                 ? "the node has no sealer that waits for another node"
-                : $"the sealer waits for no single node of that name, but for {string.Join(", ", report.Awaited)}");
+                : $"the sealer waits for no {(all == true ? "absent node at that IP address" : "single node of that name")}, but for "
+                    + string.Join(", ", report.Awaited));
     }
 }

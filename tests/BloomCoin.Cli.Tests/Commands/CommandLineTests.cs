@@ -142,6 +142,7 @@ public sealed class CommandLineTests : IDisposable
         "peers", "peer", "connect", "disconnect",
         "bans", "scores", "ban",
         "unban", "keygen", "balance", "history", "pay", "request", "send", "import", "export", "network", "resume", "lost",
+        "nodes", "forget",
     ];
 
     [Theory, MemberData(nameof(Verbs))]

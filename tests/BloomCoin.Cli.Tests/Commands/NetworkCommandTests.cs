@@ -132,6 +132,13 @@ public sealed class NetworkCommandTests : IDisposable
         Assert.Equal(["203.0.113.7:8333", "shop.example.org:9000"], seeds.Where(seed => _app.Output.Contains($"Warning: {seed} is an address for examples", StringComparison.Ordinal)));
     }
 
+    [Theory, InlineData("1", true), InlineData("3", false)]
+    public async Task An_only_sealer_comes_with_what_a_restore_can_lose(string sealers, bool isSaid)
+    {
+        Assert.Equal(0, await _app.Run("network", "new", Folder, "--sealers", sealers));
+        Assert.Equal(isSaid, _app.Output.Contains("can lose the last final payments", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task Two_sealers_cause_a_warning()
     {

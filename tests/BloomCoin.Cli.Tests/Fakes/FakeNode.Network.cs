@@ -16,6 +16,10 @@ internal sealed partial class FakeNode
 
     public Task<LostReport> DeclareLost(string node, CancellationToken cancellation = default) => Reply(new LostReport(true, []));
 
+    public Task<KnownNodeList> ListKnownNodes(CancellationToken cancellation = default) => Reply(new KnownNodeList([], IsFull: false));
+
+    public Task<ForgetReport> ForgetNodes(string name, CancellationToken cancellation = default) => Reply(new ForgetReport([name], null));
+
     Task<ReputationList> IReputationClient.List(bool descending, int offset, int count, CancellationToken cancellation) =>
         Reply(new ReputationList([.. Bans.Select(ban => new AddressReputation(ban.Address, 0, ban))], Bans.Count));
 

@@ -31,6 +31,12 @@ internal sealed class FakeFinalityGrain(FakeNode node) : Grain, IFinalityGrain
 
     public Task<LostReport> DeclareLost(string node) => Reply(new LostReport(IsLost: false, []));
 
+    public Task<LostReport> DeclareAllLost(string host) => DeclareLost(host);
+
+    public Task<KnownNodeList> ListKnownNodes() => Reply(new KnownNodeList([], IsFull: false));
+
+    public Task<ForgetReport> ForgetNodes(string name) => Reply(new ForgetReport([name], null));
+
     public Task<bool> AddVotes(VoteSet votes, Guid? source) => throw new NotSupportedException();
 
     public Task<FinalityView> GetView() => throw new NotSupportedException();

@@ -30,6 +30,7 @@ public sealed class RepeatedCallsTests
             () => node.Chain.FindBlockOf(transaction.Id), () => node.Chain.FindCommits(0), () => node.Chain.Resume(),
             () => node.Chain.FindTransaction(transaction.Id), () => node.Chain.FindReceiptVotes(0),
             () => node.Chain.GetAmendments(), () => node.Chain.Approve(amendment), () => node.Chain.DeclareLost("sealer:8333"),
+            () => node.Chain.DeclareAllLost("203.0.113.7"), () => node.Chain.ListKnownNodes(),
             () => node.Ledger.GetBalance(TestBlocks.Bob), () => node.Ledger.GetUnspent(TestBlocks.Bob, null, 1), () => node.Ledger.GetSupply(),
             () => node.Ledger.GetAvailable(TestBlocks.Bob), () => node.Ledger.FindOutputs([]), () => node.Ledger.GetHistory(TestBlocks.Bob, null, 1), () => node.Ledger.ListPayments(0, 1, 1),
             () => node.Transactions.Submit(TransactionBatch.Of([transaction.Bytes])),
@@ -43,7 +44,7 @@ public sealed class RepeatedCallsTests
         Func<Task>[] once =
         [
             () => node.Peers.Connect("203.0.113.7", 8333), () => node.Peers.Disconnect("203.0.113.7"),
-            () => node.Reputation.Unban("203.0.113.7"),
+            () => node.Reputation.Unban("203.0.113.7"), () => node.Chain.ForgetNodes("203.0.113.7"),
         ];
         const int OfOrleans = 1;   // Silos.List calls a grain of Orleans
         Assert.Equal(Parts().Sum(part => part.GetMethods().Length), calls.Length + once.Length + OfOrleans);   // every method is listed above

@@ -39,6 +39,18 @@ public sealed class NodeIdProofTests : IAsyncDisposable
         await Eventually.True("the peer is disconnected", () => !pair.Connection.IsOpen);
     }
 
+    [Fact]
+    public async Task A_gateway_whose_nonce_changes_reconnects_so_that_its_id_is_not_taken_for_two_nodes()
+    {
+        var (pair, _) = await Connect();
+        pair.Session.CheckDeadlines();
+        Assert.True(pair.Connection.IsOpen);
+
+        _gateway.Context.Nonce++;
+        pair.Session.CheckDeadlines();
+        await Eventually.True("the connection ends", () => !pair.Connection.IsOpen);
+    }
+
     private static byte[] Prove(Hash256 challenge, Hash256 genesis, uint signedHeight) =>
         Wire.Frame(new NodeIdMessage(finalHeight: 7, Shop.Address, Shop.ProveNodeId(genesis, challenge, signedHeight).Signature.Span));
 

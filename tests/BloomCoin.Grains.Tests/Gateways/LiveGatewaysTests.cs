@@ -124,6 +124,16 @@ public sealed class LiveGatewaysTests
         Assert.Equal(101UL, View(3).Node);
     }
 
+    [Fact]   // peers would take two nonces with one node ID for two nodes
+    public void A_new_directory_keeps_the_nonce_of_the_running_gateways_although_a_new_one_reports_first()
+    {
+        _live.Take(Report(1) with { Nonce = 9UL << 32 });
+        _live.Take(Report(2) with { Nonce = 5UL << 32 });
+        _time.Advance(TimeSpan.FromMinutes(1));
+        _live.Take(Report(3) with { Nonce = 1UL << 32 });
+        Assert.Equal(5UL << 32, View(3).Node);
+    }
+
     [Theory]
     [InlineData("10.1.0.0/16", "10.1.2.3", true)]
     [InlineData("10.1.0.0/16", "10.2.2.3", false)]

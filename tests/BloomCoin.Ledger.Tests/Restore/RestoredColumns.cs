@@ -31,7 +31,7 @@ internal static class RestoredColumns
         ("finality", Fate.Proved, "id state"),
         (nameof(FinalityState), Fate.Proved, "Final Commits FinalList Anchor Prepares OwnPrepare OwnCommit"),
         (nameof(FinalityState), Fate.Derived, "Used Restarts"),
-        (nameof(FinalityState), Fate.Dropped, "Misfit Contradiction Stop FileMembers"),
+        (nameof(FinalityState), Fate.Dropped, "Misfit Contradiction Stop FileMembers Lost"),
         (nameof(FinalityState), Fate.Note, "Key Wait SuspendedWait Place IdSeed KnownNodes"),
         ("mempool", Fate.Proved, "txid bytes"),
         ("mempool", Fate.Note, "number received is_local"),

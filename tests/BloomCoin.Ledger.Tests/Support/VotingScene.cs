@@ -64,6 +64,11 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
 
     public FinalityState State => Votes.State;
 
+    /// <summary>What the sync tells a <see cref="PeerSurvey"/>.</summary>
+    public SyncStatus Sync { get; set; } = new(false, null, 0, 0, 1);
+
+    public bool HasAddresses { get; set; }
+
     /// <summary>What the node has given to its gateways.</summary>
     public List<VoteNews> Sent { get; } = [];
 
@@ -287,9 +292,9 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
 
     void IReplicaHost.End(SupersededException reason) => throw reason;
 
-    Task<SyncStatus> IReplicaHost.ReadSync() => Task.FromResult(new SyncStatus(false, null, 0, 0, 1));
+    Task<SyncStatus> IReplicaHost.ReadSync() => Task.FromResult(Sync);
 
-    Task<bool> IReplicaHost.HasAddresses() => Task.FromResult(false);
+    Task<bool> IReplicaHost.HasAddresses() => Task.FromResult(HasAddresses);
 
     Task<bool> IReplicaHost.HasPayments() => Task.FromResult(false);
 

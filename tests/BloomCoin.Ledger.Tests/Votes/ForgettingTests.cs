@@ -143,7 +143,7 @@ public sealed class ForgettingTests
     }
 
     [Fact]
-    public async Task A_standby_names_each_node_that_it_waits_for_and_only_those_can_be_declared_lost_until_its_next_start()
+    public async Task A_standby_names_each_node_that_it_waits_for_and_only_those_can_be_declared_lost()
     {
         await using var node = await VotingScene.Start("b", quorum: 1);
         await node.Restart(key: null);
@@ -158,9 +158,9 @@ public sealed class ForgettingTests
         Assert.Equal(["shop"], (await node.Voting.DeclareLost("sealer:8333")).Awaited);
 
         await node.Restart('b');
-        await node.Meet(PeerContact.Partial, alone with { Nodes = Connected.Named("shop") });
         Assert.True(node.Writer.End.IsSealingHeld);
         Assert.True((await node.Voting.DeclareLost("sealer:8333")).IsLost);
+        await node.Meet(PeerContact.Partial, alone with { Nodes = Connected.Named("shop") });
         Assert.False(node.Writer.End.IsSealingHeld);
         Assert.Equal(["shop"], node.State.KnownNodes!.Select(known => known.Name));
     }

@@ -54,6 +54,7 @@ public sealed class EveryVerbTests(PostgreSqlServer server)
             new("pay", [key, Address, "1", "--dry-run"], 1), new("send", ["00"], 1),
             new("receipt", [reward], 0, 1) { HasJson = true }, new("verify", [key, "devnet"], 2),
             new("export", [blocks]), new("import", [blocks]), new("backup", [blocks + ".backup"], 1) { IsRestricted = true },
+            new("nodes", []) { HasJson = true, IsRestricted = true }, new("forget", [Stranger], 1) { IsRestricted = true },
             new("lost", [Stranger, "--yes"], 1) { IsRestricted = true },
             new("resume", ["--yes"]) { IsRestricted = true }, new("completion", ["bash"]), new("network", ["show"]) { HasJson = true },
         ];

@@ -6,8 +6,10 @@ namespace BloomCoin.Cli.Commands.Network;
 /// <summary>bloom lost</summary>
 internal static class LostCommand
 {
+    private const int MostNamed = 10;
+
     private const string Description = """
-        Lets a waiting sealer stop waiting for one node that is lost for good. bloom status names the nodes that it waits for.
+        Lets a waiting sealer stop waiting for nodes that are lost for good. bloom status names the nodes that it waits for.
         Unlike after bloom resume, the sealer still waits for all others.
         """;
 
@@ -18,20 +20,35 @@ internal static class LostCommand
 
     public static Command Create(CommandContext context, NodeOption node)
     {
-        var name = new Argument<string>("NODE") { Description = "The node's address or key, as bloom status shows it." };
+        var names = new Argument<string[]>("NODE")
+        {
+            Description = "The address or key of each node, as bloom status shows it.",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var all = new Option<bool>("--all") { Description = "NODE is an IP address, and stands for all its nodes that are not connected." };
         var yes = new Option<bool>("--yes") { Description = "Do not ask." };
-        var command = new Verb("lost", Description, "bloom lost sealer.example:8333") { name, yes };
+        var command = new Verb("lost", Description, "bloom lost sealer.example:8333") { names, all, yes };
         command.SetAction((parsed, cancellation) => NodeCommand.Run(context, node, parsed, async api =>
         {
             await context.Error.WriteLineAsync(Risk);
             if (!parsed.GetValue(yes) && !await context.Confirm("Is the node lost?", cancellation))
                 return context.End(ExitCode.Refused, "nothing has changed: answer y to declare the node lost, or add --yes");
 
-            var route = $"lost/{Uri.EscapeDataString(parsed.GetRequiredValue(name))}";
-            var answer = await api.Post(route, ReadOnlyMemory<byte>.Empty, ApiJson.Default.LostFacts, cancellation);
-            return context.End(ExitCode.Done, answer.Awaited.Count == 0
-                ? $"{answer.Node} counts as lost, and the sealer waits for no other node"
-                : $"{answer.Node} counts as lost; the sealer still waits for {string.Join(", ", answer.Awaited)}");
+            var (code, query) = (ExitCode.Done, parsed.GetValue(all) ? "?all=true" : "");
+            foreach (var name in parsed.GetRequiredValue(names).TakeWhile(_ => code == ExitCode.Done))
+            {
+                var route = $"lost/{Uri.EscapeDataString(name)}{query}";
+                var answer = await api.Post(route, ReadOnlyMemory<byte>.Empty, ApiJson.Default.LostFacts, cancellation);
+                var lost = parsed.GetValue(all) ? $"the absent nodes at {answer.Node} count as lost" : $"{answer.Node} counts as lost";
+                code = context.End(ExitCode.Done, answer.Awaited.Count switch
+                {
+                    0 => $"{lost}, and the sealer waits for no other node",
+                    <= MostNamed => $"{lost}; the sealer still waits for {string.Join(", ", answer.Awaited)}",
+                    var count => $"{lost}; the sealer still waits for {count} nodes, which bloom nodes lists",
+                });
+            }
+
+            return code;
         }, cancellation));
         return command;
     }

@@ -62,6 +62,11 @@ internal static class NewNetwork
     private const string FastBlocksHint =
         "Under load, payments wait seconds for a block. For fast blocks, create the network with --min-block-time 200ms instead.";
 
+    private const string OnlySealerNote = """
+        With one sealer, a restore or a switch to a standby can lose the last final payments, as an asynchronous replica of a database does.
+        With three sealers on separate databases (--sealers 3), the loss of one loses no final payment.
+        """;
+
     private const string RewardHint =
         "With fast blocks, the reward soon halves and ends. For one that lasts, create the network with --reward or --coins instead.";
 
@@ -130,6 +135,7 @@ internal static class NewNetwork
     {
         var (definition, sealers) = (Path.Combine(folder, FileName), chosen.Count);
         var text = new StringBuilder().AppendLine();
+        if (sealers == 1) text.AppendLine(OnlySealerNote).AppendLine();
         if (sealers == 2) text.AppendLine("Warning: both sealers must run. When one fails, no block is added. Use one sealer, or three or more.").AppendLine();
         foreach (var seed in seeds.Where(IsExample))
             text.AppendLine($"Warning: {seed} is an address for examples, which no machine has. Replace it in {definition} and in the commands below.").AppendLine();

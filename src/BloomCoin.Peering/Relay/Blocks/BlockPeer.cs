@@ -40,6 +40,11 @@ public abstract class BlockPeer(RelayPeer link)
 
     public abstract PeerMerits Merits { get; }
 
+    /// <summary>The nonce of the peer's VERSION; 0 if it is unknown.</summary>
+    public virtual ulong Nonce => 0;
+
+    public virtual long BytesReceived => 0;
+
     /// <summary>Blocks that the peer has.</summary>
     public KnownHashes Known { get; } = new(BlockSpread.MaxKnown);
 
@@ -73,8 +78,16 @@ public abstract class BlockPeer(RelayPeer link)
                 IsIdPending = link.KnowsNodeIds && proved is null,
                 FinalHeight = proved?.FinalHeight ?? 0,
                 Host = Host,
+                Nonce = Nonce,
+                Endpoint = Address,
+                BytesReceived = BytesReceived,
             },
         };
+    }
+
+    /// <summary>Makes a silent peer show that it still runs.</summary>
+    public virtual void Probe()
+    {
     }
 
     /// <summary>Gives a block to the request that waits for it, or else counts it against the peer's limit.</summary>

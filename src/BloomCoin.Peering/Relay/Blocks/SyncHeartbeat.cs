@@ -54,11 +54,20 @@ public sealed class SyncHeartbeat(IRelayContext context, IBlockHost host, Predic
             else best.EnqueueDequeue(peer, rank);
         }
 
+        ProbeSharedIds(best.UnorderedItems.Select(one => one.Element));
         foreach (var (peer, _) in best.UnorderedItems.OrderByDescending(one => one.Priority)) yield return Describe(peer);
 
         static Hash256? KeyOf(BlockPeer peer) => Party.Of(peer.Link.Rank, peer.Link.Key).Key;
 
         (uint News, long Age) Usefulness(BlockPeer peer) => (HasNews(peer) ? peer.ClaimedHeight : 0, -peer.Link.EstablishedAt);
+    }
+
+    /// <summary>Lets the chain's writer tell two nodes with one ID from a restarted node whose old connection seems open.</summary>
+    private static void ProbeSharedIds(IEnumerable<BlockPeer> peers)
+    {
+        var suspects = peers.Where(peer => peer.Link is { KnowsNodeIds: true, Ids.Proved: not null })
+            .GroupBy(peer => peer.Link.Ids.Proved!.Id).Where(same => same.Any(peer => peer.Nonce != same.First().Nonce));
+        foreach (var peer in suspects.SelectMany(same => same)) peer.Probe();
     }
 
     private bool HasNews(BlockPeer peer) => context.Tip.Current is var tip && (peer.ClaimedHeight > tip.Height

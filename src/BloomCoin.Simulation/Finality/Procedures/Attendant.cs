@@ -10,7 +10,8 @@ internal sealed class Attendant(Sites sites, FaultModel model, World world)
     public static readonly TimeSpan StartTime = TimeSpan.FromSeconds(1.2);
 
     /// <summary>The time in which a wait ends if nothing holds it up: for the chains of others, and for a new final block.</summary>
-    private static readonly TimeSpan WaitForChains = TimeSpan.FromSeconds(13), WaitForBlock = TimeSpan.FromSeconds(25);
+    private static readonly TimeSpan WaitForChains = VoteMemory.LongestRedial + TimeSpan.FromSeconds(4),
+        WaitForBlock = TimeSpan.FromSeconds(25);
 
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(0.5);
 
@@ -89,7 +90,7 @@ internal sealed class Attendant(Sites sites, FaultModel model, World world)
             var areHeard = living.TrueForAll(other => sites.FindConnectedTime(site, other) >= Sites.MeetingTime);
             if (!areHeard || !named.Exists(store => store.IsGone)) continue;
             site.Node.Tell($"IS TOLD that {entry} is lost");
-            site.Startup.Lost.UnionWith(named.Where(store => store.IsGone));
+            site.Store.Lost.UnionWith(named.Where(store => store.IsGone));
             silo.Begin(() => silo.Voting.DeclareLost(entry));
         }
     }

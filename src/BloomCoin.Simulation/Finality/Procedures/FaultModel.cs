@@ -15,6 +15,8 @@ internal sealed class FaultModel(Sites sites) : IExcuses
     public const string Empty = "a database without a final block reaches no node that has the payments";
     public const string Unmarked = "the key returns to an unmarked database, which reaches no node that has the payments";
 
+    private const string Unexcused = "no case of the fault model";
+
     /// <summary>No harm: the block never was final, and no machine has a vote of the key for it any more.</summary>
     private const string Traceless = "";
 
@@ -24,7 +26,11 @@ internal sealed class FaultModel(Sites sites) : IExcuses
     private readonly Dictionary<(Hash256 Key, Hash256 Block), string?> _forgotten = [];
 
     private readonly HashSet<Hash256> _reverted = [];
+    private readonly List<Danger> _dangers = [];
     private LinkedBlock? _final;
+
+    /// <summary>Each time that the only sealer's key came to a database that lacked final payments.</summary>
+    public IReadOnlyList<Danger> Dangers => _dangers;
 
     /// <summary>The first case that has excused any harm; null while none has.</summary>
     public string? Case { get; private set; }
@@ -41,6 +47,13 @@ internal sealed class FaultModel(Sites sites) : IExcuses
 
     public void NoteFinal(LinkedBlock block) => _final = block;
 
+    /// <summary>Notes whether a machine that starts with a sealer's key would lose final payments if it voted at once.</summary>
+    public void NoteStart(Site site, Step step)
+    {
+        if (!site.HasOnlySealer || _final is not { } final || _reverted.Contains(final.Hash)) return;
+        if (!site.Node.Database.State.Blocks.ContainsKey(final.Hash)) site.Store.Lacks ??= (final, step);
+    }
+
     /// <summary>Decides the cases. Call it when a sealer is free to vote, before its first vote is stored.</summary>
     public void Examine(Site site)
     {
@@ -51,7 +64,15 @@ internal sealed class FaultModel(Sites sites) : IExcuses
             else _forgotten[(key, block.Hash)] = _forgotten.GetValueOrDefault((key, block.Hash)) ?? FindCase(site, block);
         }
 
-        site.Store.Met.ExceptWith(site.Startup.Lost);
+        if (site.Store.Lacks is var (lacked, step))
+        {
+            var isKept = site.Node.Database.State.Tip!.Contains(lacked);
+            _dangers.Add(new Danger(step, isKept ? null : _forgotten.GetValueOrDefault((site.Node.Key.Address, lacked.Hash)) ?? Unexcused));
+        }
+
+        site.Store.Met.ExceptWith(site.Store.Lost);
+        site.Store.Lost.Clear();
+        site.Store.Lacks = null;
         (site.Startup.IsOver, site.Store.IsUnmarked) = (true, true);
     }
 
@@ -95,7 +116,7 @@ internal sealed class FaultModel(Sites sites) : IExcuses
         if (witnesses.Exists(site.Startup.InReach.Contains)) return null;
         if (site.Startup.IsBlank) return Empty;
         if (List.MayFail > 0) return null;
-        return known.Count == 0 ? Unknown : known.TrueForAll(other => site.Startup.Lost.Contains(other.Store)) ? Lost : null;
+        return known.Count == 0 ? Unknown : known.TrueForAll(other => site.Store.Lost.Contains(other.Store)) ? Lost : null;
     }
 
     /// <summary>Replaces each database and backup that has a reverted block, so that the rest of the sequence can be judged.</summary>
@@ -112,3 +133,8 @@ internal sealed class FaultModel(Sites sites) : IExcuses
         }
     }
 }
+
+/// <summary>A start of the only sealer on a database that lacked final payments.</summary>
+/// <param name="Step">The operator's step.</param>
+/// <param name="Loss">The case in which the sealer has voted without the payments; null if its wait has brought them back.</param>
+internal sealed record Danger(Step Step, string? Loss);

@@ -21,7 +21,7 @@ internal sealed record Procedure(int Sealers, bool IsPrivate, IReadOnlyList<Orde
     public string Name => FormattableString.Invariant($"{Sealers}-{(IsPrivate ? "private" : "open")}");
 
     /// <summary>Whether the operator heeds the manual's warnings, and first brings nodes back that alone have the last payments.</summary>
-    public bool IsCareful => Seed % 8 != 0;
+    public bool IsCareful => Seed % 3 != 0;
 
     private IEnumerable<Order> Orders =>
         from step in Enum.GetValues<Step>()

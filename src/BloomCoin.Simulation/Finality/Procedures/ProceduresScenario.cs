@@ -35,9 +35,11 @@ internal sealed class ProceduresScenario : IScenario
             input.Csv?.WriteLine($"\"{result.Procedure}\",\"{result.Case}\",\"{(result.Fault ?? result.Stuck)?.Split('\n')[0]}\"");
 
         var title = new Text(Invariant($"All sequences of up to {length} steps, and {input.Runs} random ones each, seed {input.Seed}\n"));
-        if (Array.FindAll(results, result => result.HasFailed) is not [var first, ..] failed) return [title, Tabulate(results)];
+        var dangers = new Text("Starts of an only sealer that lacked final payments\n");
+        IRenderable[] report = [title, Tabulate(results), dangers, TabulateDangers(results)];
+        if (Array.FindAll(results, result => result.HasFailed) is not [var first, ..] failed) return report;
         var names = string.Join(" ", failed.OrderBy(one => one.Procedure.Steps.Count).Take(MostNamed).Select(one => one.Procedure));
-        return [title, Tabulate(results), Tell(first.Procedure), new Text($"These fail, and --schedule repeats one: {names}\n")];
+        return [.. report, Tell(first.Procedure), new Text($"These fail, and --schedule repeats one: {names}\n")];
     }
 
     public static RehearsalResult Run(Procedure procedure)
@@ -57,6 +59,20 @@ internal sealed class ProceduresScenario : IScenario
                 Count(run => run.Case is not null), Invariant($"{random.Count(run => run.Case is null)} of {random.Count}"));
 
             string Count(Func<RehearsalResult, bool> holds) => Invariant($"{runs.Count(holds)}");
+        }
+
+        return table;
+    }
+
+    private static Table TabulateDangers(RehearsalResult[] results)
+    {
+        var table = new Table().AddColumns("step", "losses that the wait prevented", "not prevented", "because");
+        foreach (var same in results.SelectMany(result => result.Dangers).GroupBy(danger => danger.Step).OrderBy(same => same.Key))
+        {
+            var losses = same.Select(danger => danger.Loss).OfType<string>().ToList();
+            var causes = losses.CountBy(loss => loss).Select(one => Invariant($"{one.Key} ({one.Value})"));
+            var prevented = same.Count() - losses.Count;
+            table.AddRow($"{same.Key}", Invariant($"{prevented}"), Invariant($"{losses.Count}"), string.Join("\n", causes));
         }
 
         return table;

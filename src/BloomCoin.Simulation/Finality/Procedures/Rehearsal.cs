@@ -48,7 +48,7 @@ internal sealed class Rehearsal : IDisposable
 
         attendant.PayRivals();
         runbook.MakeWhole();
-        return new RehearsalResult(_procedure, _world.Fault, attendant.Stuck, _model.Case, _model.Reverted);
+        return new RehearsalResult(_procedure, _world.Fault, attendant.Stuck, _model.Case, _model.Reverted) { Dangers = _model.Dangers };
 
         bool IsHurried() => _procedure.Seed != 0 && _world.Chance(0.2);
     }
@@ -64,5 +64,8 @@ internal sealed class Rehearsal : IDisposable
 /// <param name="Reverted">The number of final blocks whose loss was excused.</param>
 internal sealed record RehearsalResult(Procedure Procedure, string? Fault, string? Stuck, string? Case, int Reverted)
 {
+    /// <inheritdoc cref="FaultModel.Dangers"/>
+    public IReadOnlyList<Danger> Dangers { get; init; } = [];
+
     public bool HasFailed => Fault is not null || Stuck is not null;
 }

@@ -13,11 +13,13 @@ internal sealed class Runbook(Sites sites, FaultModel model, Attendant attendant
     /// <summary>The last height at which the holder's present key was no sealer.</summary>
     private int _keyAbove;
 
+    private Step _step;
+
     public void Execute(Order order)
     {
         world.Story?.Tell("", $"STEP {order}");
         var (site, quorum) = (sites[order.Node], sites.File.Quorum!.Value);
-        switch (order.Step)
+        switch (_step = order.Step)
         {
             case Step.Crash: Stop(site); break;
             case Step.Restart: Start(site); break;
@@ -75,8 +77,11 @@ internal sealed class Runbook(Sites sites, FaultModel model, Attendant attendant
         if (!hasKey && site == sites.Spare) Connect(site, sites.Holder);
         if (!hasKey && site == sites.Holder) Connect(site, sites.Spare);
         site.Startup = new Startup(sites.FindInReach(site), IsBlank(site, site.Copy()));
+        if (hasKey) model.NoteStart(site, _step);
         node.Start();
         if (hasKey) return;
+        site.Store.Lost.Clear();
+        site.Store.Lacks = null;
         attendant.Pass(Attendant.StartTime);
         (site.Store.IsUnmarked, site.MayHaveForgotten) = (false, true);
     }

@@ -16,6 +16,9 @@ internal sealed class Site
 
     public Machine Node { get; }
 
+    /// <summary>Whether its network has one sealer.</summary>
+    public bool HasOnlySealer { get; init; }
+
     /// <summary>The key that it proves without a sealer's; null if it has none.</summary>
     public Hash256? MemberKey { get; set; }
 
@@ -39,7 +42,11 @@ internal sealed class Site
 
     public bool Votes => RunsWithKey && Node.Running?.Votes.Recovery.Status.Standing == Standing.Votes;
 
-    public Backup Copy() => new(Node.Database.State, [.. Store.Met]);
+    private bool IsAwaitedByCopies =>
+        HasOnlySealer && Node.Stored is { IdSeed: not null } and ({ Key: null } or { Wait.Cause: not WaitCause.NewKey });
+
+    /// <remarks>The only sealer also knows the node whose backup it has, unless that node has voted with its key.</remarks>
+    public Backup Copy() => new(Node.Database.State, IsAwaitedByCopies ? [.. Store.Met, Store] : [.. Store.Met]);
 
     public void BackUp() => Backup = Copy().Marked();
 
@@ -61,6 +68,12 @@ internal sealed class Store(Site site, IEnumerable<Store> met)
 
     /// <summary>The databases whose nodes have been connected for long enough to be recorded.</summary>
     public HashSet<Store> Met { get; } = [.. met];
+
+    /// <summary>The databases that the operator has declared lost during its sealer's present wait.</summary>
+    public HashSet<Store> Lost { get; } = [];
+
+    /// <summary>The final block that it lacked when it started with the only sealer's key, and the step; null if there is none.</summary>
+    public (LinkedBlock Block, Step Step)? Lacks { get; set; }
 
     /// <summary>The addresses and the node ID by which an operator recognises its node.</summary>
     public HashSet<string> Names { get; } = [];
@@ -84,9 +97,6 @@ internal sealed record Backup(StoreState State, Store[] Met)
 /// <param name="IsBlank">Whether nothing in its database says that its key may have voted.</param>
 internal sealed record Startup(HashSet<Site> InReach, bool IsBlank)
 {
-    /// <summary>The databases that the operator has declared lost.</summary>
-    public HashSet<Store> Lost { get; } = [];
-
     /// <summary>Whether its sealer has begun to vote.</summary>
     public bool IsOver { get; set; }
 }

@@ -36,7 +36,10 @@ internal sealed class Sites : IDisposable
         Payers = new Payers(world, payer, File.CreateGenesisTransaction()!);
         Links = new Links { Delay = (from, to, _) => AreLinked(All![from], All[to]) ? world.Between(0.005, 0.05) : null };
         All = [.. keys.Select((key, number) => new Site(
-            new Machine(world, Links, number, key, File), number < File.Members?.Count ? File.Members[number] : null))];
+            new Machine(world, Links, number, key, File), number < File.Members?.Count ? File.Members[number] : null)
+        {
+            HasOnlySealer = procedure.Sealers == 1,
+        })];
         (Holder, Spare) = (All[(int)Role.Holder], All[(int)Role.Spare]);
         foreach (var (number, site) in All.Index())
         {
@@ -106,7 +109,7 @@ internal sealed class Sites : IDisposable
         {
             site.Startup.InReach.IntersectWith(FindInReach(site));
             site.Store.Names.Add(site.Node.Address);
-            if (site.Node.Running?.Votes.Id.Current is { } own) site.Store.Names.Add(AwaitedNode.Shorten(own.Id));
+            if (site.Node.Running?.Votes.Id.Current is { } own) site.Store.Names.Add(ListedNode.Shorten(own.Id));
             var connections = site.Node.Running?.Connections ?? [];
 
             // A sealer that waits records nobody.
