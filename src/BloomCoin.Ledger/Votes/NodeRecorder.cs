@@ -52,7 +52,8 @@ internal sealed class NodeRecorder(Hash256? key, TimeProvider time)
         }
 
         // An original that voted with this key is the node that this one replaces.
-        bool IsDropped(KnownNode node) => _forgotten.Contains(node.Identity) || (node.IsOriginal && key is not null && node.Key == key);
+        bool IsDropped(KnownNode node) =>
+            (node.IsOriginal && key is not null && node.Key == key) || (_forgotten.Count > 0 && _forgotten.Contains(node.Identity));
         return known?.Any(IsDropped) == true ? [.. known.Where(node => !IsDropped(node))] : known;
     }
 
