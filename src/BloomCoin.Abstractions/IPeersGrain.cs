@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Abstractions;
@@ -82,7 +83,7 @@ public sealed record ReputationList([property: Id(0)] AddressReputation[] Addres
 /// <param name="Services">The service bits in its VERSION (spec/wire-protocol 3).</param>
 /// <param name="Height">The highest height that it has claimed. Not verified.</param>
 /// <param name="Coherence">The order parameter of the last phases that it sent or announced, from 0 to 1; null before the first.</param>
-/// <param name="Ping">The time between the last PING and its answer; null before the first.</param>
+/// <param name="Ping">The round trip of the last PING, or else of the handshake; null if it is unknown.</param>
 /// <param name="BytesReceived">The number of bytes received from it.</param>
 /// <param name="BytesSent">The number of bytes sent to it.</param>
 /// <param name="Age">The time since the handshake.</param>
@@ -111,6 +112,10 @@ public sealed record PeerView(
     /// <summary>Whether the connection is encrypted with TLS.</summary>
     [Id(14)]
     public bool IsEncrypted { get; init; }
+
+    /// <summary>One of <see cref="PeerOrders.Ranks"/>; null from a gateway before version 0.10.0.</summary>
+    [Id(15), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Rank { get; init; }
 }
 
 /// <summary>The properties by which peers can be sorted.</summary>
@@ -135,11 +140,19 @@ public enum PeerOrder
     /// <summary>Bytes in both directions.</summary>
     Bytes = 8,
     Gateway = 9,
+
+    /// <summary>Sealers first, and strangers last.</summary>
+    Rank = 10,
 }
 
 /// <summary>Sorts peers, for the gateways and for the grain that merges their answers.</summary>
 public static class PeerOrders
 {
+    private static readonly string[] RankNames = ["sealer", "trusted", "member", "outbound", "stranger"];
+
+    /// <summary>The ranks of peers, in the order in which a gateway serves them (spec/wire-protocol 6.4).</summary>
+    public static IReadOnlyList<string> Ranks => RankNames;
+
     /// <summary>Returns the first peers in an order. Peers without a value come last.</summary>
     public static PeerView[] First(IEnumerable<PeerView> peers, PeerOrder order, bool descending, int count)
     {
@@ -147,6 +160,7 @@ public static class PeerOrders
         {
             PeerOrder.Coherence => peers.OrderBy(peer => peer.Coherence is null),
             PeerOrder.Ping => peers.OrderBy(peer => peer.Ping is null),
+            PeerOrder.Rank => peers.OrderBy(peer => peer.Rank is null),
             _ => peers.OrderBy(_ => 0),
         };
         var ordered = order switch
@@ -160,6 +174,7 @@ public static class PeerOrders
             PeerOrder.Ping => Then(peer => peer.Ping),
             PeerOrder.Bytes => Then(peer => peer.BytesReceived + peer.BytesSent),
             PeerOrder.Gateway => Then(peer => peer.Gateway),
+            PeerOrder.Rank => Then(peer => Array.IndexOf(RankNames, peer.Rank)),
             _ => Then(peer => peer.Age),
         };
         return [.. ordered.ThenBy(peer => peer.Address, StringComparer.Ordinal).Take(count)];

@@ -176,9 +176,46 @@ public interface IPhaseHeightGrain : IGrainWithIntegerKey
 public sealed record PhaseRound(
     [property: Id(0)] MergedPhases Merged, [property: Id(1)] double MeanPhase, [property: Id(2)] PhaseContributor[] Contributors)
 {
+    /// <summary>The most contributions in <see cref="Blob"/>, which then has 9 KB.</summary>
+    internal const int MaxWithPhases = 64;
+
     /// <summary>The name of the silo on which the height's grain runs; null from a silo before version 0.4.0.</summary>
     [Id(3)]
     public string? Silo { get; init; }
+
+    /// <summary>
+    /// The <see cref="PhaseContribution"/>s of the first 64 contributors, without gaps; null from a silo before version 0.10.0.
+    /// </summary>
+    [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public byte[]? Blob { get; init; }
+
+    /// <summary>Returns the 63 phases of a contributor in 1/65536 turns; none if <see cref="Blob"/> lacks them.</summary>
+    public ReadOnlySpan<ushort> PhasesOf(PhaseContributor contributor) =>
+        Find(contributor) is { IsEmpty: false } bytes ? new PhaseContribution(bytes).Phases : [];
+
+    /// <summary>Returns this round with the phases of its first contributors, which it takes from the rounds that it was made of.</summary>
+    internal PhaseRound WithPhasesFrom(IReadOnlyList<PhaseRound> parts)
+    {
+        var blob = new List<byte>();
+        foreach (var contributor in Contributors.Take(MaxWithPhases))
+        {
+            if (parts.FirstOrDefault(part => !part.Find(contributor).IsEmpty) is { } source) blob.AddRange(source.Find(contributor));
+        }
+
+        return this with { Blob = [.. blob] };
+    }
+
+    /// <summary>Compares the coherence too, because a peer that has moved has a contribution at two gateways.</summary>
+    private ReadOnlySpan<byte> Find(PhaseContributor contributor)
+    {
+        for (ReadOnlySpan<byte> rest = Blob; rest.Length >= PhaseContribution.Size; rest = rest[PhaseContribution.Size..])
+        {
+            var one = new PhaseContribution(rest);
+            if (one.Peer == contributor.Peer && one.Coherence.Equals(contributor.Coherence)) return one.Bytes;
+        }
+
+        return [];
+    }
 }
 
 /// <summary>A contribution to the phases of a height.</summary>

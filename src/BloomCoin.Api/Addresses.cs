@@ -152,8 +152,8 @@ public sealed record HistoryPaymentFacts(
     [property: JsonPropertyName("reference")] string? Reference) : ApiRecord;
 
 /// <summary>What a search has found.</summary>
-/// <param name="Kind">"block", "transaction" or "address".</param>
-/// <param name="Id">The block hash, the transaction id or the address.</param>
+/// <param name="Kind">"block", "transaction", "address" or, for an IP address, "peer".</param>
+/// <param name="Id">The block hash, the transaction id, the address or the IP address.</param>
 /// <param name="Height">The height of the block, or of the transaction's block; null for a pending transaction and an address.</param>
 /// <param name="Path">The path that returns it.</param>
 public sealed record SearchFacts(

@@ -165,3 +165,16 @@ public sealed record ImportFacts(
     [property: JsonPropertyName("new")] int New,
     [property: JsonPropertyName("height")] int Height,
     [property: JsonPropertyName("hash")] string Hash) : ApiRecord;
+
+/// <summary>The 2000 heights of the best chain that one grain serves.</summary>
+/// <param name="Number">The number of the segment: its heights divided by 2000.</param>
+/// <param name="First">Its first height.</param>
+/// <param name="Last">Its last height, which the chain may not have reached yet.</param>
+/// <param name="Blocks">The number of its heights that have a block.</param>
+/// <param name="Silo">The silo on which its grain runs; null while the grain moves.</param>
+public sealed record SegmentFacts(
+    [property: JsonPropertyName("number")] int Number,
+    [property: JsonPropertyName("first")] int First,
+    [property: JsonPropertyName("last")] int Last,
+    [property: JsonPropertyName("blocks")] int Blocks,
+    [property: JsonPropertyName("silo")] string? Silo) : ApiRecord;

@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 namespace BloomCoin.Api;
 
 /// <summary>The connected peers of all gateways.</summary>
-/// <param name="Total">The number of peers on the gateways that answered.</param>
+/// <param name="Total">The number of peers on the gateways that answered; with a filter, of those that match.</param>
 /// <param name="SilentGateways">The number of gateways that did not answer. Their peers are missing.</param>
 /// <param name="Peers">The listed peers, in the requested order.</param>
 public sealed record PeersFacts(
@@ -25,7 +25,7 @@ public sealed record PeersFacts(
 /// <param name="Height">The highest height that the peer has announced.</param>
 /// <param name="Coherence">The coherence r of the last phases that the peer sent or announced, [0, 1]; null if there were none.</param>
 /// <param name="Score">The reputation score of the peer's address, 0 to 2.</param>
-/// <param name="Ping">The round-trip time of the last PING in seconds; null before the first answer.</param>
+/// <param name="Ping">The round-trip time of the last PING, or else of the handshake, in seconds; null if it is unknown.</param>
 /// <param name="BytesReceived">The number of bytes received from the peer.</param>
 /// <param name="BytesSent">The number of bytes sent to the peer.</param>
 /// <param name="Age">The duration of the connection in seconds.</param>
@@ -52,6 +52,10 @@ public sealed record PeerFacts(
     /// <summary>Whether the connection is encrypted with TLS.</summary>
     [JsonPropertyName("encrypted")]
     public bool Encrypted { get; init; }
+
+    /// <summary>"sealer", "trusted", "member", "outbound" or "stranger"; null from a gateway before version 0.10.0.</summary>
+    [JsonPropertyName("rank"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Rank { get; init; }
 }
 
 /// <summary>What the node knows of one peer, connected or not.</summary>
@@ -80,6 +84,19 @@ public sealed record KnownPeerFacts(
     [property: JsonPropertyName("transactions")] long Transactions,
     [property: JsonPropertyName("violations")] long Violations,
     [property: JsonPropertyName("last_disconnect")] string? LastDisconnect) : ApiRecord;
+
+/// <summary>The events of a peer that change the score of its address (spec/wire-protocol 7.1).</summary>
+/// <param name="Events">All kinds of events, also those that have not occurred.</param>
+public sealed record PeerEventsFacts([property: JsonPropertyName("events")] IReadOnlyList<PeerEventFacts> Events) : ApiRecord;
+
+/// <summary>The events of one kind.</summary>
+/// <param name="Name">The name of the kind, such as "invalid_block".</param>
+/// <param name="Count">The number of events.</param>
+/// <param name="Change">The change of the score for each event.</param>
+public sealed record PeerEventFacts(
+    [property: JsonPropertyName("name")] string Name,
+    [property: JsonPropertyName("count")] long Count,
+    [property: JsonPropertyName("change")] double Change) : ApiRecord;
 
 /// <summary>A peer to connect to.</summary>
 /// <param name="Address">A host name or IP address, and a port; port 8333 by default.</param>

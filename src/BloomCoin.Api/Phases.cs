@@ -15,7 +15,12 @@ public sealed record PhasesFacts(
     [property: JsonPropertyName("mean_phase")] double MeanPhase,
     [property: JsonPropertyName("contributors")] int Contributors,
     [property: JsonPropertyName("contributions")] IReadOnlyList<ContributionFacts> Contributions,
-    [property: JsonPropertyName("phases")] IReadOnlyList<double> Phases) : ApiRecord;
+    [property: JsonPropertyName("phases")] IReadOnlyList<double> Phases) : ApiRecord
+{
+    /// <summary>The silo that merges this height; null unless details were requested.</summary>
+    [JsonPropertyName("silo"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Silo { get; init; }
+}
 
 /// <summary>Phases that a miner or a peer has contributed.</summary>
 /// <param name="Origin">The name of this node's miner, or the network prefix of the peer.</param>
@@ -35,6 +40,10 @@ public sealed record ContributionFacts(
     /// <summary>The gateway that has received a trusted peer's phases; null for other contributors.</summary>
     [JsonPropertyName("gateway")]
     public string? Gateway { get; init; }
+
+    /// <summary>Its 63 phases in radians; null unless details were requested, and for all but the first 64 contributions.</summary>
+    [JsonPropertyName("phases"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<double>? Phases { get; init; }
 }
 
 /// <summary>The coherence of the last two minutes, for a chart.</summary>

@@ -32,8 +32,7 @@ internal sealed class EventsClient(IGrainFactory grains, NodeCalls calls, TimePr
     /// <summary>How long to wait between polls when the node has no capacity for another waiting reader.</summary>
     private static readonly TimeSpan CrowdedPause = TimeSpan.FromSeconds(2);
 
-    /// <summary>The calls in flight, by the position after which they read. Also their lock.</summary>
-    private readonly Dictionary<EventPosition, Task<EventPage>> _inFlight = [];
+    private readonly SharedCalls<EventPosition, EventPage> _pages = new();
 
     /// <summary>Continues the followers of this client.</summary>
     public Outages Outages { get; init; } = Outages.Unlogged;
@@ -66,23 +65,10 @@ internal sealed class EventsClient(IGrainFactory grains, NodeCalls calls, TimePr
         }
     }
 
-    /// <summary>Reads the page after a position. All readers that wait there share one call, which none of them can cancel.</summary>
-    private Task<EventPage> ReadShared(EventPosition position, CancellationToken cancellation)
-    {
-        cancellation.ThrowIfCancellationRequested();
-        lock (_inFlight)
-        {
-            foreach (var (done, _) in _inFlight.Where(call => call.Value.IsCompleted).ToList()) _inFlight.Remove(done);
-            if (!_inFlight.TryGetValue(position, out var page))
-            {
-                page = calls.RetryLongPoll(() => Log.Read(position, MaxEvents), IEventLogGrain.LongestWait, CancellationToken.None);
-                page.Ignore();   // its readers may have left when it fails
-                _inFlight[position] = page;
-            }
-
-            return page.WaitAsync(cancellation);
-        }
-    }
+    /// <summary>Reads the page after a position. All readers that wait there share one call.</summary>
+    private Task<EventPage> ReadShared(EventPosition position, CancellationToken cancellation) => _pages.Call(
+        position, () => calls.RetryLongPoll(() => Log.Read(position, MaxEvents), IEventLogGrain.LongestWait, CancellationToken.None),
+        cancellation);
 }
 
 /// <summary>Gets grains that not every cluster hosts.</summary>

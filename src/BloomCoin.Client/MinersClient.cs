@@ -71,6 +71,15 @@ internal sealed class PhasesClient(IGrainFactory grains, NodeCalls calls) : IPha
     /// </summary>
     private const int HeightsBelowTip = 100, HeightsAboveTip = 2;
 
+    private readonly SharedCalls<int, PhaseRound[]> _merges = new();
+
+    private IMergeLogGrain MergeLog => OptionalGrain.OrNull(() => grains.GetGrain<IMergeLogGrain>(IMergeLogGrain.Key))
+        ?? throw new NotSupportedException("this call needs silos of version 0.10.0 or later");
+
+    /// <summary>Reads the merges after a height. All readers that wait there share one call.</summary>
+    public Task<PhaseRound[]> ReadMerges(int after, CancellationToken cancellation) => _merges.Call(
+        after, () => calls.RetryLongPoll(() => MergeLog.Read(after), IMergeLogGrain.LongestWait, CancellationToken.None), cancellation);
+
     public Task<PhaseRound?> GetRound(int? height = null, CancellationToken cancellation = default) => calls.Retry(() => Ask(height), cancellation);
 
     public Task<MergedPhases?> GetMerged(CancellationToken cancellation = default) => calls.Retry(

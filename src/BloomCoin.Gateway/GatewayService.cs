@@ -171,7 +171,7 @@ internal sealed class ConnectedPeers(GatewayContext context, SessionRegistry ses
         (ulong)session.Peer.Services,
         session.ClaimedHeight,
         phases.Peers.Find(session)?.LastCoherence,
-        session.Keepalive.RoundTrip,
+        session.RoundTrip,
         session.Connection.BytesReceived,
         session.Connection.BytesSent,
         context.Time.GetElapsedTime(session.EstablishedAt!.Value),
@@ -180,5 +180,6 @@ internal sealed class ConnectedPeers(GatewayContext context, SessionRegistry ses
     {
         Key = session.Trust.Key,
         IsEncrypted = session.Connection.IsEncrypted,
+        Rank = PeerOrders.Ranks[(int)session.Rank],
     };
 }

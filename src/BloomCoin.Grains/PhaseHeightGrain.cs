@@ -82,10 +82,10 @@ internal sealed class PhaseHeightGrain : Grain, IPhaseHeightGrain, IPhaseHeightV
     {
         if (!HoldsAny()) return null;
         var rounds = await _gateways.Ask(_sums.Silos.Select(_gateways.At), gateway => gateway.DescribePhases(Height));
-        var contributors = rounds.OfType<PhaseRound>().Append(_contributions.Describe(Height)).SelectMany(round => round.Contributors);
+        PhaseRound[] parts = [.. rounds.OfType<PhaseRound>(), _contributions.Describe(Height)];
         var (merged, weight) = Merge();
-        var round = PhaseContributions.Describe(merged ?? MergedPhases.None(Height), weight, contributors);
-        return merged is null && round.Contributors.Length == 0 ? null : round with { Silo = _silo };
+        var round = PhaseContributions.Describe(merged ?? MergedPhases.None(Height), weight, parts.SelectMany(part => part.Contributors));
+        return merged is null && round.Contributors.Length == 0 ? null : round.WithPhasesFrom(parts) with { Silo = _silo };
     }
 
     async Task<PhaseSummary> IPhaseHeightView.GetState() => PhaseSummary.Of(Height, await Describe());

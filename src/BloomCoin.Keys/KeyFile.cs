@@ -97,23 +97,29 @@ public static class KeyFile
         where T : class
     {
         using var file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.Read, bufferSize: 0);
-        if (!OperatingSystem.IsWindows() && !IsPrivate(file.SafeFileHandle))
-        {
-            return (null, FileOwner.GroupIfRoot(file.SafeFileHandle) > 0
-                ? $"others may read or write it; leave it to root and its group with: chmod 640 {path}"
-                : $"others may read or write it; make it yours alone with: chmod 600 {path}");
-        }
-
         var content = new byte[MaxLength + 1];
         try
         {
             var length = file.ReadAtLeast(content, content.Length, throwOnEndOfStream: false);
-            return length > MaxLength ? (null, $"it is not a key file: it has more than {MaxLength} bytes") : read(content.AsSpan(0, length));
+            if (length > MaxLength) return (null, $"it is not a key file: it has more than {MaxLength} bytes");
+            if (OperatingSystem.IsWindows() || IsPrivate(file.SafeFileHandle)) return read(content.AsSpan(0, length));
+            if (typeof(T) == typeof(PrivateKey) && IsOtherFile(content.AsSpan(0, length))) return (null, Missing("seed"));
+            return (null, FileOwner.GroupIfRoot(file.SafeFileHandle) > 0
+                ? $"others may read or write it; leave it to root and its group with: chmod 640 {path}"
+                : $"others may read or write it; make it yours alone with: chmod 600 {path}");
         }
         finally
         {
             CryptographicOperations.ZeroMemory(content);
         }
+    }
+
+    /// <summary>Returns whether a file has neither a seed nor PEM, so that changing its permissions would not help.</summary>
+    private static bool IsOtherFile(ReadOnlySpan<byte> content)
+    {
+        var (key, fault) = Parse(content, _ => null);
+        key?.Dispose();
+        return fault == Missing("seed");
     }
 
     [UnsupportedOSPlatform("windows")]

@@ -21,6 +21,7 @@ internal static class PageRoute
     [
         ("/", "home"), ("/search", "search"), ("/block/{block}", "block"), ("/tx/{txid}", "transaction"),
         ("/address/{address}", "address"), ("/wallet", "wallet"), ("/till", "till"),
+        ("/peers", "peers"), ("/peer/{peer}", "peer"), ("/height/{height}", "height"), ("/segment/{segment}", "segment"),
     ];
 
     public static void MapPage(this IEndpointRouteBuilder application)
@@ -43,8 +44,11 @@ internal static class PageFile
     /// <summary>The element of a page to which all its links are relative.</summary>
     private const string Base = "<base href=\"./\">";
 
-    /// <summary>The attributes that name the network and the symbol of its coins, and say whether its payments can have receipts.</summary>
-    private const string Network = "data-network=\"\" data-symbol=\"BLOOM\" data-votes=\"false\"";
+    /// <summary>
+    /// The attributes that name the network and the symbol of its coins, and say whether its payments can have receipts, and whether the
+    /// devnet's key, which everybody has, owns coins.
+    /// </summary>
+    private const string Network = "data-network=\"\" data-symbol=\"BLOOM\" data-votes=\"false\" data-gifts=\"false\"";
 
     /// <summary>The link that would lead nowhere at the entrance.</summary>
     private const string DashboardLink = "<a class=\"expert\" href=\"dashboard/\">Dashboard</a>";
@@ -77,14 +81,17 @@ internal static class PageFile
     {
         var network = context.RequestServices.GetRequiredService<ChainParameters>();
         var hasVotes = network.Definition?.HasVotes != true ? "false" : "true";
-        var attributes =
-            $"data-network=\"{WebUtility.HtmlEncode(network.Name)}\" data-symbol=\"{network.Symbol}\" data-votes=\"{hasVotes}\"";
+        var attributes = $"data-network=\"{WebUtility.HtmlEncode(network.Name)}\" data-symbol=\"{network.Symbol}\" "
+            + $"data-votes=\"{hasVotes}\" data-gifts=\"{(HasGifts(network) ? "true" : "false")}\"";
         return Pages.GetOrAdd(new PageVariant(module, BaseOf(context), attributes, Entrance.Admitted(context)), Compose).Send(context);
     }
 
+    private static bool HasGifts(ChainParameters network) => network.Name == NetworkDefinition.Devnet.Name
+        || network.Definition?.Allocations?.Any(coins => coins.Address == NetworkDefinition.Devnet.Sealers[0]) == true;
+
     private static Answer Compose(PageVariant variant)
     {
-        var styles = TextOf("style.css") + TextOf("home.css") + TextOf("cluster.css");
+        var styles = TextOf("style.css") + TextOf("home.css") + TextOf("cluster.css") + TextOf("grains.css");
         var script = PageScript.Join($"{variant.Module}.js", "app.js", TextOf);
         var page = new StringBuilder(TextOf("index.html"))
             .Replace("data-page=\"home\"", $"data-page=\"{variant.Module}\"")

@@ -16,9 +16,14 @@ public sealed partial class ApiNamesTests
     public void The_records_of_the_API_have_its_names_without_any_options()
     {
         Assert.Contains(typeof(Receipt), Records);
-        Assert.All(Records, record => Assert.Equal(
-            record.GetProperties().Select(property => JsonNamingPolicy.SnakeCaseLower.ConvertName(property.Name)),
-            JsonSerializerOptions.Default.GetTypeInfo(record).Properties.Where(one => !one.IsExtensionData).Select(one => one.Name)));
+        Rule.Check(
+            "A record of the API has the API's names with any serializer options.",
+            "Give each member a [JsonPropertyName] with its name in snake case.",
+            from record in Records
+            let names = JsonSerializerOptions.Default.GetTypeInfo(record).Properties.Where(one => !one.IsExtensionData)
+            let wanted = record.GetProperties().Select(property => JsonNamingPolicy.SnakeCaseLower.ConvertName(property.Name))
+            where !wanted.SequenceEqual(names.Select(one => one.Name))
+            select $"{record.Name}, which needs {string.Join(", ", wanted)}");
     }
 
     [Fact]
@@ -33,7 +38,11 @@ public sealed partial class ApiNamesTests
         foreach (var (policy, options) in programs)
         {
             var read = Sample(record, policy, new Random(1)).Deserialize(record, options);
-            Assert.Equal(JsonSerializer.Serialize(expected), JsonSerializer.Serialize(read));
+            var (wanted, found) = (JsonSerializer.Serialize(expected), JsonSerializer.Serialize(read));
+            Rule.Check<string>(
+                "A record of the API also reads its members in other spellings, such as FeeRate.",
+                "Derive it from ApiRecord, and give each member a [JsonPropertyName].",
+                wanted == found ? [] : [$"{record.Name}, which reads {found} instead of {wanted}"]);
         }
     });
 

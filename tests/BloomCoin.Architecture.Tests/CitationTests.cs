@@ -17,7 +17,7 @@ public sealed partial class CitationTests
     {
         var texts = Files().ToDictionary(Repository.PathOf, file => Join(File.ReadAllText(file.FullName)));
         var faults = texts.SelectMany(text => FaultsIn(text.Value).Select(fault => $"{text.Key}: {fault}")).Order().ToList();
-        Assert.True(faults.Count == 0, string.Join('\n', faults));
+        Rule.Check("Each citation leads to a section that exists.", "Cite as spec/PAGE SECTION, with a number that the page has.", faults);
         Assert.Contains(texts.Values, Citation().IsMatch);
     }
 

@@ -47,7 +47,9 @@ public sealed class DependencyTests
         var uses = UsesOf.GetOrAdd(project, ReadUses);
         var reached = uses.Keys.ToDictionary(file => file, file => Reach(file, uses));
         var circle = uses.Keys.Select(file => reached[file].Where(other => reached[other].Contains(file)).Order().ToList()).MaxBy(files => files.Count)!;
-        Assert.True(circle.Count <= LargestCircle, $"{circle.Count} files use each other in a circle: {string.Join(", ", circle)}");
+        Rule.Check(
+            $"At most {LargestCircle} files use each other in a circle.",
+            "Pass a value or a delegate to the lower file, instead of the type that owns it.", circle.Count > LargestCircle ? circle : []);
     }
 
     [Theory, MemberData(nameof(GatewayLayers))]
@@ -56,7 +58,9 @@ public sealed class DependencyTests
     {
         var uses = UsesOf.GetOrAdd("BloomCoin.Gateway", ReadUses).Where(file => FolderOf(file.Key) == folder).ToList();
         Assert.NotEmpty(uses);
-        Assert.Empty(
+        Rule.Check(
+            $"The gateway's folder {folder} uses only the layers below it.",
+            "Move what both need into a lower layer, or let the higher one register a handler.",
             from file in uses
             from used in file.Value
             where FolderOf(used) != folder && FolderOf(used) != "" && !below.Contains(FolderOf(used))

@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Text.RegularExpressions;
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
@@ -6,7 +7,7 @@ using BloomCoin.Grains;
 namespace BloomCoin.Architecture.Tests;
 
 /// <summary>What every method of a grain or grain service must declare.</summary>
-public sealed class GrainMethodTests
+public sealed partial class GrainMethodTests
 {
     private static readonly Type[] Addressable =
     [
@@ -21,14 +22,22 @@ public sealed class GrainMethodTests
     public void Every_method_has_a_right_or_is_for_silos_only()
     {
         Assert.NotEmpty(Methods);
-        Assert.All(Methods, method => Assert.True(
-            method.IsDefined(typeof(NeedsAttribute))
-                != (method.IsDefined(typeof(SilosOnlyAttribute)) || method.DeclaringType!.IsDefined(typeof(SilosOnlyAttribute))),
-            $"{method.DeclaringType}.{method.Name} needs either [Needs] or [SilosOnly]"));
+        Rule.Check(
+            "Each grain method says who may call it.", "Give it either [Needs] or [SilosOnly].",
+            from method in Methods
+            let isForSilos = method.IsDefined(typeof(SilosOnlyAttribute)) || method.DeclaringType!.IsDefined(typeof(SilosOnlyAttribute))
+            where method.IsDefined(typeof(NeedsAttribute)) == isForSilos
+            select $"{method.DeclaringType}.{method.Name}");
     }
 
     [Fact]
-    public void The_right_to_read_allows_only_queries() => Assert.All(
-        Methods.Where(method => method.GetCustomAttribute<NeedsAttribute>()?.Right == Right.Read),
-        method => Assert.Matches("^(Get|Find|List|Read|Describe|Is[A-Z]|Trusts)", method.Name));
+    public void The_right_to_read_allows_only_queries() => Rule.Check(
+        "A method with Right.Read changes nothing, and its name shows that.",
+        "Begin the name of a query with Get, Find, List, Read, Describe or Is. Give any other method a higher right.",
+        from method in Methods
+        where method.GetCustomAttribute<NeedsAttribute>()?.Right == Right.Read && !Query().IsMatch(method.Name)
+        select $"{method.DeclaringType}.{method.Name}");
+
+    [GeneratedRegex("^(Get|Find|List|Read|Describe|Is[A-Z]|Trusts)", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]
+    private static partial Regex Query();
 }

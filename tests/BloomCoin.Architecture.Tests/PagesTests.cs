@@ -7,6 +7,7 @@ namespace BloomCoin.Architecture.Tests;
 public sealed partial class PagesTests
 {
     private const int Scenarios = 29;
+    private const string NamedTestsExist = "Each test class that a page or a comment names exists.";
 
     private static readonly HashSet<string> Classes = [.. new DirectoryInfo(Path.Combine(Repository.Root.FullName, "tests"))
         .EnumerateFiles("*Tests.cs", SearchOption.AllDirectories)
@@ -17,7 +18,7 @@ public sealed partial class PagesTests
     {
         var named = TestsIn(Read(page));
         Assert.NotEmpty(named);
-        Assert.All(named, name => Assert.Contains(name, Classes));
+        Rule.Check(NamedTestsExist, "Correct the name, or add the test class.", named.Except(Classes));
     }
 
     [Fact]   // the comments at bounds and conditions
@@ -26,12 +27,14 @@ public sealed partial class PagesTests
         var named = Repository.Sources.SelectMany(file => File.ReadLines(file.FullName))
             .Where(line => line.TrimStart().StartsWith("//", StringComparison.Ordinal)).SelectMany(TestsIn).ToList();
         Assert.NotEmpty(named);
-        Assert.All(named, name => Assert.Contains(name, Classes));
+        Rule.Check(NamedTestsExist, "Correct the name, or add the test class.", named.Except(Classes));
     }
 
     [Theory, InlineData("limits.md"), InlineData("scenarios.md")]
-    public void Each_row_ends_with_a_comment_that_names_its_tests(string page) =>
-        Assert.All(new MarkdownPage($"docs/{page}").Rows(""), row => Assert.Matches("<!-- tests: .+ -->$", row[^1]));
+    public void Each_row_ends_with_a_comment_that_names_its_tests(string page) => Rule.Check(
+        $"Each row of docs/{page} names its tests.", "End the row with <!-- tests: CLASS -->.",
+        new MarkdownPage($"docs/{page}").Rows("").Where(row => row[^1].Split("<!-- tests: ") is not [_, .., [_, .., ' ', '-', '-', '>']])
+            .Select(row => row[0]));
 
     [Fact]
     public void Each_scenario_has_its_row_and_each_row_a_test()
@@ -50,8 +53,10 @@ public sealed partial class PagesTests
         {
             var (file, anchor) = (link.Groups["file"].Value, link.Groups["anchor"].Value);
             var target = file.Length == 0 ? Path.Combine(Repository.Root.FullName, page) : Path.GetFullPath(Path.Combine(folder, file));
-            Assert.True(Path.Exists(target), $"{page} links to {file}, which does not exist");
-            if (anchor.Length > 0) Assert.Contains(anchor, new MarkdownPage(Path.GetRelativePath(Repository.Root.FullName, target)).Anchors);
+            Assert.True(Path.Exists(target), $"{page} links to {file}, which does not exist: correct the link");
+            Assert.True(
+                anchor.Length == 0 || new MarkdownPage(Path.GetRelativePath(Repository.Root.FullName, target)).Anchors.Contains(anchor),
+                $"{page} links to {file}#{anchor}, but no heading has that anchor: correct the link");
         });
     }
 

@@ -44,7 +44,8 @@ public sealed class ReleasedLinksTests
 
     [Theory, MemberData(nameof(Sections))]
     public void A_section_that_a_release_names_exists(string page, string anchor) =>
-        Assert.Contains(anchor, new MarkdownPage(page).Anchors);
+        Assert.True(
+            new MarkdownPage(page).Anchors.Contains(anchor), $"a release links to {page}#{anchor}: keep <a id=\"{anchor}\"></a> there");
 
     [Theory, MemberData(nameof(Runbooks))]
     public void The_runbook_of_a_released_alert_exists(string anchor) =>

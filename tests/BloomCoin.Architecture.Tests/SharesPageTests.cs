@@ -9,6 +9,9 @@ namespace BloomCoin.Architecture.Tests;
 public sealed partial class SharesPageTests
 {
     private const string Bounds = "src/BloomCoin.Peering/Bounds.cs";
+    private const string IsListed = "docs/limits.md says for each bound why no peer can take it from a key of the network.";
+    private const string AddRow = "Add a row there, or add the name to the comment <!-- in: --> of the row that covers it.";
+    private const string Exists = "The comments <!-- in: --> of docs/limits.md name only what exists.", RemoveName = "Remove the name.";
     private const RegexOptions Options = RegexOptions.Multiline | RegexOptions.ExplicitCapture;
 
     private static readonly string[] Projects = ["Gateway", "Peering", "Ledger", "Grains"];
@@ -26,7 +29,8 @@ public sealed partial class SharesPageTests
     {
         var bounds = Constant().Matches(File.ReadAllText(Path.Combine(Repository.Root.FullName, Bounds)))
             .SelectMany(line => line.Groups["name"].Captures).Select(name => $"Bounds.{name}");
-        Assert.Equal(bounds.Order(), Listed.Where(name => name.StartsWith("Bounds.", StringComparison.Ordinal)).Distinct().Order());
+        Rule.Check(IsListed, AddRow, bounds.Except(Listed));
+        Rule.Check(Exists, RemoveName, Listed.Where(name => name.StartsWith("Bounds.", StringComparison.Ordinal)).Except(bounds));
     }
 
     [Fact]
@@ -34,8 +38,10 @@ public sealed partial class SharesPageTests
     {
         var files = Projects.SelectMany(project => Repository.Projects[$"BloomCoin.{project}"].Sources())
             .ToLookup(file => file.Name.Split('.')[0], file => File.ReadAllText(file.FullName));
-        Assert.Empty(files.Where(texts => texts.Any(BoundedTable().IsMatch)).Select(texts => texts.Key).Except(Containers).Except(Listed));
-        Assert.DoesNotContain(Listed, name => !files.Contains(name.Split('.')[0]));
+        Rule.Check(
+            IsListed, AddRow,
+            files.Where(texts => texts.Any(BoundedTable().IsMatch)).Select(texts => texts.Key).Except(Containers).Except(Listed));
+        Rule.Check(Exists, RemoveName, Listed.Where(name => !files.Contains(name.Split('.')[0])));
     }
 
     [GeneratedRegex(@"^ +public const int (?<name>\w+) = [^,;]+(, (?<name>\w+) = [^,;]+)*;", Options, 10_000)]

@@ -10,11 +10,14 @@ public sealed partial class SourceTests
         Repository.Sources.ToDictionary(Repository.PathOf, file => File.ReadAllText(file.FullName));
 
     [Fact]
-    public void No_file_is_longer_than_500_lines() => Assert.Empty(Texts.Where(file => Lines(file.Value) > LongestFile).Select(file => file.Key));
+    public void No_file_is_longer_than_500_lines() => Rule.Check(
+        "A source file has at most 500 lines.", "Move one of its jobs into a file of its own.",
+        Texts.Where(file => Lines(file.Value) > LongestFile).Select(file => file.Key));
 
     // Files with top-level statements have no namespace.
     [Fact]
-    public void A_namespace_is_the_path_of_its_folder() => Assert.Empty(
+    public void A_namespace_is_the_path_of_its_folder() => Rule.Check(
+        "A namespace is the path of its folder.", "Change the namespace, or move the file.",
         from file in Texts
         let named = Namespace().Match(file.Value)
         where named.Success && named.Groups["name"].Value != FolderOf(file.Key)
@@ -22,11 +25,14 @@ public sealed partial class SourceTests
 
     // The analyzer bans these members too, but a pragma can disable it.
     [Fact]
-    public void Time_and_chance_come_from_outside() => Assert.Empty(Matching(HiddenTimeOrChance()));
+    public void Time_and_chance_come_from_outside() => Rule.Check(
+        "Time and chance come from outside, so that tests and the simulation control them.",
+        "Take a TimeProvider or a Random as a parameter.", Matching(HiddenTimeOrChance()));
 
     // dotnet format checks this too, but needs a minute for it.
     [Fact]
-    public void Using_directives_are_sorted() => Assert.Empty(
+    public void Using_directives_are_sorted() => Rule.Check(
+        "Using directives are sorted, with System first.", "Run ./dev format.",
         from folder in Repository.Root.EnumerateDirectories()
         where folder.Name is "src" or "tests"   // data may contain folders that only PostgreSQL can read
         from file in Repository.SourcesIn(folder)
@@ -35,19 +41,27 @@ public sealed partial class SourceTests
         select Repository.PathOf(file));
 
     [Fact]
-    public void The_ledger_calls_no_grain() =>
-        Assert.DoesNotContain(Matching(GrainInCode()), match => match.StartsWith("src/BloomCoin.Ledger/", StringComparison.Ordinal));
+    public void The_ledger_calls_no_grain() => Rule.Check(
+        "The ledger calls no grain, so that the simulation can run it.",
+        "Declare an interface in the ledger, and implement it in BloomCoin.Grains.",
+        Matching(GrainInCode()).Where(match => match.StartsWith("src/BloomCoin.Ledger/", StringComparison.Ordinal)));
 
     [Fact]
-    public void Each_grain_is_in_a_file_of_its_name() => Assert.Empty(
+    public void Each_grain_is_in_a_file_of_its_name() => Rule.Check(
+        "Each grain is in a file of its name.", "Move the grain into such a file.",
         from file in Texts
         from grain in GrainClass().Matches(file.Value)
         where grain.Groups["name"].Value != Path.GetFileName(file.Key).Split('.')[0]
         select $"{file.Key}: {grain.Value}");
 
     [Fact]   // OrleansLog only passes on the messages of Orleans
-    public void Logs_are_written_by_generated_methods_only() =>
-        Assert.Equal(["src/BloomCoin.Node/Hosting/OrleansLog.cs: log.Log("], Matching(DirectLog()));
+    public void Logs_are_written_by_generated_methods_only()
+    {
+        const string OfOrleans = "src/BloomCoin.Node/Hosting/OrleansLog.cs: log.Log(";
+        Assert.Contains(OfOrleans, Matching(DirectLog()));
+        Rule.Check(
+            "Each log event has a stable number.", "Call a [LoggerMessage] method instead.", Matching(DirectLog()).Except([OfOrleans]));
+    }
 
     [Theory]
     [InlineData("_logger.LogInformation(\"x\")", true)]

@@ -35,6 +35,16 @@ public sealed class PageRouteTests
         Assert.Equal(header, answer.Headers.TryGetValues("Bloom-Symbol", out var values) ? values.Single() : null);
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task The_wallet_offers_coins_only_where_the_key_of_the_devnet_has_some(bool isAllocated)
+    {
+        var owner = isAllocated ? NetworkDefinition.Devnet.Sealers[0] : new Hash256([.. Enumerable.Repeat((byte)1, Hash256.Length)]);
+        var network = NetworkDefinition.Devnet with { Name = "demo", Allocations = [new TransactionOutput(1, owner)] };
+        using var web = await WebServer.Start(network: ChainParameters.Sealed(network));
+        var page = await (await web.Get("/wallet")).Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+        Assert.Equal(isAllocated, page.Contains("data-gifts=\"true\"", StringComparison.Ordinal));
+    }
+
     [Theory, InlineData("/wallet"), InlineData("/style.css")]   // a proxy that compresses makes entity tags weak
     public async Task An_unchanged_file_is_not_sent_again_also_for_a_weak_tag_or_a_list(string path)
     {

@@ -23,6 +23,8 @@ public sealed class RightsTests
         ["GET /api/v1/supply"] = Right.Read,
         ["POST /api/v1/transactions/batch"] = Right.Pay,
         ["GET /api/v1/peers/1"] = Right.Operate,
+        ["GET /api/v1/peers/1/events"] = Right.Operate,
+        ["GET /api/v1/scores/1"] = Right.Operate,
         ["GET /api/v1/address-book"] = Right.Operate,
         ["GET /api/v1/bans"] = Right.Operate,
         ["GET /api/v1/scores"] = Right.Operate,

@@ -92,6 +92,9 @@ public sealed class FactSheet(TextWriter output, IAnsiConsole? screen = null)
     /// <summary>The symbol of the network's coins.</summary>
     public string Symbol { get; init; } = NetworkDefinition.DefaultSymbol;
 
+    /// <summary>Whether the output is a terminal. Redirected output keeps the lines that programs read.</summary>
+    public bool IsForPeople => screen is not null;
+
     /// <summary>Formats an amount with the symbol.</summary>
     public string Coins(UInt128 units) => $"{Amount.Format(units)} {Symbol}";
 

@@ -29,7 +29,8 @@ internal sealed class ConnectDiagnostics(IOptions<BloomClientOptions> options)
         var cause = options.Value.Tls.Certificate is null
             ? $"it may use TLS ({CertificateKey} is not set)"
             : $"it may not use TLS, may not trust the CA of {CertificateKey},";
-        return $"; the node accepted the connection and closed it: {cause} or may have another {ClusterIdKey}";
+        return "; is that its Bloom:Cluster:ClientPort, and not its port for HTTP or peers? "
+            + $"If so, the node accepted the connection and closed it: {cause} or may have another {ClusterIdKey}";
     }
 }
 

@@ -148,6 +148,7 @@ public static class PeersConversion
     {
         Key = peer.Key?.ToString(),
         Encrypted = peer.IsEncrypted,
+        Rank = peer.Rank,
     };
 }
 
@@ -214,6 +215,17 @@ public static class PhasesConversion
             [.. round.Contributors.Select(contributor => ContributionFacts.Of(contributor))],
             Radians(round.Merged.Quantized));
     }
+
+    /// <summary>Converts a round with the silo of its grain, and with the phases of the contributions that it has them for.</summary>
+    internal static PhasesFacts InDetail(PhaseRound round) => PhasesFacts.Of(round) with
+    {
+        Silo = round.Silo,
+        Contributions =
+        [
+            .. round.Contributors.Select(one =>
+                ContributionFacts.Of(one) with { Phases = Radians(round.PhasesOf(one)) is [_, ..] phases ? phases : null }),
+        ],
+    };
 
     extension(ContributionFacts)
     {

@@ -21,6 +21,8 @@ internal sealed class PeerSession : IFrameSink
     /// <summary>This node's VERSION; null before it is sent.</summary>
     private OwnVersion? _shown;
 
+    private long _shownAt;
+
     /// <param name="connection">The connection to the peer.</param>
     /// <param name="outbound">True if this node opened the connection.</param>
     /// <param name="context">What all sessions share.</param>
@@ -112,6 +114,12 @@ internal sealed class PeerSession : IFrameSink
 
     /// <summary>The timestamp at which the handshake was complete; null before that.</summary>
     public long? EstablishedAt { get; private set; }
+
+    /// <summary>
+    /// The last round trip, for display. Only a silent peer gets a PING, so until then it is the time between this node's VERSION and the
+    /// end of the handshake.
+    /// </summary>
+    public TimeSpan? RoundTrip => Keepalive.RoundTrip ?? (EstablishedAt is { } end ? Context.Time.GetElapsedTime(_shownAt, end) : null);
 
     /// <summary>The greatest height that the peer has claimed, in its VERSION or by announcing a block. Not verified.</summary>
     public uint ClaimedHeight { get; set; }
@@ -336,7 +344,7 @@ internal sealed class PeerSession : IFrameSink
     /// <summary>Does what the handshake requires next.</summary>
     private void Act(HandshakeReply reply)
     {
-        if (reply.SendVersion) _shown = OwnVersion.Send(Connection, Context);
+        if (reply.SendVersion) (_shownAt, _shown) = (Context.Time.GetTimestamp(), OwnVersion.Send(Connection, Context));
         if (reply.Refusal is { } reason)
         {
             if (reason == DisconnectReason.SelfConnection && Outbound) Context.Cluster.Addresses.Meet(Connection.Remote);

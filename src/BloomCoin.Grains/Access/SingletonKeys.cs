@@ -17,6 +17,7 @@ internal static class SingletonKeys
         ["banlist"] = IBanListGrain.Key,
         ["addressbook"] = IAddressBookGrain.Key,
         ["eventlog"] = IEventLogGrain.Key,
+        ["mergelog"] = IMergeLogGrain.Key,
         ["gatewaydirectory"] = IGatewayDirectoryGrain.Key,
     };
 

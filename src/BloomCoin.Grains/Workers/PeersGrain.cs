@@ -8,24 +8,28 @@ namespace BloomCoin.Grains.Workers;
 
 /// <inheritdoc cref="IPeersGrain"/>
 [StatelessWorker]
-internal sealed class PeersGrain(GatewayClient gateways, StoredScores stored) : Grain, IPeersGrain, IPeerPagesGrain
+internal sealed class PeersGrain(GatewayClient gateways, StoredScores stored) : Grain, IPeersGrain, IPeerPagesGrain, IPeerSearchGrain
 {
+    private static readonly PeerFilter All = new();
+
     public Task<PeerList> List(PeerOrder order, bool descending, int count) => ListPage(order, descending, offset: 0, count);
 
-    public async Task<PeerList> ListPage(PeerOrder order, bool descending, int offset, int count)
+    public Task<PeerList> ListPage(PeerOrder order, bool descending, int offset, int count) => Find(All, order, descending, offset, count);
+
+    public async Task<PeerList> Find(PeerFilter filter, PeerOrder order, bool descending, int offset, int count)
     {
         CheckPage(offset, count);
         var end = int.CreateSaturating((long)offset + count);
 
-        // Gateways do not know the scores.
-        var (byGateway, wanted) = order == PeerOrder.Score ? (PeerOrder.Age, int.MaxValue) : (order, end);
+        // Gateways know neither scores nor filters.
+        var (byGateway, wanted) = order == PeerOrder.Score || filter != All ? (PeerOrder.Age, int.MaxValue) : (order, end);
         var answers = await gateways.Ask(gateways.All, gateway => gateway.ListPeers(byGateway, descending, wanted));
         var lists = answers.OfType<GatewayPeerList>().ToList();
-        PeerView[] peers = [.. lists.SelectMany(list => list.Peers)];
+        PeerView[] peers = [.. filter.Apply(lists.SelectMany(list => list.Peers))];
         var page = order != PeerOrder.Score ? await WithScores(PageOf(peers))
             : peers.Length <= IPeersGrain.Limit ? PageOf(await WithScores(peers))
             : PeerOrders.First(await WithScores(PageOf(await WithStoredScores(peers))), order, descending, count);
-        return new PeerList(page, lists.Sum(list => list.Total), answers.Length - lists.Count);
+        return new PeerList(page, filter == All ? lists.Sum(list => list.Total) : peers.Length, answers.Length - lists.Count);
 
         PeerView[] PageOf(IEnumerable<PeerView> all) => [.. PeerOrders.First(all, order, descending, end).Skip(offset)];
 

@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.InteropServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Peering.Admission;
 using BloomCoin.Peering.Gossip;
@@ -114,11 +115,20 @@ internal sealed class PhaseContributions(TimeProvider time)
     public PhaseRound Describe(int height)
     {
         var (sums, count) = Merge();
-        return Describe(MergedPhases.Of(height, count, sums), sums.Weight, _entries.Take(Count).Select(entry =>
+        var round = Describe(MergedPhases.Of(height, count, sums), sums.Weight, _entries.Take(Count).Select(entry =>
             new PhaseContributor(entry.Miner, entry.Network, entry.Coherence, 0, time.GetElapsedTime(entry.Arrived))
             {
                 Peer = entry.Peer,
             }));
+        var blob = new byte[Math.Min(round.Contributors.Length, PhaseRound.MaxWithPhases) * PhaseContribution.Size];
+        for (var at = 0; at < blob.Length; at += PhaseContribution.Size)
+        {
+            var one = round.Contributors[at / PhaseContribution.Size];
+            var phases = MemoryMarshal.AsBytes(PhasesOf(_rowOf[one.Peer]));
+            PhaseContribution.Write(blob.AsSpan(at), one.Peer, one.Network, one.Coherence, phases);
+        }
+
+        return round with { Blob = blob };
     }
 
     /// <summary>Returns a merge and its most coherent contributions, with their shares in the weight of the merge.</summary>

@@ -4,6 +4,7 @@ using BloomCoin.Chain;
 using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
+using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Configuration;
 using BloomCoin.Peering;
@@ -101,7 +102,8 @@ internal sealed class NodeHost : IAsyncDisposable
             var previous = await SiloMembership.NewestGeneration(storage.Orleans, cluster, CancellationToken.None);
             var application = new NodeComposition(configuration, parameters, storage, check, plan, key).Build(previous, tls, adjust);
             LogTls(application.Logger, cluster, tls);
-            if (mining.KeyFile is not null && plan.Settings.Key is not null && ClientAccess.BypassesTokens(cluster, http))
+            var isTemporary = application.Services.GetService<MinerSettings>() is { IsKeyUnused: true };   // its key protects nothing
+            if (mining.KeyFile is not null && plan.Settings.Key is not null && !isTemporary && ClientAccess.BypassesTokens(cluster, http))
                 application.Logger.ClientsMayOperate(cluster.ClientPort);
             foreach (var (setting, change) in FormerSettings.In(configuration)) application.Logger.FormerSetting(setting, change);
             foreach (var (setting, consequence) in IneffectiveSettings.In(configuration, parameters))

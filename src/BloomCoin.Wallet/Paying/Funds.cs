@@ -24,6 +24,9 @@ internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder
     private readonly Purse _purse = new(available.Outputs.Select(Convert), available.Available);
     private readonly PaymentFee _fee = order.Fee ?? PaymentFee.PerByte(available.FeeRate ?? Payment.DefaultFeeRate);
 
+    /// <summary>The name of the network if the key owns nothing there, as a key of another network does; otherwise null.</summary>
+    private string? EmptyOn { get; init; }
+
     /// <summary>The sum of the largest coins, as many as one transaction can spend.</summary>
     private UInt128 Listed => _purse.Largest.Aggregate((UInt128)0, (sum, coin) => sum + coin.Amount);
 
@@ -35,6 +38,8 @@ internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder
     public static async Task<Funds> Read(IWalletNode node, Hash256 owner, WalletOrder order, CancellationToken cancellation)
     {
         var available = await node.GetAvailable(owner, cancellation);
+        if (available is { Available: 0, Immature: 0, Waiting: 0 })
+            return new Funds(available, owner, order, blockTime: null) { EmptyOn = (await node.GetNetwork(cancellation)).Name };
         var funds = new Funds(available, owner, order, blockTime: null);
         var mayJoin = funds.HasUnlisted && (order.PaysAll || funds.Listed < 2 * Sum(order.Payees));
         return mayJoin ? new Funds(available, owner, order, await node.FindBlockTime(cancellation)) : funds;
@@ -166,6 +171,7 @@ internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder
     /// <summary>Adds to a reason which coins of the key cannot be spent now.</summary>
     private FundsRefusal Insufficient(string reason, IReadOnlyList<Payee> payees)
     {
+        if (EmptyOn is not null) return new($"{reason}; the address {owner} has no coins on the network {EmptyOn}", IsTemporary: false);
         if (available.Immature > 0)
         {
             reason += $"; {Amount.Format(available.Immature)} coins are in coinbase outputs that are less than "

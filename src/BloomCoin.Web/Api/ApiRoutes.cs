@@ -30,12 +30,14 @@ internal static class ApiRoutes
         BlockRoutes.Map(api);
         BlockTransfer.Map(api);
         HeaderRoute.Map(api);
+        SegmentRoute.Map(api);
         TransactionRoutes.Map(api);
         MempoolRoutes.Map(api);
         AddressRoutes.Map(api);
         HistoryTable.Map(api);
         PayeeRoutes.Map(api);
         PhaseRoutes.Map(api);
+        MergesRoute.Map(api);
         PeerRoutes.Map(api);
         BanRoutes.Map(api);
         BackupRoute.Map(api);

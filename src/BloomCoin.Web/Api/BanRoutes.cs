@@ -17,6 +17,8 @@ internal static class BanRoutes
     {
         api.MapGet("/scores", ListScores).Requires(Right.Operate).WithName("listScores").WithTags("Peers")
             .WithSummary("Lists the addresses that have a score or a ban, connected or not, lowest score first");
+        api.MapGet("/scores/{peer}", GetScore).Requires(Right.Operate).WithName("getScore").WithTags("Peers")
+            .WithSummary("Returns the present score and the ban of a peer's address");
         api.MapGet("/bans", List).Requires(Right.Operate).WithName("listBans").WithSummary("Lists the banned addresses").WithTags("Peers");
         api.MapPost("/bans", Ban).Requires(Right.Operate).WithName("ban").WithSummary("Bans an address, or replaces its ban")
             .WithTags("Peers")
@@ -37,6 +39,15 @@ internal static class BanRoutes
             total,
             [.. addresses.Select(one => new ScoreFacts(one.Address, one.Score, one.Ban is null ? null : BanFacts.Of(one.Ban)))],
             total - first > count ? ApiPath.Of($"/scores?descending={isDescending}&skip={first + count}&limit={count}") : null);
+    }
+
+    private static async Task<Results<Ok<ScoreFacts>, ProblemHttpResult>> GetScore(
+        IBloomClient node, [Description("An IP address. A port is ignored.")] string peer, CancellationToken cancellation)
+    {
+        if (!PeerAddress.TryParseAccount(Uri.UnescapeDataString(peer), out var account)) return Problem.Malformed(Invalid(peer));
+        var grain = node.GetGrainFactory().GetGrain<IReputationGrain>(PeerAddress.ReputationKeyOf(account));
+        var (address, score, ban) = await grain.GetReputation().WaitAsync(cancellation);
+        return TypedResults.Ok(new ScoreFacts(address, score, ban is null ? null : BanFacts.Of(ban)));
     }
 
     private static async Task<BansFacts> List(IBloomClient node, [Range(0, int.MaxValue)] int? skip, [Range(1, MaxPage)] int? limit, CancellationToken cancellation)

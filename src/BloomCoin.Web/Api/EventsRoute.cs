@@ -93,7 +93,7 @@ internal static class EventsRoute
 
     /// <summary>Returns where to continue. The header is newer: a browser repeats the URL with which it began.</summary>
     /// <remarks>An empty parameter is refused like any other wrong one. It comes from a lost position, and would skip events.</remarks>
-    private static string? PositionOf(HttpContext context, string? after) =>
+    public static string? PositionOf(HttpContext context, string? after) =>
         context.Request.Headers[LastEvent].FirstOrDefault() is { Length: > 0 } last ? last : after;
 
     private static SseItem<string> Write<T>(T facts, string position, IOptions<JsonOptions> json) =>

@@ -1,4 +1,6 @@
 using System.ComponentModel;
+using System.Net;
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Client.Facts;
@@ -62,12 +64,14 @@ internal static class NodeRoutes
 internal static class SearchRoute
 {
     public static void Map(IEndpointRouteBuilder api) => api.MapGet("/search", Search)
-        .WithName("search").WithSummary("Finds a block, a transaction or an address").WithTags("Chain").ProducesProblem(StatusCodes.Status404NotFound);
+        .WithName("search").WithSummary("Finds a block, a transaction, an address or a peer").WithTags("Chain").ProducesProblem(StatusCodes.Status404NotFound);
 
     private static async Task<Results<Ok<SearchFacts>, ProblemHttpResult>> Search(
-        IBloomClient node, [Description("A height, a block hash, a transaction id or an address.")] string q, CancellationToken cancellation)
+        IBloomClient node, [Description("A height, a block hash, a transaction id, an address or an IP address.")] string q,
+        CancellationToken cancellation)
     {
         var text = q.Trim();
+        if (HostAndPort.TryParseEndpoint(text, out var peer)) return FoundPeer(peer);
         if (!BlockName.TryParse(text, out var name)) return Problem.Malformed($"{text} is neither a height nor a hash, transaction id or address of 64 hexadecimal digits");
         if (await name.Find(node, cancellation) is { } block)
             return Found("block", block.Hash, block.Height, $"/blocks/{block.Hash}");
@@ -80,6 +84,13 @@ internal static class SearchRoute
         return (await node.Ledger.GetHistory(name.Hash, null, 1, cancellation)).Transactions.Length > 0 || (await node.Ledger.GetBalance(name.Hash, cancellation)).Outputs > 0
             ? Found("address", name.Hash, null, $"/addresses/{name.Hash}")
             : Problem.Missing($"there is no block, no transaction and no address with payments that is {name.Hash}");
+    }
+
+    /// <summary>Every IP address has a score. So the answer says nothing about who is connected, and everybody may have it.</summary>
+    private static Ok<SearchFacts> FoundPeer(IPEndPoint peer)
+    {
+        var (id, route) = peer.Port == 0 ? ($"{peer.Address}", "scores") : (PeerAddress.Display(PeerAddress.KeyOf(peer)), "peers");
+        return TypedResults.Ok(new SearchFacts("peer", id, null, ApiPath.Of($"/{route}/{Uri.EscapeDataString(id)}")));
     }
 
     private static Ok<SearchFacts> Found(string kind, Hash256 id, int? height, FormattableString path) =>

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using System.Text.Json;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
@@ -14,7 +15,9 @@ internal static class PeerRoutes
 {
     private const int DefaultPage = 100;
 
-    private const string Orders = "age, address, direction, agent, height, coherence, score, ping, bytes or gateway";
+    private const string Orders = "age, address, direction, agent, height, coherence, score, ping, bytes, gateway or rank";
+
+    private const string OnePeer = "The address of the peer; port 8333 by default.";
 
     public static void Map(IEndpointRouteBuilder api)
     {
@@ -23,6 +26,9 @@ internal static class PeerRoutes
                 + "Their addresses are \"hidden\" without the node's token.");
         api.MapGet("/peers/{peer}", Get).Requires(Right.Operate).WithName("getPeer")
             .WithSummary("Returns what the node knows of a peer, connected or not").WithTags("Peers")
+            .ProducesProblem(StatusCodes.Status404NotFound);
+        api.MapGet("/peers/{peer}/events", GetEvents).Requires(Right.Operate).WithName("getPeerEvents")
+            .WithSummary("Counts the events of a peer that have changed the score of its address").WithTags("Peers")
             .ProducesProblem(StatusCodes.Status404NotFound);
         api.MapPost("/peers", Connect).Requires(Right.Operate).WithName("connectPeer")
             .WithSummary("Connects to a peer, even if it is banned").WithTags("Peers")
@@ -45,28 +51,64 @@ internal static class PeerRoutes
         bool? descending,
         [Range(0, int.MaxValue)] int? skip,
         [Range(1, IPeersGrain.Limit)] int? limit,
+        [Description("A part of the user agent or, for operators, of the address.")] string? text,
+        [Description("The name of a gateway.")] string? gateway,
+        [Description("sealer, trusted, member, outbound or stranger.")] string? rank,
+        [Description("Whether this node has dialled the peers.")] bool? outbound,
         CancellationToken cancellation)
     {
         var mayKnow = context.Has(Right.Operate);
         if (!Enum.TryParse<PeerOrder>(string.IsNullOrEmpty(sort) ? nameof(PeerOrder.Age) : sort, ignoreCase: true, out var order))
             return Problem.Malformed($"sort must be {Orders}");
+        if (rank is not null && !PeerOrders.Ranks.Contains(rank, StringComparer.Ordinal))
+            return Problem.Malformed($"rank must be one of {string.Join(", ", PeerOrders.Ranks)}");
 
-        // Sorting by address would reveal information about the hidden addresses.
+        // Sorting or searching by address would reveal information about the hidden addresses.
         if (!mayKnow && order == PeerOrder.Address) order = PeerOrder.Age;
-        var (first, count, isDescending) = (skip ?? 0, limit ?? DefaultPage, descending ?? false);
-        var facts = PeersFacts.Of(await node.Peers.ListPage(order, isDescending, first, count, cancellation));
+        var filter = new PeerFilter { Text = text, SearchesAddresses = mayKnow, Gateway = gateway, Rank = rank, Outbound = outbound };
+        var (first, count, isDescending, conditions) = (skip ?? 0, limit ?? DefaultPage, descending ?? false, QueryOf(filter));
+        var facts = PeersFacts.Of(conditions.Length == 0
+            ? await node.Peers.ListPage(order, isDescending, first, count, cancellation)
+            : await node.GetGrainFactory().GetGrain<IPeerSearchGrain>(0).Find(filter, order, isDescending, first, count)
+                .WaitAsync(cancellation));
         if (facts.Total - first > count)
-            facts = facts with { Next = ApiPath.Of($"/peers?sort={order}&descending={isDescending}&skip={first + count}&limit={count}") };
+        {
+            var next = ApiPath.Of($"/peers?sort={order}&descending={isDescending}&skip={first + count}&limit={count}{conditions}");
+            facts = facts with { Next = next };
+        }
+
         if (!mayKnow) facts = facts with { Peers = [.. facts.Peers.Select(peer => peer with { Address = NodeRoutes.Hidden })] };
         return TypedResults.Ok(facts);
     }
 
-    private static async Task<Results<Ok<KnownPeerFacts>, ProblemHttpResult>> Get(
-        IBloomClient node, [Description("The address of the peer; port 8333 by default.")] string peer, CancellationToken cancellation)
+    /// <summary>Returns the parameters that repeat a filter on the next page; none for a filter without conditions.</summary>
+    private static string QueryOf(PeerFilter filter)
+    {
+        (string Name, string? Value)[] all =
+            [("text", filter.Text), ("gateway", filter.Gateway), ("rank", filter.Rank), ("outbound", filter.Outbound?.ToString())];
+        return string.Concat(all.Where(one => one.Value is not null).Select(one => $"&{one.Name}={Uri.EscapeDataString(one.Value!)}"));
+    }
+
+    private static Task<Results<Ok<KnownPeerFacts>, ProblemHttpResult>> Get(
+        IBloomClient node, [Description(OnePeer)] string peer, CancellationToken cancellation) =>
+        Describe(node, peer, (address, state) => KnownPeerFacts.Of(address, state), cancellation);
+
+    private static Task<Results<Ok<PeerEventsFacts>, ProblemHttpResult>> GetEvents(
+        IBloomClient node, [Description(OnePeer)] string peer, CancellationToken cancellation) =>
+        Describe(node, peer, (_, state) => EventsOf(state), cancellation);
+
+    private static PeerEventsFacts EventsOf(PeerState state) => new(
+    [
+        .. from what in Enum.GetValues<PeerEvent>()
+           select new PeerEventFacts(JsonNamingPolicy.SnakeCaseLower.ConvertName($"{what}"), state.CountOf(what), ScoreChanges.Of(what)),
+    ]);
+
+    private static async Task<Results<Ok<T>, ProblemHttpResult>> Describe<T>(
+        IBloomClient node, string peer, Func<IPEndPoint, PeerState, T> convert, CancellationToken cancellation)
     {
         if (!PeerAddress.TryParsePeer(peer, out var address)) return Problem.Malformed($"{peer} is not the address of a peer, such as 203.0.113.7:8333");
         return await node.Peers.GetState(address, cancellation) is { } state
-            ? TypedResults.Ok(KnownPeerFacts.Of(address, state))
+            ? TypedResults.Ok(convert(address, state))
             : Problem.Missing($"the node knows nothing of {address}");
     }
 

@@ -26,10 +26,15 @@ internal static class PhaseRoutes
     private static async Task<Results<Ok<PhasesFacts>, ProblemHttpResult>> GetPhases(
         IBloomClient node,
         [Description("The height of the block that is being mined; the next block by default."), Range(0, int.MaxValue)] int? height,
-        CancellationToken cancellation) =>
-        await PhasesFacts.Read(node, height, cancellation) is { } phases
+        [Description("Whether to add the silo of the merge, and the phases of the first 64 contributions.")] bool? details,
+        CancellationToken cancellation)
+    {
+        if (details == true && await node.Phases.GetRound(height, cancellation) is { } round)
+            return TypedResults.Ok(PhasesConversion.InDetail(round));
+        return await PhasesFacts.Read(node, height, cancellation) is { } phases
             ? TypedResults.Ok(phases)
             : Problem.Missing(await DescribeMissing(node, height, cancellation));
+    }
 
     private static async Task<string> DescribeMissing(IBloomClient node, int? height, CancellationToken cancellation)
     {

@@ -35,12 +35,27 @@ const waits = new Map();
 /** @type {Map<symbol, string>} Why each request is being repeated. */
 const repeating = new Map();
 
+/** @type {Record<string, string>} */
+let credentials = {};
+
+/**
+ * Sends a token with all further requests. A header takes only ASCII, so any other token travels as a password.
+ * @param {string | null} token Null for none.
+ */
+export function useToken(token) {
+  const asPassword = () => `Basic ${btoa(String.fromCharCode(...new TextEncoder().encode(`:${token}`)))}`;
+  credentials = token ? { Authorization: /^[ -~]+$/.test(token) ? `Bearer ${token}` : asPassword() } : {};
+}
+
 /** @param {string} path A path below /api/v1, or the path of a next page as the API returns it. */
 export const get = path => call(path.startsWith("/") ? path.slice(1) : Prefix + path, decodeJson);
 
 /** @type {(path: string, body: unknown) => Promise<any>} */
 export const post = (path, body) =>
   call(Prefix + path, decodeJson, { method: "POST", headers: { "Content-Type": "application/json" }, body: JSON.stringify(body) });
+
+/** @param {string} path */
+export const remove = path => call(Prefix + path, ({ parts }) => parts.length === 0 || undefined, { method: "DELETE" });
 
 /** @satisfies {Record<string, Decoder<Blob>>} */
 const FileDecoders = {
@@ -175,7 +190,9 @@ async function receive(path, change) {
   const silence = new AbortController(), watch = () => setTimeout(() => silence.abort(), LongestSilence), parts = [];
   let timer = watch();
   try {
-    const answer = await fetch(root + path, { ...change, cache: "no-store", signal: silence.signal }), reader = answer.body?.getReader();
+    const headers = { ...change?.headers, ...credentials };
+    const answer = await fetch(root + path, { ...change, headers, cache: "no-store", signal: silence.signal });
+    const reader = answer.body?.getReader();
     for (let part; (part = (await reader?.read())?.value); timer = watch()) {
       clearTimeout(timer);
       parts.push(part);

@@ -10,7 +10,7 @@ import { on } from "./live.js";
 import { transactionCard } from "./transactions.js";
 import { addressLink, ago, duration, number } from "./values.js";
 
-const PageSize = 25, MostSides = 5;
+const PageSize = 25, MostSides = 5, SegmentHeights = 2000;
 
 export async function show(name) {
   // In the API, that path is the export of all blocks.
@@ -61,6 +61,8 @@ const summary = ({ header, sealer, interval, certificate, bytes, work }) => [
     ["Previous block", header.height === 0 ? undefined : make("a", { href: `block/${header.previous}`, className: "hash whole" }, header.previous)],
     ["Merkle root", make("span", { className: "hash whole" }, header.merkle_root), "Covers all transactions."],
     ["Bloom", `rounds ${number(certificate.bloom_start)} to ${number(certificate.bloom_end)}, least coherence ${certificate.least_r.toFixed(3)} of ${certificate.threshold.toFixed(3)} needed`],
+    ["Grains", make("span", null, make("a", { href: `height/${header.height}` }, "Phases of this height"), " · ",
+      make("a", { href: `segment/${Math.floor(header.height / SegmentHeights)}` }, "Its segment"))],
     ["Mean phase", `${header.mean_phase.toFixed(3)} rad`],
     ["Difficulty", header.difficulty],
     ["Nonce", String(header.nonce)],

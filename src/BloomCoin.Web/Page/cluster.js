@@ -1,6 +1,7 @@
 // The picture of a cluster: peers send phases to gateways, and their sums flow to the compute silo that merges the next block.
-import { element, make, replace, text } from "./dom.js";
-import { number } from "./values.js";
+import { element, make, patch, replace, text } from "./dom.js";
+import { bar } from "./facts.js";
+import { counted, number } from "./values.js";
 import { Wires } from "./wires.js";
 
 /**
@@ -65,7 +66,6 @@ function draw() {
   const names = [...known.keys()].sort((one, other) => one.localeCompare(other, "en", { numeric: true }));
   const silos = names.flatMap(name => known.get(name)?.silo ?? []), gateways = silos.filter(silo => silo.is_gateway);
   const peers = gateways.reduce((sum, silo) => sum + (isGone(silo) ? 0 : silo.peers ?? 0), 0);
-  const cards = new Map(silos.map(silo => [silo.name, siloCard(silo, peers)]));
   const senders = merge.contributions.filter(one => one.name).sort((one, other) => `${one.name}`.localeCompare(`${other.name}`))
     .slice(0, MaxSenders).map(one => ({ gateway: one.gateway, card: senderCard(one) }));
   const everybody = make("li", { className: "box" }, make("b", null, "all peers"),
@@ -73,9 +73,11 @@ function draw() {
   const result = mergeCard();
 
   replace(element("senders"), [...senders.map(sender => sender.card), everybody]);
-  replace(element("gateways"), gateways.map(silo => cards.get(silo.name)));
-  replace(element("compute"), silos.filter(silo => !silo.is_gateway).map(silo => cards.get(silo.name)));
+  patch(element("gateways"), gateways.map(silo => siloCard(silo, peers)));
+  patch(element("compute"), silos.filter(silo => !silo.is_gateway).map(silo => siloCard(silo, peers)));
   replace(element("merged"), [result]);
+  const drawn = /** @type {NodeListOf<HTMLElement>} */ (section.querySelectorAll(".silo"));
+  const cards = new Map([...drawn].map(card => [card.dataset.silo, card]));
 
   /** @param {string | undefined} name */
   const answering = name => cards.get(`${name}`)?.dataset.state === "up" ? cards.get(`${name}`) : undefined;
@@ -135,11 +137,28 @@ function siloCard(silo, peers) {
  * @param {string} kind
  */
 function grainChip(silo, kind) {
-  const count = silo.grains?.[kind], isMain = MainGrains.includes(kind);
-  if (!count) return undefined;
+  const count = silo.grains?.[kind] ?? 0, isMain = MainGrains.includes(kind);
+  if (count === 0 && !(kind === "Peer" && silo.peers)) return undefined;   // a peer that only stays connected has no grain yet
   const hasArrived = !isMain && Date.now() - (known.get(silo.name)?.arrivals.get(kind) ?? 0) < ArrivalShown;
+  const label = isMain || count > 1 ? `${kind} ${number(count)}` : kind, href = pageOf(silo, kind);
   return make("li", { className: isMain ? "main" : hasArrived ? "arrived" : undefined, "data-grain": kind },
-    isMain || count > 1 ? `${kind} ${number(count)}` : kind);
+    href ? make("a", { href }, label) : label);
+}
+
+/**
+ * Returns the page that shows the grains of a kind, if there is one.
+ * @param {Silo} silo
+ * @param {string} kind
+ */
+function pageOf(silo, kind) {
+  return {
+    Peer: silo.is_gateway ? `peers?gateway=${encodeURIComponent(silo.name)}` : "peers",
+    Reputation: "peers?sort=score",
+    PhaseHeight: "height/latest",
+    PhaseMerge: "height/latest",
+    ChainSegment: "segment/latest",
+    BanList: "peers#bans",
+  }[kind];
 }
 
 /**
@@ -166,19 +185,4 @@ function mergeCard() {
 /** @param {Silo} gateway */
 function describeBandwidth({ sent, bandwidth }) {
   return `sends ${sent === undefined ? "–" : (sent / 1e6).toFixed(1)}${bandwidth ? ` of ${bandwidth / 1e6}` : ""} MB/s`;
-}
-
-/** @param {number} part From 0 to 1. */
-function bar(part) {
-  const filled = make("i");
-  filled.style.width = `${100 * part}%`;
-  return make("span", { className: "share" }, filled);
-}
-
-/**
- * @param {number} count
- * @param {string} noun
- */
-function counted(count, noun) {
-  return `${number(count)} ${noun}${count === 1 ? "" : "s"}`;
 }

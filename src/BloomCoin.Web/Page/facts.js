@@ -12,3 +12,13 @@ export const facts = rows => make("dl", { className: "facts" }, rows.filter(([, 
 
 // Says that a payment waits for a block. A contested one can still be lost: another transaction spends the same coins.
 export const pendingBadge = contested => make("span", { className: "badge pending" }, contested ? "contested" : "pending");
+
+// A bar that is filled to a part from 0 to 1.
+export function bar(part) {
+  const filled = make("i");
+  filled.style.width = `${100 * part}%`;
+  return make("span", { className: "share" }, filled);
+}
+
+// The head of a table.
+export const columns = names => make("thead", null, make("tr", null, names.map(name => make("th", { scope: "col" }, name))));

@@ -23,6 +23,7 @@ let shownAt = 0, mergeAt = 0, bloomAt = 0, bloomUntil = 0;
 const isWithin = (time, milliseconds) => Math.abs(Date.now() - time) < milliseconds;   // also after the clock was set back
 
 export function show() {
+  element("home").prepend(make("h1", { className: "unseen" }, "Live view"));
   circle = new Circle(element("circle"));
   chart = new Chart(element("chart"));
   on("hello", greeting => {
@@ -122,7 +123,8 @@ function showContributions() {
   if (state.contributors >= merge.contributors || !isWithin(mergeAt, Settling)) [merge, mergeAt] = [state, Date.now()];
   const own = state.miners.map(miner => ({ origin: miner.facts.name, coherence: miner.facts.coherence }));
   const all = merge.contributions.length > 0 ? merge.contributions : own, nameOf = one => one.name ?? one.origin;
-  const rows = all.slice(0, MaxContributions).sort((one, other) => nameOf(one).localeCompare(nameOf(other)));
+  const rows = all.slice(0, MaxContributions)
+    .sort((one, other) => Boolean(other.share) - Boolean(one.share) || nameOf(one).localeCompare(nameOf(other)));
   text("contributors", number(Math.max(merge.contributors, own.length)));
   replace(element("contributions"), rows.map(one => make("tr", null,
     make("td", null, nameOf(one)), make("td", null, one.coherence.toFixed(2)),
@@ -145,10 +147,12 @@ function showPeers({ silos }) {
 }
 
 function showNetworks({ total, counted, silent_gateways, networks }) {
+  const shown = networks.slice(0, MaxNetworks), others = counted - shown.reduce((sum, network) => sum + network.peers, 0);
   text("peers-note", silent_gateways > 0 ? "A gateway does not answer, so its peers are unknown."
     : total === 0 ? "No other node is connected."
-    : total > counted ? `Among the ${number(counted)} oldest connections.` : "");
+    : [others > 0 && `${number(others)} more in other networks.`, total > counted && `Among the ${number(counted)} oldest connections.`]
+      .filter(Boolean).join(" "));
   const most = Math.max(1, ...networks.map(network => network.peers));
-  replace(element("networks"), networks.slice(0, MaxNetworks).map(({ prefix, peers }) => make("li", null,
+  replace(element("networks"), shown.map(({ prefix, peers }) => make("li", null,
     make("span", null, prefix), make("span", { className: "note" }, number(peers)), make("meter", { max: most, value: peers, "aria-hidden": "true" }))));
 }

@@ -10,7 +10,7 @@ import { bloom, coins, network, UnitsPerBloom } from "./values.js";
 const Gift = 5 * UnitsPerBloom;
 
 export function receiving(address, ...actions) {
-  const result = make("div", { className: "result" }), isDevnet = network === "devnet", code = make("div");
+  const result = make("div", { className: "result" }), hasGifts = document.documentElement.dataset.gifts === "true", code = make("div");
   return make("div", { className: "receiving" },
     make("h2", null, "Receive"),
     make("p", { className: "note" }, "Give this address to whoever wants to pay you."),
@@ -18,11 +18,13 @@ export function receiving(address, ...actions) {
     make("div", { className: "actions" }, copyButton("Copy", format(address)),
       make("button", { type: "button", onclick: () => replace(code, code.firstChild ? [] : paymentCode(`bloom:${format(address)}`)) },
         "QR code"),
-      isDevnet && make("button",
+      hasGifts && make("button",
         { type: "button", id: "gift", onclick: event => give(address, event.target, result) }, `Get ${bloom(Gift)}`),
       ...actions),
     code,
-    isDevnet && make("p", { className: "note" }, "Coins of the devnet have no value: everybody has the key that owns its rewards."),
+    hasGifts && make("p", { className: "note" }, network === "devnet"
+      ? "Coins of the devnet have no value: everybody has the key that owns its rewards."
+      : "These coins are for trying things out. They come from the devnet's key, which everybody has."),
     result);
 }
 

@@ -11,6 +11,8 @@ const Start = 8, End = 6;   // the digits of a hash that are shown in lists
 
 export const number = new Intl.NumberFormat("en").format;
 
+export const counted = (count, noun) => `${number(count)} ${noun}${count === 1 ? "" : "s"}`;
+
 export const percent = part => `${(100 * part).toFixed(0)} %`;
 
 // Writes units, a number or a BigInt, in coins with as many decimals as needed. Computes with integers, because a quotient could lose units.

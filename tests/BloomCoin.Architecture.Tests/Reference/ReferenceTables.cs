@@ -133,6 +133,9 @@ internal static class ReferenceTables
     {
         if (message?["content"]?.AsObject().FirstOrDefault() is not ({ } type, { } content)) return null;
         var record = content["schema"]?["$ref"]?.ToString().Split('/')[^1];
+        Rule.Check<string>(
+            "The body of a route is a record of the API. A service that only silos register would be described as a body.",
+            "Mark the parameter [FromServices].", record is ['I', >= 'A' and <= 'Z', ..] ? [record] : []);
         return record is null or "JsonElement" or "Stream" ? type : type == "text/event-stream" ? $"events of `{record}`" : $"`{record}`";
     }
 

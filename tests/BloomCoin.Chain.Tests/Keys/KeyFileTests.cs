@@ -62,6 +62,14 @@ public sealed class KeyFileTests : IDisposable
         Assert.Equal($"others may read or write it; make it yours alone with: chmod 600 {FilePath}", Fault());
     }
 
+    [Fact, NeedsLinux("file modes"), UnsupportedOSPlatform("windows")]
+    public void A_public_file_that_is_no_key_is_not_blamed_for_its_mode()
+    {
+        Write("""{ "name": "shop", "seeds": [] }""");
+        File.SetUnixFileMode(FilePath, File.GetUnixFileMode(FilePath) | UnixFileMode.OtherRead);
+        Assert.StartsWith("it is not a key file", Fault(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Lines_may_have_any_order_and_comments_between_them()
     {

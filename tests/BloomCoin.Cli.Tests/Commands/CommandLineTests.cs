@@ -112,6 +112,15 @@ public sealed class CommandLineTests : IDisposable
         AssertOneLine();
     }
 
+    [Theory]
+    [InlineData("stauts", "stauts is no command; did you mean status?"), InlineData("frobnicate", "frobnicate is no command")]
+    [InlineData("network nwe", "nwe is no command; did you mean new?")]
+    public async Task A_mistyped_command_is_named_with_the_one_that_is_near(string line, string message)
+    {
+        Assert.Equal(2, await _app.Run(line.Split(' ')));
+        Assert.Equal($"bloom: {message} (see bloom --help)", _app.Error.TrimEnd());
+    }
+
     [Fact]
     public async Task A_missing_file_exits_2()
     {

@@ -264,6 +264,13 @@ public sealed class PayCommandTests : IDisposable
         Assert.Equal((0, "in block 10", "yes"), (await paying, _app.Fact("state"), _app.Fact("final")));
     }
 
+    [Fact]   // as with the key of another network
+    public async Task A_key_without_coins_is_told_its_address_and_the_network()
+    {
+        Assert.Equal(1, await Pay("1"));
+        Assert.EndsWith($"; the address {_key.Address} has no coins on the network devnet", _app.Error.TrimEnd(), StringComparison.Ordinal);
+    }
+
     [Fact]   // rule 6: a coinbase output is spendable at least 7 blocks after its own; the next block has height 10
     public async Task Immature_coinbase_outputs_are_not_spent()
     {

@@ -1,6 +1,11 @@
 using System.Text.Json;
 using BloomCoin.Abstractions;
+using BloomCoin.Api;
+using BloomCoin.Cli.Commands.Queries;
+using BloomCoin.Cli.Terminal;
 using BloomCoin.Cli.Tests.Fakes;
+using BloomCoin.Client.Facts;
+using Spectre.Console;
 
 namespace BloomCoin.Cli.Tests.Commands;
 
@@ -24,6 +29,16 @@ public sealed class PhasesCommandTests : IDisposable
     }
 
     public void Dispose() => _app.Dispose();
+
+    [Fact]
+    public void A_terminal_gets_a_table_of_the_contributors_and_only_the_number_of_strangers()
+    {
+        using var output = new StringWriter();
+        var screen = AnsiConsole.Create(new() { Out = new AnsiConsoleOutput(output), Ansi = AnsiSupport.No });
+        PhasesFacts.Of(_node.Rounds[4]).WriteTo(new FactSheet(output, screen), withPhases: false);
+        Assert.Matches(@"(?s)strangers +2, .*miner:0 +0\.95 +33 % +1\.2 s", output.ToString());
+        Assert.DoesNotContain("203.0", output.ToString(), StringComparison.Ordinal);
+    }
 
     [Fact]
     public async Task The_phases_for_the_next_block_are_shown_by_default()

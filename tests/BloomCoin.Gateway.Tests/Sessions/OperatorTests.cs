@@ -31,6 +31,7 @@ public sealed class OperatorTests : IAsyncLifetime
         Assert.Equal((PeerAddress.Display(peer.Key), false, "/scripted:1/"), (view.Address, view.Outbound, view.UserAgent));
         Assert.Equal(((uint)VersionMessage.CurrentVersion, 1.0), (view.Version, view.Score));
         Assert.Null(view.Coherence);
+        Assert.InRange(view.Ping!.Value, TimeSpan.Zero, Eventually.Limit);   // of the handshake
         Assert.True(view.BytesReceived > 0 && view.BytesSent > 0 && view.Age >= TimeSpan.Zero && view.Gateway.Length > 0, view.ToString());
     }
 

@@ -85,6 +85,49 @@ public sealed class PeersGrainTests
         Assert.Empty((await Pages(cluster).ListPage(order, descending: false, int.MaxValue, 900)).Peers);
     }
 
+    [Fact]
+    public void Sealers_come_first_by_rank_and_peers_of_older_gateways_last()
+    {
+        PeerView[] peers = [Three[0], Three[1] with { Rank = "outbound" }, Three[2] with { Rank = "sealer" }];
+        Assert.Equal("3 2 1", Names(PeerOrders.First(peers, PeerOrder.Rank, descending: false, 3)));
+        Assert.Equal("2 3 1", Names(PeerOrders.First(peers, PeerOrder.Rank, descending: true, 3)));
+        Assert.Equal(Enum.GetNames<Peering.PeerRank>(), PeerOrders.Ranks, StringComparer.OrdinalIgnoreCase);
+    }
+
+    [Theory]
+    [InlineData("10.0.0.1", true, "10.0.0.1:1 10.0.0.1:12"), InlineData("10.0.0.1:1", true, "10.0.0.1:1")]
+    [InlineData("0.12", true, "10.0.0.12:1"), InlineData("2001:db8::9", true, "[2001:db8::1]:1"), InlineData("LIAR", true, "10.0.0.12:1")]
+    [InlineData("0.12", false, ""), InlineData("10.0.0.1:1", false, ""), InlineData("10.0.0.1", false, "10.0.0.12:1")]
+    public void A_text_finds_addresses_only_if_that_is_allowed(string text, bool searchesAddresses, string found)
+    {
+        PeerView[] peers =
+        [
+            Three[0], Three[0] with { Address = "10.0.0.1:12" }, Three[0] with { Address = "[2001:db8::1]:1" },
+            Three[0] with { Address = "10.0.0.12:1", UserAgent = "liar at 10.0.0.1" },
+        ];
+        var filter = new PeerFilter { Text = text, SearchesAddresses = searchesAddresses };
+        Assert.Equal(found, string.Join(' ', filter.Apply(peers).Select(peer => peer.Address)));
+    }
+
+    [Fact, Trait("Needs", "Time")]
+    public async Task A_filter_finds_a_page_among_20_000_peers_and_counts_its_matches()
+    {
+        await using var cluster = await Start();
+        cluster.Peers.Listed.AddRange(Enumerable.Range(0, 20_000).Select(number => Three[0] with
+        {
+            Address = $"10.1.{number / 250}.{number % 250}:1",
+            Height = (uint)number,
+            Gateway = $"gateway-{number % 4}",
+            Outbound = number % 5 == 0,
+            Rank = number < 10_000 ? "stranger" : "member",
+        }));
+        var filter = new PeerFilter { Gateway = "gateway-1", Outbound = true, Rank = "stranger" };
+
+        var list = await cluster.Grains.GetGrain<IPeerSearchGrain>(0).Find(filter, PeerOrder.Height, descending: true, offset: 1, count: 2);
+        Assert.Equal([9965u, 9945u], list.Peers.Select(peer => peer.Height));
+        Assert.Equal(500, list.Total);
+    }
+
     [Fact, Trait("Needs", "Time")]
     public async Task Addresses_without_a_connection_are_listed_by_score_with_their_bans()
     {

@@ -99,6 +99,19 @@ public sealed class PhaseGrainTests(SharedCluster shared) : IClassFixture<Shared
         Assert.All(round.Contributors, one => Assert.Equal(TimeSpan.Zero, one.Age));
     }
 
+    [Fact]
+    public async Task A_description_has_the_phases_of_its_first_64_contributors()
+    {
+        static ushort[] PhasesOf(ulong peer) => Around(peer, 1 + (peer / 100.0));
+        await Worker.Merge(Batch(_height, [.. Enumerable.Range(1, 70).Select(peer => Of((ulong)peer, PhasesOf((ulong)peer), network: 9))]));
+        await Height(_height).ContributeOwn("miner:0", 0.5f, MemoryMarshal.AsBytes(PhasesOf(99).AsSpan()).ToArray());
+
+        var round = (await Height(_height).Describe())!;
+        Assert.Equal(PhasesOf(99), round.PhasesOf(round.Contributors[0]).ToArray());
+        Assert.All(round.Contributors[1..64], one => Assert.Equal(PhasesOf(one.Peer), round.PhasesOf(one).ToArray()));
+        Assert.Equal(7, round.Contributors.Count(one => round.PhasesOf(one).IsEmpty));
+    }
+
     [Fact]   // spec/networks 4.2
     public async Task Phases_of_untrusted_peers_are_valid_and_described_but_give_no_merge()
     {

@@ -14,14 +14,17 @@ public sealed class ClientPageTests : IDisposable
     [Fact]
     public async Task Each_sample_is_a_program_that_compiles_as_shown_and_runs()
     {
-        string[] expected = ["mining: True", "Reputation: ", "TipMoved"];
+        string[] expected = ["mining: True", "Reputation: ", "TipMoved", "has a share of"];
         var page = await File.ReadAllTextAsync(RepositoryFile.Path("docs", "client.md"), TestContext.Current.CancellationToken);
         string[] samples = [.. page.Split("```csharp\n").Skip(1).Select(rest => rest.Split("```")[0])];
         Assert.Equal(expected.Length, samples.Length);
         await Build(samples);
 
         using var store = NodeStore.Sqlite();
-        await using var node = await HostedNode.Start(new NodeSettings(store, Network: "devnet", RoundsPerSecond: 300));
+        await using var node = await HostedNode.Start(new NodeSettings(store, Network: "devnet", RoundsPerSecond: 300)
+        {
+            More = ["--Bloom:Gossip:Interval=00:00:00.200"],   // so that its quick blocks have merges
+        });
         await Eventually.True("the node has a block", async () =>
             (await VerbOutput.Json(node, "tip")).GetProperty("height").GetInt32() > 0);
         foreach (var (number, text) in expected.Index())

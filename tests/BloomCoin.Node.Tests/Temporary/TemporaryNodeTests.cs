@@ -57,6 +57,7 @@ public sealed class TemporaryNodeTests : IDisposable
         await process.Terminate();
         Assert.Equal(0, await process.Exit());
         Assert.Single(process.Output);
+        Assert.DoesNotContain(process.Errors, line => line.Contains("[1030]", StringComparison.Ordinal));
         Assert.Empty(Folders);
     }
 

@@ -102,6 +102,8 @@ public sealed class TlsClusterTests(TlsCluster cluster) : IClassFixture<TlsClust
     private async Task Refused(TlsFiles? files, string hint)
     {
         var exception = await Assert.ThrowsAsync<NodeUnreachableException>(() => cluster.Connect(files));
+        const string PortFirst = "is that its Bloom:Cluster:ClientPort, and not its port for HTTP or peers? If so, ";
+        if (hint.StartsWith("the node accepted", StringComparison.Ordinal)) hint = PortFirst + hint;
         Assert.Equal($"no node answered at {cluster.Gateway.Ports.ClientAddress} within 2 s; {hint}", exception.Message);
         await cluster.GoesOn();
     }

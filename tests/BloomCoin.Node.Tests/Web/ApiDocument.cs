@@ -127,7 +127,8 @@ internal sealed class ApiDocument(JsonNode root)
             "txid" or "address" or "id" => new string('a', 64),
             "peer" => "203.0.113.7:8333",
             "sort" => "Bytes",
-            "q" => "1",
+            "q" or "text" or "gateway" => "1",
+            "rank" => "stranger",
             _ when (string?)Schema["format"] == "date" => "2026-03-01",
             "to" => Payee,
             "link" => $"bloom:{Payee}",
@@ -145,6 +146,7 @@ internal sealed class ApiDocument(JsonNode root)
         {
             get
             {
+                if (Name is "text" or "gateway") yield break;   // any text is valid
                 yield return Name == "reference" ? "%0A%01" : "wrong";
                 if (Schema["minimum"] is { } least) yield return $"{least.GetValue<long>() - 1}";
                 if (Schema["maximum"] is { } most) yield return $"{most.GetValue<long>() + 1}";

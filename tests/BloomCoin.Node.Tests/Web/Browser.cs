@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.Versioning;
 using BloomCoin.Node.Tests.Processes;
+using Deque.AxeCore.Playwright;
 using Microsoft.Playwright;
 
 namespace BloomCoin.Node.Tests.Web;
@@ -81,6 +82,19 @@ internal sealed class Browser : IAsyncDisposable
         }
         """,
         new object[] { canvas, colour, from, to });
+
+    /// <summary>Asserts that the page fits a phone and that axe-core finds nothing, there in the dark scheme, and as the page is.</summary>
+    public async Task AssertAccessible()
+    {
+        var size = Page.ViewportSize!;
+        foreach (var (width, scheme) in ((int, ColorScheme)[])[(390, ColorScheme.Dark), (size.Width, ColorScheme.Light)])
+        {
+            await Page.SetViewportSizeAsync(width, size.Height);
+            await Page.EmulateMediaAsync(new() { ColorScheme = scheme });
+            Assert.InRange(await Page.EvaluateAsync<int>("document.documentElement.scrollWidth"), 0, width);
+            Assert.Empty((await Page.RunAxe()).Violations.Select(one => $"{one.Id} at {width} px: {one.Nodes[0].Html}"));
+        }
+    }
 
     /// <summary>Saves a screenshot for docs/ like <see cref="Save"/>, once the page has data to show.</summary>
     public async Task SaveWhen(string name, Func<Task<bool>> isWorthSeeing, bool isWhole = true)

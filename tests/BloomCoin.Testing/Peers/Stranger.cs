@@ -159,7 +159,7 @@ public sealed class Stranger(Socket socket) : IDisposable
 
     private async Task Encrypt(PeerCertificate certificate) => Tls = await certificate.Open(socket, isClient: true);
 
-    private async Task<ulong> Shake(byte[] own, CancellationToken over)
+    public async Task<ulong> Shake(byte[] own, CancellationToken over)
     {
         await Send(own, over);
         var version = await Expect(MessageType.Version, over);

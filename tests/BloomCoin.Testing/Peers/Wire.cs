@@ -44,7 +44,7 @@ public static class Wire
     /// </summary>
     public static byte[] Version(
         uint version = 1, ulong? nonce = null, NodeServices services = NodeServices.None, uint startHeight = 0, byte[]? genesisHash = null,
-        DateTimeOffset time = default, byte[]? credential = null) => Frame(new VersionMessage
+        DateTimeOffset time = default, byte[]? credential = null, string agent = "/scripted:1/") => Frame(new VersionMessage
         {
             Version = version,
             Services = services,
@@ -52,7 +52,7 @@ public static class Wire
             Receiver = default,
             Sender = default,
             Nonce = nonce ?? NewNonce(),
-            UserAgent = "/scripted:1/"u8,
+            UserAgent = System.Text.Encoding.UTF8.GetBytes(agent),
             StartHeight = startHeight,
             GenesisHash = genesisHash,
             Credential = credential,

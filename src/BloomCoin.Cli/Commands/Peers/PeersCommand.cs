@@ -16,7 +16,8 @@ public static class PeersCommand
 
     private const string Example = "bloom peers --sort bytes --descending --count 20";
 
-    private static readonly string[] Orders = ["address", "direction", "agent", "height", "coherence", "score", "ping", "bytes", "age", "gateway"];
+    private static readonly string[] Orders =
+        ["address", "direction", "agent", "height", "coherence", "score", "ping", "bytes", "age", "gateway", "rank"];
 
     public static Command Create(CommandContext context, NodeOption node)
     {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
+using static System.FormattableString;
 
 namespace BloomCoin.Cli.Commands.Queries;
 
@@ -50,11 +51,28 @@ public static class PhasesText
         sheet.Add("coherence", $"{facts.Coherence}");
         sheet.Add("mean_phase", $"{facts.MeanPhase}");
         sheet.Add("contributors", $"{facts.Contributors}");
-        foreach (var contribution in facts.Contributions) contribution.WriteTo(sheet);
+        if (sheet.IsForPeople) WriteTable(facts.Contributions, sheet);
+        else foreach (var contribution in facts.Contributions) contribution.WriteTo(sheet);
         if (!withPhases) return;
         for (var i = 0; i < facts.Phases.Count; i++) sheet.Add("phase", $"{i} {facts.Phases[i]}");
     }
 
     public static void WriteTo(this ContributionFacts facts, FactSheet sheet) =>
         sheet.Add("contribution", $"{facts.Name ?? facts.Origin} coherence {facts.Coherence} share {facts.Share} age {facts.Age} s");
+
+    /// <summary>Lists the contributions that count, and only the number of the others, of which there can be a thousand.</summary>
+    private static void WriteTable(IReadOnlyList<ContributionFacts> contributions, FactSheet sheet)
+    {
+        var table = new FactTable("from", "coherence", "share", "age", "gateway");
+        var strangers = contributions.Where(one => one.Origin.Contains('/', StringComparison.Ordinal)).ToList();   // a network prefix
+        foreach (var one in contributions.Except(strangers))
+        {
+            table.Add(
+                one.Name ?? one.Origin, Invariant($"{one.Coherence:0.00}"), Invariant($"{one.Share:P0}"), Invariant($"{one.Age:0.0} s"),
+                one.Gateway);
+        }
+
+        if (strangers.Count > 0) sheet.Add("strangers", $"{strangers.Count}, whose phases are not merged; --json lists them");
+        sheet.Add(table);
+    }
 }
