@@ -129,7 +129,7 @@ public sealed class GrainPagesTests
         await page.ClickAsync("#ban");
         await Expect(page.Locator(".banned")).ToContainTextAsync(Markup);
         await Expect(page.Locator("#history .state")).ToHaveTextAsync("Not connected.");
-        await page.ClickAsync("text=All peers");
+        await page.ClickAsync("#page nav a");
         await Expect(page.Locator(".peers tbody a")).ToHaveCountAsync(1);
         await page.ClickAsync($"#bans >> text={Liar}");
         await page.ClickAsync("#unban");
