@@ -24,7 +24,7 @@ internal sealed record AnswerType(string Name, params string[] MediaTypes)
     {
         ["" or "." or ".." or "http:" or "https:", ..] => Any,
         [.., "raw"] or ["backup"] => Bytes,
-        ["events"] or ["addresses", _, "payments"] => Events,
+        ["events"] or ["merges"] or ["addresses", _, "payments"] => Events,
         [.., "statement.csv" or "history.csv"] => Table,
         ["payment-request", "qr"] => new("image", "image/svg+xml"),
         _ => Json,
