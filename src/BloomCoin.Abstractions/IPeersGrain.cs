@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 
@@ -116,6 +118,18 @@ public sealed record PeerView(
     /// <summary>One of <see cref="PeerOrders.Ranks"/>; null from a gateway before version 0.10.0.</summary>
     [Id(15), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Rank { get; init; }
+
+    /// <summary>Keeps the text as version 0.9.0 has released it.</summary>
+    private bool PrintMembers(StringBuilder builder)
+    {
+        builder.Append(
+            CultureInfo.CurrentCulture,
+            $"Address = {Address}, Outbound = {Outbound}, UserAgent = {UserAgent}, Version = {Version}, "
+            + $"Services = {Services}, Height = {Height}, Coherence = {Coherence}, Ping = {Ping}, "
+            + $"BytesReceived = {BytesReceived}, BytesSent = {BytesSent}, Age = {Age}, Gateway = {Gateway}, "
+            + $"Score = {Score}, Key = {Key}, IsEncrypted = {IsEncrypted}");
+        return true;
+    }
 }
 
 /// <summary>The properties by which peers can be sorted.</summary>

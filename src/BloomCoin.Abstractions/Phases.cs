@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
@@ -215,6 +216,15 @@ public sealed record PhaseRound(
         }
 
         return [];
+    }
+
+    /// <summary>Keeps the text as version 0.9.0 has released it.</summary>
+    private bool PrintMembers(StringBuilder builder)
+    {
+        builder.Append(
+            CultureInfo.CurrentCulture,
+            $"Merged = {Merged}, MeanPhase = {MeanPhase}, Contributors = {Contributors}, Silo = {Silo}");
+        return true;
     }
 }
 

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using System.Text.Json.Serialization;
 
 namespace BloomCoin.Api;
@@ -56,6 +58,18 @@ public sealed record PeerFacts(
     /// <summary>"sealer", "trusted", "member", "outbound" or "stranger"; null from a gateway before version 0.10.0.</summary>
     [JsonPropertyName("rank"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Rank { get; init; }
+
+    /// <summary>Keeps the text as version 0.9.0 has released it.</summary>
+    protected override bool PrintMembers(StringBuilder builder)
+    {
+        builder.Append(
+            CultureInfo.CurrentCulture,
+            $"Address = {Address}, Direction = {Direction}, Agent = {Agent}, Version = {Version}, Services = {Services}, "
+            + $"Height = {Height}, Coherence = {Coherence}, Score = {Score}, Ping = {Ping}, "
+            + $"BytesReceived = {BytesReceived}, BytesSent = {BytesSent}, Age = {Age}, Gateway = {Gateway}, Key = {Key}, "
+            + $"Encrypted = {Encrypted}");
+        return true;
+    }
 }
 
 /// <summary>What the node knows of one peer, connected or not.</summary>

@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text;
 using System.Text.Json.Serialization;
 
 namespace BloomCoin.Api;
@@ -20,6 +22,16 @@ public sealed record PhasesFacts(
     /// <summary>The silo that merges this height; null unless details were requested.</summary>
     [JsonPropertyName("silo"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Silo { get; init; }
+
+    /// <summary>Keeps the text as version 0.9.0 has released it.</summary>
+    protected override bool PrintMembers(StringBuilder builder)
+    {
+        builder.Append(
+            CultureInfo.CurrentCulture,
+            $"Height = {Height}, Coherence = {Coherence}, MeanPhase = {MeanPhase}, Contributors = {Contributors}, "
+            + $"Contributions = {Contributions}, Phases = {Phases}");
+        return true;
+    }
 }
 
 /// <summary>Phases that a miner or a peer has contributed.</summary>
@@ -44,6 +56,15 @@ public sealed record ContributionFacts(
     /// <summary>Its 63 phases in radians; null unless details were requested, and for all but the first 64 contributions.</summary>
     [JsonPropertyName("phases"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<double>? Phases { get; init; }
+
+    /// <summary>Keeps the text as version 0.9.0 has released it.</summary>
+    protected override bool PrintMembers(StringBuilder builder)
+    {
+        builder.Append(
+            CultureInfo.CurrentCulture,
+            $"Origin = {Origin}, Coherence = {Coherence}, Share = {Share}, Age = {Age}, Name = {Name}, Gateway = {Gateway}");
+        return true;
+    }
 }
 
 /// <summary>The coherence of the last two minutes, for a chart.</summary>
