@@ -65,6 +65,7 @@ public sealed class NodeTests
         Assert.Equal(0, await node.Process.Exit());
         Report.Line($"stopped after {TimeProvider.System.GetElapsedTime(stopping).TotalSeconds:0.00} s");
         var own = node.Process.Output.Where(line => !SignsOfLoad.Any(sign => line.Contains(sign, StringComparison.Ordinal))).ToList();
+        Assert.InRange(own.RemoveAll(line => line.Contains("CollectorWatch[1081]", StringComparison.Ordinal)), 1, 3);   // one for a signal
         Assert.Matches(@"^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{3}Z info: BloomCoin\.Node\[1002\] The node has stopped$", own[^1]);
         Assert.Empty(node.Process.Errors);
         Assert.DoesNotContain(own, line => line.Split(' ') is [_, "fail:" or "warn:", ..]);

@@ -26,7 +26,7 @@ internal static class NodesCommand
             table.Add(node.Id is null ? node.Key : string.Concat(node.Id.Take(16)), node.Address, node.LastDay, DescribeState(node));
         sheet.Add(table);
         sheet.AddLine($"{facts.Nodes.Count} known, {facts.Nodes.Count(node => node.Connected)} connected");
-        if (facts.Full) sheet.AddLine("The list is full, and may lack nodes. Drop those that are gone for good with bloom forget.");
+        if (facts.Full) sheet.AddLine($"The list is full, and may lack nodes. Drop those that are gone for good with bloom forget.");
     }
 
     private static string DescribeState(KnownNodeFacts node) => (node.Connected ? "connected" : "absent")
