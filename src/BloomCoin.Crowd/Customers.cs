@@ -16,7 +16,7 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
     public const int MaxRate = 2000;
 
     private const ulong Funds = 1000 * 100_000_000UL, Price = 1000;
-    private const int MaxBatch = 1000;
+    private const int MaxBatch = 1000, MaxBlocks = 16;
 
     /// <summary>The seconds for which the coins last while nothing becomes final.</summary>
     private const int Reserve = 20;
@@ -141,7 +141,7 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
         try
         {
             while (_unsent.Count > 0) await Submit(Math.Min(MaxBatch, _unsent.Count));
-            while (await ReadFinal(_height + 1) is { } block) Settle(block);
+            foreach (var block in await ReadFinal()) Settle(block);
         }
         catch (Exception failure) when (failure is NodeException or IOException)
         {
@@ -161,11 +161,16 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
         _unsent.RemoveRange(0, count);
     }
 
-    /// <summary>Returns the block at a height; null unless it is final.</summary>
-    private async Task<Block?> ReadFinal(int height)
+    /// <summary>Returns the next final blocks. They are read at the same time, so that a slow node does not hold up the payments.</summary>
+    private async Task<Block[]> ReadFinal()
     {
-        var page = await Node.Get($"blocks?limit=1&before={height + 1}", ApiJson.Default.BlockPage, CancellationToken.None);
-        if (page.Blocks is not [{ Confirmations.Final: true } summary] || summary.Height != height) return null;
+        var tip = await Node.Get("tip", ApiJson.Default.TipFacts, CancellationToken.None);
+        var count = Math.Clamp((tip.FinalBlock?.Height ?? 0) - _height, 0, MaxBlocks);
+        return await Task.WhenAll(Enumerable.Range(_height + 1, count).Select(ReadBlock));
+    }
+
+    private async Task<Block> ReadBlock(int height)
+    {
         using var bytes = new MemoryStream();
         await using (var body = await Node.Open($"blocks/{height}/raw", CancellationToken.None)) await body.CopyToAsync(bytes);
         return Block.TryParse(bytes.ToArray(), out var block, out var violation) ? block : throw new InvalidDataException(violation.Detail);
