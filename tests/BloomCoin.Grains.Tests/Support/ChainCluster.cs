@@ -337,11 +337,13 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
         }
     }
 
-    /// <summary>Completes when each silo knows all others and their roles. Placement and pushes to gateways depend on that.</summary>
+    /// <summary>Completes when each silo knows all others, their roles and their grain types. Placement and pushes need that.</summary>
     private Task AwaitAcquaintance() => Eventually.True("the silos know each other", () => Silos.All(silo =>
     {
         var active = silo.ServiceProvider.GetRequiredService<ISiloStatusOracle>().GetApproximateSiloStatuses(onlyActive: true);
         var metadata = silo.ServiceProvider.GetRequiredService<ISiloMetadataCache>();
-        return Silos.All(other => active.ContainsKey(other.SiloAddress) && metadata.RolesOf(other.SiloAddress) is not null);
+        var manifests = silo.ServiceProvider.GetRequiredService<IClusterManifestProvider>().Current.Silos;
+        return Silos.Select(other => other.SiloAddress)
+            .All(other => active.ContainsKey(other) && metadata.RolesOf(other) is not null && manifests.ContainsKey(other));
     }));
 }
