@@ -3,6 +3,7 @@ using BloomCoin.Node;
 using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Temporary;
 
+ThreadPoolWidth.Start();
 try
 {
     if (await MaintenanceCommands.Run(args) is { } code) return code;

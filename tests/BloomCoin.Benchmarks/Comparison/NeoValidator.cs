@@ -88,14 +88,12 @@ internal sealed class NeoValidator : IDisposable
             File.Copy(file, PathOf(name));
         }
 
-        // Both systems get the same thread pool.
+        // Neo gets the workers that our node has under load, and the same short spinning.
         const string Runtime = "neo-cli.runtimeconfig.json";
-        var (ours, theirs) = (Read(Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.runtimeconfig.json")), Read(PathOf(Runtime)));
-        foreach (var (name, value) in ours.AsObject().Where(setting => setting.Key.Contains("ThreadPool", StringComparison.Ordinal)))
-            theirs[name] = value!.DeepClone();
-        Write(Runtime, theirs.Root);
-
-        static JsonNode Read(string file) => JsonNode.Parse(File.ReadAllText(file))!["runtimeOptions"]!["configProperties"]!;
+        var settings = JsonNode.Parse(File.ReadAllText(PathOf(Runtime)))!["runtimeOptions"]!["configProperties"]!;
+        settings["System.Threading.ThreadPool.MinThreads"] = 8;
+        settings["System.Threading.ThreadPool.UnfairSemaphoreSpinLimit"] = 10;
+        Write(Runtime, settings.Root);
     }
 
     private void WriteWallet(KeyPair key)

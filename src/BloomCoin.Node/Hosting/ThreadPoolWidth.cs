@@ -1,0 +1,62 @@
+namespace BloomCoin.Node.Hosting;
+
+/// <summary>Runs the process on one worker thread while that thread keeps up, and on all cores when it does not.</summary>
+/// <remarks>
+/// A payment or a vote is a chain of short work items. With several workers, .NET wakes a further thread for each item, and that thread
+/// usually finds nothing to do. The pool's own hill climbing is switched off, because it reacts only in half seconds.
+/// </remarks>
+internal sealed class ThreadPoolWidth
+{
+    /// <summary>The checks in a row at which work must wait before the pool widens.</summary>
+    public const int WaitingChecks = 2;
+
+    /// <summary>The checks in a row at which all workers must be idle before the pool narrows.</summary>
+    public const int IdleChecks = 2;
+
+    /// <summary>Calls of SQLite block their threads, so the pool needs more workers than there are cores.</summary>
+    private static readonly int Wide = Environment.ProcessorCount + 6;
+
+    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(10);
+
+    private int _waiting, _idle;
+
+    public bool IsWide { get; private set; } = true;
+
+    /// <summary>Adjusts the pool until the process ends. Does nothing if the operator has set the pool's minimum.</summary>
+    public static void Start()
+    {
+        if (SetMinimum(Wide)) new Thread(Run) { Name = "Pool width", IsBackground = true }.UnsafeStart();
+    }
+
+    /// <summary>Records one check of the pool, and returns whether <see cref="IsWide"/> has changed.</summary>
+    public bool Check(int busyWorkers, long waitingItems)
+    {
+        _waiting = waitingItems > 0 ? Math.Min(_waiting + 1, WaitingChecks) : 0;
+        _idle = waitingItems == 0 && busyWorkers == 0 ? Math.Min(_idle + 1, IdleChecks) : 0;
+        if (IsWide ? _idle < IdleChecks : _waiting < WaitingChecks) return false;
+        IsWide = !IsWide;
+        return true;
+    }
+
+    private static void Run()
+    {
+        var width = new ThreadPoolWidth();
+        ThreadPool.GetMaxThreads(out var most, out var mostForPorts);
+        while (true)
+        {
+#pragma warning disable RS0030 // A timer would wait for the pool that it is to watch.
+            Thread.Sleep(Period);
+#pragma warning restore RS0030
+            ThreadPool.GetAvailableThreads(out var available, out _);
+            if (!width.Check(most - available, ThreadPool.PendingWorkItemCount)) continue;
+            SetMinimum(width.IsWide ? Wide : 1);
+            if (width.IsWide) continue;
+
+            // Only a lower maximum retires workers. The pool must still be able to replace blocked ones.
+            ThreadPool.SetMaxThreads(1, mostForPorts);
+            ThreadPool.SetMaxThreads(most, mostForPorts);
+        }
+    }
+
+    private static bool SetMinimum(int workers) => ThreadPool.SetMinThreads(workers, completionPortThreads: 1);
+}

@@ -1,0 +1,58 @@
+using BloomCoin.Node.Hosting;
+
+namespace BloomCoin.Node.Tests.Slowness;
+
+/// <summary>One worker must never be the reason why a node waits.</summary>
+public sealed class ThreadPoolWidthTests
+{
+    public const string Argument = "block-workers";
+
+    /// <param name="checks">For each check: the pool is (i)dle, a worker is (b)usy, or work (w)aits too.</param>
+    /// <param name="widths">After each check: (n)arrow or (W)ide.</param>
+    [Theory]
+    [InlineData("iibbbb", "Wnnnnn")]   // a blocked worker that keeps nobody waiting
+    [InlineData("iiwiwbw", "Wnnnnnn")]
+    [InlineData("iiwwbbbii", "WnnWWWWWn")]
+    [InlineData("ibiwib", "WWWWWW")]
+    public void The_pool_widens_when_work_keeps_waiting_and_narrows_only_when_it_stays_idle(string checks, string widths)
+    {
+        var width = new ThreadPoolWidth();
+        Assert.Equal(widths, string.Concat(checks.Select(check =>
+        {
+            width.Check(busyWorkers: check == 'i' ? 0 : 1, waitingItems: check == 'w' ? 1 : 0);
+            return width.IsWide ? 'W' : 'n';
+        })));
+    }
+
+    [Fact]
+    public async Task With_the_settings_of_the_node_a_blocked_worker_gets_company_for_each_of_32_cores()
+    {
+        var settings = Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.runtimeconfig.json");
+        await using var child = ChildProcess.StartCommand(
+            Argument, ["dotnet", "exec", "--runtimeconfig", settings, typeof(Program).Assembly.Location, Argument],
+            environment: [("DOTNET_PROCESSOR_COUNT", "32"), ("DOTNET_ThreadPool_DisableStarvationDetection", "1")]);
+
+        Assert.Equal((0, ""), await child.ExitAndLines());
+    }
+
+    /// <summary>In the child: repeatedly waits for a narrow pool, and queues work that ends only when all of it runs at once.</summary>
+    internal static int BlockWorkers()
+    {
+        ThreadPoolWidth.Start();
+        using var all = new Barrier(Environment.ProcessorCount + 1);
+        for (var round = 0; round < 3; round++)
+        {
+            Assert.True(SpinWait.SpinUntil(IsNarrow, Eventually.Limit), "the pool does not narrow");
+            for (var item = 1; item < all.ParticipantCount; item++) ThreadPool.QueueUserWorkItem(_ => all.SignalAndWait());
+            Assert.True(all.SignalAndWait(Eventually.Limit), "the pool does not widen");
+        }
+
+        return SpinWait.SpinUntil(IsNarrow, Eventually.Limit) ? 0 : 1;
+
+        static bool IsNarrow()
+        {
+            ThreadPool.GetMinThreads(out var workers, out _);
+            return workers == 1;
+        }
+    }
+}
