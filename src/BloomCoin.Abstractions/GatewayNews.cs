@@ -14,6 +14,10 @@ public sealed record TipNews([property: Id(0)] HeaderRange Headers, [property: I
     /// </summary>
     [Id(3)]
     public bool IsByVotes { get; init; }
+
+    /// <summary>Whether this node has a key, and another sealer is first in line for the next fast block.</summary>
+    [Id(4)]
+    internal bool IsOthersTurn { get; init; }
 }
 
 /// <summary>New transactions.</summary>

@@ -70,6 +70,29 @@ public sealed class FastPathTests : IDisposable
     }
 
     [Fact]
+    public void Only_the_sealer_of_the_next_block_takes_the_payment_of_another_sealer_at_once()
+    {
+        WarmUp();
+        _payers.PayNew(_nodes[0]);
+        AwaitBlock();
+        for (var turn = 0; turn < Sealers; turn++)
+        {
+            var last = _nodes.Single(node => node.Key.Address == TipSealer);
+            _payers.PayNew(last);
+            Run(0.03);
+            var holder = Assert.Single(_nodes, node => node != last && node.Running!.Pool.HasPayments);
+            AwaitBlock();
+            Assert.Equal(holder.Key.Address, TipSealer);
+        }
+
+        void AwaitBlock()
+        {
+            var before = FinalHeight;
+            _world.Time.RunUntil(() => FinalHeight > before, _world.Time.Elapsed + TimeSpan.FromSeconds(1));
+        }
+    }
+
+    [Fact]
     public void A_sealer_with_five_gateways_gets_three_copies_of_a_payment_and_no_gateway_passes_it_on()
     {
         _nodes[0].Gateways = 5;

@@ -30,11 +30,8 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
     private readonly ArrivalQueue _requested = new(Bounds.InboxOfStrangers), _unasked = new(Bounds.InboxOfStrangers);
     private readonly Signal _arrived = new(), _urgent = new();
     private readonly OncePerMinute _logDropped = new(context.Time);
+    private readonly TurnWait _wait = new(context.Network.MinBlockTime ?? TimeSpan.Zero, context.Time);
     private int _turn;
-
-    /// <summary>The height of the tip, and since when it has that height; null before the first news of it.</summary>
-    private (int Height, long Since)? _tip;
-
     private long _dropped, _logged;
 
     /// <summary>The pending transactions and their size.</summary>
@@ -81,10 +78,11 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         return true;
     }
 
-    public void OnTip(int height)
+    public void OnTip(int height, TipNews news)
     {
         using var locked = _lock.EnterScope();
-        if (_tip?.Height != height) _tip = (height, context.Time.GetTimestamp());
+        _wait.OnTip(height, news, havePaymentsWaited: Waiting.Count > 0 && !HasEnough);
+        if (context.HasFastBlocks && !news.IsOthersTurn && Waiting.Count > 0) _urgent.Set();
     }
 
     public async Task Run(CancellationToken stopping)
@@ -94,8 +92,8 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         {
             await _arrived.Wait(stopping);
             if (Waiting.Count == 0) continue;   // they were part of the last batch
-            var wait = context.Network.MinBlockTime is { } spacing ? UntilBlockCanBeDue(spacing) : interval.Begin();
-            if (wait > TimeSpan.Zero) await _urgent.Wait(wait, context.Time, stopping);
+            if (context.HasFastBlocks) await WaitForTurn(stopping);
+            else if (interval.Begin() is { Ticks: > 0 } wait) await _urgent.Wait(wait, context.Time, stopping);
             while (await SubmitNext())
             {
             }
@@ -105,9 +103,10 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
     /// <summary>Submits the next batch. Returns false if nothing is pending.</summary>
     public async Task<bool> SubmitNext()
     {
-        var batch = TakeBatch();
+        var (batch, confirmed) = TakeBatch();
         LogDropped();
-        if (batch.Count == 0) return false;
+        foreach (var arrival in confirmed) requests.Complete(arrival.Transaction.Id.ToArray(), isNew: false);
+        if (batch.Count == 0) return confirmed.Count > 0;
         using var span = Instrumentation.StartTrace("bloom.transactions.received", ActivityKind.Consumer);
         span?.SetTag("bloom.transactions", batch.Count);
         try
@@ -148,25 +147,28 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         return senders;
     }
 
-    /// <remarks>
-    /// No block is due in the first half of the spacing (spec/fast-blocks 2). Payments from sealers lose no time if they wait for its end,
-    /// and the votes get the processor. Later, a batch has the payments that arrived while the mempool judged the previous batch.
-    /// </remarks>
-    private TimeSpan UntilBlockCanBeDue(TimeSpan spacing)
+    private async Task WaitForTurn(CancellationToken stopping)
     {
-        lock (_lock) return _tip is { } tip ? (spacing / 2) - context.Time.GetElapsedTime(tip.Since) : TimeSpan.Zero;
+        while (!stopping.IsCancellationRequested)
+        {
+            TimeSpan wait;
+            lock (_lock) wait = _wait.Remaining;
+            if (wait <= TimeSpan.Zero || await _urgent.Wait(wait, context.Time, stopping)) return;
+        }
     }
 
-    private List<Arrival> TakeBatch()
+    /// <summary>Removes the next batch. The mempool need not judge those of its transactions that are in the tip already.</summary>
+    private (List<Arrival> Open, List<Arrival> Confirmed) TakeBatch()
     {
         using var locked = _lock.EnterScope();
-        if (Waiting.Count == 0) return [];
+        if (Waiting.Count == 0) return ([], []);
         ReadOnlySpan<ArrivalQueue> queues = [_chosen, _requested, _unasked];
         do _turn = (_turn + 1) % queues.Length;
         while (queues[_turn].Count == 0);
         var batch = queues[_turn].DequeueBatch(MaxBatch, MaxBatchBytes);
         if (!HasEnough) _urgent.Reset();
-        return batch;
+        var inTip = _wait.OnBatch();
+        return (batch.FindAll(one => !inTip.Contains(one.Transaction.Id)), batch.FindAll(one => inTip.Contains(one.Transaction.Id)));
     }
 
     private ArrivalQueue QueueOf(PeerRank rank, bool isRequested) => rank.IsChosen() ? _chosen : isRequested ? _requested : _unasked;

@@ -57,7 +57,7 @@ public sealed class TransactionRelay
 
     public void OnTip(TipNews news)
     {
-        Inbox.OnTip(_context.Tip.Height);
+        Inbox.OnTip(_context.Tip.Height, news);
         Announcer.OnTip(news);
     }
 

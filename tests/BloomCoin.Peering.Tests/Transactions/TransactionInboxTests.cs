@@ -9,7 +9,7 @@ using Microsoft.Extensions.Time.Testing;
 
 namespace BloomCoin.Peering.Tests.Transactions;
 
-/// <summary>spec/wire-protocol 6.6: when received payments go to the mempool, with blocks of 200 ms.</summary>
+/// <summary>spec/fast-blocks 4: when received payments go to the mempool, with blocks of 200 ms.</summary>
 public sealed class TransactionInboxTests : IRelayContext, ITransactionHost
 {
     private readonly FakeTimeProvider _time = new();
@@ -32,15 +32,17 @@ public sealed class TransactionInboxTests : IRelayContext, ITransactionHost
     TipView IRelayContext.Tip => throw new NotSupportedException();
 
     [Theory]
-    [InlineData(99, true, 1, false)]
-    [InlineData(100, true, 1, true)]
-    [InlineData(0, false, 1, true)]
-    [InlineData(0, true, TransactionInbox.Enough, true)]
-    public void Only_a_few_payments_of_sealers_wait_and_only_while_no_block_can_be_due(int age, bool isSealer, int count, bool isPrompt)
+    [InlineData(149, true, true, 1, false)]
+    [InlineData(150, true, true, 1, true)]
+    [InlineData(0, false, true, 1, true)]
+    [InlineData(0, true, false, 1, true)]
+    [InlineData(0, true, true, TransactionInbox.Enough, true)]
+    public void Only_a_few_payments_of_sealers_wait_and_only_in_the_turn_of_another(
+        int age, bool isOthersTurn, bool isSealer, int count, bool isPrompt)
     {
-        _inbox.OnTip(1);
+        MoveTip(1, isOthersTurn);
         _time.Advance(TimeSpan.FromMilliseconds(age));
-        _inbox.OnTip(1);   // a rival of the tip prolongs no wait
+        MoveTip(1, isOthersTurn);   // a rival of the tip prolongs no wait
         Add(isSealer, count);
 
         _ = _inbox.Run(TestContext.Current.CancellationToken);
@@ -48,17 +50,47 @@ public sealed class TransactionInboxTests : IRelayContext, ITransactionHost
         Assert.Equal(isPrompt, _firstBatch.Task.IsCompleted);
     }
 
-    [Theory, InlineData(true, 100), InlineData(false, 0)]
-    public async Task Half_the_spacing_or_the_payment_of_another_peer_ends_the_wait_with_one_batch(bool isSealer, int milliseconds)
+    [Theory, InlineData(true, 150, true), InlineData(false, 0, true), InlineData(true, 0, false)]
+    public async Task The_time_or_the_payment_of_another_peer_or_the_own_turn_ends_the_wait(bool isSealer, int age, bool isOthersTurn)
     {
-        _inbox.OnTip(1);
+        MoveTip(1);
         Add(isSealer: true, count: 2);
         _ = _inbox.Run(TestContext.Current.CancellationToken);
 
         Add(isSealer, count: 1);
-        _time.Advance(TimeSpan.FromMilliseconds(milliseconds));
+        MoveTip(2, isOthersTurn);
+        _time.Advance(TimeSpan.FromMilliseconds(age));
 
         Assert.Equal(3, await _firstBatch.Task.WaitAsync(TimeSpan.FromMinutes(3), TestContext.Current.CancellationToken));
+    }
+
+    [Theory, InlineData(149, 1), InlineData(150, 0)]
+    public async Task After_its_batch_a_sealer_waits_until_the_block_is_late(int later, int waiting)
+    {
+        MoveTip(1);
+        Add(isSealer: true, count: 2);
+        _time.Advance(TimeSpan.FromMilliseconds(150));
+        await _inbox.SubmitNext();
+        _time.Advance(TimeSpan.FromMilliseconds(later));
+        Add(isSealer: true, count: 1);
+
+        _ = _inbox.Run(TestContext.Current.CancellationToken);
+
+        Assert.Equal(waiting, _inbox.Waiting.Count);
+    }
+
+    [Theory, InlineData(false, 1), InlineData(true, 3)]
+    public async Task Waiting_payments_are_dropped_only_while_the_tip_has_them(bool isTipReplaced, int submitted)
+    {
+        MoveTip(1);
+        Add(isSealer: true, count: 3);
+        var genesis = ChainParameters.Devnet.Genesis;
+        MoveTip(2, block: Block.Create(genesis.Header, genesis.Certificate, [PaymentOf(0), PaymentOf(2)]));
+        if (isTipReplaced) MoveTip(2);
+
+        await _inbox.SubmitNext();
+
+        Assert.Equal((submitted, 0), (await _firstBatch.Task, _inbox.Waiting.Count));
     }
 
     Task<SubmitReport> ITransactionHost.Submit(TransactionBatch transactions, Guid source)
@@ -71,11 +103,19 @@ public sealed class TransactionInboxTests : IRelayContext, ITransactionHost
 
     Task<byte[]> ITransactionHost.GetInventory(int count) => throw new NotSupportedException();
 
+    private static Transaction PaymentOf(uint output) =>
+        Transaction.Create([new(new OutPoint(default, output), default)], [new(1, default)]);
+
+    private void MoveTip(int height, bool isOthersTurn = true, Block? block = null) =>
+        _inbox.OnTip(height, new TipNews(new HeaderRange(height, Array.Empty<byte>()), block?.Bytes.ToArray(), null)
+        {
+            IsOthersTurn = isOthersTurn,
+        });
+
     private void Add(bool isSealer, int count)
     {
         var peer = new Sender(isSealer, _time);
-        for (var added = 0; added < count; added++)
-            Assert.True(_inbox.TryAdd(peer, Transaction.Create([new(new OutPoint(default, _made++), default)], [new(1, default)])));
+        for (var added = 0; added < count; added++) Assert.True(_inbox.TryAdd(peer, PaymentOf(_made++)));
     }
 
     private sealed class Sender(bool isSealer, TimeProvider time) : TransactionPeer(new SendLimits(MessageRates.Mainnet, time), time)
