@@ -56,8 +56,9 @@ internal static class SiloSetup
     {
         var before = silo.Services.Count;
         silo.AddDashboard(dashboard => dashboard.HideTrace = !showsLog);
-        if (!timesCalls)
-            silo.Services.Remove(silo.Services.Skip(before).Single(added => added.ServiceType == typeof(IIncomingGrainCallFilter)));
+        var added = silo.Services.Skip(before).ToList();
+        if (!timesCalls) silo.Services.Remove(added.Single(service => service.ServiceType == typeof(IIncomingGrainCallFilter)));
+        DashboardCounters.Defer(silo.Services, added);
         silo.AddIncomingGrainCallFilter<DashboardCalls>();
     }
 

@@ -46,6 +46,19 @@ public sealed class DashboardTests(ApiNode api, PostgreSqlServer server)
         Assert.Equal(HttpStatusCode.OK, (await Get(node, "/dashboard/")).StatusCode);
     }
 
+    [Fact]
+    public async Task A_silo_collects_its_counters_from_the_first_question_for_them()
+    {
+        using var store = NodeStore.Sqlite();
+        await using var node = await HostedNode.Start(WithDashboard(store));
+        var silo = node.Services.GetRequiredService<ILocalSiloDetails>().SiloAddress.ToParsableString();
+        var meter = node.Services.GetRequiredService<OrleansInstruments>().Meter;
+        meter.CreateObservableGauge("orleans-test", () => 7);
+
+        await Eventually.Passes(async () => Assert.Contains("orleans-test",
+            await (await Get(node, $"/dashboard/SiloCounters/{silo}")).Content.ReadAsStringAsync(), StringComparison.Ordinal));
+    }
+
     [Fact, Trait("Needs", "PostgreSQL")]
     public async Task A_silo_without_the_dashboard_has_its_page_in_the_dashboard_of_another()
     {
