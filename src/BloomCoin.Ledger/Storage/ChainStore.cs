@@ -245,10 +245,8 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
         }, cancellation)) is [var transaction, ..] ? transaction : null;
 
     public async Task<AddressBalance> ReadBalance(Hash256 address, CancellationToken cancellation = default) =>
-        await ReadRows(
-            new(Ledger.SelectBalance, ("@address", address.ToArray()), ("@maturity", Constants.CoinbaseMaturity)),
-            (_, row) => BalanceOf(row), cancellation) is [var balance, ..] ? balance
-        : await Sum(async db =>
+        await FindBalance(address, cancellation)
+        ?? await Sum(async db =>
         {
             var tip = await db.First(SelectTip, TipOf);
             var mature = (tip?.Height ?? 0) + 1 - Constants.CoinbaseMaturity;   // the newest coinbase that the next block may spend (rule 6)
@@ -290,6 +288,12 @@ internal abstract partial class ChainStore : IChainStore, ICoinStore, IDatabaseS
         }, cancellation);
         return isComplete;
     }
+
+    /// <summary>
+    /// Returns the balance in an address's last row of the history, with the sum of the coinbase outputs that the next block may not spend.
+    /// Returns null if the history does not reach the tip, or if that row still lacks the balance.
+    /// </summary>
+    protected abstract Task<AddressBalance?> FindBalance(Hash256 address, CancellationToken cancellation);
 
     /// <summary>Runs a query that needs no transaction, because it has only one statement.</summary>
     protected abstract Task<T> Read<T>(Func<StoreSession, Task<T>> query, CancellationToken cancellation);

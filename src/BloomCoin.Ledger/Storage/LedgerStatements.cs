@@ -12,19 +12,6 @@ internal class LedgerStatements(string isOwned = "address = @address", string pr
         """;
 
     /// <summary>
-    /// The balance of an address, from its last row in the history, and the sum of the coinbase outputs that the next block may not spend.
-    /// Returns no row if the history does not reach the tip, or if its last row still lacks the balance.
-    /// </summary>
-    public string SelectBalance { get; } = preface + $"""
-        SELECT t.hash, t.height, t.work, latest.balance, latest.outputs, (
-            SELECT CAST(coalesce(sum(received), 0) AS bigint) FROM history
-            WHERE {isOwned} AND height > t.height + 1 - @maturity AND height > 0 AND position = 0)
-        FROM tip t LEFT JOIN (
-            SELECT height, balance, outputs FROM history WHERE {isOwned} ORDER BY height DESC, position DESC LIMIT 1) latest ON true
-        WHERE t.indexed = t.hash AND (latest.height IS NULL OR latest.balance IS NOT NULL)
-        """;
-
-    /// <summary>
     /// Number and sum of an address's unspent outputs, and the sum of those that coinbases above @mature created. Reads all of them. Sums
     /// the upper and the lower 32 bits of the amounts separately, because the whole can exceed 63 bits.
     /// </summary>

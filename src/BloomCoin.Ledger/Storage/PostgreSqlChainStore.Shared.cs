@@ -1,8 +1,9 @@
 using System.Data.Common;
+using BloomCoin.Chain;
 
 namespace BloomCoin.Ledger.Storage;
 
-// The frequent questions of clients, which share a round trip while all connections for readers are in use.
+// The frequent questions of clients, which share a round trip under load.
 internal sealed partial class PostgreSqlChainStore
 {
     protected override Task<T> ReadAlike<T>(string question, Func<StoreSession, Task<T>> query, CancellationToken cancellation) =>
@@ -13,6 +14,23 @@ internal sealed partial class PostgreSqlChainStore
         Statement query, Func<StoreSession, DbDataReader, T> read, CancellationToken cancellation) =>
         source.Readers.Share<RowQuery<T>, IReadOnlyList<T>>(
             query.Sql, new(query, read), (queries, end) => source.Run(db => ReadTogether(db, queries), end), cancellation);
+
+    protected override Task<AddressBalance?> FindBalance(Hash256 address, CancellationToken cancellation) =>
+        source.Readers.Gather<Hash256, AddressBalance?>(
+            nameof(FindBalance), address, (addresses, end) => source.Run(db => FindBalances(db, addresses), end), cancellation);
+
+    /// <remarks>One statement for all, because starting it costs PostgreSQL several times as much as finding one balance.</remarks>
+    private async Task<AddressBalance?[]> FindBalances(StoreSession db, IReadOnlyList<Hash256> addresses)
+    {
+        await using var batch = BatchOf(db);
+        Add(batch, PostgreSqlLayout.UseIndexes);
+        Add(batch, layout.SelectBalances, ("", Bytes(addresses)), ("", Constants.CoinbaseMaturity));   // names would have to be parsed
+        await using var rows = await batch.ExecuteReaderAsync(db.Cancellation);
+        if (rows.FieldCount == 0) await rows.NextResultAsync(db.Cancellation);
+        var balances = new AddressBalance?[addresses.Count];
+        while (await rows.ReadAsync(db.Cancellation)) balances[rows.GetInt64(6) - 1] = StoredRows.BalanceOf(rows);
+        return balances;
+    }
 
     /// <summary>Sends queries with the same text in one round trip, and returns the rows of each.</summary>
     private static async Task<IReadOnlyList<T>[]> ReadTogether<T>(StoreSession db, IReadOnlyList<RowQuery<T>> queries)

@@ -30,7 +30,7 @@ internal sealed class PostgreSqlLayout(string isOwned) : LedgerStatements(isOwne
             INSERT INTO history (height, position, address, txid, received, sent, balance, outputs, supply, supply_outputs)
             SELECT * FROM {Entries}
             """,
-        IsOfAddress = "address = a.address",
+        Owner = ("address", "a.address"),
         SelectUnspent = """
             SELECT txid, position, amount, height, is_coinbase FROM coin
             WHERE address = @address AND spent_height IS NULL AND (txid, position) > (@txid, @position)
@@ -89,7 +89,7 @@ internal sealed class PostgreSqlLayout(string isOwned) : LedgerStatements(isOwne
             INSERT INTO entry (height, position, owner_id, maker_id, received, sent, balance, outputs, supply, supply_outputs)
             SELECT height, position, {OwnerId}, {MakerId}, received, sent, balance, outputs, supply, supply_outputs FROM {Entries}
             """,
-        IsOfAddress = $"owner_id = {OwnerId}",
+        Owner = ("owner_id", OwnerId),
         SelectUnspent = $"""
             {SelectOwned} AND sort_key >= {LastKey} AND (sort_key, c.id) > ({LastKey}, coalesce({LastId}, 0))
             ORDER BY sort_key, c.id LIMIT @count
@@ -151,6 +151,20 @@ internal sealed class PostgreSqlLayout(string isOwned) : LedgerStatements(isOwne
         ORDER BY a.ordinal
         """;
 
+    /// <summary>The balances of those addresses that have one in the history, each with the address's number in the list.</summary>
+    /// <remarks>The subquery hides the length of the list. PostgreSQL would otherwise plan each short list anew.</remarks>
+    public string SelectBalances => field ??= $"""
+        SELECT t.hash, t.height, t.work, latest.balance, latest.outputs, (
+            SELECT CAST(coalesce(sum(received), 0) AS bigint) FROM history
+            WHERE {Owner.Column} = a.key AND height > greatest(0, t.height + 1 - $2) AND position = 0), a.number
+        FROM (SELECT hash, height, work FROM tip WHERE indexed = hash LIMIT 1) t
+        CROSS JOIN (SELECT {Owner.Key} AS key, number FROM unnest((SELECT $1)) WITH ORDINALITY AS a (address, number) OFFSET 0) a
+        LEFT JOIN LATERAL (
+            SELECT height, balance, outputs FROM history
+            WHERE {Owner.Column} = a.key ORDER BY height DESC, position DESC LIMIT 1) latest ON true
+        WHERE latest.height IS NULL OR latest.balance IS NOT NULL
+        """;
+
     /// <summary>Some outputs, each with its number in the list, and the balances at a height of their owners and of others.</summary>
     public string SelectBefore => field ??= $"""
         WITH spent AS MATERIALIZED (
@@ -162,7 +176,7 @@ internal sealed class PostgreSqlLayout(string isOwned) : LedgerStatements(isOwne
         FROM (SELECT unnest(@addresses) AS address UNION SELECT address FROM spent) AS a
         CROSS JOIN LATERAL (
             SELECT balance, outputs FROM history
-            WHERE {IsOfAddress} AND height <= @height ORDER BY height DESC, position DESC LIMIT 1) AS latest
+            WHERE {Owner.Column} = {Owner.Key} AND height <= @height ORDER BY height DESC, position DESC LIMIT 1) AS latest
         """;
 
     /// <summary>The statements that add outputs, in their order.</summary>
@@ -179,6 +193,6 @@ internal sealed class PostgreSqlLayout(string isOwned) : LedgerStatements(isOwne
     /// <summary>The amount, address, height, is_coinbase and spent_height of the output (a.txid, a.position).</summary>
     private string Find { get; init; } = "";
 
-    /// <summary>The condition for the rows of a.address in history.</summary>
-    private string IsOfAddress { get; init; } = "";
+    /// <summary>The column of history that names an address, and its value for a.address.</summary>
+    private (string Column, string Key) Owner { get; init; }
 }

@@ -75,9 +75,19 @@ internal sealed class ReaderQueue(int connections) : IDisposable
     /// <param name="cancellation">Ends the wait. A group goes on for its other members.</param>
     public async Task<TAnswer> Share<TQuestion, TAnswer>(
         object kind, TQuestion question, Func<IReadOnlyList<TQuestion>, CancellationToken, Task<TAnswer[]>> ask,
+        CancellationToken cancellation) => _free.CurrentCount > 0
+        ? (await Run(() => ask([question], cancellation), cancellation))[0]
+        : await Gather(kind, question, ask, cancellation);
+
+    /// <summary>
+    /// Asks a question like <see cref="Share"/>, but first lets the work run that already waits for the processor. So a busy silo asks
+    /// many questions together, although connections are free. An idle silo loses no time.
+    /// </summary>
+    public async Task<TAnswer> Gather<TQuestion, TAnswer>(
+        object kind, TQuestion question, Func<IReadOnlyList<TQuestion>, CancellationToken, Task<TAnswer[]>> ask,
         CancellationToken cancellation)
     {
-        if (!IsReader || _free.CurrentCount > 0) return (await Run(() => ask([question], cancellation), cancellation))[0];
+        if (!IsReader) return (await ask([question], cancellation))[0];
 
         Group<TQuestion, TAnswer> group;
         int index;
@@ -118,11 +128,12 @@ internal sealed class ReaderQueue(int connections) : IDisposable
     {
         private readonly Lazy<Task<TAnswer[]>> _answers;
 
-        public Group(Func<Group<TQuestion, TAnswer>, Task<TAnswer[]>> ask) => _answers = new(() => ask(this));
+        public Group(Func<Group<TQuestion, TAnswer>, Task<TAnswer[]>> ask) => _answers = new(() => Task.Factory
+            .StartNew(() => ask(this), CancellationToken.None, TaskCreationOptions.PreferFairness, TaskScheduler.Default).Unwrap());
 
         public List<TQuestion> Questions { get; } = [];
 
-        /// <summary>The first use begins the wait for a connection.</summary>
+        /// <summary>The first use puts the group at the end of the thread pool's queue. It then waits for a connection.</summary>
         public Task<TAnswer[]> Answers => _answers.Value;
     }
 }

@@ -12,17 +12,11 @@ namespace BloomCoin.Ledger.Storage;
 /// returns them.
 /// </summary>
 /// <param name="source">The file.</param>
-/// <param name="cacheKiB">
-/// The writer's page cache. The outputs and addresses of a block are on pages all over the file, and pages that do not fit are written and
-/// read again several times in one transaction.
-/// </param>
+/// <param name="cacheKiB">The writer's page cache for the largest blocks.</param>
 /// <param name="longestLog">The most pages in the write-ahead log before they are copied into the file.</param>
 internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 64_000, int longestLog = SqliteDataSource.LongestLog)
     : ChainStore, IDisposable
 {
-    /// <summary>An append of more blocks changes pages all over five indexes. It gets this much page cache for each of its bytes.</summary>
-    private const int ManyBlocks = 500, CachePerByte = 9;
-
     private const string SelectBestHeight =
         "SELECT h.height FROM header h JOIN best_chain c ON c.height = h.height AND c.header_id = h.id WHERE h.hash = @hash";
 
@@ -37,6 +31,16 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
         SELECT y.height, y.txid, y.address, y.received, h.bytes
         FROM history y JOIN best_chain c ON c.height = y.height JOIN header h ON h.id = c.header_id
         WHERE y.height = @height AND y.position > 0 AND y.sent = 0 AND y.received > 0 ORDER BY y.position LIMIT @count
+        """;
+
+    private const string SelectBalance = """
+        SELECT t.hash, t.height, t.work, latest.balance, latest.outputs, (
+            SELECT CAST(coalesce(sum(received), 0) AS bigint) FROM history
+            WHERE address = @address AND height > t.height + 1 - @maturity AND height > 0 AND position = 0)
+        FROM tip t LEFT JOIN (
+            SELECT height, balance, outputs FROM history WHERE address = @address
+            ORDER BY height DESC, position DESC LIMIT 1) latest ON true
+        WHERE t.indexed = t.hash AND (latest.height IS NULL OR latest.balance IS NOT NULL)
         """;
 
     private const string FindRow = "SELECT id, height FROM header WHERE hash = @hash";
@@ -94,17 +98,15 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     /// <summary>How long a probe waits for another write.</summary>
     private static readonly TimeSpan UsualWrite = TimeSpan.FromSeconds(1);
 
-    private readonly SqliteWriter _writer =
-        new(source, db => db.Execute($"PRAGMA cache_size = -{cacheKiB}; PRAGMA wal_autocheckpoint = {SqliteCheckpoints.ShortestLog}"));
+    private readonly SqliteWriter _writer = new(source, db =>
+        db.Execute($"PRAGMA cache_size = -{SqliteWriterCache.LeastKiB}; PRAGMA wal_autocheckpoint = {SqliteCheckpoints.ShortestLog}"));
 
+    private readonly SqliteWriterCache _cache = new(cacheKiB);
     private readonly SqliteReaders _readers = new(source);
     private readonly RevisionMark _mark = new(source.Path);
 
     /// <summary>The number of the last probe, which is in the file's header as its user_version.</summary>
     private int _probes = Environment.TickCount & 0xFFFFFF;
-
-    /// <summary>The size of the writer's page cache; null while it is that of the start.</summary>
-    private long? _cacheKiB;
 
     /// <summary>The file of the waiting transactions. A probe fails when it is lost.</summary>
     public SqliteDataSource? MempoolFile { get; init; }
@@ -206,8 +208,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
             var last = blocks[^1];
             if (!await Move(db, expected, new ChainTip(last.Hash, last.Height, last.Work), epoch)) return false;
             Checkpoints.FitTo(db, blocks.Sum(block => block.Transactions.Count));
-            var neededKiB = blocks.Count > ManyBlocks ? blocks.Sum(block => (long)block.Bytes.Length) * CachePerByte / 1024 : 0;
-            await SetCache(db, Math.Max(cacheKiB, neededKiB));
+            await _cache.FitTo(db, blocks);
             using SqliteStatement best = new(db, InsertBest), body = new(db, InsertBody);
             using var ledger = new SqliteLedger(db);
             var placed = await InsertHeaders(db, blocks);
@@ -238,6 +239,9 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
         }
     }, cancellation);
 
+    protected override Task<AddressBalance?> FindBalance(Hash256 address, CancellationToken cancellation) => Read(
+        db => db.First(SelectBalance, BalanceOf, ("@address", address.ToArray()), ("@maturity", Constants.CoinbaseMaturity)), cancellation);
+
     protected override Task<string?> ReadPlace(StoreSession db) => Task.FromResult<string?>(SqlitePlace.Of(source.Path));
 
     protected override void OnSaved(long revision, FinalityWrite write)
@@ -248,7 +252,7 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
 
     protected override Task<bool> WriteBlocks(Func<StoreSession, Task<bool>> write, CancellationToken cancellation) => _writer.InTurn(async db =>
     {
-        using var transaction = ((SqliteConnection)db.Connection).BeginTransaction(deferred: false);
+        using var transaction = new PreparedTransaction(db, isImmediate: true);
         if (!await write(db)) return false;
         transaction.Commit();
         return true;
@@ -316,12 +320,6 @@ internal sealed class SqliteChainStore(SqliteDataSource source, int cacheKiB = 6
     {
         using var ledger = new SqliteLedger(db);
         return ledger.Derive(changes, await SupplyAt(db, changes.Before));
-    }
-
-    private async Task SetCache(StoreSession db, long kiB)
-    {
-        if (kiB != (_cacheKiB ?? cacheKiB)) await db.Execute(FormattableString.Invariant($"PRAGMA cache_size = -{kiB}"));
-        _cacheKiB = kiB;
     }
 
     /// <summary>Stores the best chain's blocks above a height plain. All must be done before any of their outputs is deleted.</summary>

@@ -1,5 +1,4 @@
 using BloomCoin.Chain;
-using Microsoft.Data.Sqlite;
 
 namespace BloomCoin.Ledger.Storage;
 
@@ -50,7 +49,7 @@ internal sealed class SqliteMempool(SqliteDataSource source, SqliteDataSource ch
         var numbers = _numbers ?? (await db.All("SELECT txid, number FROM main.mempool", row => (StoredRows.HashOf(row, 0), row.GetInt64(1)))).ToDictionary();
         _numbers = null;
 
-        using var transaction = ((SqliteConnection)db.Connection).BeginTransaction(deferred: true);   // an immediate one would lock the chain's file too
+        using var transaction = new PreparedTransaction(db, isImmediate: false);   // an immediate one would lock the chain's file too
         using var insert = new SqliteStatement(db, "INSERT INTO main.mempool (txid, received, is_local, bytes) VALUES (@txid, @received, @local, @bytes)");
         using var delete = new SqliteStatement(db, "DELETE FROM main.mempool WHERE number = @number");
         foreach (var added in change.Added.Where(added => !numbers.ContainsKey(added.Id)))

@@ -55,10 +55,11 @@ internal sealed class SqliteReaders(SqliteDataSource source) : IDisposable
 
         public async Task<T> Run<T>(Func<StoreSession, Task<T>> query, CancellationToken cancellation)
         {
-            using var transaction = connection.BeginTransaction(deferred: true);
+            var db = new StoreSession(connection, cancellation) { Prepared = _prepared };
+            using var transaction = new PreparedTransaction(db, isImmediate: false);
             using var end = cancellation.UnsafeRegister(static running => raw.sqlite3_interrupt((sqlite3)running!), connection.Handle);
             cancellation.ThrowIfCancellationRequested();   // an interrupt before the first statement has no effect
-            return await query(new StoreSession(connection, cancellation) { Prepared = _prepared });
+            return await query(db);
         }
 
         public void Dispose()

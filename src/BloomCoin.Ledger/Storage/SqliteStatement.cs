@@ -32,7 +32,7 @@ internal sealed class SqliteStatement(StoreSession db, string sql) : IDisposable
     public bool Run()
     {
         _bound = 0;
-        var result = raw.sqlite3_step(_prepared);
+        var result = raw.sqlite3_step(Prepare());
         Check(result);
         return result == raw.SQLITE_ROW;
     }
@@ -64,9 +64,15 @@ internal sealed class SqliteStatement(StoreSession db, string sql) : IDisposable
     /// <summary>Moves to the next parameter. The first one ends the previous run.</summary>
     private sqlite3_stmt Next()
     {
+        var statement = Prepare();
+        if (_bound++ == 0) raw.sqlite3_reset(statement);
+        return statement;
+    }
+
+    private sqlite3_stmt Prepare()
+    {
         _prepared ??= db.Prepared?.Raw.Take(sql);
         if (_prepared is null) Check(raw.sqlite3_prepare_v2(_connection, sql, out _prepared));
-        if (_bound++ == 0) raw.sqlite3_reset(_prepared);
         return _prepared;
     }
 

@@ -53,14 +53,7 @@ internal sealed class StoreSession(DbConnection connection, CancellationToken ca
 
     private CommandLease Lease(string sql, (string Name, object? Value)[] parameters)
     {
-        var command = connection.CreateCommand();
-        if (Prepared?.Commands.Take(sql) is { } kept)
-        {
-            kept.Transaction = command.Transaction;   // only a new command shows which transaction is open
-            command.Dispose();
-            command = kept;
-        }
-
+        var command = Prepared?.Commands.Take(sql) ?? connection.CreateCommand();
 #pragma warning disable CA2100 // Every text in the stores is a constant, or contains a number of its own.
         command.CommandText = sql;
 #pragma warning restore CA2100

@@ -69,6 +69,32 @@ public sealed class PoolTests(PostgreSqlServer server)
         static async Task<string> Print<T>(Task<T> answer, Func<T, object?> select) => $"{select(await answer)}";
     }
 
+    [Theory, InlineData(Compaction.IfEmpty), InlineData(Compaction.Never)]
+    public async Task Balances_that_are_read_together_have_every_block_that_was_stored_before_the_question(Compaction layout)
+    {
+        await using var silo = await ChainStorage.OpenPostgreSql(await server.CreateDatabase(), null, null, layout, CancellationToken.None);
+        var chain = TestChain.New(40);
+        var owners = chain.SelectMany(block => block.Transactions).Select(one => one.Outputs[0].Address).ToList();
+        var stored = 0;
+        Assert.True(await silo.Chain.Append(null, chain[..1]));
+
+        var asking = Task.WhenAll(owners.Take(24).Select(owner => ReaderQueue.AsReader(async () =>
+        {
+            for (var least = 0; least < chain[^1].Height;)
+            {
+                least = Volatile.Read(ref stored);
+                Assert.InRange((await silo.Coins.ReadBalance(owner)).Tip!.Height, least, chain[^1].Height);
+            }
+        })));
+        foreach (var block in chain[1..])
+        {
+            Assert.True(await silo.Chain.Append(TestChain.Tip(chain[stored]), [block]));
+            Volatile.Write(ref stored, block.Height);
+        }
+
+        await asking;
+    }
+
     [Theory, InlineData("", 20), InlineData(";MaxPoolSize=25", 25)]
     public async Task A_silo_opens_20_connections_unless_it_is_told_otherwise(string setting, int connections)
     {
