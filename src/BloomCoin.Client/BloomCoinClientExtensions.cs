@@ -64,7 +64,10 @@ public static class BloomCoinClientExtensions
     {
         services.AddSingleton<OpenConnections>();   // stays empty: a silo has no client connections
         services.TryAddSingleton(provider => new NodeCalls(
-            Retries(provider), provider.GetRequiredService<OpenConnections>(), SiloTimeout, provider.GetRequiredService<TimeProvider>()));
+            Retries(provider), provider.GetRequiredService<OpenConnections>(), SiloTimeout, provider.GetRequiredService<TimeProvider>())
+        {
+            IsInSilo = true,
+        });
         services.TryAddSingleton<Outages>();
         services.TryAddSingleton<IBloomClient, BloomClient>();
         return services;

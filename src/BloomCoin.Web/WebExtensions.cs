@@ -96,13 +96,13 @@ public static class WebExtensions
         application.Use(NodeProblems.RefuseForeignCharset);
         application.UseRouting();   // after the method of HEAD was changed
         application.UseEntranceFilter();
-        application.UseMiddleware<StoppingNode>();
+        Use<StoppingNode>();
         // The API page has a script of over 1 MB, which takes longer than the time limit on a slow link or a busy machine.
         application.UseWhen(context => !ApiDescription.IsPage(context), limited => limited.UseRequestTimeouts());
         application.UseAuthentication();
-        application.UseMiddleware<ApiRate>();   // before the policies, so that it also limits guesses of tokens
+        Use<ApiRate>();   // before the policies, so that it also limits guesses of tokens
         application.UseAuthorization();
-        application.UseMiddleware<AccessControl>();
+        Use<AccessControl>();
         application.UseApiPage();
         // The first document of a process can take longer than the time limit on a busy machine.
         application.MapOpenApi("/openapi/{documentName}.json").WithMetadata(ApiRate.Limited).DisableRequestTimeout().ForCustomers();
@@ -111,6 +111,10 @@ public static class WebExtensions
         application.MapPage();
         if (settings.HasDashboard) application.MapDashboard();
         if (settings is { HasDashboard: true, DashboardLinkToken: not null }) application.MapDashboardLogin();
+
+        // UseMiddleware would resolve the singleton again for each request.
+        void Use<TMiddleware>() where TMiddleware : IMiddleware =>
+            application.Use(application.Services.GetRequiredService<TMiddleware>().InvokeAsync);
     }
 
     /// <summary>ASP.NET reads X-Forwarded-For as quoted texts, so a caller's open quote would hide what the proxy appends.</summary>

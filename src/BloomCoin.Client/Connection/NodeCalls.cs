@@ -23,6 +23,9 @@ internal sealed class NodeCalls(ResiliencePipeline retries, OpenConnections gate
     /// <summary>Returns why a client that connects in the background has not connected yet; null once it has.</summary>
     public Func<string?>? WhyUnconnected { get; init; }
 
+    /// <summary>Whether the caller is a silo, which has no connection to lose, and whose pipeline has no telemetry.</summary>
+    public bool IsInSilo { get; init; }
+
     /// <summary>Executes a call and retries it when it is lost. Only for reads and idempotent writes.</summary>
     public Task<T> Retry<T>(Func<Task<T>> call, CancellationToken cancellation) => Retry(call, timeout, cancellation);
 
@@ -76,7 +79,14 @@ internal sealed class NodeCalls(ResiliencePipeline retries, OpenConnections gate
     {
         try
         {
-            return await retries.ExecuteAsync(stop => Attempt(call, limit, stop), cancellation);
+            if (!IsInSilo) return await retries.ExecuteAsync(stop => new ValueTask<T>(Attempt(call, limit, stop)), cancellation);
+
+            // The pipeline costs as much as a call within the silo, so it takes over only after a failure.
+            cancellation.ThrowIfCancellationRequested();
+            var first = Attempt(call, limit, cancellation);
+            await ((Task)first).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return first.IsCompletedSuccessfully ? await first : await retries.ExecuteAsync(
+                stop => new ValueTask<T>(Interlocked.Exchange(ref first, null) ?? Attempt(call, limit, stop)), cancellation);
         }
         catch (Exception failure) when (IsTransient(failure))
         {
@@ -84,13 +94,14 @@ internal sealed class NodeCalls(ResiliencePipeline retries, OpenConnections gate
         }
     }
 
-    private async ValueTask<T> Attempt<T>(Func<Task<T>> call, TimeSpan limit, CancellationToken cancellation)
+    private async Task<T> Attempt<T>(Func<Task<T>> call, TimeSpan limit, CancellationToken cancellation)
     {
         if (WhyUnconnected?.Invoke() is { } reason) throw new ConnectionFailedException(reason);
         var end = gateways.NextEnd;
         var answer = call();
         try
         {
+            if (IsInSilo) return await answer.WaitAsync(limit, time, cancellation);
             await Task.WhenAny(answer, end).WaitAsync(limit, time, cancellation);
             if (answer.IsCompleted) return await answer;
             answer.Ignore();

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Microsoft.AspNetCore.Http.Metadata;
 using Microsoft.Extensions.Hosting;
 
@@ -16,6 +17,9 @@ internal sealed class StoppingNode : IMiddleware, IDisposable
     /// <summary>How long a backup or a table can still finish. The silo needs the rest of the host's 30 s to leave its cluster.</summary>
     private static readonly TimeSpan FileGrace = TimeSpan.FromSeconds(25);
 
+    /// <summary>The end of the grace for each route.</summary>
+    private readonly ConcurrentDictionary<Endpoint, CancellationToken> _ends = new();
+
     private readonly CancellationTokenSource _overdue, _fileOverdue;
     private readonly CancellationToken _stopping;
     private readonly CancellationTokenRegistration _onStop;
@@ -33,9 +37,9 @@ internal sealed class StoppingNode : IMiddleware, IDisposable
 
     public async Task InvokeAsync(HttpContext context, RequestDelegate next)
     {
-        var (aborted, overdue) = (context.RequestAborted, IsForFile(context) ? _fileOverdue.Token : _overdue.Token);
+        var (aborted, overdue) = (context.RequestAborted, EndOf(context.GetEndpoint()));
         using var end = CancellationTokenSource.CreateLinkedTokenSource(aborted, overdue);
-        await using var abort = overdue.Register(AbortIfBegun, context);
+        await using var abort = overdue.UnsafeRegister(AbortIfBegun, context);
         context.RequestAborted = end.Token;
         try
         {
@@ -61,9 +65,12 @@ internal sealed class StoppingNode : IMiddleware, IDisposable
         _fileOverdue.Dispose();
     }
 
-    private static bool IsForFile(HttpContext context) => context.GetEndpoint()?.Metadata
-        .GetOrderedMetadata<IProducesResponseTypeMetadata>()
-        .Any(answer => answer.ContentTypes.Any(type => type is BlockTransfer.Binary or "text/csv")) == true;
+    /// <remarks>Only routes are remembered, because ASP.NET makes other endpoints for single refusals.</remarks>
+    private CancellationToken EndOf(Endpoint? endpoint) => endpoint is not RouteEndpoint ? _overdue.Token
+        : _ends.GetOrAdd(endpoint, static (route, node) => (IsForFile(route) ? node._fileOverdue : node._overdue).Token, this);
+
+    private static bool IsForFile(Endpoint route) => route.Metadata.GetOrderedMetadata<IProducesResponseTypeMetadata>()
+        .Any(answer => answer.ContentTypes.Any(type => type is BlockTransfer.Binary or "text/csv"));
 
     private static void AbortIfBegun(object? request)
     {

@@ -15,12 +15,12 @@ public sealed class NodeCallsTests
 
     public NodeCallsTests() => _gateways = new OpenConnections(_time);
 
-    [Fact]
-    public async Task A_call_that_is_lost_with_a_failed_silo_is_retried()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_call_that_is_lost_with_a_failed_silo_is_retried(bool isInSilo)
     {
         _call.Failures.Enqueue(new SiloUnavailableException("gone"));
         _call.Failures.Enqueue(new TimeoutException("late"));
-        Assert.Equal("answer", await Calls().Retry(_call.Make, default));
+        Assert.Equal("answer", await Calls(isInSilo: isInSilo).Retry(_call.Make, default));
         Assert.Equal(3, _call.Made);
     }
 
@@ -51,35 +51,35 @@ public sealed class NodeCallsTests
         Assert.All(_time.Pauses.Zip(least), pair => Assert.InRange(pair.First.TotalSeconds, pair.Second, pair.Second * 1.25));
     }
 
-    [Fact]
-    public async Task After_the_last_attempt_the_error_names_the_cause()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task After_the_last_attempt_the_error_names_the_cause(bool isInSilo)
     {
         FailTimes(CallRetries.Attempts);
-        var failure = await Assert.ThrowsAsync<NodeUnreachableException>(() => Calls().Retry(_call.Make, default));
+        var failure = await Assert.ThrowsAsync<NodeUnreachableException>(() => Calls(isInSilo: isInSilo).Retry(_call.Make, default));
         Assert.Equal($"the node does not answer: {CallRetries.Attempts} attempts failed, the last one with: gone", failure.Message);
         Assert.IsType<SiloUnavailableException>(failure.InnerException);
         Assert.Equal(CallRetries.Attempts, _call.Made);
     }
 
-    [Fact]
-    public async Task An_error_that_the_node_reports_is_not_retried()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task An_error_that_the_node_reports_is_not_retried(bool isInSilo)
     {
         _call.Failures.Enqueue(new InvalidOperationException("the store is lost"));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => Calls().Retry(_call.Make, default));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => Calls(isInSilo: isInSilo).Retry(_call.Make, default));
         Assert.Equal(1, _call.Made);
     }
 
-    [Fact]
-    public async Task An_unanswered_call_is_retried_after_its_time_limit_and_an_expensive_one_after_six_times_as_long()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task An_unanswered_call_is_retried_after_its_time_limit_and_an_expensive_one_after_six_times_as_long(bool isInSilo)
     {
         _call.Unanswered = 1;
-        var ordinary = Calls().Retry(_call.Make, default);
+        var ordinary = Calls(isInSilo: isInSilo).Retry(_call.Make, default);
         _time.Advance(Patience);
         Assert.Equal("answer", await ordinary);
         Assert.Equal(2, _call.Made);
 
         _call.Unanswered = 1;
-        var longer = Calls().RetryLong(_call.Make, default);
+        var longer = Calls(isInSilo: isInSilo).RetryLong(_call.Make, default);
         _time.Advance(Patience * (NodeCalls.LongCallFactor - 1));
         Assert.Equal(3, _call.Made);
         _time.Advance(Patience);
@@ -99,17 +99,17 @@ public sealed class NodeCallsTests
         Assert.Equal(("answer", 2), (await call, _call.Made));
     }
 
-    [Fact]
-    public async Task Cancellation_ends_the_wait_for_an_answer_and_the_delay_before_a_retry()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Cancellation_ends_the_wait_for_an_answer_and_the_delay_before_a_retry(bool isInSilo)
     {
         using var stop = new CancellationTokenSource();
         _call.Unanswered = 1;
-        var call = Calls().Retry(_call.Make, stop.Token);
+        var call = Calls(isInSilo: isInSilo).Retry(_call.Make, stop.Token);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
 
         FailTimes(1);
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Calls().Retry(_call.Make, stop.Token));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Calls(isInSilo: isInSilo).Retry(_call.Make, stop.Token));
     }
 
     [Fact]
@@ -120,11 +120,11 @@ public sealed class NodeCallsTests
         Assert.Equal(("the node did not answer and may have executed the call: gone", 1), (failure.Message, _call.Made));
     }
 
-    private NodeCalls Calls(bool repeatsRefused = true)
+    private NodeCalls Calls(bool repeatsRefused = true, bool isInSilo = false)
     {
         var pipeline = new ResiliencePipelineBuilder();
         CallRetries.Configure(pipeline, _time, repeatsRefused);
-        return new NodeCalls(pipeline.Build(), _gateways, Patience, _time);
+        return new NodeCalls(pipeline.Build(), _gateways, Patience, _time) { IsInSilo = isInSilo };
     }
 
     private void FailTimes(int count)
