@@ -11,8 +11,18 @@ using BloomCoin.Benchmarks.Serving;
 using BloomCoin.Benchmarks.Sockets;
 using BloomCoin.Benchmarks.Startup;
 using BloomCoin.Benchmarks.Sync;
+using BloomCoin.Node.Hosting;
 
 const string Quick = "--quick", List = "--list", NeoFolder = "--neo";
+
+// These run with the node's settings of the runtime, which leave the number of workers to the program.
+if (args is [CountedSilo.Verb or CrowdProcesses.Verb or BareGateway.Verb or BareRoute.Verb, ..]) ThreadPoolWidth.Start();
+
+if (args is [BareRoute.Verb, var database, var url])
+{
+    await BareRoute.Serve(database, url);
+    return 0;
+}
 
 if (args is [PeerProcess.Verb, .. var peers])
 {

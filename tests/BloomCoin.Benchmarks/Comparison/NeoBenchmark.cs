@@ -41,8 +41,8 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     public static async Task Run(string folder)
     {
         var parts = Environment.GetEnvironmentVariable("BLOOM_BENCH_PARTS") ?? "steady,burst";
-        Console.WriteLine("| load | system | final/s | final, ms: p50 | p99 | blocks/s | cores of a validator | MB |");
-        Console.WriteLine("|---|---|---|---|---|---|---|---|");
+        Console.WriteLine("| load | system | final/s | final, ms: p50 | p99 | blocks/s | cores of a validator | resident MB | private MB |");
+        Console.WriteLine("|---|---|---|---|---|---|---|---|---|");
         try
         {
             if (parts.Contains("steady", StringComparison.Ordinal)) await CompareSteady(folder);
@@ -126,10 +126,10 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         var load = system.Sign(orders, together);
         if (perSecond is not null) (load.LookEvery, load.StallTimeout) = (TimeSpan.FromMilliseconds(10), TimeSpan.FromSeconds(20));
         await load.Run(connections: perSecond is null ? 8 : 64, perSecond);
-        var megabytes = system.Processes.Average(process => process.WorkingSet) / 1e6;
+        double[] megabytes = [system.Processes.Average(one => one.WorkingSet) / 1e6, system.Processes.Average(PrivateMemory.MegabytesOf)];
         var (seconds, final) = (load.Duration.TotalSeconds, await load.ReadFinal());
         var (blocks, cores) = (load.Steps.Count - 1, load.Processes.Average(process => process.Cores));
-        return new(system.Name, [count / seconds, final.Quantile(0.5), final.Quantile(0.99), blocks / seconds, cores, megabytes]);
+        return new(system.Name, [count / seconds, final.Quantile(0.5), final.Quantile(0.99), blocks / seconds, cores, .. megabytes]);
     }
 
     /// <summary>Each round has all accounts in a new order, because a fixed order would always miss Neo's cache of keys.</summary>

@@ -6,7 +6,7 @@ namespace BloomCoin.Benchmarks.Late;
 /// <remarks>
 /// BLOOM_BENCH_BLOCKS sets the length of the chain, and BLOOM_BENCH_CHAIN names a folder that keeps it for later runs. BLOOM_BENCH_BASELINE
 /// is the BloomCoin.Node.dll of version 0.6.0; without it, there is no baseline. BLOOM_BENCH_PARTS selects some of sync, follow, heap,
-/// replace and payments.
+/// replace, memory and payments.
 /// </remarks>
 internal static class LateBenchmark
 {

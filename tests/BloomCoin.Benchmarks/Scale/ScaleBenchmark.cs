@@ -1,12 +1,13 @@
 namespace BloomCoin.Benchmarks.Scale;
 
-/// <summary>Measures what further gateways give, and what peers cost. BLOOM_BENCH_PARTS selects gateways or peers.</summary>
+/// <summary>Measures what further gateways give, and what queries and peers cost. BLOOM_BENCH_PARTS selects some parts.</summary>
 internal static class ScaleBenchmark
 {
     public static async Task Run()
     {
         var chosen = Environment.GetEnvironmentVariable("BLOOM_BENCH_PARTS")?.Split(',');
-        (string Name, Func<Task> Run)[] parts = [("gateways", GatewaysBenchmark.Run), ("peers", PeersBenchmark.Run)];
+        (string Name, Func<Task> Run)[] parts =
+            [("gateways", GatewaysBenchmark.Run), ("queries", QueriesBenchmark.Run), ("peers", PeersBenchmark.Run)];
         foreach (var part in parts)
         {
             if (chosen?.Contains(part.Name) ?? true) await part.Run();

@@ -43,6 +43,9 @@ internal sealed class ScaledCluster : IAsyncDisposable
 
     public SealedHeaders Chain { get; }
 
+    /// <summary>The connection string of the silos.</summary>
+    public string Database { get; private set; } = "";
+
     public IReadOnlyList<NodeUnderTest> Gateways { get; private set; } = [];
 
     /// <summary>The only outputs of some addresses, whose balances never change. Empty until the sealer has them in blocks.</summary>
@@ -179,13 +182,13 @@ internal sealed class ScaledCluster : IAsyncDisposable
     {
         Sealer = await _network.Nodes[0].Client();
         _paying = Pay(paymentsPerSecond);
-        var database = await _server.CreateDatabase();
-        _database = NpgsqlDataSource.Create(database);
+        Database = await _server.CreateDatabase();
+        _database = NpgsqlDataSource.Create(Database);
         await Query("CREATE EXTENSION pg_stat_statements; SELECT 0::bigint");
         _settings =
         [
             $"--Bloom:Network={_network.NetworkFile}", "--Bloom:Storage:Provider=PostgreSql",
-            $"--Bloom:Storage:ConnectionString={database}", "--Bloom:Gateway:MaxPeers=0", $"--Bloom:Gateway:MaxConnections={places}",
+            $"--Bloom:Storage:ConnectionString={Database}", "--Bloom:Gateway:MaxPeers=0", $"--Bloom:Gateway:MaxConnections={places}",
             "--Bloom:Gateway:Trusted=127.0.0.1/32", "--Bloom:Http:RequestsPerSecond=1000000", .. settings,
         ];
         _compute = await StartSilo([.. _settings, "--Bloom:Roles=Compute"]);
