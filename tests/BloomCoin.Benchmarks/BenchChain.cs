@@ -1,8 +1,6 @@
 using System.Buffers.Binary;
-using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Rules;
-using BloomCoin.Client;
 using NSec.Cryptography;
 
 namespace BloomCoin.Benchmarks;
@@ -65,17 +63,6 @@ internal sealed record BenchChain(string Name, IReadOnlyList<Block> Blocks)
             1, window.Hash, MerkleRoot.Compute([.. transactions.Select(transaction => transaction.Id)], out _),
             timestamp, ChainParameters.Mainnet.Rules.NextDifficulty(window, timestamp), nonce, 1, 0, Constants.Oscillators);
         return Block.Create(header, Certificate.Create(0, [1, 1, 1, 1, 1, 1, 1], new float[7], new float[Constants.Oscillators]), transactions);
-    }
-
-    /// <summary>Appends the chain to a node that has only the genesis block.</summary>
-    public async Task Give(IBloomClient node)
-    {
-        foreach (var chunk in Blocks.Skip(1).Chunk(500))
-        {
-            var batch = new BlockBatchBuilder();
-            foreach (var block in chunk) batch.Add(block.Bytes.Span);
-            if ((await node.Chain.Append(batch.Build(), CancellationToken.None)).Refusal is { } refusal) throw new InvalidOperationException(refusal.ToString());
-        }
     }
 
     private static Transaction Pay(Transaction coinbase, Hash256 owner, Key key)

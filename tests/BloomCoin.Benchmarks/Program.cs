@@ -3,7 +3,6 @@ using BloomCoin.Benchmarks.Busy;
 using BloomCoin.Benchmarks.Cluster;
 using BloomCoin.Benchmarks.Comparison;
 using BloomCoin.Benchmarks.Payments;
-using BloomCoin.Benchmarks.PhasePath;
 using BloomCoin.Benchmarks.Phases;
 using BloomCoin.Benchmarks.Rules;
 using BloomCoin.Benchmarks.Scale;
@@ -57,28 +56,14 @@ Benchmark[] benchmarks =
     }, Smoke.Alone),
     new("merge", MergeComparison.Run, Smoke.WithNumPy),
     new("costly-blocks", CostlyBlockBenchmark.Run, Smoke.Alone),
-    new("phase-path", async () =>
-    {
-        await kernels.MeasureShort<HeightBenchmark>();
-        await PhasePathBenchmark.Run();
-    }, Smoke.WithPostgreSql),
-    new("acknowledgement", AcknowledgementBenchmark.Run, Smoke.WithPostgreSql),
-    new("sync", SyncBenchmark.Run, Smoke.WithPostgreSql),
-    new("long-sync", LongSyncBenchmark.Run, Smoke.Alone),
-    new("history", HistoryBenchmark.Run, Smoke.WithPostgreSql),
+    new("sync", SyncBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["serving", "cold-serving"] },
     new("disk", DiskBenchmark.Run),
-    new("aged", AgedBenchmark.Run, Smoke.WithPostgreSql),
-    new("questions", QuestionsBenchmark.Run, Smoke.WithPostgreSql),
-    new("startup", StartupBenchmark.Run, Smoke.WithPostgreSql),
-    new("bloom", BloomBenchmark.Run, Smoke.Alone),
-    new("tip", TipBenchmark.Run, Smoke.Alone),
-    new("serving", ServingBenchmark.Run, Smoke.Alone),
-    new("cold-serving", ColdServingBenchmark.Run, Smoke.WithPostgreSql),
+    new("aged", AgedBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["long-sync", "join", "history"] },
+    new("questions", QuestionsBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["tip"] },
+    new("startup", StartupBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["bloom"] },
     new("receive", () => ReceiveBenchmark.Run(isQuick)),
-    new("idle", IdleBenchmark.Run, Smoke.Alone),
     new("accept", AcceptBenchmark.Run),
-    new("cluster", ClusterBenchmark.Run, Smoke.WithPostgreSql),
-    new("scale", ScaleBenchmark.Run, Smoke.WithPostgreSql),
+    new("scale", ScaleBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["cluster", "phase-path", "acknowledgement", "idle"] },
     new("balance", BalanceBenchmark.Run, Smoke.WithPostgreSql),
     new("relay", RelayBenchmark.Run, Smoke.WithPostgreSql),
     new("latency", LatencyBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["finality", "lasting"] },
@@ -86,7 +71,6 @@ Benchmark[] benchmarks =
     new("burst", () => ThroughputBenchmark.RunBurst(Environment.GetEnvironmentVariable("BLOOM_BENCH_SEALERS")), Smoke.Alone),
     new("busy", BusyBenchmark.Run),
     new("payments", () => ThroughputBenchmark.RunStores(Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE")), Smoke.WithPostgreSql),
-    new("join", JoinBenchmark.Run, Smoke.Alone),
     new("wallet", WalletBenchmark.Run, Smoke.Alone),
 ];
 

@@ -23,14 +23,11 @@ internal sealed class HearingPeer : IDisposable
     /// <summary>The timestamp at which the last send began.</summary>
     public long SentAt { get; private set; }
 
-    /// <summary>Completes when the connection has ended.</summary>
-    public Task Ended { get; private set; } = Task.CompletedTask;
-
     /// <summary>Connects peers and completes their handshakes.</summary>
     public static async Task<HearingPeer[]> Connect(int port, int count, Heard heard)
     {
         var peers = (await PeerSockets.Establish(port, count)).Select(socket => new HearingPeer(socket, heard)).ToArray();
-        foreach (var peer in peers) peer.Ended = Task.Run(peer.Read);
+        foreach (var peer in peers) _ = Task.Run(peer.Read);
         return peers;
     }
 

@@ -17,17 +17,11 @@ internal sealed class PeerProcess(ChildProcess process) : IDisposable
     /// <summary>Starts peers that send PHASEs over all connections as fast as the gateway reads them.</summary>
     public static PeerProcess Blast(int port, int connections) => Start("blast", port, connections);
 
-    /// <summary>Starts peers that request headers, and again as soon as the answer has arrived. With 0, each request asks for 100 headers.</summary>
-    public static PeerProcess Ask(int port, int connections, int headers = 0) => Start("ask", port, connections, headers);
-
-    /// <summary>Starts peers that send PHASEs, or requests for 100 headers, at a fixed rate: messages a second over all connections.</summary>
-    public static PeerProcess Paced(int port, int connections, int rate, bool isPhases) => Start(isPhases ? "pace-phases" : "pace-headers", port, connections, rate);
-
     /// <summary>Starts peers that complete the handshake and then send nothing.</summary>
     /// <returns>The process of the peers, after the last handshake is complete.</returns>
-    public static async Task<PeerProcess> Idle(int port, int connections, bool isEncrypted = false)
+    public static async Task<PeerProcess> Idle(int port, int connections)
     {
-        var peers = Start(isEncrypted ? "idle-tls" : "idle", port, connections);
+        var peers = Start("idle", port, connections);
         peers.Took = TimeSpan.FromSeconds(double.Parse(await peers._process.ReadLine(), CultureInfo.InvariantCulture));
         return peers;
     }
@@ -42,22 +36,8 @@ internal sealed class PeerProcess(ChildProcess process) : IDisposable
             return;
         }
 
-        if (arguments[0] is "pace-phases" or "pace-headers")
-        {
-            await PacedPeers.Send(port, connections, int.Parse(arguments[3], CultureInfo.InvariantCulture), arguments[0] == "pace-phases");
-            return;
-        }
-
-        if (arguments[0] == "ask")
-        {
-            await HeaderQuestions.Ask(port, connections, int.Parse(arguments[3], CultureInfo.InvariantCulture));
-            return;
-        }
-
         var start = Stopwatch.GetTimestamp();
-        object sockets = arguments[0] == "idle-tls"
-            ? await PeerSockets.EstablishEncrypted(port, connections)
-            : await PeerSockets.Establish(port, connections);
+        var sockets = await PeerSockets.Establish(port, connections);
         Console.WriteLine(Stopwatch.GetElapsedTime(start).TotalSeconds.ToString(CultureInfo.InvariantCulture));
         await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System);
         GC.KeepAlive(sockets);
@@ -65,6 +45,6 @@ internal sealed class PeerProcess(ChildProcess process) : IDisposable
 
     public void Dispose() => _process.Dispose();
 
-    private static PeerProcess Start(string what, int port, int connections, int rate = 0) => new(ChildProcess.StartMeasured(
-        Verb, "dotnet", typeof(PeerProcess).Assembly.Location, Verb, what, $"{port}", $"{connections}", $"{rate}"));
+    private static PeerProcess Start(string what, int port, int connections) => new(ChildProcess.StartMeasured(
+        Verb, "dotnet", typeof(PeerProcess).Assembly.Location, Verb, what, $"{port}", $"{connections}"));
 }

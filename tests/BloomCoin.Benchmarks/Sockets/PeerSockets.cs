@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Security;
 using System.Net.Sockets;
 using BloomCoin.Peering.Protocol;
 using BloomCoin.Testing.Peers;
@@ -50,37 +49,22 @@ internal static class PeerSockets
     }
 
     /// <summary>Connects and completes the handshakes, 64 at a time.</summary>
-    public static Task<Socket[]> Establish(int port, int connections) => Repeat(connections, async address =>
+    public static async Task<Socket[]> Establish(int port, int connections)
     {
-        var socket = Connect(port, address);
-        await Greet(new NetworkStream(socket));
-        return socket;
-    });
-
-    /// <summary>Connects with TLS and completes the handshakes, 64 at a time.</summary>
-    public static Task<SslStream[]> EstablishEncrypted(int port, int connections)
-    {
-        var certificate = new PeerCertificate();
-        return Repeat(connections, async address =>
-        {
-            var stream = await certificate.Open(Connect(port, address), isClient: true);
-            await Greet(stream);
-            return stream;
-        });
-    }
-
-    private static async Task<T[]> Repeat<T>(int connections, Func<IPAddress, Task<T>> establish)
-    {
-        var sockets = new T[connections];
+        var sockets = new Socket[connections];
         var next = -1;
         await Task.WhenAll(Enumerable.Range(0, AtOnce).Select(_ => Task.Run(async () =>
         {
-            for (int index; (index = Interlocked.Increment(ref next)) < connections;) sockets[index] = await establish(AddressOf(index));
+            for (int index; (index = Interlocked.Increment(ref next)) < connections;)
+            {
+                sockets[index] = Connect(port, AddressOf(index));
+                await Greet(new NetworkStream(sockets[index]));
+            }
         })));
         return sockets;
     }
 
-    private static async Task Greet(Stream stream)
+    private static async Task Greet(NetworkStream stream)
     {
         await stream.WriteAsync(Version());
         var received = new byte[1024];
