@@ -6,7 +6,6 @@ using BloomCoin.Simulation.Cooperation;
 using BloomCoin.Simulation.Finality;
 using BloomCoin.Simulation.Finality.Procedures;
 using BloomCoin.Simulation.Finality.Slowness;
-using BloomCoin.Simulation.Mining;
 using BloomCoin.Simulation.Propagation;
 using BloomCoin.Simulation.Sealing;
 using Spectre.Console;
@@ -27,7 +26,7 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
 
     private static readonly IScenario[] Scenarios =
     [
-        new GossipScenario(), new CooperationScenario(), new MiningScenario(), new SealingScenario(), new FinalityScenario(),
+        new GossipScenario(), new CooperationScenario(), new SealingScenario(), new FinalityScenario(),
         new ProceduresScenario(), new SlownessScenario(), new PropagationScenario(), new AttackScenario(),
     ];
 
@@ -59,6 +58,7 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
         var csv = new Option<string?>("--csv") { Description = "Also writes the single results to this file.", HelpName = "FILE" };
         var chart = new Option<string?>("--chart") { Description = "Also draws the results into this SVG image.", HelpName = "FILE" };
         var command = new Command(scenario.Name, scenario.Description) { runs, seed, csv };
+        foreach (var alias in scenario.Aliases) command.Aliases.Add(alias);
         var schedule = scenario is ProceduresScenario ? NewProcedure() : NewSchedule();
         var length = NewNumber("--length", "Runs all sequences of up to so many steps.", ProceduresScenario.DefaultLength, 0, 4);
         if (scenario.HasChart) command.Add(chart);

@@ -1,4 +1,4 @@
-using BloomCoin.Simulation.Mining;
+using BloomCoin.Simulation.Cooperation;
 using Spectre.Console;
 
 namespace BloomCoin.Simulation.Tests;
@@ -14,7 +14,7 @@ public sealed class SimulateAppTests : IDisposable
     [InlineData("--rounds", "3", "--rounds")]
     public async Task A_wrong_option_is_named_with_what_would_be_right(string option, string value, string said)
     {
-        Assert.Equal(2, await Run("mining", option, value));
+        Assert.Equal(2, await Run("cooperation", option, value));
         Assert.StartsWith("simulate: ", _error.ToString(), StringComparison.Ordinal);
         Assert.Contains(said, _error.ToString(), StringComparison.Ordinal);
         Assert.Equal("", _output.ToString());
@@ -40,25 +40,35 @@ public sealed class SimulateAppTests : IDisposable
     public async Task A_file_that_cannot_be_written_is_found_before_the_first_run()
     {
         var folder = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName());
-        Assert.Equal(2, await Run("mining", "--runs", "10000", "--csv", Path.Combine(folder, "runs.csv")));
+        Assert.Equal(2, await Run("cooperation", "--runs", "10000", "--csv", Path.Combine(folder, "runs.csv")));
         Assert.Contains("cannot write", _error.ToString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_released_name_mining_selects_cooperation_and_keeps_its_options()
+    {
+        Assert.Equal(0, await Run("mining", "--help"));
+        Assert.Contains("what share of the blocks", _output.ToString(), StringComparison.Ordinal);
+
+        // The command opens its files only after it has accepted all options.
+        var missing = Path.Combine(Path.GetTempPath(), Path.GetRandomFileName(), "runs");
+        Assert.Equal(2, await Run("mining", "--runs", "200", "--seed", "7", "--csv", $"{missing}.csv", "--chart", $"{missing}.svg"));
+        Assert.StartsWith("simulate: cannot write", _error.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_stop_ends_the_runs()
     {
-        using var stopped = new CancellationTokenSource();
-        stopped.Cancel();
-        Assert.ThrowsAny<OperationCanceledException>(() => new Experiment(10_000, 1).Run(Settings.Main, stopped.Token));
+        var input = new ScenarioInput(Runs: 10_000, Seed: 1, Csv: null, new Progress<double>());
+        Assert.ThrowsAny<OperationCanceledException>(() => new CooperationScenario().Run(input, new CancellationToken(canceled: true)));
     }
 
     [Fact]
-    public void An_experiment_on_all_cores_has_the_rounds_of_its_settings_in_order()
+    public void Runs_on_all_cores_are_returned_in_the_order_of_their_settings_and_seeds()
     {
-        Setting[] settings = [new(2, 1, null), new(2, 2, new Sharing(50))];
-        var summaries = new Experiment(3, 5).Run(settings);
-        Assert.Equal(settings, summaries.Select(summary => summary.Setting));
-        Assert.All(summaries, summary => Assert.Equal(Enumerable.Range(0, 3).Select(run => summary.Setting.Run(5, run)), summary.Blooms));
+        var input = new ScenarioInput(Runs: 3, Seed: 0, Csv: null, new Progress<double>());
+        var runs = input.RunAll(["a", "b"], (setting, seed) => $"{setting}{seed}", TestContext.Current.CancellationToken);
+        Assert.Equal([["a0", "a1", "a2"], ["b0", "b1", "b2"]], runs);
     }
 
     public void Dispose()
