@@ -22,6 +22,9 @@ internal sealed class Turnout(int blocksPerSecond = 1)
 
     private int _highestPrepare;
 
+    /// <summary>The sealers at the last call of <see cref="FindSilent"/>; null before the first call.</summary>
+    private SealerList? _judged;
+
     public void Add(VoteSet votes)
     {
         using var locked = _lock.EnterScope();
@@ -45,6 +48,10 @@ internal sealed class Turnout(int blocksPerSecond = 1)
     {
         using var locked = _lock.EnterScope();
         foreach (var key in list.Sealers) _last.TryAdd(key, (0, _finals));   // a new sealer has missed nothing yet
+
+        // A sealer that returns to the list has not missed the blocks for which its key could not vote.
+        foreach (var key in list.Sealers.Except((_judged ?? list).Sealers)) _last[key] = (_last[key].Height, _finals);
+        _judged = list;
         var missed = Math.Max(LeastMissed * blocksPerSecond, 2 * list.Sealers.Count);
         return [.. list.Sealers.Where(key => _finals - _last[key].Finals >= missed)];
     }
