@@ -21,6 +21,7 @@ internal sealed class DirectoryHeartbeat(
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(200);
 
     private readonly PaymentCopies _copies = transactions.Announcer.Spread.Copies;
+    private readonly Lock _learning = new();
     private string[] _addresses = [];
 
     /// <summary>The sealers in the last report.</summary>
@@ -70,8 +71,7 @@ internal sealed class DirectoryHeartbeat(
     /// <summary>Applies the directory's view, which arrives as the answer to a report or as a push when gateways join or leave.</summary>
     public void Take(ClusterView view)
     {
-        if (view.Node != 0) context.Nonce = view.Node;
-        if (context.Cluster.Learn(view))
+        if (Learn(view))
         {
             var networks = view.OtherNetworks.ToDictionary(network => network.Network, network => network.Connections);
             admission.Learn(view.OtherConnections, networks);
@@ -80,6 +80,16 @@ internal sealed class DirectoryHeartbeat(
         }
 
         foreach (var (network, count) in view.Drop) admission.Drop(network, count);
+    }
+
+    /// <summary>Adopts only the nonce of the newest view, because each change of the nonce closes connections.</summary>
+    /// <returns>True if the view's number of connections is complete enough to use.</returns>
+    private bool Learn(ClusterView view)
+    {
+        using var locked = _learning.EnterScope();
+        var isUsable = context.Cluster.Learn(view);
+        if (context.Cluster.Nonce != 0) context.Nonce = context.Cluster.Nonce;
+        return isUsable;
     }
 
     private async Task Report()

@@ -21,6 +21,9 @@ internal sealed class ClusterMembers
     /// <summary>The number of gateways, this one included; 0 before the directory has answered.</summary>
     public int Gateways => Volatile.Read(ref _gateways);
 
+    /// <summary>The nonce that all gateways send, from the newest view; 0 if that view names none.</summary>
+    public ulong Nonce { get; private set; }
+
     /// <summary>Addresses that lead to this cluster and must not be dialled.</summary>
     public OwnAddresses Addresses { get; } = new();
 
@@ -38,7 +41,7 @@ internal sealed class ClusterMembers
         lock (_lock)
         {
             if (view.Activation == _activation && view.Sequence <= _sequence) return false;
-            (_activation, _sequence) = (view.Activation, view.Sequence);
+            (_activation, _sequence, Nonce) = (view.Activation, view.Sequence, view.Node);
             _nonces = view.IsSettled ? view.Nonces.ToFrozenSet() : _nonces.Union(view.Nonces).ToFrozenSet();
             Addresses.Learn(view.Addresses, andKeep: !view.IsSettled);
             if (!view.IsSettled && view.Gateways < _gateways) return false;

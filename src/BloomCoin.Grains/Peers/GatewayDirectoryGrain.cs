@@ -1,4 +1,5 @@
 using BloomCoin.Abstractions;
+using BloomCoin.Chain;
 using BloomCoin.Grains.Events;
 using BloomCoin.Grains.Hosting;
 
@@ -6,10 +7,13 @@ namespace BloomCoin.Grains.Peers;
 
 /// <inheritdoc cref="IGatewayDirectoryGrain"/>
 [OnCompute]
-internal sealed class GatewayDirectoryGrain(GatewayClient gateways, EventPublisher events, ISiloStatusOracle silos, TimeProvider time)
+internal sealed class GatewayDirectoryGrain(
+    GatewayClient gateways, EventPublisher events, ISiloStatusOracle silos, ChainParameters network, TimeProvider time)
     : Grain, IGatewayDirectoryGrain
 {
-    private readonly LiveGateways _live = new(silo => silos.GetApproximateSiloStatus(silo) == SiloStatus.Dead, time);
+    private readonly LiveGateways _live =
+        new(silo => silos.GetApproximateSiloStatus(silo) == SiloStatus.Dead, time, hasDatedNonces: network.Definition is not null);
+
     private readonly ConnectionCounts _counts = new(silo => silos.TryGetSiloName(silo, out var name) ? name : silo.ToString(), time);
 
     public Task<ClusterView> Report(GatewayReport report)

@@ -10,7 +10,8 @@ namespace BloomCoin.Grains.Peers;
 /// <remarks>The size is bounded by the number of silos, with at most 256 networks for each.</remarks>
 /// <param name="isDead">Returns whether a silo is known to be dead.</param>
 /// <param name="time">The clock.</param>
-internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider time)
+/// <param name="hasDatedNonces">Whether nonces begin with the time of a start, as on sealed networks. Other nonces are all random.</param>
+internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider time, bool hasDatedNonces)
 {
     /// <summary>The most networks that are used from one report.</summary>
     // Memory: 5 KB. Tests: LiveGatewaysTests.
@@ -49,7 +50,7 @@ internal sealed class LiveGateways(Func<SiloAddress, bool> isDead, TimeProvider 
             Networks = [.. report.Networks.OrderByDescending(network => network.Connections).Take(MaxNetworks)],
         };
         // A new gateway can be the first to report to a new directory. The older nonce of the others is in far more connections.
-        if (_node == 0 || (!_members.IsSettled && report.Nonce >> 32 < _node >> 32)) _node = report.Nonce;
+        if (_node == 0 || (hasDatedNonces && !_members.IsSettled && report.Nonce >> 32 < _node >> 32)) _node = report.Nonce;
         var isNews = _members.Find(report.Gateway) is not { } known
             || known.Nonce != kept.Nonce || !known.Addresses.SequenceEqual(kept.Addresses, StringComparer.Ordinal)
             || !(known.Sealers ?? []).SequenceEqual(kept.Sealers ?? []);

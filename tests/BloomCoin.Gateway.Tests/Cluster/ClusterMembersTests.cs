@@ -13,8 +13,9 @@ public sealed class ClusterMembersTests
     [Fact]   // an answer and a push can arrive in the wrong order
     public void An_older_view_does_not_replace_a_newer_one()
     {
-        Assert.True(_members.Learn(View(_directory, 2, isSettled: true, 1, 2)));
-        Assert.False(_members.Learn(View(_directory, 1, isSettled: true, 1)));
+        Assert.True(_members.Learn(View(_directory, 2, isSettled: true, 1, 2) with { Node = 2 }));
+        Assert.False(_members.Learn(View(_directory, 1, isSettled: true, 1) with { Node = 1 }));
+        Assert.Equal(2UL, _members.Nonce);
         Assert.True(_members.Holds(2));
         Assert.True(_members.Learn(View(_directory, 3, isSettled: true, 1)));
         Assert.False(_members.Holds(2));

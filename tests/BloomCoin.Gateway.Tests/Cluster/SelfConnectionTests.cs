@@ -36,10 +36,11 @@ public sealed class SelfConnectionTests
             new GatewayOptions { Trusted = "", Listen = "127.0.0.1:0", ExternalAddress = "203.0.113.2:8333" });
         foreach (var gateway in cluster.Gateways)
         {
-            await cluster.Time.RunUntil(
-                "the gateway knows all others", () => cluster.Gateways.All(other => gateway.Members.Holds(other.Nonce)));
-            Assert.True(gateway.Members.Addresses.Contains(EndpointAttribute.Parse("203.0.113.1:8333")));
-            Assert.True(gateway.Members.Addresses.Contains(EndpointAttribute.Parse("203.0.113.2:8333")));
+            // The gateways adopt one nonce, so a gateway can know the nonces of all before it has heard of another gateway.
+            await cluster.Time.RunUntil("the gateway knows the nonces and addresses of all", () =>
+                cluster.Gateways.All(other => gateway.Members.Holds(other.Nonce))
+                && gateway.Members.Addresses.Contains(EndpointAttribute.Parse("203.0.113.1:8333"))
+                && gateway.Members.Addresses.Contains(EndpointAttribute.Parse("203.0.113.2:8333")));
             Assert.False(gateway.Members.Addresses.Contains(cluster.EndPoint));   // a loopback address means a different machine to every reader
         }
     }

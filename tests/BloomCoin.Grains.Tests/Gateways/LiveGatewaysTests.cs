@@ -15,7 +15,7 @@ public sealed class LiveGatewaysTests
     private readonly HashSet<SiloAddress> _dead = [];
     private readonly LiveGateways _live;
 
-    public LiveGatewaysTests() => _live = new LiveGateways(_dead.Contains, _time);
+    public LiveGatewaysTests() => _live = new LiveGateways(_dead.Contains, _time, hasDatedNonces: true);
 
     [Fact]   // spec/wire-protocol 3.4: a gateway must recognise the nonces of all others
     public void Each_gateway_is_told_the_nonces_and_addresses_of_all()
@@ -132,6 +132,15 @@ public sealed class LiveGatewaysTests
         _time.Advance(TimeSpan.FromMinutes(1));
         _live.Take(Report(3) with { Nonce = 1UL << 32 });
         Assert.Equal(5UL << 32, View(3).Node);
+    }
+
+    [Fact]
+    public void A_lower_random_nonce_does_not_replace_the_nonce_of_the_running_gateways()
+    {
+        var live = new LiveGateways(_dead.Contains, _time, hasDatedNonces: false);
+        live.Take(Report(1) with { Nonce = 9UL << 32 });
+        live.Take(Report(2) with { Nonce = 5UL << 32 });
+        Assert.Equal(9UL << 32, live.ViewFor(Silo(2), isAnswer: true).Node);
     }
 
     [Theory]
