@@ -5,7 +5,6 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Serialization;
 using BloomCoin.Phases;
-using Orleans.Concurrency;
 
 namespace BloomCoin.Abstractions;
 
@@ -135,40 +134,6 @@ public readonly ref struct PhaseContribution
     }
 }
 
-/// <summary>
-/// The merge of the phases of one height: a sum from each gateway, which merges the phases of its trusted peers, and the phases of this node's miners
-/// (spec/networks 4.2). Key: the height. Never persisted; the grain is collected when the last contribution has expired.
-/// </summary>
-/// <remarks>
-/// Called once per batch of a gateway, at equal cost however many peers there are, once per gossip round of a gateway or miner, and by clients for
-/// display. Contributions expire after 60 s (phase_ttl).
-/// </remarks>
-[Alias("phase.height.v1")]
-public interface IPhaseHeightGrain : IGrainWithIntegerKey
-{
-    /// <summary>
-    /// Replaces the sum of the calling silo, and returns the new merge, which has no contributors if none of the height's contributions counts.
-    /// </summary>
-    /// <param name="valid">The silo's sum, and the number of new contributions in it. The contributions themselves are not needed.</param>
-    [Alias("contribute"), Needs(Right.Operate)]
-    Task<MergedPhases?> Contribute(PhaseBatch valid);
-
-    /// <summary>Adds the phases of a miner of this node. The miner is notified when the merged coherence crosses a threshold.</summary>
-    /// <param name="miner">The key of the miner's grain.</param>
-    /// <param name="coherence">The order parameter of its phases.</param>
-    /// <param name="phases">The phases, encoded as in a PHASE message with 126 bytes.</param>
-    [Alias("contribute-own"), Needs(Right.Operate)]
-    Task<MergedPhases> ContributeOwn(string miner, float coherence, byte[] phases);
-
-    /// <summary>Returns the merge; null if no contribution counts.</summary>
-    [Alias("merged"), Needs(Right.Read)]
-    Task<MergedPhases?> GetMerged();
-
-    /// <summary>Returns the merge and all contributions for display, which it requests from the gateways; null if there are none.</summary>
-    [Alias("describe"), AlwaysInterleave, Needs(Right.Read)]
-    Task<PhaseRound?> Describe();
-}
-
 /// <summary>The phases of one height, for display.</summary>
 /// <param name="Merged">The merge; without contributors if only untrusted peers have sent phases.</param>
 /// <param name="MeanPhase">The mean phase of the merged phases, in radians from 0 to 2 pi.</param>
@@ -258,26 +223,6 @@ public sealed record PhaseContributor(
 
     /// <summary>True for a miner of this node and for a trusted peer. Only their phases are merged.</summary>
     public bool IsTrusted => Network == PhaseContribution.Trusted;
-}
-
-/// <summary>
-/// Verifies and merges the phases of the caller's peers, and sends their sum to <see cref="IPhaseHeightGrain"/>. A stateless worker on the caller's
-/// silo. Key: 0.
-/// </summary>
-/// <remarks>Called once per batch of a gateway, which has at most 100 contributions and is sent after at most 100 ms.</remarks>
-[Alias("phase.merge.v1")]
-public interface IPhaseMergeGrain : IGrainWithIntegerKey
-{
-    /// <summary>
-    /// Verifies the claimed coherences, merges the valid contributions and returns the verdicts. The caller may reuse the blob when the
-    /// call completes.
-    /// </summary>
-    [Alias("merge"), Needs(Right.Operate)]
-    Task<PhaseVerdicts> Merge(PhaseBatch batch);
-
-    /// <summary>Returns the contributions of this silo's peers to a height, and their merge.</summary>
-    [Alias("describe"), Needs(Right.Read)]
-    Task<PhaseRound> Describe(int height);
 }
 
 /// <summary>The merged phases of a height (spec/wire-protocol 4).</summary>

@@ -32,15 +32,12 @@ internal sealed class ChainGrain
     : Grain, IChainGrain, IFinalityGrain, IAmendmentGrain, IBlockRequestGrain, INodeIdGrain, IVitalsGrain, IChainFeed, IChainView,
         ILocalWriter, IDisposable
 {
-    /// <summary>The time between two attempts to complete the history of addresses.</summary>
-    private static readonly TimeSpan HistoryPeriod = TimeSpan.FromSeconds(10);
-
     /// <summary>The longest wait for a proof. An activation cannot end while a call waits.</summary>
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(2);
 
     private const string NoVotes = "the network has no votes";
 
-    private readonly ICoinStore _coins;
+    private readonly HistoryMigration _history;
     private readonly ChainParameters _parameters;
     private readonly IncidentWatch _incidents;
     private readonly TimeProvider _time;
@@ -51,11 +48,11 @@ internal sealed class ChainGrain
     private readonly ChainReplica _replica;
     private readonly SeenVotes? _seen;
     private IDisposable?[] _shown = [];
-    private long? _historyBegun;
 
     public ChainGrain(ReplicaSetup setup, IncidentWatch incidents, IServiceProvider services, ILogger<ChainGrain> log)
     {
-        (_coins, _parameters, _incidents, _time, _log) = (setup.Coins, setup.Parameters, incidents, setup.Time, log);
+        (_parameters, _incidents, _time, _log) = (setup.Parameters, incidents, setup.Time, log);
+        _history = new HistoryMigration(setup.Coins, _time, log);
         _activity = new SealerActivity(_parameters, _time);
         _flow = new PaymentFlow(_parameters, _time);
         _seen = services.GetService<SeenVotes>();
@@ -212,7 +209,7 @@ internal sealed class ChainGrain
     {
         await _replica.Start(cancellationToken);
         await _activity.Load(ServiceProvider.GetRequiredService<IChainStore>(), Writer.Tip.Height, cancellationToken);
-        _host.Repeat(TimeSpan.Zero, ExtendHistory);
+        _host.Repeat(TimeSpan.Zero, _history.Step);
         // Injected state would be read at every activation, but the chain must start without grain storage.
         var storage = ServiceProvider.GetRequiredKeyedService<IGrainStorage>(GrainStorage.Name);
         var incidents = new StateStorageBridge<ChainIncidents>(ChainIncidents.Name, GrainContext, storage);
@@ -225,33 +222,5 @@ internal sealed class ChainGrain
             ServiceProvider.GetRequiredService<FinalityMetrics>().Show(_activity),
             ServiceProvider.GetRequiredService<LocalChain>().Writer.Show(() => this),
         ];
-    }
-
-    /// <summary>Takes one step to complete the history of addresses after an upgrade, and returns the time until the next.</summary>
-    /// <remarks>Blocks are stored between two steps. The activation can end there too, and the next one continues.</remarks>
-    private async Task<TimeSpan> ExtendHistory(CancellationToken cancellation)
-    {
-        try
-        {
-            if (!await _coins.ExtendHistory(cancellation))
-            {
-                if (_historyBegun is null) _log.HistoryStarted();
-                _historyBegun ??= _time.GetTimestamp();
-                return TimeSpan.Zero;
-            }
-
-            if (_historyBegun is { } start) _log.HistoryComplete(_time.GetElapsedTime(start));
-            _historyBegun = null;
-        }
-        catch (Exception exception) when (!cancellation.IsCancellationRequested)
-        {
-            _log.HistoryWaits(exception);
-        }
-        catch (OperationCanceledException)
-        {
-            // The silo is stopping. The next activation continues.
-        }
-
-        return HistoryPeriod;
     }
 }
