@@ -204,8 +204,8 @@ public enum RefusalKind
     NotNews = 4,
 
     /// <summary>
-    /// The block exceeds a limit that version 0.1.0 does not have (spec/networks 6). 0.1.0 is in use on mainnet, so the sender gets no
-    /// penalty. This node cannot follow a chain that contains the block.
+    /// The block exceeds a limit that version 0.1.0 does not have (spec/networks 6). Mainnet has the rules of 0.1.0, so the sender gets
+    /// no penalty. This node cannot follow a chain that contains the block.
     /// </summary>
     Unsupported = 5,
 

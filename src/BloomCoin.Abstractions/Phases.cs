@@ -235,7 +235,7 @@ public sealed record MergedPhases(
     [property: Id(0)] int Height, [property: Id(1)] int Contributors, [property: Id(2)] float Coherence, [property: Id(3)] byte[] Phases)
 {
     /// <summary>
-    /// True in every answer to a <see cref="PhaseBatch.Sum"/>. Earlier builds of version 0.2.0 repeat their sums only if it is.
+    /// True in every answer to a <see cref="PhaseBatch.Sum"/>. No supported silo reads this released property.
     /// </summary>
     [Id(4)]
     public bool ReadsSums { get; init; }

@@ -32,7 +32,7 @@ internal static class FinalityJson
             writer.WriteBase64StringValue(value.ToArray());
     }
 
-    /// <summary>Writes only causes that a silo of 0.3.0 can read, because it may take over during an upgrade. It then waits too.</summary>
+    /// <summary>Keeps the stored format: a cause that 0.3.0 lacks is written as Restored, with the exact cause beside it.</summary>
     internal sealed class WaitConverter : JsonConverter<SealerWait>
     {
         public override SealerWait Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)

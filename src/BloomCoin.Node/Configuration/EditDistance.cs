@@ -1,6 +1,8 @@
 namespace BloomCoin.Node.Configuration;
 
-/// <summary>The number of characters to insert, delete or replace to turn one word into another (Levenshtein distance), ignoring case.</summary>
+/// <summary>
+/// The number of characters to insert, delete or replace to turn one word into another (Levenshtein distance), ignoring case.
+/// </summary>
 /// <remarks>bloom compiles this file too.</remarks>
 internal static class EditDistance
 {

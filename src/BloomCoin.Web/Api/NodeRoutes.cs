@@ -64,7 +64,8 @@ internal static class NodeRoutes
 internal static class SearchRoute
 {
     public static void Map(IEndpointRouteBuilder api) => api.MapGet("/search", Search)
-        .WithName("search").WithSummary("Finds a block, a transaction, an address or a peer").WithTags("Chain").ProducesProblem(StatusCodes.Status404NotFound);
+        .WithName("search").WithSummary("Finds a block, a transaction, an address or a peer").WithTags("Chain")
+        .ProducesProblem(StatusCodes.Status404NotFound);
 
     private static async Task<Results<Ok<SearchFacts>, ProblemHttpResult>> Search(
         IBloomClient node, [Description("A height, a block hash, a transaction id, an address or an IP address.")] string q,
