@@ -17,7 +17,7 @@ internal static class ApiSchemas
         [(typeof(PaymentEventFacts), "state")] = ["pending", "in_block", "final", "undone", "start"],
         [(typeof(PaceFacts), "state")] = ["idle", "working", "stalled"],
         [(typeof(HeaderFacts), "branch")] = ["best", "side"],
-        [(typeof(SearchFacts), "kind")] = ["block", "transaction", "address"],
+        [(typeof(SearchFacts), "kind")] = ["block", "transaction", "address", "peer"],
         [(typeof(HealthFacts), "status")] = ["Healthy", "Degraded", "Unhealthy"],
         [(typeof(SubmissionFacts), "outcome")] = Enum.GetNames<SubmitOutcome>(),
     };
