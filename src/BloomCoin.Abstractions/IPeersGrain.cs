@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Text;
-using System.Text.Json.Serialization;
 using BloomCoin.Chain;
 
 namespace BloomCoin.Abstractions;
@@ -107,6 +104,9 @@ public sealed record PeerView(
     [property: Id(11)] string Gateway,
     [property: Id(12)] double Score)
 {
+    [NonSerialized]
+    private Uncompared<string?> _addedRank;
+
     /// <summary>The key that it has proved (spec/members 2); null if it has proved none.</summary>
     [Id(13)]
     public Hash256? Key { get; init; }
@@ -115,21 +115,11 @@ public sealed record PeerView(
     [Id(14)]
     public bool IsEncrypted { get; init; }
 
-    /// <summary>One of <see cref="PeerOrders.Ranks"/>; null from a gateway before version 0.10.0.</summary>
-    [Id(15), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? Rank { get; init; }
+    [Id(15)]
+    internal string? Rank { get => _addedRank.Value; set => _addedRank = new(value); }
 
-    /// <summary>Keeps the text as version 0.9.0 has released it.</summary>
-    private bool PrintMembers(StringBuilder builder)
-    {
-        builder.Append(
-            CultureInfo.CurrentCulture,
-            $"Address = {Address}, Outbound = {Outbound}, UserAgent = {UserAgent}, Version = {Version}, "
-            + $"Services = {Services}, Height = {Height}, Coherence = {Coherence}, Ping = {Ping}, "
-            + $"BytesReceived = {BytesReceived}, BytesSent = {BytesSent}, Age = {Age}, Gateway = {Gateway}, "
-            + $"Score = {Score}, Key = {Key}, IsEncrypted = {IsEncrypted}");
-        return true;
-    }
+    /// <summary>Returns one of <see cref="PeerOrders.Ranks"/>; null from a gateway before version 0.10.0.</summary>
+    public string? GetRank() => Rank;
 }
 
 /// <summary>The properties by which peers can be sorted.</summary>

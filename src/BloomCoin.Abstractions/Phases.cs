@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
@@ -145,6 +144,9 @@ public sealed record PhaseRound(
     /// <summary>The most contributions in <see cref="Blob"/>, which then has 9 KB.</summary>
     internal const int MaxWithPhases = 64;
 
+    [NonSerialized]
+    private Uncompared<byte[]?> _addedBlob;
+
     /// <summary>The name of the silo on which the height's grain runs; null from a silo before version 0.4.0.</summary>
     [Id(3)]
     public string? Silo { get; init; }
@@ -152,10 +154,12 @@ public sealed record PhaseRound(
     /// <summary>
     /// The <see cref="PhaseContribution"/>s of the first 64 contributors, without gaps; null from a silo before version 0.10.0.
     /// </summary>
-    [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public byte[]? Blob { get; init; }
+    [Id(4)]
+    internal byte[]? Blob { get => _addedBlob.Value; set => _addedBlob = new(value); }
 
-    /// <summary>Returns the 63 phases of a contributor in 1/65536 turns; none if <see cref="Blob"/> lacks them.</summary>
+    /// <summary>
+    /// Returns the 63 phases of a contributor in 1/65536 turns; none beyond the first 64 contributors, or from a silo before 0.10.0.
+    /// </summary>
     public ReadOnlySpan<ushort> PhasesOf(PhaseContributor contributor) =>
         Find(contributor) is { IsEmpty: false } bytes ? new PhaseContribution(bytes).Phases : [];
 
@@ -181,15 +185,6 @@ public sealed record PhaseRound(
         }
 
         return [];
-    }
-
-    /// <summary>Keeps the text as version 0.9.0 has released it.</summary>
-    private bool PrintMembers(StringBuilder builder)
-    {
-        builder.Append(
-            CultureInfo.CurrentCulture,
-            $"Merged = {Merged}, MeanPhase = {MeanPhase}, Contributors = {Contributors}, Silo = {Silo}");
-        return true;
     }
 }
 

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using System.Text.Json.Serialization;
 
 namespace BloomCoin.Api;
@@ -54,22 +52,6 @@ public sealed record PeerFacts(
     /// <summary>Whether the connection is encrypted with TLS.</summary>
     [JsonPropertyName("encrypted")]
     public bool Encrypted { get; init; }
-
-    /// <summary>"sealer", "trusted", "member", "outbound" or "stranger"; null from a gateway before version 0.10.0.</summary>
-    [JsonPropertyName("rank"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? Rank { get; init; }
-
-    /// <summary>Keeps the text as version 0.9.0 has released it.</summary>
-    protected override bool PrintMembers(StringBuilder builder)
-    {
-        builder.Append(
-            CultureInfo.CurrentCulture,
-            $"Address = {Address}, Direction = {Direction}, Agent = {Agent}, Version = {Version}, Services = {Services}, "
-            + $"Height = {Height}, Coherence = {Coherence}, Score = {Score}, Ping = {Ping}, "
-            + $"BytesReceived = {BytesReceived}, BytesSent = {BytesSent}, Age = {Age}, Gateway = {Gateway}, Key = {Key}, "
-            + $"Encrypted = {Encrypted}");
-        return true;
-    }
 }
 
 /// <summary>What the node knows of one peer, connected or not.</summary>

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using System.Text.Json.Serialization;
 
 namespace BloomCoin.Api;
@@ -17,22 +15,7 @@ public sealed record PhasesFacts(
     [property: JsonPropertyName("mean_phase")] double MeanPhase,
     [property: JsonPropertyName("contributors")] int Contributors,
     [property: JsonPropertyName("contributions")] IReadOnlyList<ContributionFacts> Contributions,
-    [property: JsonPropertyName("phases")] IReadOnlyList<double> Phases) : ApiRecord
-{
-    /// <summary>The silo that merges this height; null unless details were requested.</summary>
-    [JsonPropertyName("silo"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public string? Silo { get; init; }
-
-    /// <summary>Keeps the text as version 0.9.0 has released it.</summary>
-    protected override bool PrintMembers(StringBuilder builder)
-    {
-        builder.Append(
-            CultureInfo.CurrentCulture,
-            $"Height = {Height}, Coherence = {Coherence}, MeanPhase = {MeanPhase}, Contributors = {Contributors}, "
-            + $"Contributions = {Contributions}, Phases = {Phases}");
-        return true;
-    }
-}
+    [property: JsonPropertyName("phases")] IReadOnlyList<double> Phases) : ApiRecord;
 
 /// <summary>Phases that a miner or a peer has contributed.</summary>
 /// <param name="Origin">The name of this node's miner, or the network prefix of the peer.</param>
@@ -52,19 +35,6 @@ public sealed record ContributionFacts(
     /// <summary>The gateway that has received a trusted peer's phases; null for other contributors.</summary>
     [JsonPropertyName("gateway")]
     public string? Gateway { get; init; }
-
-    /// <summary>Its 63 phases in radians; null unless details were requested, and for all but the first 64 contributions.</summary>
-    [JsonPropertyName("phases"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public IReadOnlyList<double>? Phases { get; init; }
-
-    /// <summary>Keeps the text as version 0.9.0 has released it.</summary>
-    protected override bool PrintMembers(StringBuilder builder)
-    {
-        builder.Append(
-            CultureInfo.CurrentCulture,
-            $"Origin = {Origin}, Coherence = {Coherence}, Share = {Share}, Age = {Age}, Name = {Name}, Gateway = {Gateway}");
-        return true;
-    }
 }
 
 /// <summary>The coherence of the last two minutes, for a chart.</summary>

@@ -13,6 +13,8 @@ public class SilentNode : DispatchProxy
 
     public IPeersClient? Peers { get; set; }
 
+    public IPhasesClient? Phases { get; set; }
+
     public IChainClient? Chain { get; set; }
 
     public IMempoolClient? Mempool { get; set; }
@@ -33,6 +35,7 @@ public class SilentNode : DispatchProxy
         object? part = targetMethod?.Name switch
         {
             $"get_{nameof(IBloomClient.Peers)}" => Peers,
+            $"get_{nameof(IBloomClient.Phases)}" => Phases,
             $"get_{nameof(IBloomClient.Chain)}" => Chain,
             $"get_{nameof(IBloomClient.Mempool)}" => Mempool,
             $"get_{nameof(IBloomClient.Ledger)}" => Ledger,

@@ -148,7 +148,6 @@ public static class PeersConversion
     {
         Key = peer.Key?.ToString(),
         Encrypted = peer.IsEncrypted,
-        Rank = peer.Rank,
     };
 }
 
@@ -216,17 +215,6 @@ public static class PhasesConversion
             Radians(round.Merged.Quantized));
     }
 
-    /// <summary>Converts a round with the silo of its grain, and with the phases of the contributions that it has them for.</summary>
-    internal static PhasesFacts InDetail(PhaseRound round) => PhasesFacts.Of(round) with
-    {
-        Silo = round.Silo,
-        Contributions =
-        [
-            .. round.Contributors.Select(one =>
-                ContributionFacts.Of(one) with { Phases = Radians(round.PhasesOf(one)) is [_, ..] phases ? phases : null }),
-        ],
-    };
-
     extension(ContributionFacts)
     {
         public static ContributionFacts Of(PhaseContributor contributor) => new(
@@ -248,7 +236,7 @@ public static class PhasesConversion
             state.Height, coherence, Math.Round(state.MeanPhase, PhaseDigits), 1, [new(MinerName.Of(miner), coherence, 1, 0)], Radians(state.Quantized));
     }
 
-    private static double[] Radians(ReadOnlySpan<ushort> quantized)
+    internal static double[] Radians(ReadOnlySpan<ushort> quantized)
     {
         var radians = new double[quantized.Length];
         for (var i = 0; i < radians.Length; i++) radians[i] = Math.Round(Quantization.ToRadians(quantized[i]), PhaseDigits);

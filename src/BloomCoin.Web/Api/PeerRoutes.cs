@@ -67,10 +67,11 @@ internal static class PeerRoutes
         if (!mayKnow && order == PeerOrder.Address) order = PeerOrder.Age;
         var filter = new PeerFilter { Text = text, SearchesAddresses = mayKnow, Gateway = gateway, Rank = rank, Outbound = outbound };
         var (first, count, isDescending, conditions) = (skip ?? 0, limit ?? DefaultPage, descending ?? false, QueryOf(filter));
-        var facts = PeersFacts.Of(conditions.Length == 0
+        var list = conditions.Length == 0
             ? await node.Peers.ListPage(order, isDescending, first, count, cancellation)
             : await node.GetGrainFactory().GetGrain<IPeerSearchGrain>(0).Find(filter, order, isDescending, first, count)
-                .WaitAsync(cancellation));
+                .WaitAsync(cancellation);
+        var facts = PeersFacts.Of(list);
         if (facts.Total - first > count)
         {
             var next = ApiPath.Of($"/peers?sort={order}&descending={isDescending}&skip={first + count}&limit={count}{conditions}");
@@ -78,6 +79,7 @@ internal static class PeerRoutes
         }
 
         if (!mayKnow) facts = facts with { Peers = [.. facts.Peers.Select(peer => peer with { Address = NodeRoutes.Hidden })] };
+        foreach (var (shown, peer) in facts.Peers.Zip(list.Peers)) AddedFields.Rank.Attach(shown, peer.Rank);
         return TypedResults.Ok(facts);
     }
 

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.ComponentModel.DataAnnotations;
+using BloomCoin.Abstractions;
 using BloomCoin.Client;
 using BloomCoin.Client.Facts;
 
@@ -30,10 +31,23 @@ internal static class PhaseRoutes
         CancellationToken cancellation)
     {
         if (details == true && await node.Phases.GetRound(height, cancellation) is { } round)
-            return TypedResults.Ok(PhasesConversion.InDetail(round));
+            return TypedResults.Ok(DescribeInDetail(round));
         return await PhasesFacts.Read(node, height, cancellation) is { } phases
             ? TypedResults.Ok(phases)
             : Problem.Missing(await DescribeMissing(node, height, cancellation));
+    }
+
+    /// <summary>Converts a round, and adds the silo of its grain and the phases of its first contributions.</summary>
+    private static PhasesFacts DescribeInDetail(PhaseRound round)
+    {
+        var facts = PhasesFacts.Of(round);
+        foreach (var (contribution, contributor) in facts.Contributions.Zip(round.Contributors))
+        {
+            if (round.PhasesOf(contributor) is [_, ..] phases) AddedFields.Phases.Attach(contribution, PhasesConversion.Radians(phases));
+        }
+
+        AddedFields.Silo.Attach(facts, round.Silo);
+        return facts;
     }
 
     private static async Task<string> DescribeMissing(IBloomClient node, int? height, CancellationToken cancellation)
