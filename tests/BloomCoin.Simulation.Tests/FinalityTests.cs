@@ -59,12 +59,11 @@ public sealed class FinalityTests
         if (!FinalityScenario.Run(Named("combined"), seed).IsGood) Assert.Fail($"Seed {seed}:\n{Tell(Named("combined"), seed).Story}");
     });
 
-    [Theory, InlineData("mixed"), InlineData("cartel"), Trait("Needs", "Time"), Trait("Part", "Shipping")]
-    public void Seven_sealers_with_two_liars_end_well(string faults)
-    {
-        var (result, story) = Tell(Named(faults), FindSeeds(Named(faults), sealers: 7).First());
-        Assert.True(result.IsGood, story);
-    }
+    [Fact, Trait("Needs", "Time")]
+    public void Seven_sealers_with_a_cartel_of_two_liars_end_well() => AssertSevenSealersEndWell("cartel");
+
+    [Fact, Trait("Needs", "Time"), Trait("Part", "Shipping")]
+    public void Seven_sealers_with_two_liars_and_mixed_faults_end_well() => AssertSevenSealersEndWell("mixed");
 
     [Fact, Trait("Needs", "Time")]
     public void The_payments_of_a_stranger_become_final_beside_a_liar_that_has_drawn_to_hoard()
@@ -109,6 +108,12 @@ public sealed class FinalityTests
         var run = RoundTrips.Measure(sealers, seed: 1);
         Assert.Equal(RoundTrips.Blocks * sealers, run.Times.Count);
         Assert.InRange(new Distribution(run.Times).Quantile(0.5) / run.RoundTrip, 0.1, 2);
+    }
+
+    private static void AssertSevenSealersEndWell(string faults)
+    {
+        var (result, story) = Tell(Named(faults), FindSeeds(Named(faults), sealers: 7).First());
+        Assert.True(result.IsGood, story);
     }
 
     private static FinalitySetting Named(string name) => FinalitySetting.Whole.Single(one => one.Name == name);

@@ -5,14 +5,19 @@ namespace BloomCoin.Testing;
 /// <summary>The versions in tests/releases.txt, which tests/build-release builds from the git history once on each machine.</summary>
 public static class ReleasedBuild
 {
-    /// <summary>The released versions, oldest first.</summary>
-    public static IReadOnlyList<string> Versions { get; } =
+    /// <summary>The version and the commit of each release.</summary>
+    private static readonly string[][] Releases =
     [
         .. File.ReadLines(RepositoryFile.Path("tests", "releases.txt"))
-            .Where(line => line is [>= '0' and <= '9', ..]).Select(line => line.Split(' ')[0]),
+            .Where(line => line is [>= '0' and <= '9', ..]).Select(line => line.Split(' ')),
     ];
 
+    /// <summary>The released versions, oldest first.</summary>
+    public static IReadOnlyList<string> Versions { get; } = [.. Releases.Select(release => release[0])];
+
     public static string Last => Versions[^1];
+
+    public static string LastCommit => Releases[^1][1];
 
     /// <summary>Returns a released version and all later ones.</summary>
     public static IEnumerable<string> Since(string first) => Versions.Contains(first)

@@ -1,9 +1,10 @@
 using BloomCoin.Testing;
+using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Architecture.Tests.Reference;
 
 /// <summary>Compares the tables that the last release generated from its code with those of the present code.</summary>
-[Trait("Needs", "Releases"), NeedsLinux("the builds of releases")]
+/// <remarks>A file records the release's tables, so that the comparison also runs in a tree without git history.</remarks>
 public sealed class ReleasedSurfaceTests
 {
     /// <summary>
@@ -11,17 +12,40 @@ public sealed class ReleasedSurfaceTests
     /// </summary>
     private static readonly string[] Accepted = [];
 
-    [Theory]
-    [InlineData("bloom.md"), InlineData("conditions.md"), InlineData("configuration.md"), InlineData("http.md"), InlineData("telemetry.md")]
-    public async Task What_the_last_release_offers_is_still_there(string page)
-    {
-        var text = await File.ReadAllTextAsync(await ReleasedBuild.PathOf(ReleasedBuild.Last, $"docs/{page}"));
-        var released = GeneratedRows(text).SelectMany(cells => Promises(page, cells)).ToList();
-        var present = (await ReferenceTables.Of(page))!.Rows.SelectMany(row => Promises(page, row.Cells));
+    private static readonly string[] Pages = ["bloom.md", "conditions.md", "configuration.md", "http.md", "telemetry.md"];
 
-        Assert.NotEmpty(released);
-        var gone = released.Except(present).Except(Accepted).ToList();
+    private static readonly string Recorded = RepositoryFile.Path("tests", "released-surface.txt");
+
+    private static string Heading => $"# What version {ReleasedBuild.Last} offers. Generated: see docs/contributing.md#release-a-version";
+
+    [Fact]
+    public async Task What_the_last_release_offers_is_still_there()
+    {
+        var released = await File.ReadAllLinesAsync(Recorded);
+        var present = new List<string>();
+        foreach (var page in Pages) present.AddRange((await ReferenceTables.Of(page))!.Rows.SelectMany(row => Promises(page, row.Cells)));
+
+        Assert.Equal(Heading, released[0]);
+        var gone = released.Skip(1).Except(present).Except(Accepted).ToList();
         Assert.True(gone.Count == 0, $"{ReleasedBuild.Last} has these, and this version does not:\n{string.Join('\n', gone)}");
+    }
+
+    [Fact, Trait("Needs", "Releases"), NeedsLinux("the history of releases")]
+    public async Task The_file_records_the_pages_of_the_last_release()
+    {
+        List<string> lines = [Heading];
+        foreach (var page in Pages)
+        {
+            await using var git = ChildProcess.StartCommand(
+                "git", ["git", "show", $"{ReleasedBuild.LastCommit}:docs/{page}"], Repository.Root.FullName);
+            Assert.True(await git.Exit() == 0, $"In a shallow clone, run git fetch --unshallow first.\n{git.Everything}");
+            var promises = GeneratedRows(string.Join('\n', git.Output)).SelectMany(cells => Promises(page, cells)).ToList();
+            Assert.NotEmpty(promises);
+            lines.AddRange(promises);
+        }
+
+        if (Environment.GetEnvironmentVariable("BLOOM_RENEW_DOCS") == "true") await File.WriteAllLinesAsync(Recorded, lines);
+        Assert.Equal(lines, await File.ReadAllLinesAsync(Recorded));
     }
 
     private static IEnumerable<string[]> GeneratedRows(string page) =>

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 namespace BloomCoin.Deploy.Tests.Azure;
 
 /// <summary>The Bicep compiler accepts the templates, predicts the committed snapshot from them, and knows the outputs in the README.</summary>
+[Trait("Part", "Shipping")]
 public sealed partial class BicepTests
 {
     private const string Renewal = "If the change is intended, renew main.snapshot.json: see the top of deploy/azure/main.bicep.";

@@ -3,7 +3,7 @@ using static BloomCoin.Deploy.Tests.Azure.StandInCloud;
 namespace BloomCoin.Deploy.Tests.Azure;
 
 /// <summary>While Azure is busy, up repeats a call or says to run it again. Only a full region leads to another one.</summary>
-[Trait("Needs", "Jq"), Trait("Needs", "OpenSSL"), Trait("Needs", "Kubectl")]
+[Trait("Needs", "Jq"), Trait("Needs", "OpenSSL"), Trait("Needs", "Kubectl"), Trait("Part", "Shipping")]
 public sealed class BusyCloudTests : IDisposable
 {
     private const string Up = "up --yes", OtherRegion = "--location", Deployment = "az deployment group create --name bloomcoin ";

@@ -3,7 +3,7 @@ using static BloomCoin.Deploy.Tests.Azure.StandInCloud;
 namespace BloomCoin.Deploy.Tests.Azure;
 
 /// <summary>Later runs of up bring new keys and certificates to the pods, and never old ones.</summary>
-[Trait("Needs", "Jq"), Trait("Needs", "OpenSSL"), Trait("Needs", "Kubectl")]
+[Trait("Needs", "Jq"), Trait("Needs", "OpenSSL"), Trait("Needs", "Kubectl"), Trait("Part", "Shipping")]
 public sealed class ChangingSecretsTests : IAsyncLifetime
 {
     private readonly StandInCloud _cloud = new();

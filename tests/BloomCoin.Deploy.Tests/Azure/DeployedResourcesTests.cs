@@ -5,6 +5,7 @@ using Npgsql;
 namespace BloomCoin.Deploy.Tests.Azure;
 
 /// <summary>What Azure and the silos need of the predicted resources, and the linter cannot know. The snapshot pins the rest.</summary>
+[Trait("Part", "Shipping")]
 public sealed class DeployedResourcesTests
 {
     [Fact]

@@ -3,7 +3,7 @@ using static BloomCoin.Deploy.Tests.Azure.StandInCloud;
 namespace BloomCoin.Deploy.Tests.Azure;
 
 /// <summary>up finds out what would refuse it before it spends, and can begin again elsewhere. offers.json has just enough quota.</summary>
-[Trait("Needs", "Jq"), Trait("Needs", "OpenSSL"), Trait("Needs", "Kubectl")]
+[Trait("Needs", "Jq"), Trait("Needs", "OpenSSL"), Trait("Needs", "Kubectl"), Trait("Part", "Shipping")]
 public sealed class RefusingRegionTests : IDisposable
 {
     private const string Trial = "up --yes", Production = "up --yes --size production";

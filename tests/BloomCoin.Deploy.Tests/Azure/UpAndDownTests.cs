@@ -9,7 +9,7 @@ using static BloomCoin.Deploy.Tests.Azure.StandInCloud;
 namespace BloomCoin.Deploy.Tests.Azure;
 
 /// <summary>deploy/azure/up and down, against stand-ins that record their calls.</summary>
-[Trait("Needs", "Jq"), Trait("Needs", "OpenSSL"), Trait("Needs", "Kubectl")]
+[Trait("Needs", "Jq"), Trait("Needs", "OpenSSL"), Trait("Needs", "Kubectl"), Trait("Part", "Shipping")]
 public sealed class UpAndDownTests : IDisposable
 {
     private readonly StandInCloud _cloud = new();

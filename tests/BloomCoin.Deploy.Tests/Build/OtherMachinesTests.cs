@@ -4,6 +4,7 @@ using BloomCoin.Testing.Processes;
 namespace BloomCoin.Deploy.Tests.Build;
 
 /// <summary>Builds a copy of some projects as on machines that have advisories, no audit source, or a later SDK.</summary>
+[Trait("Part", "Shipping")]
 public sealed class OtherMachinesTests : IDisposable
 {
     /// <summary>The strictest build: locked packages, and warnings as errors.</summary>

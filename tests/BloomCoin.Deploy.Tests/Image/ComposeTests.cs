@@ -9,6 +9,7 @@ using YamlDotNet.Serialization;
 namespace BloomCoin.Deploy.Tests.Image;
 
 /// <summary>Checks deploy/compose.yaml without a container runtime: its fields, and the configuration that each silo gets with the image's files.</summary>
+[Trait("Part", "Shipping")]
 public sealed class ComposeTests
 {
     private static readonly ComposeFile File = Read();

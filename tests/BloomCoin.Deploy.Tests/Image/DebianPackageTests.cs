@@ -8,7 +8,7 @@ using BloomCoin.Testing.Processes;
 namespace BloomCoin.Deploy.Tests.Image;
 
 /// <summary>Installs the package into a new Debian system without .NET. No systemd runs there, so the test starts the node as the unit says.</summary>
-[Trait("Needs", "Debian"), Trait("Needs", "Namespaces")]
+[Trait("Needs", "Debian"), Trait("Needs", "Namespaces"), Trait("Part", "Shipping")]
 public sealed class DebianPackageTests(Published published) : IDisposable
 {
     private const string Unit = "/usr/lib/systemd/system/bloomcoin.service", Settings = "/etc/bloomcoin/settings.json", Notifications = "/run/notify";

@@ -4,7 +4,6 @@ using BloomCoin.Testing.Processes;
 [assembly: AssemblyFixture(typeof(BloomCoin.Deploy.Tests.Image.Published))]
 [assembly: BloomCoin.NeedsLinux("the scripts and tools that deploy a node")]
 [assembly: Trait("Needs", "Time")]   // plain ./dev test runs none of these tests
-[assembly: Trait("Part", "Shipping")]
 
 namespace BloomCoin.Deploy.Tests.Image;
 

@@ -4,7 +4,7 @@ using BloomCoin.Testing.Processes;
 namespace BloomCoin.Deploy.Tests.Image;
 
 /// <summary>The programs that the image contains, started with the image's user, environment variables and entry point.</summary>
-[Trait("Needs", "Root")]
+[Trait("Needs", "Root"), Trait("Part", "Shipping")]
 public sealed class PublishedTests(Published published)
 {
     [Fact]

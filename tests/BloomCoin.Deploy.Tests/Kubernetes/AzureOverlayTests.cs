@@ -10,7 +10,7 @@ namespace BloomCoin.Deploy.Tests.Kubernetes;
 /// The overlay for AKS agrees with the resources of deploy/azure, which neither Bicep nor Kubernetes can check, and with its README, which tells the
 /// operator what to write into overlays/aks/settings.yaml.
 /// </summary>
-[Trait("Needs", "Kubectl")]
+[Trait("Needs", "Kubectl"), Trait("Part", "Shipping")]
 public sealed partial class AzureOverlayTests
 {
     private const string SettingsFile = "deploy/kubernetes/overlays/aks/settings.yaml";

@@ -4,7 +4,7 @@ using k8s.Models;
 namespace BloomCoin.Deploy.Tests.Kubernetes;
 
 /// <summary>The examples of client pods are admitted to the namespace and can connect to the silos.</summary>
-[Trait("Needs", "Kubectl")]
+[Trait("Needs", "Kubectl"), Trait("Part", "Shipping")]
 public sealed class ClientPodTests
 {
     [Theory, InlineData("local", "pod.yaml"), InlineData("aks", "pod-with-tls.yaml")]

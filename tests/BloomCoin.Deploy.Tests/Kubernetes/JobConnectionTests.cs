@@ -5,7 +5,7 @@ using Npgsql;
 namespace BloomCoin.Deploy.Tests.Kubernetes;
 
 /// <summary>The jobs' script reads a connection string as Npgsql does. A stand-in for psql prints what libpq would get.</summary>
-[Trait("Needs", "Kubectl")]
+[Trait("Needs", "Kubectl"), Trait("Part", "Shipping")]
 public sealed class JobConnectionTests : IDisposable
 {
     private readonly RepositoryCopy _folder = new();

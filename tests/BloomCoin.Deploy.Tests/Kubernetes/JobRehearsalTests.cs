@@ -11,7 +11,7 @@ namespace BloomCoin.Deploy.Tests.Kubernetes;
 /// Runs the commands of the jobs in overlays/aks as processes on PostgreSQL, with the variables and files of their pods. The login is no
 /// superuser, and the database has the layout of version 0.2.0.
 /// </summary>
-[Trait("Needs", "Kubectl"), Trait("Needs", "PostgreSQL")]
+[Trait("Needs", "Kubectl"), Trait("Needs", "PostgreSQL"), Trait("Part", "Shipping")]
 public sealed class JobRehearsalTests : IAsyncLifetime
 {
     private readonly PostgreSqlServer _server = PostgreSqlServer.Own();

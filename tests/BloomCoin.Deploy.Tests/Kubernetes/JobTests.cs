@@ -4,7 +4,7 @@ using k8s.Models;
 namespace BloomCoin.Deploy.Tests.Kubernetes;
 
 /// <summary>The jobs of components/jobs can run in both overlays. <see cref="JobRehearsalTests"/> runs their commands.</summary>
-[Trait("Needs", "Kubectl")]
+[Trait("Needs", "Kubectl"), Trait("Part", "Shipping")]
 public sealed class JobTests
 {
     [Theory, InlineData("local"), InlineData("aks")]

@@ -4,7 +4,7 @@ using Npgsql;
 namespace BloomCoin.Deploy.Tests.Kubernetes;
 
 /// <summary>The overlay for a cluster on one machine fits on a small one.</summary>
-[Trait("Needs", "Kubectl")]
+[Trait("Needs", "Kubectl"), Trait("Part", "Shipping")]
 public sealed class LocalOverlayTests
 {
     /// <summary>What a node with 2 cores has left when it runs the control plane of Kubernetes, too.</summary>

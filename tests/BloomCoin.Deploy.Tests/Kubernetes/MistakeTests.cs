@@ -1,7 +1,7 @@
 namespace BloomCoin.Deploy.Tests.Kubernetes;
 
 /// <summary>The rendered overlays have no mistake that would show only in a running cluster, and each check finds the mistakes that it is for.</summary>
-[Trait("Needs", "Kubectl")]
+[Trait("Needs", "Kubectl"), Trait("Part", "Shipping")]
 public sealed class MistakeTests
 {
     /// <summary>The overlay, the object, the text that is replaced at its first place in the object, the new text, and a part of the finding.</summary>

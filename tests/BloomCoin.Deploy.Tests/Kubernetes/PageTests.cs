@@ -10,7 +10,7 @@ namespace BloomCoin.Deploy.Tests.Kubernetes;
 /// Follows deploy/kubernetes/README.md. Commands that need a cluster, a container runtime or Azure are only compared with the manifests.
 /// <see cref="RehearsalTests"/> runs the clusters of organisations that share a network.
 /// </summary>
-[Trait("Needs", "Kubectl")]
+[Trait("Needs", "Kubectl"), Trait("Part", "Shipping")]
 public sealed class PageTests
 {
     private const string Aks = "deploy/kubernetes/overlays/aks";

@@ -10,7 +10,7 @@ namespace BloomCoin.Deploy.Tests.Kubernetes;
 /// Runs the clusters of three organisations without Kubernetes and Azure: the processes of each pod on their own network host, with the environment
 /// and files that the rendered overlay defines. The test takes the place of the scheduler, the autoscaler, the load balancer and the Key Vault.
 /// </summary>
-[Trait("Needs", "Kubectl"), Trait("Needs", "PostgreSQL"), Trait("Needs", "Namespaces")]
+[Trait("Needs", "Kubectl"), Trait("Needs", "PostgreSQL"), Trait("Needs", "Namespaces"), Trait("Part", "Shipping")]
 public sealed class RehearsalTests(Published published) : IAsyncDisposable
 {
     /// <summary>The first block that needs the votes of all organisations. The first one adds the blocks before it alone.</summary>

@@ -5,7 +5,7 @@ using k8s.Models;
 namespace BloomCoin.Deploy.Tests.Kubernetes;
 
 /// <summary>./dev kubernetes in a copy of the repository, with stand-ins for kind, docker, kubectl, curl and bloom.</summary>
-[Trait("Needs", "Kubectl")]
+[Trait("Needs", "Kubectl"), Trait("Part", "Shipping")]
 public sealed class TrialTests : IDisposable
 {
     private const string Named = "--context mine --image registry.example.org/bloomcoin:1", Rights = "Bloom__Cluster__ClientRights";

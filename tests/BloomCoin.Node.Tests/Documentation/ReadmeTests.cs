@@ -9,7 +9,7 @@ namespace BloomCoin.Node.Tests.Documentation;
 
 /// <summary>Follows the README from <c>./dev cluster</c> on, with the live view open. <c>PackageTests</c> runs its program.</summary>
 [Collection(SiloCluster.OneAtATime), UnsupportedOSPlatform("windows")]
-[Trait("Needs", "Browser"), Trait("Needs", "PostgreSQL"), Trait("Needs", "Curl"), Trait("Part", "Shipping")]
+[Trait("Needs", "Browser"), Trait("Needs", "PostgreSQL"), Trait("Needs", "Curl")]
 public sealed class ReadmeTests
 {
     /// <summary>The README's number of peers, and the smaller one that leaves the processor to the other tests.</summary>
@@ -44,7 +44,7 @@ public sealed class ReadmeTests
     }
 
     /// <summary>Runs in a network namespace, in which the default ports are free.</summary>
-    [Fact, Trait("Needs", "Namespaces")]
+    [Fact, Trait("Needs", "Namespaces"), Trait("Part", "Shipping")]
     public async Task The_cluster_has_the_default_ports_and_Ctrl_C_leaves_no_process_although_its_pipe_is_closed()
     {
         Assert.SkipWhen(NetworkLab.Missing is not null, NetworkLab.Missing ?? "");
