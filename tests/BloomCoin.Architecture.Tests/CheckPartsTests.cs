@@ -71,7 +71,8 @@ public sealed partial class CheckPartsTests : IDisposable
         $"part: [{string.Join(", ", Parts)}]", File.ReadAllText(Path.Combine(Repository.Root.FullName, ".github/workflows/ci.yml")));
 
     [Theory]
-    [InlineData("", "format --check|test --part core|test --part nodes|kit|lint --scripts|prove", "70 passed, 0 failed")]
+    [InlineData(
+        "", "format --check|test --part core|simulate|simulate|simulate|test --part nodes|kit|lint --scripts|prove", "70 passed, 0 failed")]
     [InlineData("nodes", "test --part nodes|kit", "40 passed, 0 failed")]
     [InlineData("shipping", "test --part shipping|kit", "40 passed, 0 failed")]
     public async Task A_run_has_the_steps_of_its_parts_and_the_kit(string part, string steps, string totals)
@@ -79,13 +80,36 @@ public sealed partial class CheckPartsTests : IDisposable
         var (code, lines) = await RunChecks("case $1 in test | prove) echo '15 passed, 0 failed' ;; esac", part);
 
         Assert.Equal((0, totals), (code, lines[^1]));
-        Assert.Equal(steps.Split('|'), lines.Where(line => line.StartsWith("ran ", StringComparison.Ordinal)).Select(line => line[4..]));
+        Assert.Equal(steps.Split('|'), TextsAfter("ran ", lines).Select(step => step.Split(" --no-build")[0]));
         Assert.Equal(
             steps.Split('|').Length, lines.Count(line => line.StartsWith("ci: ", StringComparison.Ordinal) && line.Contains(" s  ")));
     }
 
+    [Fact]
+    public async Task The_simulations_have_the_seed_of_the_commit_and_the_run_prints_their_commands()
+    {
+        _folder.CreateSubdirectory("clone/.git");
+        WriteScript("git", "echo 00000ffabcdef");
+        var (_, lines) = await RunChecks("", "core");
+
+        Assert.Equal("255", SeedOf(lines));
+        Assert.Equal(TextsAfter("ran simulate --no-build ", lines), TextsAfter("./dev simulate ", lines).Distinct());
+    }
+
+    [Fact]
+    public async Task Without_git_history_the_seed_changes_only_with_the_sources()
+    {
+        WriteScript("clone/src/One.cs", "");
+        var first = SeedOf((await RunChecks("", "core")).Lines);
+        WriteScript("clone/src/obj/Generated.cs", "");
+        Assert.Equal(first, SeedOf((await RunChecks("", "core")).Lines));
+        WriteScript("clone/src/Two.cs", "");
+        Assert.NotEqual(first, SeedOf((await RunChecks("", "core")).Lines));
+    }
+
     [Theory]
     [InlineData("[ $1 != lint ]", "25 passed, 1 failed")]
+    [InlineData("[ $1 != simulate ]", "25 passed, 3 failed")]
     [InlineData("[ $1 != prove ] || { echo '5 passed, 0 failed'; kill -9 $PPID; }", "30 passed, 1 failed")]   // leaves no exit code
     [InlineData("[ \"$3\" != core ] || { echo '5 passed, 2 failed, 3 skipped'; exit 2; }", "30 passed, 2 failed, 3 skipped")]
     [InlineData("[ \"$3\" != nodes ] || { echo '5 passed, 0 failed'; exit 1; }", "30 passed, 1 failed")]
@@ -103,6 +127,11 @@ public sealed partial class CheckPartsTests : IDisposable
     }
 
     public void Dispose() => _folder.Delete(recursive: true);
+
+    /// <summary>Returns the rest of each line that contains a text.</summary>
+    private static IEnumerable<string> TextsAfter(string text, string[] lines) => lines.SelectMany(line => line.Split(text, 2).Skip(1));
+
+    private static string SeedOf(string[] lines) => Assert.Single(TextsAfter("--seed ", lines).Distinct());
 
     private static IEnumerable<IEnumerable<string>> Subsets(string[] traits) =>
         Enumerable.Range(0, 1 << traits.Length).Select(bits => traits.Where((_, place) => ((bits >> place) & 1) == 1));
@@ -124,7 +153,7 @@ public sealed partial class CheckPartsTests : IDisposable
         WriteScript("shared/released/check.py", "");
         WriteScript("python3", "echo 'ran kit'; echo '25 passed, 0 failed'");
         var script = Path.Combine(_folder.CreateSubdirectory("clone/.ci").FullName, "run");
-        File.Copy(Path.Combine(Repository.Root.FullName, ".ci/run"), script);
+        File.Copy(Path.Combine(Repository.Root.FullName, ".ci/run"), script, overwrite: true);
         return Run(script, part.Split(' ', StringSplitOptions.RemoveEmptyEntries));
     }
 
