@@ -6,46 +6,25 @@ using BloomCoin.Testing.Peers;
 
 namespace BloomCoin.Benchmarks.Sockets;
 
-/// <summary>The simplest server, as the baseline of several benchmarks. It either reads frames or answers requests.</summary>
+/// <summary>The simplest server, as the baseline of several benchmarks. It only reads frames.</summary>
 internal sealed class BareServer : IDisposable
 {
     private const int BufferBytes = 64 * 1024, HandshakeBytes = 1024;
 
     private readonly LoopbackServer _server;
     private readonly Check _check;
-    private long _received, _sent;
+    private long _received;
 
     /// <summary>Starts a server that receives, finds the next frame, optionally verifies the checksum, and counts.</summary>
     /// <param name="check">How the server verifies checksums.</param>
     /// <param name="greeting">The bytes that it sends first on each connection.</param>
     public BareServer(Check check, byte[]? greeting = null) => (_check, _server) = (check, new(socket => Receive(socket, greeting ?? [])));
 
-    /// <summary>Starts a server that completes the handshake, and answers each request with the same bytes.</summary>
-    /// <param name="answer">The bytes that it sends for each request.</param>
-    /// <param name="questionLength">The length of a request in bytes. The server counts bytes and does not parse them.</param>
-    public BareServer(byte[] answer, int questionLength) => _server = new(socket => Answer(socket, answer, questionLength));
-
     public int Port => _server.Port;
 
     public long BytesReceived => Interlocked.Read(ref _received);
 
-    public long BytesSent => Interlocked.Read(ref _sent);
-
     public void Dispose() => _server.Dispose();
-
-    private async Task Answer(Socket socket, byte[] answer, int questionLength)
-    {
-        var (received, pending) = (new byte[1024], -PeerSockets.Greeting.Length);
-        await socket.SendAsync(PeerSockets.Greeting);
-        while (await socket.ReceiveAsync(received) is > 0 and var count)
-        {
-            for (pending += count; pending >= questionLength; pending -= questionLength)
-            {
-                for (var rest = answer.AsMemory(); !rest.IsEmpty;) rest = rest[await socket.SendAsync(rest)..];
-                Interlocked.Add(ref _sent, answer.Length);
-            }
-        }
-    }
 
     private async Task Receive(Socket socket, byte[] greeting)
     {
