@@ -55,4 +55,9 @@ public sealed record AmendmentView(
 /// <param name="Proposal">The amendment with all approvals that the node knows; null if it is refused.</param>
 /// <param name="Refusal">Why the node has not approved; null if it has.</param>
 [GenerateSerializer, Immutable, Alias("amendments.approval.v1")]
-public sealed record ApprovalReport([property: Id(0)] Proposal? Proposal, [property: Id(1)] string? Refusal);
+public sealed record ApprovalReport([property: Id(0)] Proposal? Proposal, [property: Id(1)] string? Refusal)
+{
+    /// <summary>The refusal that the HTTP API answers with 503. Silos recognise the refusal by its text, so the text must stay.</summary>
+    internal static ApprovalReport SignerDown { get; } =
+        new(null, "the signer of the sealer's key is unavailable; bloom status names the cause, and the approval can be repeated");
+}

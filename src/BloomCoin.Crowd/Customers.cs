@@ -53,7 +53,8 @@ internal sealed class Customers(NodeApi[] gateways) : IDisposable
             await customers.Withdraw(treasury, perSecond * Reserve, stop.Token);
             return await customers.Pay(perSecond, stop.Token) ? 0 : 1;
         }
-        catch (Exception failure) when (failure is NodeException or PaymentException or InvalidDataException or OperationCanceledException)
+        catch (Exception failure)
+            when (failure is NodeException or PaymentException or SignerException or InvalidDataException or OperationCanceledException)
         {
             await Console.Error.WriteLineAsync($"the payments have ended: {failure.Message}");
             return 1;

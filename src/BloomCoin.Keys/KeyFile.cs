@@ -9,8 +9,8 @@ namespace BloomCoin.Keys;
 
 /// <summary>
 /// Reads and writes a private key as a small text file: a line "address" and a line "seed" with 64 hexadecimal digits each. # begins
-/// a comment. A byte order mark, UTF-16, blanks and other line ends do not matter. Instead of the seed, the file can have the key in the form of
-/// <c>openssl pkey</c>, with or without a password.
+/// a comment. A byte order mark, UTF-16, blanks and other line ends do not matter. Instead of the seed, the file can have the key in the
+/// form of <c>openssl pkey</c>, with or without a password, or a line "agent" with the socket of an SSH agent that holds the key.
 /// </summary>
 /// <remarks>
 /// Protects the file like ssh does: it is created for the owner only (mode 600), never replaces another file, and is rejected while other
@@ -32,11 +32,29 @@ public static class KeyFile
     /// <summary>Writes a key to a new file and flushes it to the disk.</summary>
     /// <exception cref="IOException">The file exists or cannot be written. An incomplete file is deleted.</exception>
     /// <exception cref="UnauthorizedAccessException">The user may not write there.</exception>
-    public static void Create(string path, PrivateKey key) => Create(path, file => Write(file, key));
+    /// <exception cref="ArgumentException">The key has an external signer, and so no seed.</exception>
+    public static void Create(string path, PrivateKey key)
+    {
+        RequireSeed(key);
+        Create(path, file => Write(file, key));
+    }
 
     /// <summary>Encrypts a key with a password and writes it to a new file, which <c>openssl pkey</c> reads too.</summary>
     /// <inheritdoc cref="Create(string, PrivateKey)" path="/exception"/>
-    public static void Create(string path, PrivateKey key, string password) => Create(path, file => Write(file, key, password));
+    public static void Create(string path, PrivateKey key, string password)
+    {
+        RequireSeed(key);
+        Create(path, file => Write(file, key, password));
+    }
+
+    /// <summary>Writes a new file for a key that an SSH agent holds.</summary>
+    internal static void CreateForAgent(string path, Hash256 address, string socket) => Create(path, file => file.Write(
+        Encoding.UTF8.GetBytes($"# BloomCoin key: an SSH agent signs for the address\naddress {address}\nagent {socket}\n")));
+
+    private static void RequireSeed(PrivateKey key)
+    {
+        if (key.Signer is not null) throw new ArgumentException("a key with an external signer has no seed to write", nameof(key));
+    }
 
     private static void Create(string path, Action<FileStream> write)
     {
@@ -61,7 +79,7 @@ public static class KeyFile
         }
     }
 
-    /// <summary>Reads a key. For a symbolic link, the permissions of its target count.</summary>
+    /// <summary>Reads a key, without contacting its agent. For a symbolic link, the permissions of its target count.</summary>
     /// <returns>The key, or a one-line description of what is wrong with the file.</returns>
     /// <exception cref="IOException">The file does not exist or cannot be read.</exception>
     /// <exception cref="UnauthorizedAccessException">The user may not read it.</exception>
@@ -114,7 +132,7 @@ public static class KeyFile
         }
     }
 
-    /// <summary>Returns whether a file has neither a seed nor PEM, so that changing its permissions would not help.</summary>
+    /// <summary>Returns whether a file has no seed, PEM or agent, so that changing its permissions would not help.</summary>
     private static bool IsOtherFile(ReadOnlySpan<byte> content)
     {
         var (key, fault) = Parse(content, _ => null);
@@ -167,6 +185,7 @@ public static class KeyFile
         try
         {
             var read = text.AsSpan(0, encoding.GetChars(content, text)).TrimStart(ByteOrderMark);
+            if (FindLines(read, "agent", out _) > 0) return ParseAgent(read);
             return PemEncoding.TryFind(read, out var pem) ? ParsePem(read, pem, password) : Parse(read);
         }
         finally
@@ -188,6 +207,17 @@ public static class KeyFile
 
         key.Dispose();
         return (null, "its seed does not belong to its address: one of them was changed, or they were swapped");
+    }
+
+    private static (PrivateKey? Key, string? Fault) ParseAgent(ReadOnlySpan<char> content)
+    {
+        Span<byte> address = stackalloc byte[Hash256.Length];
+        if (FindLines(content, "seed", out _) > 0 || PemEncoding.TryFind(content, out _))
+            return (null, "it has both a private key and a line \"agent\": a key file has only one of the two");
+        if (!TryReadLine(content, "address", address)) return (null, Missing("address"));
+        return FindLines(content, "agent", out var path) == 1 && path.ToString() is var socket && SshAgent.IsSocketPath(socket)
+            ? (new SshAgent(socket, SshAgent.InteractiveTimeout).OpenKey(new Hash256(address)), null)
+            : (null, $"it needs exactly one line \"agent\", whose socket is {SshAgent.PathRule}");
     }
 
     private static (PrivateKey? Key, string? Fault) ParsePem(ReadOnlySpan<char> content, PemFields pem, Func<Hash256?, string?> password)
@@ -222,20 +252,24 @@ public static class KeyFile
     /// Reads the hexadecimal digits of the line that starts with <paramref name="name"/>. Returns false unless there is exactly one valid
     /// line.
     /// </summary>
-    private static bool TryReadLine(ReadOnlySpan<char> content, string name, Span<byte> value)
+    private static bool TryReadLine(ReadOnlySpan<char> content, string name, Span<byte> value) =>
+        FindLines(content, name, out var digits) == 1 && digits.Length == 2 * value.Length
+        && Convert.FromHexString(digits, value, out _, out _) == System.Buffers.OperationStatus.Done;
+
+    /// <summary>Returns the number of lines that start with <paramref name="name"/>, and the value in the last such line.</summary>
+    private static int FindLines(ReadOnlySpan<char> content, string name, out ReadOnlySpan<char> value)
     {
+        value = default;
         var found = 0;
         foreach (var whole in content.EnumerateLines())
         {
             var line = (whole.IndexOf('#') is >= 0 and var comment ? whole[..comment] : whole).Trim();
             if (!line.StartsWith(name) || line.Length == name.Length || !char.IsWhiteSpace(line[name.Length])) continue;
-            var digits = line[name.Length..].TrimStart();
-            if (digits.Length != 2 * value.Length
-                || Convert.FromHexString(digits, value, out _, out _) != System.Buffers.OperationStatus.Done) return false;
+            value = line[name.Length..].TrimStart();
             found++;
         }
 
-        return found == 1;
+        return found;
     }
 }
 

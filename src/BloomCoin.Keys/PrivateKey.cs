@@ -10,12 +10,16 @@ namespace BloomCoin.Keys;
 /// <summary>
 /// The Ed25519 private key of an address. It can spend the address's outputs. Only <see cref="KeyFile"/> has access to the seed.
 /// </summary>
+/// <remarks>With an external signer, each method that signs waits for the signer, and can throw <see cref="SignerException"/>.</remarks>
 public sealed class PrivateKey : IDisposable
 {
     /// <summary>Bytes of the seed (the private key of RFC 8032), from which the key pair is derived.</summary>
     public const int SeedLength = 32;
 
-    private readonly Key _key;
+    /// <summary>Null for a key with a <see cref="Signer"/>.</summary>
+    private readonly Key? _key;
+
+    internal PrivateKey(Hash256 address, ExternalSigner signer) => (Address, Signer) = (address, signer);
 
     private PrivateKey(Key key)
     {
@@ -25,6 +29,9 @@ public sealed class PrivateKey : IDisposable
 
     /// <summary>The address: the Ed25519 public key.</summary>
     public Hash256 Address { get; }
+
+    /// <summary>What signs outside this process; null for a key with a seed.</summary>
+    internal ExternalSigner? Signer { get; }
 
     /// <summary>Generates a new key with the system's random number generator.</summary>
     public static PrivateKey Generate() => new(Key.Create(SignatureAlgorithm.Ed25519, Exportable()));
@@ -39,13 +46,25 @@ public sealed class PrivateKey : IDisposable
         return new(Key.Import(SignatureAlgorithm.Ed25519, seed, KeyBlobFormat.RawPrivateKey, Exportable()));
     }
 
+    /// <summary>Creates a key whose seed stays in a key service. Each signature of the service is verified before it is used.</summary>
+    /// <param name="address">The Ed25519 public key.</param>
+    /// <param name="sign">
+    /// Returns the 64 bytes of the plain Ed25519 signature of a message. The function must be thread-safe, and must limit its own time. Any
+    /// exception becomes a <see cref="SignerException"/>.
+    /// </param>
+    public static PrivateKey FromSigner(Hash256 address, Func<byte[], byte[]> sign)
+    {
+        ArgumentNullException.ThrowIfNull(sign);
+        return new(address, new ExternalSigner(address, sign));
+    }
+
     /// <summary>
     /// Returns the transaction with every input signed by this key: Ed25519 over the bytes without signatures (spec/chain 4.2). The txid
     /// does not change.
     /// </summary>
     public Transaction Sign(Transaction transaction)
     {
-        var signature = SignatureAlgorithm.Ed25519.Sign(_key, transaction.GetSigningBytes());
+        var signature = SignBytes(transaction.GetSigningBytes());
         var inputs = transaction.Inputs.Select(input => input with { Signature = signature }).ToArray();
         return Transaction.Create(inputs, transaction.Outputs, transaction.LockTime, transaction.Version);
     }
@@ -54,24 +73,24 @@ public sealed class PrivateKey : IDisposable
     /// <param name="block">A block whose coinbase pays this key first.</param>
     /// <param name="genesisHash">The genesis hash of the network.</param>
     public Block Seal(Block block, Hash256 genesisHash) =>
-        BlockSeal.Attach(block, SignatureAlgorithm.Ed25519.Sign(_key, BlockSeal.Of(block, genesisHash).Message));
+        BlockSeal.Attach(block, SignBytes(BlockSeal.Of(block, genesisHash).Message));
 
     /// <summary>Returns this key's vote (spec/finality 2). A sealer must store it before anybody else sees it.</summary>
     /// <param name="ballot">What the vote is for.</param>
     /// <param name="genesisHash">The genesis hash of the network.</param>
     public Vote Vote(Ballot ballot, Hash256 genesisHash) =>
-        new(Address, SignatureAlgorithm.Ed25519.Sign(_key, ballot.GetSignedBytes(genesisHash)));
+        new(Address, SignBytes(ballot.GetSignedBytes(genesisHash)));
 
     /// <summary>Returns this key's approval of an amendment (spec/amendments 1). It cannot be withdrawn.</summary>
-    public Vote Approve(Amendment amendment) => new(Address, SignatureAlgorithm.Ed25519.Sign(_key, amendment.GetSignedBytes()));
+    public Vote Approve(Amendment amendment) => new(Address, SignBytes(amendment.GetSignedBytes()));
 
     /// <summary>Signs a <see cref="NewBlockRequest"/> at a time, in Unix seconds.</summary>
     public Vote RequestBlock(Hash256 genesisHash, uint time) =>
-        new(Address, SignatureAlgorithm.Ed25519.Sign(_key, NewBlockRequest.GetSignedBytes(genesisHash, time)));
+        new(Address, SignBytes(NewBlockRequest.GetSignedBytes(genesisHash, time)));
 
     /// <summary>Signs a <see cref="NodeIdProof"/>.</summary>
     public Vote ProveNodeId(Hash256 genesisHash, Hash256 challenge, uint finalHeight) =>
-        new(Address, SignatureAlgorithm.Ed25519.Sign(_key, NodeIdProof.GetSignedBytes(genesisHash, challenge, finalHeight)));
+        new(Address, SignBytes(NodeIdProof.GetSignedBytes(genesisHash, challenge, finalHeight)));
 
     /// <summary>Returns a text with the address. It does not contain the seed.</summary>
     public override string ToString() => $"the key of {Address}";
@@ -81,17 +100,32 @@ public sealed class PrivateKey : IDisposable
     /// <param name="end">The time from which it proves nothing, in Unix seconds.</param>
     /// <param name="genesisHash">The genesis hash of the network.</param>
     public PeerCredential Certify(Hash256 certificate, ulong end, Hash256 genesisHash) =>
-        new(Address, end, SignatureAlgorithm.Ed25519.Sign(_key, PeerCredential.GetSignedBytes(genesisHash, end, certificate)));
+        new(Address, end, SignBytes(PeerCredential.GetSignedBytes(genesisHash, end, certificate)));
 
-    public void Dispose() => _key.Dispose();
+    public void Dispose() => _key?.Dispose();
+
+    /// <summary>Returns null instead of throwing if the signer fails. <see cref="ExternalSigner.Fault"/> then has the cause.</summary>
+    internal Vote? TrySign(Func<PrivateKey, Vote> sign)
+    {
+        try
+        {
+            return sign(this);
+        }
+        catch (SignerException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Writes the seed to <paramref name="destination"/>, which the caller clears.</summary>
     internal void CopySeedTo(Span<byte> destination)
     {
-        var seed = _key.Export(KeyBlobFormat.RawPrivateKey);
+        var seed = _key!.Export(KeyBlobFormat.RawPrivateKey);
         seed.CopyTo(destination);
         CryptographicOperations.ZeroMemory(seed);
     }
+
+    internal byte[] SignBytes(ReadOnlySpan<byte> message) => Signer?.Sign(message) ?? SignatureAlgorithm.Ed25519.Sign(_key!, message);
 
     private static KeyCreationParameters Exportable() => new() { ExportPolicy = KeyExportPolicies.AllowPlaintextExport };
 }

@@ -66,6 +66,14 @@ public enum ConditionKind
     SiloLinkSlow = 8,
 
     /// <summary>
+    /// The <see href="docs/external-signer.md">agent that holds the silo's key</see> is absent, locked or silent, lacks the key, or gives
+    /// wrong answers. A sealer neither seals nor votes meanwhile.
+    /// </summary>
+    /// <remarks>Start or unlock the agent, and add the key with <c>ssh-add</c>. The node continues without a restart.</remarks>
+    // Tests: SignerOutageTests.
+    SignerUnavailable = 9,
+
+    /// <summary>
     /// The clock of this machine is ahead of or behind the peers' clocks. A sealer seals nothing while it is ahead of its trusted peers,
     /// and for a minute after a jump ahead.
     /// </summary>
@@ -343,7 +351,10 @@ public enum ConditionKind
 /// <summary>What follows from a condition.</summary>
 public static class ConditionKinds
 {
-    /// <summary>Returns whether a silo cannot serve peers and requests meanwhile, so that it is not ready. With the other conditions it works, with a limitation.</summary>
+    /// <summary>
+    /// Returns whether a silo cannot serve peers and requests meanwhile, so that it is not ready. With the other conditions it works, with
+    /// a limitation.
+    /// </summary>
     public static bool PreventsWork(this ConditionKind kind) => kind <= ConditionKind.TipHeld;
 
     /// <summary>

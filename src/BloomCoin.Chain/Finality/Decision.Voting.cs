@@ -82,13 +82,13 @@ internal sealed partial class Decision
         return true;
     }
 
-    /// <summary>Signs a vote; null if the key is in no list in charge of the block.</summary>
+    /// <summary>Signs a vote; null if the key is in no list in charge of the block, or if the signer is down.</summary>
     private VoteSet? Cast(VoteKind kind, BlockId block)
     {
         if (_schedule.At(block.Height) is not { } list || !Scope.InCharge(network, block.Height).Any(one => one.Contains(signer!.Key)))
             return null;
         var ballot = new Ballot(kind, block.Height, block.Hash, list.Hash);
-        var vote = signer!.Sign(ballot);
+        if (signer!.Sign(ballot) is not { } vote) return null;
         votes[ballot] = [.. votes.GetValueOrDefault(ballot, []).Where(other => other.Key != vote.Key), vote];
         MarkUsed(block.Height);
         _cast.Add(new VoteSet(ballot, vote));

@@ -127,8 +127,8 @@ internal sealed class Voter(FinalityState state, VoteSigner? signer)
     }
 }
 
-/// <summary>A sealer's public key, and what signs with its private one.</summary>
-internal sealed record VoteSigner(Hash256 Key, Func<Ballot, Vote> Sign);
+/// <summary>A sealer's public key, and what signs with its private one. <c>Sign</c> returns null while the signer is down.</summary>
+internal sealed record VoteSigner(Hash256 Key, Func<Ballot, Vote?> Sign);
 
 /// <summary>What a node knows beside its blocks and votes when it decides.</summary>
 /// <param name="Now">The time of its clock.</param>

@@ -75,6 +75,7 @@ public static class StatusConversion
                 SealWait.Clock => "a correct clock",
                 SealWait.Amendment => "the votes on an amendment",
                 SealWait.Recovery => "the end of the sealer's pause",
+                SealWait.Signer => "the signer of the sealer's key",
                 _ => null,
             },
         };

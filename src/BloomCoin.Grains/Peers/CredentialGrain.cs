@@ -25,7 +25,15 @@ internal sealed class CredentialGrain(
             throw new UnauthorizedAccessException("only a live gateway of the cluster gets a credential");
 
         var end = (ulong)(time.GetUtcNow() + PeerCredential.Lifetime).ToUnixTimeSeconds();
-        return key.Certify(certificate, end, network.GenesisHash).ToArray();
+        try
+        {
+            return key.Certify(certificate, end, network.GenesisHash).ToArray();
+        }
+        catch (SignerException failure)
+        {
+            // After null, the gateway would drop a valid credential. After an exception that Orleans can send, the gateway asks again.
+            throw new InvalidOperationException(failure.Message);
+        }
     }
 
     /// <summary>One key on two nodes shows only if both prove it. Outside its term, the network may not admit the key.</summary>

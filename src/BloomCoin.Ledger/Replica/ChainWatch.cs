@@ -112,10 +112,11 @@ internal sealed class ChainWatch(
     }
 
     /// <summary>
-    /// Returns whether this node explains why nothing moves: its sealer is starting, or a part is slow, which another condition names. A
-    /// writer that has time to spare has seen all that its peers have sent, so a slow part alone excuses no sealer.
+    /// Returns whether this node explains why nothing moves: its sealer is starting, or another condition names its signer or a slow part.
+    /// A writer that has time to spare has seen all that its peers have sent, so a slow part alone excuses no sealer.
     /// </summary>
     private bool IsOwnFault(ChainWriter chain, ChainVotes? votes) => (conditions.IsNodeSlow && chain.IsHeldUp)
+        || chain.End.Hold == SealWait.Signer
         || (chain.End.IsSealingHeld && votes is not null && votes.Recovery.Status.IsStarting(votes.Uptime));
 
     /// <summary>The times of votes include the wait for the processor, and an idle sealer has no quick one that ends the report.</summary>

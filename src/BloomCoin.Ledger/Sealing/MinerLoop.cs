@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
+using BloomCoin.Keys;
 using BloomCoin.Peering;
 using Microsoft.Extensions.Logging;
 
@@ -22,7 +23,7 @@ internal sealed class MinerLoop(
     string name, MinerSettings settings, IMinerHost host, Func<ChainEnd, BlockTemplate> template, MinerFigures figures, TimeProvider time,
     ILogger log)
 {
-    /// <summary>The pause after a failure of the chain.</summary>
+    /// <summary>The pause after a failure of the chain or of the signer.</summary>
     private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>The pause after a selection that contradicts the mempool's news, in case no further news come.</summary>
@@ -75,6 +76,11 @@ internal sealed class MinerLoop(
             {
                 var next = await Tick();
                 pause = Task.WhenAny(_news.Changed, _search.Merging ?? _news.Changed, Task.Delay(next, time, stopping));
+            }
+            catch (SignerException)
+            {
+                NoteWait(SealWait.Signer);   // the condition SignerUnavailable names the cause, once
+                pause = Task.Delay(RetryAfter, time, stopping);
             }
             catch (Exception exception)
             {

@@ -50,7 +50,7 @@ internal sealed class ChainVotes : IFinality
         var genesis = parameters.GenesisHash;
         (_store, _parameters, _time, _created) = (store, parameters, time, time.GetTimestamp());
         (_published, Key) = (FinalityState.Initial(genesis), key?.Address);
-        Voter = new(_published, key is null ? null : new VoteSigner(key.Address, ballot => key.Vote(ballot, genesis)))
+        Voter = new(_published, key is null ? null : new VoteSigner(key.Address, ballot => key.TrySign(own => own.Vote(ballot, genesis))))
         {
             Stops = knowsAmendments ? new StopBlocks(new StoredBodies(chain), genesis, SignatureCheck.Verifies) : null,
         };
@@ -59,7 +59,7 @@ internal sealed class ChainVotes : IFinality
         _fence = new VoteFence(chain, store, Voter);
         Branches = new BranchJudge(chain, store, parameters, Voter, Amendments, Evidence);
         Recovery = new SealerRecovery(Key, Voter, time);
-        Gate = new SealGate(this, Key, Voter, Recovery, parameters, time);
+        Gate = new SealGate(this, Key, Voter, Recovery, parameters, time) { Signer = key?.Signer };
     }
 
     /// <summary>The rules. Its state and its counting of votes may be used on any thread.</summary>

@@ -2,6 +2,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Chain.Amendments;
 using BloomCoin.Chain.Finality;
+using BloomCoin.Keys;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Sealing;
 
@@ -22,6 +23,12 @@ internal sealed class SealGate(
     private volatile NextBlock _next = new(null, HasRoom: true, null);
     private volatile Hash256[] _connected = [];
 
+    /// <summary>Changes only with a step, because a step tells the miners of a new <see cref="Summary"/>.</summary>
+    private volatile bool _isSignerDown;
+
+    /// <summary>The external signer of the key; null if there is none.</summary>
+    public ExternalSigner? Signer { get; init; }
+
     /// <summary>The news of peers in the last step.</summary>
     public PeerNews News => _news;
 
@@ -35,7 +42,7 @@ internal sealed class SealGate(
     public void Follow(PeerNews news, NextBlock next, IReadOnlyList<Hash256> sealers)
     {
         if (!ReferenceEquals(news.Nodes, _news.Nodes)) _connected = [.. sealers.Where(news.IsConnected)];
-        (_news, _next) = (news, next);
+        (_news, _next, _isSignerDown) = (news, next, Signer?.Fault is not null);
     }
 
     /// <summary>Returns how far the clock has jumped ahead, for which the node does not seal; null if it has not.</summary>
@@ -81,6 +88,7 @@ internal sealed class SealGate(
 
     private SealWait? FindHold() =>
         finality.IsUnsettled ? SealWait.Store
+        : _isSignerDown ? SealWait.Signer
         : !MayUseKey() || !voter.Follows(parameters.Definition!) ? SealWait.Recovery
         : _news.IsClockAhead ? SealWait.Clock
         : _news.IsBehind ? SealWait.Sync

@@ -132,10 +132,12 @@ internal sealed class Voting(
         return new LostReport(isLost, status.Standing == Standing.Waits ? [.. status.Awaited] : []);
     }
 
-    private byte[] SignBlockRequest()
+    /// <summary>Returns null while the signer is down. The gateways ask again.</summary>
+    private byte[]? SignBlockRequest()
     {
         var now = (uint)time.GetUtcNow().ToUnixTimeSeconds();
-        return NeedBlockMessage.Encode(now, key!.RequestBlock(parameters.GenesisHash, now));
+        var signed = key!.TrySign(own => own.RequestBlock(parameters.GenesisHash, now));
+        return signed is { } request ? NeedBlockMessage.Encode(now, request) : null;
     }
 
     private sealed record ReceivedRequest(byte[] Payload, long At);

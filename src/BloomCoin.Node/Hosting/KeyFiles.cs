@@ -8,6 +8,9 @@ namespace BloomCoin.Node.Hosting;
 /// <summary>Reads the keys that the settings name. A file that cannot be used stops the start with a line that names its setting.</summary>
 internal static class KeyFiles
 {
+    /// <summary>The longest wait for an agent. The chain takes no block while a vote waits for its signature.</summary>
+    private static readonly TimeSpan AgentTimeout = TimeSpan.FromSeconds(1);
+
     /// <summary>Returns the key in <see cref="MiningOptions.KeyFile"/>; null if that is not set.</summary>
     public static PrivateKey? ReadSealerKey(MiningOptions mining) =>
         mining.KeyFile is { } path ? Read($"{MiningOptions.Section}:{nameof(MiningOptions.KeyFile)}", path, mining.PasswordFile) : null;
@@ -35,7 +38,8 @@ internal static class KeyFiles
     {
         const string PasswordSetting = $"{MiningOptions.Section}:{nameof(MiningOptions.PasswordFile)}";
         var password = passwordFile is null ? null : Use(PasswordSetting, passwordFile, () => KeyFile.ReadPassword(passwordFile));
-        return Use(setting, path, () => KeyFile.Read(path, () => password));
+        var key = Use(setting, path, () => KeyFile.Read(path, () => password));
+        return key.Signer?.AgentSocket is { } socket ? new SshAgent(socket, AgentTimeout).OpenKey(key.Address, failsFast: true) : key;
     }
 
     private static T Use<T>(string setting, string path, Func<(T? Value, string? Fault)> read)

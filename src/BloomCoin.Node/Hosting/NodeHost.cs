@@ -1,13 +1,10 @@
 using System.Data.Common;
 using System.Net.Sockets;
-using BloomCoin.Chain;
 using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
 using BloomCoin.Grains;
-using BloomCoin.Ledger.Sealing;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Configuration;
-using BloomCoin.Peering;
 using Orleans.Runtime.MembershipService;
 
 namespace BloomCoin.Node.Hosting;
@@ -70,7 +67,8 @@ internal sealed class NodeHost : IAsyncDisposable
     }
 
     private static bool IsPortTaken(Exception? failure) =>
-        failure is not null && (failure is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } || IsPortTaken(failure.InnerException));
+        failure is not null
+        && (failure is SocketException { SocketErrorCode: SocketError.AddressAlreadyInUse } || IsPortTaken(failure.InnerException));
 
     /// <summary>Checks the configuration, opens the storage and composes the node. Does not listen on any port yet.</summary>
     private static async Task<NodeHost> Create(string[] args, Action<IServiceCollection>? adjust)
@@ -101,23 +99,7 @@ internal sealed class NodeHost : IAsyncDisposable
             var check = await NodeStorage.CheckRestored(configuration, storage, parameters);
             var previous = await SiloMembership.NewestGeneration(storage.Orleans, cluster, CancellationToken.None);
             var application = new NodeComposition(configuration, parameters, storage, check, plan, key).Build(previous, tls, adjust);
-            LogTls(application.Logger, cluster, tls);
-            var isTemporary = application.Services.GetService<MinerSettings>() is { IsKeyUnused: true };   // its key protects nothing
-            if (mining.KeyFile is not null && plan.Settings.Key is not null && !isTemporary && ClientAccess.BypassesTokens(cluster, http))
-                application.Logger.ClientsMayOperate(cluster.ClientPort);
-            foreach (var (setting, change) in FormerSettings.In(configuration)) application.Logger.FormerSetting(setting, change);
-            foreach (var (setting, consequence) in IneffectiveSettings.In(configuration, parameters))
-                application.Logger.SettingWithoutEffect(setting, consequence);
-            if (IgnoredSettings.Misplaced(configuration) is [_, ..] misplaced)
-            {
-                application.Services.GetRequiredService<SiloConditions>()
-                    .Report(ConditionKind.SiloSettingMisplaced, string.Join("; ", misplaced));
-            }
-
-            foreach (var shortage in limits.FindShortages(node.Roles, gateway, http)) application.Logger.LimitTooLow(shortage);
-            if (!mining.GuardEmptyStore && parameters.Definition is { } network
-                && plan.Settings.MayHaveLostChain(network, (await storage.Chain.ReadTip())!.Height, TimeProvider.System.GetUtcNow()))
-                application.Logger.EmptyStore(network.Name);
+            await new StartupWarnings(application, configuration, parameters, plan).Report(tls, limits, storage);
             return new NodeHost(application, storage);
         }
         catch (Exception exception)
@@ -126,12 +108,5 @@ internal sealed class NodeHost : IAsyncDisposable
             if (exception is DbException) throw new StartupException($"the store cannot be used: {exception.Message}", exception);
             throw;
         }
-    }
-
-    /// <summary>Logs how the silo's ports are protected.</summary>
-    private static void LogTls(ILogger log, ClusterOptions cluster, TlsIdentity? tls)
-    {
-        if (tls is not null) log.TlsEnabled(tls.Certificate.Subject, tls.Expires);
-        else if (cluster.AdvertisedAddress is not null) log.TlsDisabled(cluster.SiloPort, cluster.ClientPort, ClusterOptions.TlsSection);
     }
 }

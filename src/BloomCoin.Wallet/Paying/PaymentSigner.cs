@@ -95,7 +95,8 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
     private async Task<bool> Join(List<FundsStep> joins, CancellationToken cancellation)
     {
         if (Joins.NextNote(_coinsToJoin) is { } progress) note(progress);
-        var submitted = joins.ConvertAll(join => Submit(key.Sign(join.Payment.Transaction), cancellation));
+        var signed = joins.ConvertAll(join => key.Sign(join.Payment.Transaction));   // all first, because a signer can fail midway
+        var submitted = signed.ConvertAll(join => Submit(join, cancellation));
         try
         {
             return await IsAccepted(Task.WhenAll(submitted), first: null);

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Text.RegularExpressions;
 using BloomCoin.Abstractions;
 using BloomCoin.Client.Connection;
+using BloomCoin.Keys;
 using BloomCoin.Web.Access;
 using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http.Metadata;
@@ -69,6 +70,7 @@ internal sealed partial class NodeProblems(TimeProvider time, ILogger<NodeProble
         StoreUnavailableException => (
             StatusCodes.Status503ServiceUnavailable,
             request.HttpContext.Has(Right.Operate) ? exception.Message : $"{NodeHealth.StoreFails}; repeat the request"),
+        SignerException => (StatusCodes.Status503ServiceUnavailable, ApprovalReport.SignerDown.Refusal),
         LimitExceededException => (StatusCodes.Status503ServiceUnavailable, "the node is busy and has not carried out the request; repeat it"),
         NodeUnreachableException or OrleansException or TimeoutException or OperationCanceledException => (StatusCodes.Status503ServiceUnavailable, null),
         _ => (StatusCodes.Status500InternalServerError, null),

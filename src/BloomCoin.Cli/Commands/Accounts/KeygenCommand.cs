@@ -1,4 +1,5 @@
 using System.CommandLine;
+using BloomCoin.Chain;
 using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands.Accounts;
@@ -14,6 +15,8 @@ public static class KeygenCommand
 
     private const string Example = "bloom keygen my.key";
 
+    private const int MaxListedKeys = 20;
+
     public static Command Create(CommandContext context)
     {
         var file = new Argument<string>("FILE") { Description = "The file to create." };
@@ -22,35 +25,84 @@ public static class KeygenCommand
             Description = "Write the devnet's development key, which everybody has, instead of a new one. It owns the rewards of all blocks there.",
         };
         var encrypt = new Option<bool>("--password") { Description = "Encrypt the key. The command asks for the password, or reads it from the first line of redirected input." };
+        var agent = new Option<string?>("--agent")
+        {
+            Description = "Generate no key. Write a file that names the SSH agent at this socket, which signs with its Ed25519 key.",
+            HelpName = "SOCKET",
+        };
+        var address = new Option<Hash256?>("--address")
+        {
+            Description = "Choose among several keys of the agent.",
+            HelpName = "ADDRESS",
+            CustomParser = result => HashParser.Parse(result, "an address"),
+        };
         var json = new JsonOption("Print JSON.");
-        var command = new Verb("keygen", Description, Example) { file, devnet, encrypt, json };
+        var command = new Verb("keygen", Description, Example) { file, devnet, encrypt, agent, address, json };
+        command.Validators.Add(result =>
+        {
+            var hasAgent = result.GetResult(agent) is not null;
+            if (!hasAgent && result.GetResult(address) is not null) result.AddError("--address needs --agent");
+            if (hasAgent && (result.GetValue(devnet) || result.GetValue(encrypt)))
+                result.AddError("--agent cannot be combined with --devnet or --password");
+        });
         command.SetAction(parsed =>
-            Run(context, parsed.GetRequiredValue(file), parsed.GetValue(devnet), parsed.GetValue(encrypt), parsed.GetValue(json)));
+        {
+            var (path, asJson) = (parsed.GetRequiredValue(file), parsed.GetValue(json));
+            if (File.Exists(path))
+                return context.End(ExitCode.Unusable, $"cannot write {path}: the file exists, and keys are never overwritten");
+            return parsed.GetValue(agent) is { } socket
+                ? NameAgent(context, path, socket, parsed.GetValue(address), asJson)
+                : Generate(context, path, parsed.GetValue(devnet), parsed.GetValue(encrypt), asJson);
+        });
         return command;
     }
 
-    private static int Run(CommandContext context, string path, bool isDevnet, bool isEncrypted, bool asJson)
+    private static int Generate(CommandContext context, string path, bool isDevnet, bool isEncrypted, bool asJson)
     {
-        if (File.Exists(path))
-            return context.End(ExitCode.Unusable, $"cannot write {path}: the file exists, and keys are never overwritten");
-
         var password = isEncrypted ? context.AskPassword("Password: ") : null;
         if (isEncrypted && password is null) return context.End(ExitCode.Unusable, "the password is empty");
         if (password is not null && Password.FindFault(password) is { } fault) return context.End(ExitCode.Unusable, fault);
         if (isEncrypted && context.ReadHidden is not null && context.AskPassword("Again: ") != password) return context.End(ExitCode.Unusable, "the two passwords differ");
 
         using var key = isDevnet ? PrivateKey.OfDevnet() : PrivateKey.Generate();
-        try
+        return Write(context, path, key.Address, asJson, () =>
         {
             if (password is null) KeyFile.Create(path, key);
             else KeyFile.Create(path, key, password);
+        });
+    }
+
+    private static int NameAgent(CommandContext context, string path, string socket, Hash256? chosen, bool asJson)
+    {
+        if (!SshAgent.IsSocketPath(socket)) return context.End(ExitCode.Unusable, $"--agent needs {SshAgent.PathRule}");
+        try
+        {
+            var keys = new SshAgent(socket, SshAgent.InteractiveTimeout).ListKeys();
+            if (keys.FindAll(key => chosen is null || key == chosen) is [var address])
+                return Write(context, path, address, asJson, () => KeyFile.CreateForAgent(path, address, socket));
+
+            var fault = chosen is null ? $"has {keys.Count} Ed25519 keys" : $"lacks the key {chosen}";
+            var choices = string.Join(", ", keys.Take(MaxListedKeys)) + (keys.Count > MaxListedKeys ? ", ..." : "");
+            return context.End(ExitCode.Unusable, $"the agent at {socket} {fault}; --address accepts {choices}");
+        }
+        catch (SignerException failure)
+        {
+            return context.End(ExitCode.Unusable, failure.Message);
+        }
+    }
+
+    private static int Write(CommandContext context, string path, Hash256 address, bool asJson, Action create)
+    {
+        try
+        {
+            create();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException or NotSupportedException)
         {
             return context.End(ExitCode.Unusable, BlockFile.Describe("write", path, e));
         }
 
-        var facts = new KeyFacts($"{key.Address}", path);
-        return context.Report($"created {path} with the key of {key.Address}", _ => facts.Print(context, asJson));
+        var facts = new KeyFacts($"{address}", path);
+        return context.Report($"created {path} with the key of {address}", _ => facts.Print(context, asJson));
     }
 }

@@ -3,6 +3,7 @@ using BloomCoin.Cli.Commands.Network;
 using BloomCoin.Cli.Commands.Peers;
 using BloomCoin.Cli.Commands.Queries;
 using BloomCoin.Cli.Terminal;
+using BloomCoin.Keys;
 
 namespace BloomCoin.Cli.Commands.Paying;
 
@@ -51,6 +52,14 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
         {
             if (await wallet.ListTransactions(_id, CancellationToken.None) is not [.., var sent]) throw;
             return _context.End(ExitCode.Stopped, $"stopped, but the node may have accepted transaction {sent.Id}: {Advice}");
+        }
+        catch (SignerException failure)
+        {
+            // The missing signature may be that of a replacement, whose first version can still be paid.
+            var outcome = await wallet.ListTransactions(_id, CancellationToken.None) is [.., var sent]
+                ? $"the node may have accepted transaction {sent.Id}: {Advice}"
+                : "nothing was paid";
+            return _context.End(ExitCode.Unusable, $"{failure.Message}; {outcome}");
         }
         catch (InvalidDataException damaged)
         {

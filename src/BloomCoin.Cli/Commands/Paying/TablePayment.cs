@@ -57,6 +57,10 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
         {
             return _context.End(ExitCode.Stopped, $"stopped: {PaySession.Repeat}");
         }
+        catch (SignerException failure)
+        {
+            return _context.End(ExitCode.Unusable, $"{failure.Message}; {PaySession.Repeat}");
+        }
         catch (InvalidDataException)
         {
             const string Advice = "compare it with bloom history before you delete it";

@@ -32,6 +32,9 @@ internal sealed class Machine
 
     public PrivateKey Key { get; set; }
 
+    /// <summary>The share of the requests that its external signer fails; null if its silos have the key's seed.</summary>
+    public double? SignerFailureRate { get; set; }
+
     /// <summary>The key that it shows to its peers; null if it has none.</summary>
     public Hash256? NodeKey { get; set; }
 
@@ -110,6 +113,20 @@ internal sealed class Machine
     private Silo? Newest { get; set; }
 
     public void Tell(string what) => _world.Story?.Tell(Name, what);
+
+    /// <summary>Returns the key as a new silo gets it.</summary>
+    public PrivateKey OpenKey()
+    {
+        var key = Key;
+        return SignerFailureRate is null ? key : new(key.Address, new ExternalSigner(key.Address, Sign) { FailsFast = true });
+
+        byte[] Sign(byte[] message)
+        {
+            if (!_world.Chance(SignerFailureRate!.Value)) return key.SignBytes(message);
+            Tell("ITS SIGNER fails");
+            return _world.Chance(0.5) ? key.SignBytes([.. message, 0]) : throw new SignerException("the signer refuses");
+        }
+    }
 
     /// <summary>Lets a fault strike at one of the next awaits of its silo.</summary>
     public void Trap(Action fault) => Newest?.Process.Trap(_world.Random.Next(_world.Pick([5, 40])), fault);

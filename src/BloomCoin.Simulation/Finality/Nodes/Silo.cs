@@ -37,7 +37,7 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
 
     public Silo(VirtualProcess process, Machine machine)
     {
-        var (database, parameters, key) = (machine.Database, ChainParameters.Sealed(machine.File), machine.Key);
+        var (database, parameters, key) = (machine.Database, ChainParameters.Sealed(machine.File), machine.OpenKey());
         (Process, Machine, Database, Parameters, _key) = (process, machine, database, parameters, key);
         (_store, Conditions) = (new StoreConnection(database, process), new SiloConditions(Time));
         _log = new StoryLog(process, database) { OnWarning = machine.Links.OnWarning };
@@ -117,6 +117,7 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
         Every(TimeSpan.FromSeconds(1), FollowFile);
         Every(new MempoolLimits().Upkeep, Pool.Upkeep);
         Every(Parameters.BlockTime, Pool.Retry);
+        if (_key.Signer is { } signer) Every(ExternalSigner.ProbePeriod, () => Task.FromResult(signer.Probe()));
         if (Machine.WatchesDelays) WatchDelays();
         if (!Machine.Seals && !Machine.OnlyMines) return;
         while (!Parameters.Definition!.MaySeal(_key.Address)) await Task.Delay(TimeSpan.FromSeconds(1), Time);
