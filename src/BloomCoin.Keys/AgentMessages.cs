@@ -11,7 +11,7 @@ namespace BloomCoin.Keys;
 /// </remarks>
 internal static class AgentMessages
 {
-    /// <summary>The longest message, as in OpenSSH: 256 KiB. Tests: BrokenAgentTests.</summary>
+    /// <summary>The longest answer: 256 KiB. Tests: BrokenAgentTests.</summary>
     public const int MaxLength = 256 << 10;
 
     public const byte Failure = 5;

@@ -18,6 +18,12 @@ internal sealed class SshAgent(string socket, TimeSpan timeout)
     public static readonly string PathRule =
         $"an absolute path of at most {MaxPathBytes} bytes, with only letters, digits, inner blanks and {PathSigns}";
 
+    /// <summary>
+    /// The longest message to sign. OpenSSH's process for a device ends at a request of about 10 KiB, and the agent then refuses every
+    /// request for that device, also those of a sealer. Tests: SoftHsmTests.
+    /// </summary>
+    private const int MaxSignedBytes = 10_000;
+
     /// <summary>The longest path of a socket that both Linux and macOS accept.</summary>
     private const int MaxPathBytes = 103;
 
@@ -48,6 +54,8 @@ internal sealed class SshAgent(string socket, TimeSpan timeout)
 
     private byte[] Sign(Hash256 address, byte[] message)
     {
+        if (message.Length > MaxSignedBytes)
+            throw new SignerException($"an agent signs at most {MaxSignedBytes} bytes, so pay fewer payees or a smaller amount at a time");
         var start = _time.GetTimestamp();
         var answer = Exchange(AgentMessages.SignRequest(address, message), start);
         if (answer is not [AgentMessages.Failure]) return AgentMessages.ReadSignature(answer) ?? throw Malformed();
@@ -58,8 +66,6 @@ internal sealed class SshAgent(string socket, TimeSpan timeout)
 
     private byte[] Exchange(ReadOnlySpan<byte> request, long start)
     {
-        if (request.Length - sizeof(uint) > AgentMessages.MaxLength)
-            throw Failed($"accepts requests of at most {AgentMessages.MaxLength} bytes");
         try
         {
             using var connection = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified) { Blocking = false };

@@ -31,10 +31,12 @@ internal sealed class CredentialGrain(
         }
         catch (SignerException failure)
         {
-            // After null, the gateway would drop a valid credential. After an exception that Orleans can send, the gateway asks again.
-            throw new InvalidOperationException(failure.Message);
+            throw Unsigned(failure);   // the gateway asks again; after null, the gateway would drop a valid credential
         }
     }
+
+    /// <summary>Creates an exception that Orleans can send, without an inner one, whose class earlier gateways do not have.</summary>
+    private static InvalidOperationException Unsigned(SignerException failure) => new(failure.Message);
 
     /// <summary>One key on two nodes shows only if both prove it. Outside its term, the network may not admit the key.</summary>
     private async Task<PrivateKey?> ChooseKey()

@@ -59,7 +59,7 @@ internal sealed class TablePayment(PaySession session, string path, ColumnChoice
         }
         catch (SignerException failure)
         {
-            return _context.End(ExitCode.Unusable, $"{failure.Message}; {PaySession.Repeat}");
+            return _context.End(ExitCode.Unusable, $"{failure.Message}; the same command pays nobody twice");
         }
         catch (InvalidDataException)
         {
