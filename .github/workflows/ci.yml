@@ -36,6 +36,9 @@ jobs:
         with:
           path: ${{ runner.temp }}/cache/bloomcoin/releases
           key: releases-${{ hashFiles('tests/releases.txt', 'tests/build-release') }}
+      - name: Install micromamba, with which ./dev gets a new OpenSSH
+        if: matrix.part == 'shipping'
+        uses: mamba-org/setup-micromamba@v2
       # The tests of partitions, of the image and of the Debian package need root.
       - name: Run .ci/run
         run: |

@@ -1,5 +1,6 @@
 using BloomCoin.Chain;
 using BloomCoin.Keys;
+using NSec.Cryptography;
 
 namespace BloomCoin.Wallet.Tests;
 
@@ -44,6 +45,23 @@ public sealed class WalletTests : IDisposable
         using var stranger = PrivateKey.Generate();
         using var wallet = new BloomWallet(_node, stranger, _journal);
         Assert.Contains("another key", (await Assert.ThrowsAsync<PaymentException>(() => wallet.Pay("refund", payee))).Message);
+        Assert.Equal([Coin], _chain.PaidTo(TestBlocks.Bob));
+    }
+
+    [Fact]
+    public async Task After_a_failure_of_the_signer_the_same_id_pays_once()
+    {
+        using var service = Key.Create(SignatureAlgorithm.Ed25519);
+        var (address, requests) = (new Hash256(service.PublicKey.Export(KeyBlobFormat.RawPublicKey)), 0);
+        using var key = PrivateKey.FromSigner(address, message =>
+            ++requests == 1 ? throw new TimeoutException() : SignatureAlgorithm.Ed25519.Sign(service, message));
+        using var wallet = new BloomWallet(_node, key, _journal) { Time = _wallet.Time };
+        _chain.Fund(address, 50 * Coin);
+        var payee = new Payee(TestBlocks.Bob, Coin);
+
+        Assert.IsType<TimeoutException>((await Assert.ThrowsAsync<SignerException>(() => wallet.Pay("x", payee))).InnerException);
+        Assert.Empty(await wallet.ListTransactions("x"));
+        Assert.True((await wallet.Pay("x", payee)).IsFinal);
         Assert.Equal([Coin], _chain.PaidTo(TestBlocks.Bob));
     }
 

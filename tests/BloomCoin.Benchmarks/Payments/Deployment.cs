@@ -19,6 +19,7 @@ internal sealed class Deployment : IAsyncDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("bloom-bench-");
     private readonly PrivateKey[] _keys;
     private readonly List<Link> _links = [];
+    private readonly SealerAgents? _agents;
 
     /// <summary>Immutable, because a node may join while a load reads the processor times.</summary>
     private ImmutableList<(string Name, NodeUnderTest Process)> _processes = [];
@@ -27,6 +28,7 @@ internal sealed class Deployment : IAsyncDisposable
 
     private Deployment(NetworkPlan plan)
     {
+        _agents = plan.Agents;
         _keys = [.. Enumerable.Range(0, plan.Sealers).Select(_ => PrivateKey.Generate())];
         int? quorum = plan.HasVotes ? NetworkDefinition.SmallestQuorum(plan.Sealers) : null;
         Payers = new Payers(_keys, TimeProvider.System.GetUtcNow(), plan.BlockTime, quorum, plan.MinBlockTimeMs);
@@ -168,6 +170,7 @@ internal sealed class Deployment : IAsyncDisposable
     {
         var data = Path.Combine(_folder.FullName, $"{Guid.NewGuid()}");
         if (key is not null) KeyFile.Create($"{data}.key", key);
+        if (key is not null && _agents is not null) await _agents.Add($"{data}.key");
         string[] mining = key is null ? [] : ["--Bloom:Mining:Enabled=true", $"--Bloom:Mining:KeyFile={data}.key"];
         var node = await NodeUnderTest.Ready(
             [$"--Bloom:Network={NetworkFile}", $"--Bloom:Http:Token={Token}", $"--Bloom:DataDirectory={data}", .. mining, .. settings]);

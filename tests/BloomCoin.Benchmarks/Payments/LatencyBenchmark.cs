@@ -34,6 +34,9 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
     /// <summary>About 800 blocks. The node optimises a method after 500 calls, and many methods are called once for each block.</summary>
     private static readonly Load LongWarmUp = new(WarmUp.Title, 40 * 170, Together: 1, PerSecond: 40);
 
+    /// <summary>The median time until final of the last row, in milliseconds.</summary>
+    private double _median;
+
     public static async Task Run()
     {
         Console.WriteLine("| network | load | final/s | acknowledged, ms: p50 | final, ms: p50 | p99 | blocks | orphaned "
@@ -52,6 +55,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         await Measure("busy", Fast with { Sealers = Sizes.Nodes(3) }, run => run.MeasureBusy());
         await Measure("alone", Fast with { Sealers = 1 }, run => run.MeasureRows(Light with { Count = Light.Count / 5 }));
         await Measure("faults", Tolerant with { Delay = TimeSpan.Zero }, run => run.MeasureFaults());
+        await Measure("signer", Fast, run => run.MeasureSigners());
         Environment.SetEnvironmentVariable(BusyBenchmark.HeapLimit, null);
     }
 
@@ -131,6 +135,38 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         }
     }
 
+    /// <summary>Compares this network, whose keys are in files, with a second network whose keys are in agents, in turns.</summary>
+    private async Task MeasureSigners()
+    {
+        Console.WriteLine($"| {name} | the agent is {SealerAgents.Program} |");
+        await using var agents = new SealerAgents();
+        await Measure(name, Fast with { Agents = agents }, async external =>
+        {
+            (string Title, LatencyBenchmark Run, int DelayMs, List<double> Medians)[] signers =
+            [
+                ("key file", this, 0, []), ("local agent", external, 0, []),
+                ("agent of 10 ms", external, 10, []), ("agent of 100 ms", external, 100, []),
+            ];
+            var seconds = PaymentLoad.SecondsOr(10);
+            var warmUp = LongWarmUp with { Count = Math.Min(LongWarmUp.Count, 40 * 5 * seconds) };
+            await Task.WhenAll(MeasureRow(warmUp), external.MeasureRow(warmUp));
+            foreach (var (title, run, delay, medians) in Enumerable.Repeat(signers, Sizes.Runs(3)).SelectMany(turn => turn))
+            {
+                agents.SetDelay(delay);
+                await run.MeasureRow(Light with { Title = $"100 a second, {title}", Count = 100 * seconds });
+                medians.Add(run._median);
+            }
+
+            foreach (var (title, _, _, medians) in signers)
+            {
+                var ratio = Middle(medians) / Middle(signers[0].Medians);
+                Console.WriteLine($"| {name} | {title}: p50 of the middle turn {Middle(medians):0} ms, {ratio:0.00} of the key file's |");
+            }
+        });
+
+        static double Middle(List<double> turns) => turns.Order().ElementAt(turns.Count / 2);
+    }
+
     /// <summary>Fails unless all nodes call new payments final after the faults.</summary>
     private async Task MeasureFaults()
     {
@@ -180,6 +216,7 @@ internal sealed class LatencyBenchmark(string name, Deployment network)
         var (rate, blocks, orphaned, check, processes) = figures;
         var final = await load.ReadFinal();
         var (median, p99, rounds) = (final.Quantile(0.5), final.Quantile(0.99), load.Rounds.Order().ToList());
+        _median = median;
         Console.WriteLine($"| {name} | {row.Title} | {rate:0} | {load.Acknowledged.Quantile(0.5):0} "
             + $"| {median:0} | {p99:0} | {blocks} | {orphaned} "
             + $"| {rounds[blocks / 2]}, {rounds[blocks * 99 / 100]}, {rounds.Average(count => count):0.0} "

@@ -10,4 +10,7 @@ internal sealed record NetworkPlan(int Sealers, uint? MinBlockTimeMs = null, Tim
     public uint BlockTime { get; init; } = 2;
 
     public bool HasVotes { get; init; } = true;
+
+    /// <summary>What gets the sealers' keys; null if the keys stay in their files.</summary>
+    public SealerAgents? Agents { get; init; }
 }

@@ -3,12 +3,13 @@ using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using System.Text;
 using BloomCoin.Testing;
+using BloomCoin.Testing.Agents;
 using BloomCoin.Testing.Processes;
 
 namespace BloomCoin.Deploy.Tests.Image;
 
 /// <summary>Installs the package into a new Debian system without .NET. No systemd runs there, so the test starts the node as the unit says.</summary>
-[Trait("Needs", "Debian"), Trait("Needs", "Namespaces")]
+[Trait("Needs", "Debian"), Trait("Needs", "Namespaces"), Trait("Needs", "SshAgent")]
 public sealed class DebianPackageTests(Published published) : IDisposable
 {
     private const string Unit = "/usr/lib/systemd/system/bloomcoin.service", Settings = "/etc/bloomcoin/settings.json", Notifications = "/run/notify";
@@ -31,14 +32,17 @@ public sealed class DebianPackageTests(Published published) : IDisposable
         await Run("cd /; grep usr/bin/bloom /var/lib/dpkg/info/bloomcoin.md5sums | md5sum --check; test -f /usr/share/bloomcoin/Caddyfile");
         Assert.Contains("_bloom_complete", await Run(". /usr/share/bash-completion/completions/bloom && complete -p bloom"), StringComparison.Ordinal);
 
+        await using var agent = await StartAgent();
         await using (var node = StartService())
         {
             Assert.StartsWith("READY=1\nSTATUS=this node follows nothing", await Notification(), StringComparison.Ordinal);
             Assert.Equal("bloomcoin", await Run($"ls -A /var/lib/bloomcoin; stat -c %U /proc/{node.Id}"));
 
+            await Run("bloom network new shop --sealers 1 --coins 100");
+            agent.MoveKey($"{_root}/root/shop/sealer-1.key");
             await Run($"""
-                bloom network new shop --sealers 1 --coins 100
-                install -g bloomcoin -m 640 shop/sealer-1.key /etc/bloomcoin/sealer.key
+                bloom keygen sealer.key --agent /run/bloomcoin/agent.sock
+                install -g bloomcoin -m 640 sealer.key /etc/bloomcoin/sealer.key
                 install -m 644 shop/network.json /etc/bloomcoin
                 sed -i 's|: "none"|: "/etc/bloomcoin/network.json"|; s|// "Mining"|"Mining"|' {Settings}
                 """);
@@ -86,10 +90,28 @@ public sealed class DebianPackageTests(Published published) : IDisposable
         await Run($"chmod 666 {Notifications}; apt-get install --yes --no-install-recommends ./bloomcoin_*.deb");
     }
 
+    /// <summary>Starts this machine's ssh-agent with the user, the folder and the socket of the installed unit.</summary>
+    private async Task<AgentProcess> StartAgent()
+    {
+        var unit = ReadUnit($"{_root}/usr/lib/systemd/system/bloomcoin-agent.service");
+        var (user, folder, mode) = (unit["User"].Single(), unit["RuntimeDirectory"].Single(), unit["RuntimeDirectoryMode"].Single());
+        var id = await Run($"install -d -o {user} -m {mode} /run/{folder}; id -u {user}");
+        var agent = new AgentProcess
+        {
+            Command = ["setpriv", $"--reuid={id}", "ssh-agent"],
+            Socket = $"{_root}{unit["ExecStart"].Single().Split(' ')[^1]}",
+        };
+        await agent.Start();
+        return agent;
+    }
+
+    private static ILookup<string, string> ReadUnit(string path) =>
+        File.ReadLines(path).Select(line => line.Split('=', 2)).ToLookup(parts => parts[0], parts => parts[^1]);
+
     /// <summary>Starts the node in a network of its own, where the default ports are free.</summary>
     private ChildProcess StartService()
     {
-        var unit = File.ReadLines(RepositoryFile.Path("deploy", "package", "bloomcoin.service")).Select(line => line.Split('=', 2)).ToLookup(parts => parts[0], parts => parts[^1]);
+        var unit = ReadUnit(RepositoryFile.Path("deploy", "package", "bloomcoin.service"));
         var user = unit["User"].Single();
         return Start(["unshare", "--net", "sh", "-c", "ip link set lo up && exec \"$@\"", "-"], $"""
             cd {unit["WorkingDirectory"].Single()}

@@ -70,6 +70,9 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
 
     public bool HasAddresses { get; set; }
 
+    /// <summary>Returns the node's key as the next activation gets it.</summary>
+    public Func<PrivateKey, PrivateKey> OpenKey { get; set; } = key => key;
+
     /// <summary>What the node has given to its gateways.</summary>
     public List<VoteNews> Sent { get; } = [];
 
@@ -189,7 +192,7 @@ internal sealed class VotingScene : IReplicaHost, IAsyncDisposable
     /// <param name="triesNodes">Whether the time passes in which a start tries the known nodes.</param>
     public async Task<Voting> Restart(char? key = 'a', bool triesNodes = true)
     {
-        var (before, own) = (Voting, key is { } letter ? _keys[letter - 'a'] : null);
+        var (before, own) = (Voting, key is { } letter ? OpenKey(_keys[letter - 'a']) : null);
         Conditions = new SiloConditions(Time);
         var miner = new MinerSettings(own, KuramotoProfile.Standard, 0, TimeSpan.FromSeconds(1));
         var (log, metrics) = (NullLogger<ChainWatch>.Instance, new ChainMetrics(new TestMeters(), Time));

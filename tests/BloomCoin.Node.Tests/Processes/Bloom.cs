@@ -43,11 +43,15 @@ internal static class Bloom
     public static async Task<(int Code, string Line)> RunAt(string address, string? token, params string[] arguments) =>
         WithoutLag(await Run(address, token, typed: null, arguments));
 
+    /// <summary>Runs a command that needs no node inside the test process.</summary>
+    public static Task<(int Code, string Line)> RunWithoutNode(params string[] arguments) =>
+        Run(address: null, token: null, typed: null, arguments);
+
     /// <summary>Runs a command inside the test process for a person who types an answer.</summary>
     public static async Task<(int Code, string Line)> RunAndType(TestNode node, string typed, params string[] arguments) =>
         WithoutLag(await Run(node.Ports.HttpEndpoint, NodeProcess.Token, typed, arguments));
 
-    private static async Task<(int Code, string Line)> Run(string address, string? token, string? typed, string[] arguments)
+    private static async Task<(int Code, string Line)> Run(string? address, string? token, string? typed, string[] arguments)
     {
         using StringWriter results = new(), failures = new();
         var (output, error) = (TextWriter.Synchronized(results), TextWriter.Synchronized(failures));
@@ -57,7 +61,7 @@ internal static class Bloom
         return (code, $"{results}{failures}".TrimEnd('\n'));
     }
 
-    private static string[] At(string address, string[] arguments) => ["--node", address, .. arguments];
+    private static string[] At(string? address, string[] arguments) => address is null ? arguments : ["--node", address, .. arguments];
 
     /// <summary>Connects a client application to one or several silos of a node.</summary>
     public static Task<ConnectedClient> Connect(params TestNode[] silos) => ConnectedClient.To(silos.Select(silo => silo.Ports.ClientAddress));

@@ -34,4 +34,49 @@ public sealed class ReleasedClientsTests
         Assert.True(code == 0, tour);
         Assert.Matches("Reputation: 203.0.113.7 .* ban: (?!none)", tour);
     }
+
+    [Fact, NeedsLinux("Unix sockets")]
+    public async Task The_last_clients_read_the_status_of_a_sealer_without_its_agent()
+    {
+        using var network = new ReleasedNetwork(ReleasedBuild.Last);
+        await network.Create();
+        var keyFile = network.PathOf("sealer-1.key");
+        var lines = (await File.ReadAllLinesAsync(keyFile)).Where(line => line.StartsWith("address", StringComparison.Ordinal));
+        await File.WriteAllLinesAsync(keyFile, [.. lines, $"agent {network.PathOf("absent.sock")}"]);
+        using var store = NodeStore.Sqlite();
+        await using var node = await HostedNode.Start(network.Settings(store, seals: true));
+        await Eventually.Passes(async () =>
+        {
+            await using var status = await network.Launch(node, "status");
+            var (_, text) = await status.ExitAndLines();
+            Assert.Contains("waits for the signer of the sealer's key", text);
+            Assert.Contains("absent.sock does not run", text);
+        });
+
+        // Over Orleans, the wait is a number that the released enum may lack.
+        var libraries = await ReleasedBuild.PathOf(ReleasedBuild.Last, "Client.Sample");
+        await File.WriteAllTextAsync(network.PathOf("application.csproj"), ConsoleProject.With($"""
+            <Reference Include="{libraries}/*.dll" Exclude="{libraries}/BloomCoin.Client.Sample.dll" />
+            """));
+        await File.WriteAllTextAsync(network.PathOf("Program.cs"), """
+            using BloomCoin.Client;
+            using BloomCoin.Client.Facts;
+            using Microsoft.Extensions.DependencyInjection;
+            using Microsoft.Extensions.Hosting;
+
+            [assembly: Orleans.ApplicationPart("BloomCoin.Abstractions"), Orleans.ApplicationPart("BloomCoin.Client")]
+
+            var builder = Host.CreateApplicationBuilder(args);
+            builder.Services.AddBloomCoinClient(builder.Configuration);
+            using var host = builder.Build();
+            await host.StartAsync();
+            var node = host.Services.GetRequiredService<IBloomClient>();
+            var (status, miner) = (await BloomCoin.Api.StatusFacts.Read(node), await node.Miners.GetState(0));
+            Console.WriteLine($"{status.Network} waits for {(int?)miner?.WaitsFor}");
+            """);
+        string[] client = [$"--Bloom:Client:Gateways:0={node.Ports.ClientAddress}", "--Bloom:Client:ConnectTimeout=00:02:00"];
+        await using var application = ChildProcess.StartCommand(
+            "application", ["dotnet", "run", "--disable-build-servers", "-p:UseAppHost=false", "--", .. client], network.PathOf(""));
+        Assert.Contains("shop waits for 12", (await application.ExitAndLines()).Lines);
+    }
 }
