@@ -1,11 +1,9 @@
 using System.Buffers.Binary;
-using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Serialization;
 using BloomCoin.Phases;
-using Orleans.Concurrency;
 
 namespace BloomCoin.Abstractions;
 
@@ -135,40 +133,6 @@ public readonly ref struct PhaseContribution
     }
 }
 
-/// <summary>
-/// The merge of the phases of one height: a sum from each gateway, which merges the phases of its trusted peers, and the phases of this node's miners
-/// (spec/networks 4.2). Key: the height. Never persisted; the grain is collected when the last contribution has expired.
-/// </summary>
-/// <remarks>
-/// Called once per batch of a gateway, at equal cost however many peers there are, once per gossip round of a gateway or miner, and by clients for
-/// display. Contributions expire after 60 s (phase_ttl).
-/// </remarks>
-[Alias("phase.height.v1")]
-public interface IPhaseHeightGrain : IGrainWithIntegerKey
-{
-    /// <summary>
-    /// Replaces the sum of the calling silo, and returns the new merge, which has no contributors if none of the height's contributions counts.
-    /// </summary>
-    /// <param name="valid">The silo's sum, and the number of new contributions in it. The contributions themselves are not needed.</param>
-    [Alias("contribute"), Needs(Right.Operate)]
-    Task<MergedPhases?> Contribute(PhaseBatch valid);
-
-    /// <summary>Adds the phases of a miner of this node. The miner is notified when the merged coherence crosses a threshold.</summary>
-    /// <param name="miner">The key of the miner's grain.</param>
-    /// <param name="coherence">The order parameter of its phases.</param>
-    /// <param name="phases">The phases, encoded as in a PHASE message with 126 bytes.</param>
-    [Alias("contribute-own"), Needs(Right.Operate)]
-    Task<MergedPhases> ContributeOwn(string miner, float coherence, byte[] phases);
-
-    /// <summary>Returns the merge; null if no contribution counts.</summary>
-    [Alias("merged"), Needs(Right.Read)]
-    Task<MergedPhases?> GetMerged();
-
-    /// <summary>Returns the merge and all contributions for display, which it requests from the gateways; null if there are none.</summary>
-    [Alias("describe"), AlwaysInterleave, Needs(Right.Read)]
-    Task<PhaseRound?> Describe();
-}
-
 /// <summary>The phases of one height, for display.</summary>
 /// <param name="Merged">The merge; without contributors if only untrusted peers have sent phases.</param>
 /// <param name="MeanPhase">The mean phase of the merged phases, in radians from 0 to 2 pi.</param>
@@ -180,6 +144,9 @@ public sealed record PhaseRound(
     /// <summary>The most contributions in <see cref="Blob"/>, which then has 9 KB.</summary>
     internal const int MaxWithPhases = 64;
 
+    [NonSerialized]
+    private Uncompared<byte[]?> _addedBlob;
+
     /// <summary>The name of the silo on which the height's grain runs; null from a silo before version 0.4.0.</summary>
     [Id(3)]
     public string? Silo { get; init; }
@@ -187,10 +154,12 @@ public sealed record PhaseRound(
     /// <summary>
     /// The <see cref="PhaseContribution"/>s of the first 64 contributors, without gaps; null from a silo before version 0.10.0.
     /// </summary>
-    [Id(4), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public byte[]? Blob { get; init; }
+    [Id(4)]
+    internal byte[]? Blob { get => _addedBlob.Value; set => _addedBlob = new(value); }
 
-    /// <summary>Returns the 63 phases of a contributor in 1/65536 turns; none if <see cref="Blob"/> lacks them.</summary>
+    /// <summary>
+    /// Returns the 63 phases of a contributor in 1/65536 turns; none beyond the first 64 contributors, or from a silo before 0.10.0.
+    /// </summary>
     public ReadOnlySpan<ushort> PhasesOf(PhaseContributor contributor) =>
         Find(contributor) is { IsEmpty: false } bytes ? new PhaseContribution(bytes).Phases : [];
 
@@ -216,15 +185,6 @@ public sealed record PhaseRound(
         }
 
         return [];
-    }
-
-    /// <summary>Keeps the text as version 0.9.0 has released it.</summary>
-    private bool PrintMembers(StringBuilder builder)
-    {
-        builder.Append(
-            CultureInfo.CurrentCulture,
-            $"Merged = {Merged}, MeanPhase = {MeanPhase}, Contributors = {Contributors}, Silo = {Silo}");
-        return true;
     }
 }
 
@@ -260,26 +220,6 @@ public sealed record PhaseContributor(
     public bool IsTrusted => Network == PhaseContribution.Trusted;
 }
 
-/// <summary>
-/// Verifies and merges the phases of the caller's peers, and sends their sum to <see cref="IPhaseHeightGrain"/>. A stateless worker on the caller's
-/// silo. Key: 0.
-/// </summary>
-/// <remarks>Called once per batch of a gateway, which has at most 100 contributions and is sent after at most 100 ms.</remarks>
-[Alias("phase.merge.v1")]
-public interface IPhaseMergeGrain : IGrainWithIntegerKey
-{
-    /// <summary>
-    /// Verifies the claimed coherences, merges the valid contributions and returns the verdicts. The caller may reuse the blob when the
-    /// call completes.
-    /// </summary>
-    [Alias("merge"), Needs(Right.Operate)]
-    Task<PhaseVerdicts> Merge(PhaseBatch batch);
-
-    /// <summary>Returns the contributions of this silo's peers to a height, and their merge.</summary>
-    [Alias("describe"), Needs(Right.Read)]
-    Task<PhaseRound> Describe(int height);
-}
-
 /// <summary>The merged phases of a height (spec/wire-protocol 4).</summary>
 /// <param name="Height">The height of the block that the contributors are mining.</param>
 /// <param name="Contributors">The number of contributing peers and miners of this node.</param>
@@ -290,7 +230,7 @@ public sealed record MergedPhases(
     [property: Id(0)] int Height, [property: Id(1)] int Contributors, [property: Id(2)] float Coherence, [property: Id(3)] byte[] Phases)
 {
     /// <summary>
-    /// True in every answer to a <see cref="PhaseBatch.Sum"/>. Earlier builds of version 0.2.0 repeat their sums only if it is.
+    /// True in every answer to a <see cref="PhaseBatch.Sum"/>. No supported silo reads this released property.
     /// </summary>
     [Id(4)]
     public bool ReadsSums { get; init; }
