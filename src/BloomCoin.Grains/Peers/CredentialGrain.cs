@@ -25,8 +25,18 @@ internal sealed class CredentialGrain(
             throw new UnauthorizedAccessException("only a live gateway of the cluster gets a credential");
 
         var end = (ulong)(time.GetUtcNow() + PeerCredential.Lifetime).ToUnixTimeSeconds();
-        return key.Certify(certificate, end, network.GenesisHash).ToArray();
+        try
+        {
+            return key.Certify(certificate, end, network.GenesisHash).ToArray();
+        }
+        catch (SignerException failure)
+        {
+            throw Unsigned(failure);   // the gateway asks again; after null, the gateway would drop a valid credential
+        }
     }
+
+    /// <summary>Creates an exception that Orleans can send, without an inner one, whose class earlier gateways do not have.</summary>
+    private static InvalidOperationException Unsigned(SignerException failure) => new(failure.Message);
 
     /// <summary>One key on two nodes shows only if both prove it. Outside its term, the network may not admit the key.</summary>
     private async Task<PrivateKey?> ChooseKey()
