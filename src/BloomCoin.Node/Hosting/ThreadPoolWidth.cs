@@ -7,11 +7,12 @@ namespace BloomCoin.Node.Hosting;
 /// </remarks>
 internal sealed class ThreadPoolWidth
 {
-    /// <summary>The checks in a row at which work must wait before the pool widens.</summary>
-    public const int WaitingChecks = 2;
+    /// <summary>The checks in a row at which work must wait before the pool widens: if no work ends between them, and otherwise.</summary>
+    /// <remarks>The work for one small block and its votes takes several checks, and further workers do not shorten it.</remarks>
+    private const int BlockedChecks = 2, BusyChecks = 6;
 
     /// <summary>The checks in a row at which all workers must be idle before the pool narrows.</summary>
-    public const int IdleChecks = 2;
+    private const int IdleChecks = 2;
 
     /// <summary>Calls of SQLite block their threads, so the pool needs more workers than there are cores.</summary>
     private static readonly int Wide = Environment.ProcessorCount + 6;
@@ -19,6 +20,7 @@ internal sealed class ThreadPoolWidth
     private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(10);
 
     private int _waiting, _idle;
+    private long _completed;
 
     public bool IsWide { get; private set; } = true;
 
@@ -29,11 +31,12 @@ internal sealed class ThreadPoolWidth
     }
 
     /// <summary>Records one check of the pool, and returns whether <see cref="IsWide"/> has changed.</summary>
-    public bool Check(int busyWorkers, long waitingItems)
+    public bool Check(int busyWorkers, long waitingItems, long completedItems)
     {
-        _waiting = waitingItems > 0 ? Math.Min(_waiting + 1, WaitingChecks) : 0;
+        (var limit, _completed) = (completedItems == _completed ? BlockedChecks : BusyChecks, completedItems);
+        _waiting = waitingItems > 0 ? Math.Min(_waiting + 1, BusyChecks) : 0;
         _idle = waitingItems == 0 && busyWorkers == 0 ? Math.Min(_idle + 1, IdleChecks) : 0;
-        if (IsWide ? _idle < IdleChecks : _waiting < WaitingChecks) return false;
+        if (IsWide ? _idle < IdleChecks : _waiting < limit) return false;
         IsWide = !IsWide;
         return true;
     }
@@ -48,7 +51,7 @@ internal sealed class ThreadPoolWidth
             Thread.Sleep(Period);
 #pragma warning restore RS0030
             ThreadPool.GetAvailableThreads(out var available, out _);
-            if (!width.Check(most - available, ThreadPool.PendingWorkItemCount)) continue;
+            if (!width.Check(most - available, ThreadPool.PendingWorkItemCount, ThreadPool.CompletedWorkItemCount)) continue;
             SetMinimum(width.IsWide ? Wide : 1);
             if (width.IsWide) continue;
 

@@ -7,19 +7,20 @@ public sealed class ThreadPoolWidthTests
 {
     public const string Argument = "block-workers";
 
-    /// <param name="checks">For each check: the pool is (i)dle, a worker is (b)usy, or work (w)aits too.</param>
+    /// <param name="checks">For each check: the pool is (i)dle, a worker is (b)usy, work (w)aits too, or it waits but (m)oves.</param>
     /// <param name="widths">After each check: (n)arrow or (W)ide.</param>
     [Theory]
     [InlineData("iibbbb", "Wnnnnn")]   // a blocked worker that keeps nobody waiting
     [InlineData("iiwiwbw", "Wnnnnnn")]
     [InlineData("iiwwbbbii", "WnnWWWWWn")]
+    [InlineData("iimmmmmimmmmmm", "WnnnnnnnnnnnnW")]
     [InlineData("ibiwib", "WWWWWW")]
     public void The_pool_widens_when_work_keeps_waiting_and_narrows_only_when_it_stays_idle(string checks, string widths)
     {
-        var width = new ThreadPoolWidth();
+        var (width, completed) = (new ThreadPoolWidth(), 0);
         Assert.Equal(widths, string.Concat(checks.Select(check =>
         {
-            width.Check(busyWorkers: check == 'i' ? 0 : 1, waitingItems: check == 'w' ? 1 : 0);
+            width.Check(check == 'i' ? 0 : 1, waitingItems: check is 'w' or 'm' ? 1 : 0, check == 'm' ? ++completed : completed);
             return width.IsWide ? 'W' : 'n';
         })));
     }
