@@ -4,6 +4,7 @@ using BloomCoin.Node.Hosting;
 using BloomCoin.Node.Temporary;
 
 ThreadPoolWidth.Start();
+using var trimming = NativeHeap.KeepTrimmed();
 try
 {
     if (await MaintenanceCommands.Run(args) is { } code) return code;

@@ -5,7 +5,7 @@ namespace BloomCoin.Benchmarks.Sync;
 /// <summary>Shows whether the private memory of an only sealer on SQLite stops growing, while bursts lengthen its chain.</summary>
 internal static class MemoryBenchmark
 {
-    private const int Stages = 10, Rate = 100, Seconds = 3;
+    private const int Stages = 10, Rate = 100, Seconds = 6;
 
     public static async Task Run(int payments)
     {
