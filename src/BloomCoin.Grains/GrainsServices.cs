@@ -1,3 +1,4 @@
+using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Grains.Chain;
 using BloomCoin.Grains.Events;
@@ -5,6 +6,7 @@ using BloomCoin.Grains.Health;
 using BloomCoin.Grains.Hosting;
 using BloomCoin.Grains.Peers;
 using BloomCoin.Grains.Phases;
+using BloomCoin.Grains.Workers;
 using BloomCoin.Ledger;
 using BloomCoin.Ledger.Blocks;
 using BloomCoin.Ledger.Pool;
@@ -49,7 +51,8 @@ public static class GrainsServices
     {
         silo.UseRoles(roles, sealer, shared ?? []);
         silo.Configure<GrainDirectoryOptions>(options => options.CacheSize = LocationCacheSize);
-        silo.AddIncomingGrainCallFilter<StoreFailures>();
+        silo.Services.AddSingleton<StoreFailures>()
+            .AddSingleton<IIncomingGrainCallFilter>(provider => provider.GetRequiredService<StoreFailures>());
         if (roles.HasFlag(SiloRoles.Gateway)) silo.AddGrainService<SignatureService>();
         else silo.Services.AddHostedService<GatewaysWatch>();
         var services = silo.Services;
@@ -75,6 +78,7 @@ public static class GrainsServices
             .AddSingleton<LocalSignatureChecks>()
             .AddSingleton<SharedSignatureChecks>()
             .AddSingleton<LocalChain>()
+            .AddSingleton<LocalBalances>()
             .AddHostedService<AmendmentFollower>()
             .AddTransient<WriterFence>()
             .AddTransient<IncidentWatch>()
@@ -111,6 +115,10 @@ public static class GrainsServices
             .AddLogCategory<WriterFence>("BloomCoin.Grains");
         return silo.AddStartupTask((provider, _) => CreateMetrics(provider, roles));
     }
+
+    /// <summary>Returns the function with which a silo reads a balance without a grain call.</summary>
+    public static Func<Hash256, CancellationToken, Task<Balance>> GetBalanceReader(this IServiceProvider silo) =>
+        silo.GetRequiredService<LocalBalances>().Read;
 
     /// <summary>Creates the counters at startup so that they report 0; otherwise a dashboard cannot tell "no events" from "not measured".</summary>
     private static Task CreateMetrics(IServiceProvider services, SiloRoles roles)

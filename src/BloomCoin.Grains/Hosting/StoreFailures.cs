@@ -25,10 +25,15 @@ internal sealed class StoreFailures(TimeProvider time, ILogger<StoreFailures> lo
         }
         catch (StorageException exception)
         {
-            var call = $"{context.InterfaceName}.{context.MethodName}";
-            if (_logged.GetOrAdd(call, new OncePerMinute(time)).TryTake()) log.StoreFailed(call, exception.Message);
-            throw Unavailable(exception);
+            throw Report($"{context.InterfaceName}.{context.MethodName}", exception);
         }
+    }
+
+    /// <summary>Logs that a call has failed, and returns the exception for its caller.</summary>
+    public StoreUnavailableException Report(string call, StorageException exception)
+    {
+        if (_logged.GetOrAdd(call, new OncePerMinute(time)).TryTake()) log.StoreFailed(call, exception.Message);
+        return Unavailable(exception);
     }
 
     /// <summary>Converts the exceptions of an activation, which does not pass through the call filter.</summary>

@@ -12,7 +12,8 @@ namespace BloomCoin.Grains.Workers;
 /// <inheritdoc cref="ILedgerGrain"/>
 /// <remarks>Reentrant, so that a question that takes long does not delay those after it. The grain has no state.</remarks>
 [StatelessWorker, Reentrant]
-internal sealed class LedgerGrain(IChainStore chain, ICoinStore coins, IVoteStore votes, ChainParameters parameters, TimeProvider time)
+internal sealed class LedgerGrain(
+    IChainStore chain, ICoinStore coins, IVoteStore votes, LocalBalances balances, ChainParameters parameters, TimeProvider time)
     : Grain, ILedgerGrain, IIncomingGrainCallFilter
 {
     /// <summary>The largest number of outputs (about 60 KB) or block summaries (about 150 KB) in one page.</summary>
@@ -37,11 +38,7 @@ internal sealed class LedgerGrain(IChainStore chain, ICoinStore coins, IVoteStor
 
     public Task Invoke(IIncomingGrainCallContext context) => ReaderQueue.AsReader(context.Invoke);
 
-    public async Task<Balance> GetBalance(Hash256 address)
-    {
-        var balance = await Ask(QueryTimeout, end => coins.ReadBalance(address, end));
-        return new Balance(balance.Tip?.Height ?? 0, ulong.CreateSaturating(balance.Total), balance.Immature, balance.Outputs);
-    }
+    public Task<Balance> GetBalance(Hash256 address) => Ask(QueryTimeout, end => balances.Read(address, end));
 
     public async Task<Unspent[]> GetUnspent(Hash256 address, OutPoint? after, int count) =>
         [.. await Ask(QueryTimeout, end => coins.ReadUnspent(address, after, Math.Clamp(count, 1, MaxPage), end))];

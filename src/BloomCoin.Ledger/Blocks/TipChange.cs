@@ -48,6 +48,6 @@ internal sealed record TipChange(int Fork, ChainTip Replaced, IReadOnlyList<Stor
         var newest = Blocks.Skip(Blocks.Count - HeadersMessage.MaxAnnounced).ToList();
         byte[] headers = [.. newest.SelectMany(block => block.Bytes[..BlockHeader.Length].ToArray())];
         var pushed = Blocks.Count == 1 && !IsByVotes ? Blocks[0].Bytes.ToArray() : null;
-        return new TipNews(new HeaderRange(newest[0].Height, headers), pushed, Source) { IsByVotes = IsByVotes, IsOthersTurn = IsOthersTurn };
+        return new(new HeaderRange(newest[0].Height, headers), pushed, Source) { IsByVotes = IsByVotes, IsOthersTurn = IsOthersTurn };
     }
 }

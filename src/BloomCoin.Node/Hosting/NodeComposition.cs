@@ -126,6 +126,7 @@ internal sealed class NodeComposition(
             return settings with
             {
                 ReadLocalEnd = () => local.End,
+                ReadLocalBalance = silo.GetBalanceReader(),
                 CopyDatabase = storage.DataDirectory is { } path ? () => SqliteBackup.Copy(path, damage => calls.Damage = damage) : null,
             };
         }));

@@ -4,6 +4,7 @@ using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Client;
 using BloomCoin.Client.Facts;
+using Microsoft.AspNetCore.Mvc;
 
 namespace BloomCoin.Web.Api;
 
@@ -30,10 +31,13 @@ internal static class AddressRoutes
     }
 
     private static async Task<Results<Ok<BalanceFacts>, ProblemHttpResult>> GetBalance(
-        IBloomClient node, [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address, CancellationToken cancellation) =>
-        AddressText.TryParse(address, out var owner, out var fault)
-            ? TypedResults.Ok(BalanceFacts.Of(owner.ToString(), await node.Ledger.GetBalance(owner, cancellation), unspent: null))
-            : Problem.Malformed($"{address} {fault}");
+        IBloomClient node, [FromServices] WebSettings settings,
+        [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address, CancellationToken cancellation)
+    {
+        if (!AddressText.TryParse(address, out var owner, out var fault)) return Problem.Malformed($"{address} {fault}");
+        var balance = await (settings.ReadLocalBalance ?? node.Ledger.GetBalance)(owner, cancellation);
+        return TypedResults.Ok(BalanceFacts.Of(owner.ToString(), balance, unspent: null));
+    }
 
     private static async Task<Results<Ok<AvailableFacts>, ProblemHttpResult>> GetAvailable(
         IBloomClient node, [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address, CancellationToken cancellation) =>

@@ -41,7 +41,8 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     public static async Task Run(string folder)
     {
         var parts = Environment.GetEnvironmentVariable("BLOOM_BENCH_PARTS") ?? "steady,burst";
-        Console.WriteLine("| load | system | final/s | final, ms: p50 | p99 | blocks/s | cores of a validator | resident MB | private MB |");
+        Console.WriteLine(
+            "| load | system | final/s | final, ms: p50 | p99 | blocks/s | cores of a validator | resident MB | private MB |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|");
         try
         {
