@@ -45,6 +45,18 @@ public sealed partial class PagesTests
         Assert.All(rows, row => Assert.NotEmpty(TestsIn(row.Value)));
     }
 
+    [Fact]
+    public void The_figures_in_the_tables_of_the_README_are_those_of_the_page_on_performance()
+    {
+        var figures = File.ReadLines(Path.Combine(Repository.Root.FullName, "README.md"))
+            .Where(line => line.StartsWith("| ", StringComparison.Ordinal) && !line.Contains("./dev bench", StringComparison.Ordinal))
+            .Select(row => row[row.IndexOf('|', 1)..]).Where(cells => char.IsAsciiDigit(cells[2])).ToList();
+        Assert.NotEmpty(figures);
+        Rule.Check(
+            "The README repeats only figures of docs/performance.md.", "Copy the cells from that page.",
+            figures.Where(cells => !Read("performance.md").Contains(cells, StringComparison.Ordinal)));
+    }
+
     [Theory, MemberData(nameof(LinkingPages))]
     public void Every_link_leads_to_a_file_and_a_heading(string page)
     {
