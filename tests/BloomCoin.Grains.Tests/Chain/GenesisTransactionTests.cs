@@ -70,5 +70,6 @@ public sealed class GenesisTransactionTests
         Assert.Empty(await ledger.ListPayments(0, 1, 10));
     }
 
-    private LedgerGrain Ledger(WriterScene scene) => new(scene.Store, scene.Coins, null!, _network, TimeProvider.System);
+    private LedgerGrain Ledger(WriterScene scene) =>
+        new(scene.Store, scene.Coins, null!, new LocalBalances(scene.Coins, null!), _network, TimeProvider.System);
 }
