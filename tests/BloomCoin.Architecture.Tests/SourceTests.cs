@@ -23,11 +23,13 @@ public sealed partial class SourceTests
         where named.Success && named.Groups["name"].Value != FolderOf(file.Key)
         select $"{file.Key}: {named.Groups["name"].Value}");
 
-    // The analyzer bans these members too, but a pragma can disable it.
+    // The analyzer bans these members too, but a pragma can disable it. The watch of the thread pool cannot use a
+    // TimeProvider, whose timers run on that pool.
     [Fact]
     public void Time_and_chance_come_from_outside() => Rule.Check(
         "Time and chance come from outside, so that tests and the simulation control them.",
-        "Take a TimeProvider or a Random as a parameter.", Matching(HiddenTimeOrChance()));
+        "Take a TimeProvider or a Random as a parameter.",
+        Matching(HiddenTimeOrChance()).Except(["src/BloomCoin.Node/Hosting/ThreadPoolWidth.cs: Thread.Sleep("]));
 
     // dotnet format checks this too, but needs a minute for it.
     [Fact]
