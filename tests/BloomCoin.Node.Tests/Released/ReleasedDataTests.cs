@@ -22,11 +22,11 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
 {
     private const ulong Coin = 100_000_000;
 
-    private const string HasId = "This node's ID is ";
+    private const string HasId = "This node's ID is ", FirstWithIds = "0.9.0";
 
     public static TheoryData<string> Releases => [.. ReleasedBuild.Versions];
 
-    public static TheoryData<string> ReleasesWithIds => [.. ReleasedBuild.Since("0.9.0")];
+    public static TheoryData<string> ReleasesWithIds => [.. ReleasedBuild.Since(FirstWithIds)];
 
     [Theory, MemberData(nameof(Releases))]
     public async Task The_present_version_goes_on_with_the_store_and_the_backup_of_a_release(string version)
@@ -41,7 +41,7 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
         await Succeed(restored.Database is { } database
             ? BackupTests.Run("restore", database, backup)
             : ChildProcess.Run("BloomCoin.Node", ["--restore", backup, $"--Bloom:Network={network.Definition}", .. restored.Arguments]));
-        await GoOn(network, restored, written);
+        await GoOn(network, restored, written, lost: written.NodeId);
     }
 
     /// <summary>A restored sealer waits for the IDs that its store records. With another ID, its standby would answer in vain.</summary>
@@ -84,9 +84,9 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
         await Stop(standby);
         await Stop(sealer);
         return (sealerId, standbyId);
-
-        static async Task<string> IdOf(NodeProcess node) => (await node.Process.Line(HasId)).Split(HasId)[1];
     }
+
+    private static async Task<string> IdOf(NodeProcess node) => (await node.Process.Line(HasId)).Split(HasId)[1];
 
     private static NodeSettings StandbyOf(TestNode sealer, ReleasedNetwork network, NodeStore store) =>
         new(store, network.Definition, Connect: $"127.0.0.1:{sealer.Ports.Gateway}");
@@ -129,17 +129,19 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
         ];
         if (network.HasJournalAndReceipts) routes = [.. routes, $"transactions/{final}/receipt"];
         var answers = await Ask(node, routes);
+        var id = ReleasedBuild.Since(FirstWithIds).Contains(network.Version) ? await IdOf(node) : null;
 
         if (store.Database is null && backup is not null) await network.Run(node, "backup", backup);
         await Stop(node);
         if (store.Database is { } database)
             await Succeed(BackupTests.Run(await ReleasedBuild.PathOf(network.Version, "postgresql/backup"), database, backup!));
         var journal = network.HasJournalAndReceipts ? await File.ReadAllBytesAsync($"{network.PayerKey}.journal") : null;
-        return new Written(final, pending, journal, routes, answers);
+        return new Written(final, pending, journal, routes, answers, id);
     }
 
     /// <summary>Runs only programs of the present version.</summary>
-    private static async Task GoOn(ReleasedNetwork network, NodeStore store, Written written)
+    /// <remarks>The backup is from a node that does not seal, so a restored sealer waits until that node is declared lost.</remarks>
+    private static async Task GoOn(ReleasedNetwork network, NodeStore store, Written written, string? lost = null)
     {
         await using (var node = await HostedNode.Start(network.Settings(store, seals: false)))
         {
@@ -151,6 +153,13 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
         }
 
         await using var sealer = await HostedNode.Start(network.Settings(store, seals: true));
+        if (lost is not null)
+        {
+            var awaited = $"{lost[..16]}@backup";
+            await Eventually.Passes(async () => Assert.Contains(awaited, (await Bloom.Run(sealer, "status")).Line));
+            await Succeed(Bloom.Run(sealer, "lost", awaited, "--yes"));
+        }
+
         await Eventually.Passes(async () => Assert.Equal(2 * Coin, await Balance(sealer)));
         if (written.Journal is { } journal)
         {
@@ -203,7 +212,7 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
         return lines;
     }
 
-    private sealed record Written(string Final, string Pending, byte[]? Journal, string[] Routes, HashSet<string> Answers);
+    private sealed record Written(string Final, string Pending, byte[]? Journal, string[] Routes, HashSet<string> Answers, string? NodeId);
 }
 
 // Two classes run at the same time.
