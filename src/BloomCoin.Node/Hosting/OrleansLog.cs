@@ -9,7 +9,8 @@ namespace BloomCoin.Node.Hosting;
 /// <summary>Keeps the stack traces of failures that are no fault of the program out of the log.</summary>
 /// <remarks>
 /// Such errors of Orleans are lowered to Debug, because the caller of the grain gets the same exception. A timeout or a failure of the
-/// database in the node's own work is logged with its reason, once a minute. Settings could only hide a whole category.
+/// database in the node's own work is logged with its reason, once a minute. So are Orleans' warnings about delays, of which a
+/// slow processor causes one for each call. Settings could only hide a whole category.
 /// </remarks>
 internal sealed partial class OrleansLog(LoggerFactory loggers, TimeProvider time) : ILoggerFactory
 {
@@ -17,7 +18,9 @@ internal sealed partial class OrleansLog(LoggerFactory loggers, TimeProvider tim
 
     private const string RequestTimeouts = "Microsoft.AspNetCore.Http.Timeouts.RequestTimeoutsMiddleware";
 
-    private const int NotAddressed = 100071;
+    private const string Turns = "Orleans.Runtime.Scheduler.WorkItemGroup", Calls = "Orleans.Runtime.CallbackData";
+
+    private const int NotAddressed = 100071, LongTurn = 101215, LateAnswer = 100157, Expired = 101038;
 
     /// <summary>The name of an event that has no fixed number.</summary>
     private const string NoMigration = "LogErrorSelectingMigrationDestination";
@@ -30,7 +33,8 @@ internal sealed partial class OrleansLog(LoggerFactory loggers, TimeProvider tim
         services.AddSingleton<LoggerFactory>().Replace(ServiceDescriptor.Singleton<ILoggerFactory, OrleansLog>());
 
     public ILogger CreateLogger(string categoryName) =>
-        categoryName is Messaging or Activations ? new Filtered(loggers.CreateLogger(categoryName), this, isOfOrleans: true)
+        categoryName is Messaging or Activations or Turns or Calls
+            ? new Filtered(loggers.CreateLogger(categoryName), this, isOfOrleans: true)
         : categoryName is RequestTimeouts || categoryName.Split('.') is ["BloomCoin", "Grains" or "Gateway", ..]
             ? new Filtered(loggers.CreateLogger(categoryName), this, isOfOrleans: false)
         : loggers.CreateLogger(categoryName);
@@ -55,6 +59,8 @@ internal sealed partial class OrleansLog(LoggerFactory loggers, TimeProvider tim
             case StoreUnavailableException:
                 if (_storeFailures.TryTake()) GrainLacksStore(loggers.CreateLogger<OrleansLog>(), exception.Message);
                 return LogLevel.Debug;
+            case null when eventId.Id is LongTurn or LateAnswer or Expired:
+                return IsDue(eventId) ? level : LogLevel.Debug;
             default:
                 return level;
         }

@@ -45,6 +45,28 @@ public sealed class OrleansLogTests
         Assert.Contains("a bug", Assert.Single(lines.Traces), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("Orleans.Runtime.Scheduler.WorkItemGroup", 101215, 2), InlineData("Orleans.Runtime.CallbackData", 100157, 2)]
+    [InlineData("Orleans.Messaging", 101038, 2), InlineData("Orleans.Messaging", 101039, 100)]
+    public void Only_the_warnings_about_delays_are_logged_once_a_minute(string category, int id, int logged)
+    {
+        using var lines = new NodeLines();
+        var time = new FakeTimeProvider();
+        var services = new ServiceCollection().AddLogging(logging => logging.SetMinimumLevel(LogLevel.Information));
+        lines.AddTo(services);
+        OrleansLog.AddTo(services.AddSingleton<TimeProvider>(time));
+        using var provider = services.BuildServiceProvider();
+        var log = provider.GetRequiredService<ILoggerFactory>().CreateLogger(category);
+
+        for (var second = 0; second < 100; second++)
+        {
+            log.Log(LogLevel.Warning, id, "too late", null, (text, _) => text);
+            time.Advance(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.Equal(logged, lines.Count("too late"));
+    }
+
     [Fact, Trait("Needs", "Time")]
     public async Task Grains_that_cannot_start_while_the_database_is_busy_leave_one_line()
     {
