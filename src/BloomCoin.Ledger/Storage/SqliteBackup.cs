@@ -20,7 +20,9 @@ public static class SqliteBackup
     /// Adds the transactions that waited before the chain was copied, and those that wait afterwards. Meanwhile, a block can take some from the mempool, and a
     /// reorganisation can return some.
     /// </summary>
+    /// <remarks>Their numbers begin anew, because a restored row can have left the counter at its end.</remarks>
     private const string AddWaiting = """
+        DELETE FROM main.sqlite_sequence WHERE name = 'mempool';
         INSERT OR IGNORE INTO main.mempool (txid, received, is_local, bytes)
         SELECT txid, received, is_local, bytes FROM temp.early UNION ALL SELECT txid, received, is_local, bytes FROM waiting.mempool
         """;
