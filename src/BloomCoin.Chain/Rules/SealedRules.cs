@@ -164,7 +164,7 @@ public sealed class SealerHistory
     }
 
     /// <summary>The sealers, oldest first.</summary>
-    public IReadOnlyList<Hash256> Sealers => [.. Enumerable.Range(1, Kept).Select(position => At(Kept - position))];
+    public IReadOnlyList<Hash256> Sealers => [.. _sealers.AsSpan((_count % Length)..Kept), .. _sealers.AsSpan(..(_count % Length))];
 
     /// <summary>How many blocks follow the last one with a payment; null if none is known.</summary>
     public int? BlocksSincePayment => _count - _paid;
