@@ -78,6 +78,7 @@ public sealed class FastPathTests : IDisposable
         for (var turn = 0; turn < Sealers; turn++)
         {
             var last = _nodes.Single(node => node.Key.Address == TipSealer);
+            Run(0.07);   // no block can be due before that
             _payers.PayNew(last);
             Run(0.03);
             var holder = Assert.Single(_nodes, node => node != last && node.Running!.Pool.HasPayments);

@@ -82,7 +82,7 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
     {
         using var locked = _lock.EnterScope();
         _wait.OnTip(height, news, havePaymentsWaited: Waiting.Count > 0 && !HasEnough);
-        if (context.HasFastBlocks && !news.IsOthersTurn && Waiting.Count > 0) _urgent.Set();
+        if (context.HasFastBlocks && _wait.Pause <= TimeSpan.Zero && Waiting.Count > 0) _urgent.Set();
     }
 
     public async Task Run(CancellationToken stopping)
@@ -152,7 +152,7 @@ public sealed class TransactionInbox(IRelayContext context, ITransactionHost hos
         while (!stopping.IsCancellationRequested)
         {
             TimeSpan wait;
-            lock (_lock) wait = _wait.Remaining;
+            lock (_lock) wait = _wait.Pause;
             if (wait <= TimeSpan.Zero || await _urgent.Wait(wait, context.Time, stopping)) return;
         }
     }

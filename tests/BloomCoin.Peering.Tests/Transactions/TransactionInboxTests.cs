@@ -34,10 +34,11 @@ public sealed class TransactionInboxTests : IRelayContext, ITransactionHost
     [Theory]
     [InlineData(149, true, true, 1, false)]
     [InlineData(150, true, true, 1, true)]
-    [InlineData(0, false, true, 1, true)]
+    [InlineData(79, false, true, 1, false)]
+    [InlineData(80, false, true, 1, true)]
     [InlineData(0, true, false, 1, true)]
     [InlineData(0, true, true, TransactionInbox.Enough, true)]
-    public void Only_a_few_payments_of_sealers_wait_and_only_in_the_turn_of_another(
+    public void Only_a_few_payments_of_sealers_wait_and_only_until_a_block_may_need_them(
         int age, bool isOthersTurn, bool isSealer, int count, bool isPrompt)
     {
         MoveTip(1, isOthersTurn);
@@ -50,7 +51,7 @@ public sealed class TransactionInboxTests : IRelayContext, ITransactionHost
         Assert.Equal(isPrompt, _firstBatch.Task.IsCompleted);
     }
 
-    [Theory, InlineData(true, 150, true), InlineData(false, 0, true), InlineData(true, 0, false)]
+    [Theory, InlineData(true, 150, true), InlineData(false, 0, true), InlineData(true, 80, false)]
     public async Task The_time_or_the_payment_of_another_peer_or_the_own_turn_ends_the_wait(bool isSealer, int age, bool isOthersTurn)
     {
         MoveTip(1);
