@@ -115,6 +115,9 @@ internal sealed class MinerLoop(
 
         var (demand, hadBloom) = (_selected with { HasPayments = work.HasPayments }, run.IsBloomed);
         var plan = Plan(run, work.End, demand);
+        if (SealPlanner.UntilSearch(run.Template.Rules.Network, work.End, _timer!.Read(work.End)) is { Ticks: > 0 } early)
+            return RoundUp(early);
+
         _search.AdoptMerge();
         await _search.Advance(plan.Pace);
         if (run.IsBloomed && !hadBloom) plan = Plan(run, work.End, demand);
@@ -124,9 +127,11 @@ internal sealed class MinerLoop(
         _search.AdoptMerge();
 
         if (!run.IsBloomed) return _search.Pause;
-        var rest = plan.WaitsFor is null || delay < _search.Pause ? delay!.Value : _search.Pause;
-        return TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(rest.TotalMilliseconds)));   // timers round down, and 0 would spin
+        return RoundUp(plan.WaitsFor is null || delay < _search.Pause ? delay!.Value : _search.Pause);
     }
+
+    /// <remarks>Timers round down, and a pause of 0 would spin.</remarks>
+    private static TimeSpan RoundUp(TimeSpan pause) => TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(pause.TotalMilliseconds)));
 
     /// <remarks>A rival of the tip keeps the oscillators and the timer, because no rule ties a bloom to a parent.</remarks>
     private MiningRun Begin(MiningWork work)

@@ -27,6 +27,9 @@ internal static class SealPlanner
     /// <summary>The share of the spacing by which a sealer may begin early. One slow block says little about the next one.</summary>
     private const double MaxHeadStart = 0.1;
 
+    /// <summary>The share of the spacing in which the tip's votes have the processor and the connections to themselves.</summary>
+    private const double LeftToVotes = 0.25;
+
     /// <summary>Returns whether to seal now, or what the block waits for and how long.</summary>
     /// <param name="rules">The rules of the network.</param>
     /// <param name="end">The end of the chain, with what finality says about the next block.</param>
@@ -61,6 +64,10 @@ internal static class SealPlanner
     /// <summary>Returns whether the oscillators go on from the phases of the parent.</summary>
     public static bool KeepsPhases(NetworkDefinition network, ChainEnd end) =>
         network.MinBlockTimeMs is not null && end.BlocksSincePayment == 0;
+
+    /// <summary>Returns the time until the search for a bloom begins. That is always before the block is due.</summary>
+    public static TimeSpan UntilSearch(NetworkDefinition network, ChainEnd end, SealTimes times) =>
+        KeepsPhases(network, end) ? (network.BusyBlockTime * LeftToVotes) - times.SinceTip : TimeSpan.Zero;
 
     /// <remarks>A block has no pause if the votes are past its height.</remarks>
     private static TimeSpan UntilVotesEnd(NetworkDefinition network, ChainEnd end, SealTimes times) =>

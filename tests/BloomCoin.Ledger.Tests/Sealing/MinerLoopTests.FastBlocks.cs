@@ -23,6 +23,16 @@ public sealed partial class MinerLoopTests
         Assert.Equal(Enumerable.Range(2, 70), miner.Chain.Shared.Where(height => height is >= 2 and < 72));
     }
 
+    [Fact]
+    public async Task The_phases_of_a_fast_block_leave_a_quarter_of_the_spacing_to_the_votes_on_its_parent()
+    {
+        await using var miner = await StartPaid(Fast with { MinBlockTimeMs = 1000 });
+        miner.RunUntil(() => miner.State.Height == 3);
+        var begun = miner.Time.GetTimestamp();
+        miner.RunUntil(() => miner.Chain.Shared.Contains(3));
+        Assert.InRange(miner.Time.GetElapsedTime(begun).TotalMilliseconds, 250, 300);
+    }
+
     [Theory, InlineData(0, 18, 20), InlineData(300, 26, 29), InlineData(5_000, 36, 40)]
     public async Task The_time_in_which_the_parent_was_stored_counts_for_up_to_half_of_the_spacing(int age, int fewest, int most)
     {
