@@ -71,6 +71,7 @@ public static class GrainsServices
             .AddHostedService<SiloKeysWatch>()
             .AddHostedService<SiloSettingsWatch>()
             .AddSingleton<GatewayClient>()
+            .AddSingleton<LocalGateway>()
             .AddSingleton<EventPublisher>()
             .AddSingleton<ChainNews>()
             .AddSingleton<ActiveSegments>()
