@@ -120,6 +120,15 @@ public sealed partial class CheckPartsTests : IDisposable
     }
 
     [Fact]
+    public async Task The_end_of_the_log_names_the_failed_test_of_an_early_step()
+    {
+        var (_, lines) = await RunChecks("seq 1000; [ \"$3\" != core ] || { echo 'Bad: 1 is not 2'; exit 2; }", "");
+
+        Assert.Contains("Bad: 1 is not 2", lines[^20..]);
+        Assert.Equal(["./dev test --part core:"], TextsAfter("the failed step ", lines[^100..]));
+    }
+
+    [Fact]
     public async Task An_unknown_part_runs_nothing()
     {
         var (code, lines) = await RunChecks("", "shiping");
