@@ -217,7 +217,7 @@ internal sealed class PhaseGathering(TipView tip, TimeProvider time)
                 else if (gathered > oldest) oldest = gathered;
             }
 
-            return _gathering.Count == 0 ? null : TimeSpan.FromMilliseconds(Math.Ceiling((age - oldest).TotalMilliseconds));
+            return _gathering.Count == 0 ? null : TimerDelay.RoundUp(age - oldest);
         }
     }
 

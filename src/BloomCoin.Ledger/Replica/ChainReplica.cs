@@ -148,7 +148,7 @@ internal sealed class ChainReplica : IChainLink, IDisposable
     {
         try
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(delay.TotalMilliseconds))), _setup.Time);
+            await Task.Delay(TimerDelay.RoundUp(delay), _setup.Time);
             if (!_isDisposed) await Writer.Settle();
         }
         catch (Exception failure)

@@ -116,7 +116,7 @@ internal sealed class MinerLoop(
         var (demand, hadBloom) = (_selected with { HasPayments = work.HasPayments }, run.IsBloomed);
         var plan = Plan(run, work.End, demand);
         if (SealPlanner.UntilSearch(run.Template.Rules.Network, work.End, _timer!.Read(work.End)) is { Ticks: > 0 } early)
-            return RoundUp(early);
+            return TimerDelay.RoundUp(early);
 
         _search.AdoptMerge();
         await _search.Advance(plan.Pace);
@@ -127,11 +127,8 @@ internal sealed class MinerLoop(
         _search.AdoptMerge();
 
         if (!run.IsBloomed) return _search.Pause;
-        return RoundUp(plan.WaitsFor is null || delay < _search.Pause ? delay!.Value : _search.Pause);
+        return TimerDelay.RoundUp(plan.WaitsFor is null || delay < _search.Pause ? delay!.Value : _search.Pause);
     }
-
-    /// <remarks>Timers round down, and a pause of 0 would spin.</remarks>
-    private static TimeSpan RoundUp(TimeSpan pause) => TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(pause.TotalMilliseconds)));
 
     /// <remarks>A rival of the tip keeps the oscillators and the timer, because no rule ties a bloom to a parent.</remarks>
     private MiningRun Begin(MiningWork work)

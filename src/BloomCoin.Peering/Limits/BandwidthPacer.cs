@@ -117,8 +117,7 @@ public sealed class BandwidthPacer : IDisposable
                 var bytes = Math.Min(turn.Wanted, turn.Rank == BandwidthRank.Bulk ? BulkPiece : ChainPiece);
                 if (!_budget!.TryTake(bytes))
                 {
-                    // Rounds up, because timers count whole milliseconds and would otherwise fire too early.
-                    _timer!.Change(TimeSpan.FromMilliseconds(Math.Max(1, Math.Ceiling(_budget.Until(bytes).TotalMilliseconds))), Timeout.InfiniteTimeSpan);
+                    _timer!.Change(TimerDelay.RoundUp(_budget.Until(bytes)), Timeout.InfiniteTimeSpan);
                     return;
                 }
 

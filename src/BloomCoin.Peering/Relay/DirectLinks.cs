@@ -112,7 +112,7 @@ public sealed class DirectLinks(IRelayHost host)
         {
             if (copy.Peer.CommittedHeight >= copy.Height || !copy.Peer.IsOpen) continue;
             var rest = LateAfter - host.Time.GetElapsedTime(copy.Since);
-            if (rest > TimeSpan.Zero) return (late, TimeSpan.FromMilliseconds(Math.Ceiling(rest.TotalMilliseconds)));
+            if (rest > TimeSpan.Zero) return (late, TimerDelay.RoundUp(rest));
             late.Add(copy);
         }
 

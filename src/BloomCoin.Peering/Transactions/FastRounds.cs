@@ -31,12 +31,10 @@ public sealed class FastRounds(TimeProvider time)
     public (Audience Audience, TimeSpan? Next) Begin(int chosenPeers)
     {
         var now = time.GetElapsedTime(_created);
-        if (now < _chosen) return (Audience.Sealers, Until(_chosen));
+        if (now < _chosen) return (Audience.Sealers, TimerDelay.RoundUp(_chosen - now));
         _chosen = now + new TimeSpan(Math.Min(Longest.Ticks, PerPeer.Ticks * chosenPeers));
-        if (now < _all) return (Audience.Chosen, Until(_all));
+        if (now < _all) return (Audience.Chosen, TimerDelay.RoundUp(_all - now));
         _all = now + BatchInterval.Ordinary;
         return (Audience.All, null);
-
-        TimeSpan Until(TimeSpan due) => TimeSpan.FromMilliseconds(Math.Ceiling((due - now).TotalMilliseconds));   // timers round down
     }
 }

@@ -22,10 +22,11 @@ internal sealed class TurnWait(TimeSpan spacing, TimeProvider time)
     /// <summary>The tip's block if payments have waited beyond its arrival, until their batch is taken.</summary>
     private byte[]? _block;
 
-    /// <summary>The time until the next check, in whole milliseconds because timers round down. Not positive if nothing waits.</summary>
+    /// <summary>The time until the next check; zero if nothing waits.</summary>
     /// <remarks>A pause ends in time even if a new tip brings this sealer's turn meanwhile.</remarks>
-    public TimeSpan Pause => _tip.Height < 0 ? TimeSpan.Zero : TimeSpan.FromMilliseconds(
-        Math.Ceiling(Math.Min(((spacing * EndsAt) - Age).TotalMilliseconds, (spacing * OwnTurnAt).TotalMilliseconds)));
+    public TimeSpan Pause => _tip.Height >= 0 && (spacing * EndsAt) - Age is { Ticks: > 0 } rest
+        ? TimerDelay.RoundUp(new TimeSpan(Math.Min(rest.Ticks, (spacing * OwnTurnAt).Ticks)))
+        : TimeSpan.Zero;
 
     private double EndsAt => !_isOthersTurn ? OwnTurnAt : _hasBatch ? LateAt : BatchAt;
 
