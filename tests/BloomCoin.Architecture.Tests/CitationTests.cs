@@ -69,16 +69,16 @@ public sealed partial class CitationTests
     /// <summary>Joins the lines of comments, because a citation may continue on the next line.</summary>
     private static string Join(string text) => LineEnd().Replace(text, " ");
 
-    [GeneratedRegex(@"(?<![\w./-])(?<page>(spec|docs)/[A-Za-z][\w./-]*)( (?<section>\d+(\.\d+)*)(((, (?<section>\d+(\.\d+)*))* and | to )(?<section>\d+(\.\d+)*))?)?", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?<![\w./-])(?<page>(spec|docs)/[A-Za-z][\w./-]*)( (?<section>\d+(\.\d+)*)(((, (?<section>\d+(\.\d+)*))* and | to )(?<section>\d+(\.\d+)*))?)?", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Citation();
 
     /// <summary>Matches names of documents that are not in the repository, and section numbers without a page.</summary>
-    [GeneratedRegex(@"\b(chain-format|p2p-anchors|network-module|orleans-facts)\b|(?<![""/])\bwire-protocol (?=\w)|\banchors,? (scenarios? )?\d+|(?<!docs/)\b[Ss]cenarios? \d+", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\b(chain-format|p2p-anchors|network-module|orleans-facts)\b|(?<![""/])\bwire-protocol (?=\w)|\banchors,? (scenarios? )?\d+|(?<!docs/)\b[Ss]cenarios? \d+", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Unknown();
 
-    [GeneratedRegex(@"(^|/)(bin|obj)/", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(^|/)(bin|obj)/", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex BuildFolder();
 
-    [GeneratedRegex(@"\r?\n[ \t]*(///?[ \t]*)?", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\r?\n[ \t]*(///?[ \t]*)?", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex LineEnd();
 }

@@ -67,12 +67,12 @@ internal sealed partial class MarkdownPage
     private static string AnchorOf(string title) =>
         string.Concat(title.ToLowerInvariant().Where(letter => char.IsLetterOrDigit(letter) || letter is ' ' or '-' or '_')).Replace(' ', '-');
 
-    [GeneratedRegex(@"^#{1,5} (?<title>((?<number>\d+(\.\d+)*)\.? )?.*)$", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^#{1,5} (?<title>((?<number>\d+(\.\d+)*)\.? )?.*)$", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Heading();
 
-    [GeneratedRegex("""<a id="(?<id>[^"]+)">""", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("""<a id="(?<id>[^"]+)">""", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex NamedAnchor();
 
-    [GeneratedRegex("^([0-9a-f]{2}( |$))+", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("^([0-9a-f]{2}( |$))+", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex HexBytes();
 }

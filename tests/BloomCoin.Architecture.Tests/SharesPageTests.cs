@@ -44,11 +44,11 @@ public sealed partial class SharesPageTests
         Rule.Check(Exists, RemoveName, Listed.Where(name => !files.Contains(name.Split('.')[0])));
     }
 
-    [GeneratedRegex(@"^ +public const int (?<name>\w+) = [^,;]+(, (?<name>\w+) = [^,;]+)*;", Options, 10_000)]
+    [GeneratedRegex(@"^ +public const int (?<name>\w+) = [^,;]+(, (?<name>\w+) = [^,;]+)*;", Options, Timeout.Infinite)]
     private static partial Regex Constant();
 
     /// <summary>Matches the comment at the constant of a bound, and the use of a bounded container.</summary>
     [GeneratedRegex(
-        @"// Memory:|\b(RecentMap|RecentSet|SingleFlight)<|\b(Shares|CallsInFlight|MemoryBudget|KnownHashes) [_A-Z]", Options, 10_000)]
+        @"// Memory:|\b(RecentMap|RecentSet|SingleFlight)<|\b(Shares|CallsInFlight|MemoryBudget|KnownHashes) [_A-Z]", Options, Timeout.Infinite)]
     private static partial Regex BoundedTable();
 }

@@ -1,4 +1,6 @@
 using System.Text.RegularExpressions;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace BloomCoin.Architecture.Tests;
 
@@ -35,12 +37,23 @@ public sealed partial class SourceTests
     [Fact]
     public void Using_directives_are_sorted() => Rule.Check(
         "Using directives are sorted, with System first.", "Run ./dev format.",
-        from folder in Repository.Root.EnumerateDirectories()
-        where folder.Name is "src" or "tests"   // data may contain folders that only PostgreSQL can read
-        from file in Repository.SourcesIn(folder)
+        from file in SourcesAndTests()
         let directives = Using().Matches(File.ReadAllText(file.FullName)).ToList()
         where !directives.SequenceEqual(directives.OrderBy(PlaceOfUsing))
         select Repository.PathOf(file));
+
+    [Fact]
+    public void No_regular_expression_has_a_time_limit() => Rule.Check(
+        "A regular expression has no time limit, because a pause of the process would count towards it.",
+        "End the attribute with Timeout.Infinite, or with RegexOptions.NonBacktracking for the text of strangers.",
+        from file in SourcesAndTests()
+        let text = File.ReadAllText(file.FullName)
+        where text.Contains("GeneratedRegex", StringComparison.Ordinal)
+        from attribute in CSharpSyntaxTree.ParseText(text).GetRoot().DescendantNodes().OfType<AttributeSyntax>()
+        where $"{attribute.Name}" == "GeneratedRegex"
+        from limit in attribute.ArgumentList!.Arguments.Skip(2)
+        where $"{limit.Expression}" is not ("Timeout.Infinite" or "-1")
+        select $"{Repository.PathOf(file)}: {limit}");
 
     [Fact]
     public void The_ledger_calls_no_grain() => Rule.Check(
@@ -73,6 +86,10 @@ public sealed partial class SourceTests
     [InlineData("GatewayLog.Connected(logger, peer)", false)]
     public void A_direct_log_is_told_from_what_looks_like_one(string source, bool direct) => Assert.Equal(direct, DirectLog().IsMatch(source));
 
+    private static IEnumerable<FileInfo> SourcesAndTests() => Repository.Root.EnumerateDirectories()
+        .Where(folder => folder.Name is "src" or "tests")   // data may contain folders that only PostgreSQL can read
+        .SelectMany(Repository.SourcesIn);
+
     private static IEnumerable<string> Matching(Regex pattern) =>
         from file in Texts
         let match = pattern.Match(file.Value)
@@ -91,21 +108,21 @@ public sealed partial class SourceTests
     private static string FolderOf(string path) => Path.GetDirectoryName(path)!["src/".Length..].Replace('\\', '/').Replace('/', '.');
 
     /// <summary>Matches a grain or the means to call one. A comment may cite a grain, and a constant of its interface is no call.</summary>
-    [GeneratedRegex(@"(?<!cref="")\b(I\w+Grain\b(?!\.)|IGrainFactory|IGatewayService)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?<!cref="")\b(I\w+Grain\b(?!\.)|IGrainFactory|IGatewayService)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex GrainInCode();
 
-    [GeneratedRegex(@"\bsealed (partial )?class (?<name>\w+Grain)\b", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\bsealed (partial )?class (?<name>\w+Grain)\b", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex GrainClass();
 
-    [GeneratedRegex(@"^namespace (?<name>[\w.]+);", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^namespace (?<name>[\w.]+);", RegexOptions.Multiline | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Namespace();
 
-    [GeneratedRegex(@"^using (?<kind>static |\w+ = )?(?<name>[\w.]+)[^=\n]*;$", RegexOptions.Multiline | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^using (?<kind>static |\w+ = )?(?<name>[\w.]+)[^=\n]*;$", RegexOptions.Multiline | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Using();
 
-    [GeneratedRegex(@"\bDateTime(Offset)?\.(Utc)?Now\b|\bRandom\.Shared\b|\bThread\.Sleep\(", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\bDateTime(Offset)?\.(Utc)?Now\b|\bRandom\.Shared\b|\bThread\.Sleep\(", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex HiddenTimeOrChance();
 
-    [GeneratedRegex(@"\.Log(Trace|Debug|Information|Warning|Error|Critical)\(|\b_?log(ger)?\.Log\(", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"\.Log(Trace|Debug|Information|Warning|Error|Critical)\(|\b_?log(ger)?\.Log\(", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex DirectLog();
 }

@@ -178,6 +178,6 @@ public sealed partial class SpecificationTests
 
     private static byte[] Hex(JsonElement element, string property) => Convert.FromHexString(element.GetProperty(property).GetString()!);
 
-    [GeneratedRegex("(?<=[a-z])(?=[A-Z])", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("(?<=[a-z])(?=[A-Z])", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex CapitalInside();
 }

@@ -57,6 +57,6 @@ internal sealed partial class GuidePage(params string[] path)
         return output;
     }
 
-    [GeneratedRegex(@"^ *```bash\n(?<lines>.*?)^ *```", RegexOptions.ExplicitCapture | RegexOptions.Multiline | RegexOptions.Singleline, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"^ *```bash\n(?<lines>.*?)^ *```", RegexOptions.ExplicitCapture | RegexOptions.Multiline | RegexOptions.Singleline, Timeout.Infinite)]
     private static partial Regex Block();
 }

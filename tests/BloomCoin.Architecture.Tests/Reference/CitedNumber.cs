@@ -38,7 +38,7 @@ internal static partial class CitedNumber
 
     [GeneratedRegex(
         @"(?<value>\d+( \d{3})*(\.\d+)?)( (?<unit>KiB|MiB|KB|MB|bytes|s|days)\b)?(<!-- (?<constant>[\w.]+) -->)?",
-        RegexOptions.ExplicitCapture, 10_000)]
+        RegexOptions.ExplicitCapture, Timeout.Infinite)]
     public static partial Regex Pattern();
 
     private static int UnitOf(Match number) => number.Groups["unit"].Value switch

@@ -41,6 +41,6 @@ public sealed partial class GuidePageTests
     private static bool HasInARow(string[] source, string[] example) =>
         Enumerable.Range(0, Math.Max(0, source.Length - example.Length + 1)).Any(at => source.AsSpan(at, example.Length).SequenceEqual(example));
 
-    [GeneratedRegex(@"```csharp\n(?<code>.*?)```", RegexOptions.Singleline | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"```csharp\n(?<code>.*?)```", RegexOptions.Singleline | RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Example();
 }

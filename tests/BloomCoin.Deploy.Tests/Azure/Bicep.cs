@@ -86,7 +86,7 @@ internal static partial class Bicep
         }
     }
 
-    [GeneratedRegex(@"\e\[[0-9;]*m", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"\e\[[0-9;]*m", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Colours();
 }
 

@@ -80,9 +80,9 @@ public sealed partial class BicepTests
     private static IEnumerable<string> Sorted(IEnumerable<Match> names) =>
         names.Select(match => match.Groups["name"].Value).Order(StringComparer.Ordinal);
 
-    [GeneratedRegex(@"\$\(out (?<name>\w+)\)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"\$\(out (?<name>\w+)\)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Output();
 
-    [GeneratedRegex("`(?<name>[^`]+)`", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("`(?<name>[^`]+)`", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Code();
 }

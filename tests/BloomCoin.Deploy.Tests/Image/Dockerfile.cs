@@ -48,6 +48,6 @@ internal static partial class Dockerfile
             Copy(entry.FullName, Path.Combine(target, entry.Name));
     }
 
-    [GeneratedRegex(@"(?<name>\w+)=(?<value>\S+)", RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"(?<name>\w+)=(?<value>\S+)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Assignment();
 }

@@ -154,12 +154,12 @@ public sealed partial class AzureOverlayTests
     private static IEnumerable<string> Section(string title) =>
         Readme.Split('\n').SkipWhile(line => line != title).Skip(1).TakeWhile(line => !line.StartsWith("##", StringComparison.Ordinal));
 
-    [GeneratedRegex(@"(^\||,) `(?<name>\w+)`(?=,| \|)", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"(^\||,) `(?<name>\w+)`(?=,| \|)", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Row();
 
-    [GeneratedRegex(@"(?<name>[a-z-]+)=(?<file>[a-z]+\.(crt|key))", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"(?<name>[a-z-]+)=(?<file>[a-z]+\.(crt|key))", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex Upload();
 
-    [GeneratedRegex("--name (?<name>[a-z-]+) ", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("--name (?<name>[a-z-]+) ", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex SealerKey();
 }

@@ -45,18 +45,18 @@ internal static partial class StrictYaml
     };
 
     /// <summary>Members that contain only strings. KubernetesClient converts other scalars silently; an API server rejects them.</summary>
-    [GeneratedRegex(@"\.(metadata|data|env|args|selector|matchLabels|nodeSelector|parameters)\b", RegexOptions.ExplicitCapture, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex(@"\.(metadata|data|env|args|selector|matchLabels|nodeSelector|parameters)\b", RegexOptions.ExplicitCapture, Timeout.Infinite)]
     private static partial Regex StringPath();
 
     /// <summary>What YAML 1.1 reads as null, a Boolean or a number when it is not quoted.</summary>
     [GeneratedRegex(
         @"^(|~|null|true|false|yes|no|on|off|[-+]?(0x[\da-f]+|\d[\d_]*(\.\d*)?(e[-+]?\d+)?|\.\d+))$",
-        RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase, matchTimeoutMilliseconds: 1000)]
+        RegexOptions.ExplicitCapture | RegexOptions.IgnoreCase, Timeout.Infinite)]
     private static partial Regex OtherType();
 
-    [GeneratedRegex("^kind: (?<value>.+)$", RegexOptions.ExplicitCapture | RegexOptions.Multiline, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("^kind: (?<value>.+)$", RegexOptions.ExplicitCapture | RegexOptions.Multiline, Timeout.Infinite)]
     private static partial Regex KindLine();
 
-    [GeneratedRegex("^  name: (?<value>.+)$", RegexOptions.ExplicitCapture | RegexOptions.Multiline, matchTimeoutMilliseconds: 1000)]
+    [GeneratedRegex("^  name: (?<value>.+)$", RegexOptions.ExplicitCapture | RegexOptions.Multiline, Timeout.Infinite)]
     private static partial Regex NameLine();
 }

@@ -35,6 +35,6 @@ public sealed partial class ApiPageTests(ApiNode api)
             Assert.Equal((proxy.Address.Port, true), (request.Port, request.AbsolutePath.StartsWith(folder, StringComparison.Ordinal))));
     }
 
-    [GeneratedRegex("^200", RegexOptions.None, 1000)]
+    [GeneratedRegex("^200", RegexOptions.None, Timeout.Infinite)]
     private static partial Regex Ok();
 }
