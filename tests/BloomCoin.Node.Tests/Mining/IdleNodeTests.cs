@@ -9,7 +9,7 @@ namespace BloomCoin.Node.Tests.Mining;
 /// <summary>News are pushed, so a node with nothing to do makes no grain calls but its heartbeats (docs/architecture.md).</summary>
 [UnsupportedOSPlatform("windows")]   // a key file is protected by its mode
 [Trait("Needs", "Time")]
-public sealed class IdleNodeTests
+public sealed class IdleNodeTests(PostgreSqlServer server)
 {
     private const int Beats = 4;
 
@@ -19,6 +19,7 @@ public sealed class IdleNodeTests
         ["IMinerGrain.Mine"] = 2,
         ["IMempoolFeed.WaitForWork"] = 2,
         ["IPhaseHeightGrain.ContributeOwn"] = 1,
+        ["IGatewayService.OnPhases"] = 1,
         ["ISyncGrain.Announce"] = 2,
         ["ISyncGrain.GetStatus"] = 10,   // for the health check
         ["IChainGrain.GetEnd"] = 10,   // for that status
@@ -26,6 +27,8 @@ public sealed class IdleNodeTests
         ["IChainGrain.GetTip"] = 1,   // for the gateway and for the sync
         ["IFinalityGrain.GetView"] = 2,
         ["IGatewayDirectoryGrain.Report"] = 2,
+        ["IConditionsGrain.Report"] = 1,   // only in a cluster, from each of the two silos
+        ["IChainFeed.WaitForProofs"] = 2,   // only from a silo without the chain
         ["IBanListGrain.GetNews"] = 2,
         ["IAddressBookGrain.Select"] = 1,   // while the gateway wants more outbound peers
         ["IAddressBookGrain.GetStatistics"] = 30,   // the same; it is counted only after a slow start
@@ -34,12 +37,24 @@ public sealed class IdleNodeTests
     [Fact]
     public async Task An_idle_sealer_makes_no_calls_but_its_heartbeats()
     {
-        using var network = new OwnNetwork(sealers: 1, change: definition => definition with { IdleTime = 600, Quorum = 1 });
         using var store = NodeStore.Sqlite();
+        await AssertIdle(store, hasSeparateGateway: false);
+    }
+
+    [Fact, Trait("Needs", "PostgreSQL")]   // only a push to another silo passes a call filter
+    public async Task An_idle_sealer_pushes_nothing_but_its_phases_to_a_gateway()
+    {
+        using var store = NodeStore.PostgreSql(await server.CreateDatabase());
+        Assert.Contains("IGatewayService.OnPhases", await AssertIdle(store, hasSeparateGateway: true));
+    }
+
+    /// <summary>Returns the methods that were called.</summary>
+    private static async Task<IEnumerable<string>> AssertIdle(NodeStore store, bool hasSeparateGateway)
+    {
+        using var network = new OwnNetwork(sealers: 1, change: definition => definition with { IdleTime = 600, Quorum = 1 });
         var calls = new CountedCalls();
-        var settings = network.Sealer(0, store, roundsPerSecond: 2000);
-        await using var node = await HostedNode.Start(
-            settings with { Services = services => services.AddSingleton<IIncomingGrainCallFilter>(calls) });
+        await using var node = await Start(hasSeparateGateway ? "Compute" : "All");
+        await using var gateway = hasSeparateGateway ? await Start("Gateway") : null;
 
         var chain = node.Services.GetRequiredService<LocalChain>();
         await Eventually.True("the sealer has tried its peers", () => chain.End is { IsSealingHeld: false });
@@ -54,6 +69,17 @@ public sealed class IdleNodeTests
         Report.Line(
             $"{counts.Sum(call => call.Value) / seconds:0.0} calls a second: {string.Join(", ", counts.OrderBy(call => call.Key))}");
         Assert.DoesNotContain(counts, call => !Heartbeats.TryGetValue(call.Key, out var period) || call.Value > (seconds / period) + 3);
+        return counts.Select(call => call.Key);
+
+        Task<HostedNode> Start(string role)
+        {
+            var settings = network.Sealer(0, store, roundsPerSecond: 2000);
+            return HostedNode.Start(settings with
+            {
+                More = [.. settings.More, $"--Bloom:Roles={role}"],
+                Services = services => services.AddSingleton<IIncomingGrainCallFilter>(calls),
+            });
+        }
     }
 
     /// <summary>Counts the calls of the node's own grains and services by method.</summary>
