@@ -247,7 +247,7 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
         await Announce();
         foreach (var miner in miners) await miner.Mine();
 
-        // A sealer with a new key waits 20 s for other nodes. In ticks, that would take half of Eventually.Limit.
+        // A sealer with a new key waits for VoteMemory.LongestRedial. In ticks, that would take half of Eventually.Limit.
         var step = Local.End is { Hold: SealWait.Recovery } ? TimeSpan.FromSeconds(1) : RoundPacer.Tick;
 
         // A miner that waits 2 s for the mempool seals an empty block.
