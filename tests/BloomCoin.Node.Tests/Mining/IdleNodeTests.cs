@@ -19,7 +19,6 @@ public sealed class IdleNodeTests(PostgreSqlServer server)
         ["IMinerGrain.Mine"] = 2,
         ["IMempoolFeed.WaitForWork"] = 2,
         ["IPhaseHeightGrain.ContributeOwn"] = 1,
-        ["IGatewayService.OnPhases"] = 1,
         ["ISyncGrain.Announce"] = 2,
         ["ISyncGrain.GetStatus"] = 10,   // for the health check
         ["IChainGrain.GetEnd"] = 10,   // for that status
@@ -27,11 +26,17 @@ public sealed class IdleNodeTests(PostgreSqlServer server)
         ["IChainGrain.GetTip"] = 1,   // for the gateway and for the sync
         ["IFinalityGrain.GetView"] = 2,
         ["IGatewayDirectoryGrain.Report"] = 2,
-        ["IConditionsGrain.Report"] = 1,   // only in a cluster, from each of the two silos
-        ["IChainFeed.WaitForProofs"] = 2,   // only from a silo without the chain
         ["IBanListGrain.GetNews"] = 2,
         ["IAddressBookGrain.Select"] = 1,   // while the gateway wants more outbound peers
         ["IAddressBookGrain.GetStatistics"] = 30,   // the same; it is counted only after a slow start
+    };
+
+    /// <summary>The same with a gateway on a silo of its own.</summary>
+    private static readonly Dictionary<string, double> ClusterHeartbeats = new(Heartbeats)
+    {
+        ["IGatewayService.OnPhases"] = 1,
+        ["IConditionsGrain.Report"] = 1,   // from each of the two silos
+        ["IChainFeed.WaitForProofs"] = 2,
     };
 
     [Fact]
@@ -68,7 +73,8 @@ public sealed class IdleNodeTests(PostgreSqlServer server)
 
         Report.Line(
             $"{counts.Sum(call => call.Value) / seconds:0.0} calls a second: {string.Join(", ", counts.OrderBy(call => call.Key))}");
-        Assert.DoesNotContain(counts, call => !Heartbeats.TryGetValue(call.Key, out var period) || call.Value > (seconds / period) + 3);
+        var allowed = hasSeparateGateway ? ClusterHeartbeats : Heartbeats;
+        Assert.DoesNotContain(counts, call => !allowed.TryGetValue(call.Key, out var period) || call.Value > (seconds / period) + 3);
         return counts.Select(call => call.Key);
 
         Task<HostedNode> Start(string role)
