@@ -71,7 +71,6 @@ public static class GrainsServices
             .AddHostedService<SiloKeysWatch>()
             .AddHostedService<SiloSettingsWatch>()
             .AddSingleton<GatewayClient>()
-            .AddSingleton<LocalGateway>()
             .AddSingleton<EventPublisher>()
             .AddSingleton<ChainNews>()
             .AddSingleton<ActiveSegments>()

@@ -7,8 +7,7 @@ using Orleans.Serialization;
 namespace BloomCoin.Grains.Hosting;
 
 /// <summary>Calls the gateways, which hold the sockets of the peers.</summary>
-internal sealed class GatewayClient(
-    IServiceProvider services, ISiloStatusOracle silos, ISiloMetadataCache metadata, LocalGateway local, ILogger<GatewayClient> log)
+internal sealed class GatewayClient(IServiceProvider services, ISiloStatusOracle silos, ISiloMetadataCache metadata, ILogger<GatewayClient> log)
     : GrainServiceClient<IGatewayService>(services)
 {
     /// <summary>The gateways for one view of the cluster, because making a reference takes as long as a push.</summary>
@@ -73,10 +72,7 @@ internal sealed class GatewayClient(
 
     private void Push(Func<IGatewayService, Task> news)
     {
-        foreach (var gateway in All)
-        {
-            if (!local.TryPush(gateway, news)) news(gateway).Ignore();
-        }
+        foreach (var gateway in All) news(gateway).Ignore();
     }
 
     private sealed record Known(object View, IGatewayService[] Gateways);

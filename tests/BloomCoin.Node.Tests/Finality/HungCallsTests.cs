@@ -17,11 +17,11 @@ namespace BloomCoin.Node.Tests.Finality;
 public sealed class HungCallsTests : IIncomingGrainCallFilter, IAsyncDisposable
 {
     /// <summary>The methods that carry payments, blocks and votes, or that keep the miner running.</summary>
-    /// <remarks>Pushes to the gateway carry them too, but pass no filter within a silo.</remarks>
     private static readonly string[] Essential =
     [
         "IMempoolGrain.Submit", "IMempoolGrain.FindUnknown", "IMempoolGrain.Find", "IMempoolGrain.SelectForBlock",
         "IMempoolFeed.WaitForWork", "IMinerGrain.Mine", "IChainGrain.Append", "IChainGrain.Offer", "IFinalityGrain.AddVotes",
+        "IGatewayService.OnTransactions", "IGatewayService.OnTip", "IGatewayService.OnVotes",
     ];
 
     private readonly RelayedNetwork _network = new(nodes: 2);

@@ -19,6 +19,7 @@ public sealed class IdleNodeTests(PostgreSqlServer server)
         ["IMinerGrain.Mine"] = 2,
         ["IMempoolFeed.WaitForWork"] = 2,
         ["IPhaseHeightGrain.ContributeOwn"] = 1,
+        ["IGatewayService.OnPhases"] = 1,
         ["ISyncGrain.Announce"] = 2,
         ["ISyncGrain.GetStatus"] = 10,   // for the health check
         ["IChainGrain.GetEnd"] = 10,   // for that status
