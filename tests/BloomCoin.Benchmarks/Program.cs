@@ -2,6 +2,7 @@ using BloomCoin.Benchmarks;
 using BloomCoin.Benchmarks.Busy;
 using BloomCoin.Benchmarks.Cluster;
 using BloomCoin.Benchmarks.Comparison;
+using BloomCoin.Benchmarks.Overload;
 using BloomCoin.Benchmarks.Payments;
 using BloomCoin.Benchmarks.Phases;
 using BloomCoin.Benchmarks.Rules;
@@ -78,6 +79,7 @@ Benchmark[] benchmarks =
     new("relay", RelayBenchmark.Run, Smoke.WithPostgreSql),
     new("latency", LatencyBenchmark.Run, Smoke.WithPostgreSql) { Aliases = ["finality", "lasting"] },
     new("neo", () => NeoBenchmark.Run(neo!)) { Lack = NeoBenchmark.FindLack(neo) },
+    new("overload", OverloadBenchmark.Run, Smoke.WithPostgreSql),
     new("burst", () => ThroughputBenchmark.RunBurst(Environment.GetEnvironmentVariable("BLOOM_BENCH_SEALERS")), Smoke.Alone),
     new("busy", BusyBenchmark.Run),
     new("payments", () => ThroughputBenchmark.RunStores(Environment.GetEnvironmentVariable("BLOOM_BENCH_STORE")), Smoke.WithPostgreSql),

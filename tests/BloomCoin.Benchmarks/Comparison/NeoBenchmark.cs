@@ -8,7 +8,7 @@ namespace BloomCoin.Benchmarks.Comparison;
 /// </summary>
 /// <remarks>
 /// The speed of a machine drifts within minutes. So both systems stay warm, and the processes of one are paused while the other has its
-/// turn. BLOOM_BENCH_PARTS selects "steady" or "burst". BLOOM_BENCH_BLOCK_MS gives slow cores longer blocks.
+/// turn. BLOOM_BENCH_PARTS selects "steady", "burst" or "capacity". BLOOM_BENCH_BLOCK_MS gives slow cores longer blocks.
 /// </remarks>
 internal sealed class NeoBenchmark(IContestant system, long[] balances)
 {
@@ -22,9 +22,15 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
     /// <summary>The seconds of load after a pause that are not measured.</summary>
     private const int SettlingSeconds = 5;
 
+    /// <summary>The payments in a request of the part capacity, the p99 below which a system holds a rate, and BloomCoin's coins.</summary>
+    private const int Together = 20, HeldBelowMs = 1000, CapacityCoins = 20_000;
+
     private static readonly uint BlockMs = uint.TryParse(Environment.GetEnvironmentVariable("BLOOM_BENCH_BLOCK_MS"), out var ms) ? ms : 200;
 
     private readonly Random _random = new(1);
+
+    /// <summary>The highest rate that the system has held.</summary>
+    private int _held;
 
     /// <summary>Returns what to do if a folder does not have Neo's node; null if it has.</summary>
     public static string? FindLack(string? folder)
@@ -40,7 +46,7 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
 
     public static async Task Run(string folder)
     {
-        var parts = Environment.GetEnvironmentVariable("BLOOM_BENCH_PARTS") ?? "steady,burst";
+        var parts = Environment.GetEnvironmentVariable("BLOOM_BENCH_PARTS") ?? "steady,burst,capacity";
         Console.WriteLine(
             "| load | system | final/s | final, ms: p50 | p99 | blocks/s | cores of a validator | resident MB | private MB |");
         Console.WriteLine("|---|---|---|---|---|---|---|---|---|");
@@ -48,10 +54,11 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         {
             if (parts.Contains("steady", StringComparison.Ordinal)) await CompareSteady(folder);
             if (parts.Contains("burst", StringComparison.Ordinal)) await CompareBurst(folder);
+            if (parts.Contains("capacity", StringComparison.Ordinal)) await CompareCapacity(folder);
         }
         catch (TimeoutException stall)
         {
-            Console.WriteLine($"{stall.Message}. On slow cores, Neo sometimes stalls: try again, or raise BLOOM_BENCH_BLOCK_MS.");
+            Console.WriteLine($"{stall.Message}. On slow cores, try again, or raise BLOOM_BENCH_BLOCK_MS.");
             Environment.ExitCode = 1;
         }
     }
@@ -75,11 +82,30 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         await MeasureBurst(NeoContestant.Start(folder, BurstBlockMs)),
         await MeasureBurst(BloomContestant.Start(BurstBlockMs, Burst)));
 
+    /// <summary>Raises the load in steps. The systems take turns, and each leaves at the first rate that it does not hold.</summary>
+    private static async Task CompareCapacity(string folder)
+    {
+        await using var bloom = await BloomContestant.Start(BlockMs, CapacityCoins);
+        var ours = await WarmUp(bloom);
+        await using var neo = await NeoContestant.Start(folder, BlockMs);
+        var theirs = await WarmUp(neo);
+        List<NeoBenchmark> holding = [theirs, ours];
+        for (var rate = Rate; holding.Count > 0; rate += Rate * (1 + (rate / 600)))
+        {
+            foreach (var run in holding.ToList())
+            {
+                if (!await run.Holds(rate)) holding.Remove(run);
+            }
+        }
+
+        Console.WriteLine($"The highest rate with a p99 below {HeldBelowMs} ms: {neo.Name} {theirs._held}, {bloom.Name} {ours._held}; "
+            + $"relative to Neo {(double)ours._held / theirs._held:0.0}");
+    }
+
     private static void Print(string title, Row theirs, Row ours)
     {
         var ratios = new Row("relative to Neo", [.. ours.Figures.Zip(theirs.Figures, (one, other) => one / other)]);
-        foreach (var (name, figures) in new[] { theirs, ours, ratios })
-            Console.WriteLine($"| {title} | {name} | {string.Join(" | ", figures.Select(one => one < 10 ? $"{one:0.00}" : $"{one:0}"))} |");
+        foreach (var row in new[] { theirs, ours, ratios }) row.Print(title);
     }
 
     /// <summary>Raises the load while .NET compiles the hot methods, and then pauses the system.</summary>
@@ -110,6 +136,28 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         var row = await Pay(PaymentLoad.SecondsOr(30) * Rate, together: 1, Rate);
         await Pause();
         return row;
+    }
+
+    /// <summary>Takes a turn at one rate. After a system's last turn, its balances are checked, unless it has stalled.</summary>
+    private async Task<bool> Holds(int rate)
+    {
+        var title = $"{rate} a second, {Together} in a request";
+        await Task.WhenAll(system.Processes.Select(process => process.Continue()));
+        try
+        {
+            await Pay(SettlingSeconds * Rate, Together, Rate);
+            var row = await Pay(PaymentLoad.SecondsOr(30) * rate, Together, rate);
+            row.Print(title);
+            if (row.P99 < HeldBelowMs) _held = rate;
+            else await CheckBalances();
+        }
+        catch (TimeoutException stall)
+        {
+            Console.WriteLine($"| {title} | {stall.Message} |");
+        }
+
+        await Pause();
+        return _held == rate;
     }
 
     private Task Pause() => Task.WhenAll(system.Processes.Select(process => process.Pause()));
@@ -153,5 +201,11 @@ internal sealed class NeoBenchmark(IContestant system, long[] balances)
         }
     }
 
-    private sealed record Row(string Name, double[] Figures);
+    private sealed record Row(string Name, double[] Figures)
+    {
+        public double P99 => Figures[2];
+
+        public void Print(string title) =>
+            Console.WriteLine($"| {title} | {Name} | {string.Join(" | ", Figures.Select(one => one < 10 ? $"{one:0.00}" : $"{one:0}"))} |");
+    }
 }

@@ -15,6 +15,8 @@ internal sealed class NeoLoad(IReadOnlyList<NeoValidator> validators, Transactio
     /// <summary>Codes of Neo's errors.</summary>
     private const int AlreadyInBlock = -501, PoolIsFull = -502, AlreadyInPool = -503;
 
+    protected override string Name => "Neo";
+
     protected override int Nodes => validators.Count;
 
     protected override int MaxBacklog => NeoValidator.MaxBlock;

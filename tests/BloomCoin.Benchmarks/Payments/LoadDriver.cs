@@ -38,6 +38,9 @@ internal abstract class LoadDriver(Hash256[] ids, byte[][] bodies, int together)
     public (string Name, double Cores)[] Processes =>
         [.. _steps[^1].Cpu.Zip(_steps[0].Cpu, (end, start) => (end.Name, (end.Cpu - start.Cpu) / Duration))];
 
+    /// <summary>The name of the system.</summary>
+    protected abstract string Name { get; }
+
     protected abstract int Nodes { get; }
 
     /// <summary>The most payments that are sent and not final, without a fixed rate.</summary>
@@ -155,7 +158,7 @@ internal abstract class LoadDriver(Hash256[] ids, byte[][] bodies, int together)
         }
         catch (OperationCanceledException exception) when (!cancellation.IsCancellationRequested)
         {
-            throw new TimeoutException($"the chain has stalled: only {_steps[^1].Final} of {ids.Length} payments are final", exception);
+            throw new TimeoutException($"{Name} has stalled: only {_steps[^1].Final} of {ids.Length} payments are final", exception);
         }
     }
 }

@@ -26,6 +26,8 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
     /// <summary>The rounds until the bloom of each block, after <see cref="LoadDriver.ReadFinal"/>.</summary>
     public List<uint> Rounds { get; } = [];
 
+    protected override string Name => "BloomCoin";
+
     protected override int Nodes => network.Nodes.Count;
 
     /// <summary>About three blocks.</summary>
@@ -91,7 +93,7 @@ internal sealed class PaymentLoad(Deployment network, Transaction[] payments, in
     protected override IAsyncEnumerable<(long Time, int Payments)> WatchBlocks(int height, CancellationToken cancellation) =>
         Client is null ? base.WatchBlocks(height, cancellation) : Listen(Client, height, cancellation);
 
-    private static byte[] BodyOf(Transaction[] some)
+    public static byte[] BodyOf(Transaction[] some)
     {
         var hex = Array.ConvertAll(some, payment => Convert.ToHexString(payment.Bytes.Span));
         return hex is [var one] ? JsonSerializer.SerializeToUtf8Bytes(new { hex = one }) : JsonSerializer.SerializeToUtf8Bytes(new { hex });

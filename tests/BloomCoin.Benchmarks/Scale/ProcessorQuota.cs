@@ -46,7 +46,7 @@ internal sealed class ProcessorQuota : IDisposable
         foreach (var (group, id) in _groups.Zip(processIds)) Write(group, "cgroup.procs", $"{id}");
     }
 
-    public void Impose() => SetLimit($"{Cores * Period:0}");
+    public void Impose(double? cores = null) => SetLimit($"{(cores ?? Cores) * Period:0}");
 
     public void Lift() => SetLimit(_isVersion1 ? "-1" : "max");
 
