@@ -19,7 +19,10 @@ public static class Eventually
     public static Task True(string what, Func<bool> condition) => True(what, () => Task.FromResult(condition()));
 
     /// <summary>Waits until a condition holds. An assertion inside the condition must hold at every check.</summary>
-    public static Task True(string what, Func<Task<bool>> condition) => Poll(what, condition, IsTransient);
+    public static Task True(string what, Func<Task<bool>> condition) => True(what, LongestPause, condition);
+
+    /// <summary>The same for a condition that moves a fake clock by a step. No pause is longer, so that the clock keeps its pace.</summary>
+    public static Task True(string what, TimeSpan step, Func<Task<bool>> condition) => Poll(what, step, condition, IsTransient);
 
     /// <inheritdoc cref="Passes(Func{Task})"/>
     public static Task Passes(Action assertions) => Passes(() =>
@@ -29,9 +32,12 @@ public static class Eventually
     });
 
     /// <summary>Waits until all assertions pass in one run. After a hang, the test fails with the assertion that failed last.</summary>
-    public static Task Passes(Func<Task> assertions)
+    public static Task Passes(Func<Task> assertions) => Passes(LongestPause, assertions);
+
+    /// <summary>The same for assertions that move a fake clock by a step.</summary>
+    public static Task Passes(TimeSpan step, Func<Task> assertions)
     {
-        return Poll("the assertions pass", Check, failure => IsAssertion(failure) || IsTransient(failure));
+        return Poll("the assertions pass", step, Check, failure => IsAssertion(failure) || IsTransient(failure));
 
         async Task<bool> Check()
         {
@@ -40,7 +46,7 @@ public static class Eventually
         }
     }
 
-    private static async Task Poll(string what, Func<Task<bool>> check, Predicate<Exception> meansNotYet)
+    private static async Task Poll(string what, TimeSpan step, Func<Task<bool>> check, Predicate<Exception> meansNotYet)
     {
         var time = TimeProvider.System;
         var start = time.GetTimestamp();
@@ -62,7 +68,7 @@ public static class Eventually
                 throw new TimeoutException($"not true within {Limit}: {what}{(failure is null ? "" : $": {failure.Message}")}", failure);
 
             // Costly checks and long waits get longer pauses, so that the checks leave the processor to the work that they wait for.
-            var pause = Math.Max(time.GetElapsedTime(checkStart).Ticks, waited.Ticks / 20);
+            var pause = Math.Min(step.Ticks, Math.Max(time.GetElapsedTime(checkStart).Ticks, waited.Ticks / 20));
             await Task.Delay(TimeSpan.FromTicks(Math.Clamp(pause, ShortestPause.Ticks, LongestPause.Ticks)), time);
         }
     }

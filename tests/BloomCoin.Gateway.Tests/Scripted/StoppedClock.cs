@@ -49,7 +49,7 @@ internal sealed class StoppedClock(DateTimeOffset start) : FakeTimeProvider(star
         RunUntil(what, () => Task.FromResult(condition()), step);
 
     /// <summary>Advances the clock step by step until a condition holds. It pauses while work with a deadline is in flight.</summary>
-    public Task RunUntil(string what, Func<Task<bool>> condition, TimeSpan? step = null) => Eventually.True(what, async () =>
+    public Task RunUntil(string what, Func<Task<bool>> condition, TimeSpan? step = null) => Eventually.True(what, step ?? Step, async () =>
     {
         if (await condition()) return true;
         if (!IsBusy) Advance(step ?? Step);
@@ -73,10 +73,10 @@ internal sealed class StoppedClock(DateTimeOffset start) : FakeTimeProvider(star
     /// <summary>Advances the clock step by step, only while <paramref name="needsTime"/> holds, until a task has ended.</summary>
     public async Task StepWhile(Func<bool> needsTime, TimeSpan step, Task until)
     {
-        await Eventually.True("the task has ended", () =>
+        await Eventually.True("the task has ended", step, () =>
         {
             if (!until.IsCompleted && needsTime()) Advance(step);
-            return until.IsCompleted;
+            return Task.FromResult(until.IsCompleted);
         });
         await until;
     }

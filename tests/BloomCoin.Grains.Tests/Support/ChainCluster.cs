@@ -226,7 +226,7 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
 
     /// <summary>Advances the clock in steps until the assertions pass.</summary>
     /// <remarks>The steps do not wait for the silos, so the assertions must not depend on a deadline that has not passed yet.</remarks>
-    public Task PassTime(Func<Task> assertions, TimeSpan? step = null) => Eventually.Passes(() =>
+    public Task PassTime(Func<Task> assertions, TimeSpan? step = null) => Eventually.Passes(step ?? UsualStep, () =>
     {
         Time.Advance(step ?? UsualStep);
         return assertions();
@@ -242,12 +242,12 @@ internal sealed class ChainCluster(ChainParameters network) : PoolFixture(networ
         step);
 
     /// <summary>Lets miners work until the assertions pass. Their orders and the gateway's reports are repeated, as in a node.</summary>
-    public Task RunMiners(IMinerGrain[] miners, Func<Task> assertions) => Eventually.Passes(async () =>
+    public Task RunMiners(IMinerGrain[] miners, Func<Task> assertions) => Eventually.Passes(RoundPacer.Tick, async () =>
     {
         await Announce();
         foreach (var miner in miners) await miner.Mine();
 
-        // A sealer with a new key waits for VoteMemory.LongestRedial. In ticks, that would take half of Eventually.Limit.
+        // A sealer with a new key waits for VoteMemory.LongestRedial. In ticks, the test would wait as long.
         var step = Local.End is { Hold: SealWait.Recovery } ? TimeSpan.FromSeconds(1) : RoundPacer.Tick;
 
         // A miner that waits 2 s for the mempool seals an empty block.

@@ -1,7 +1,5 @@
 using System.Net;
 using BloomCoin.Node.Tests.Processes;
-using Microsoft.Extensions.DependencyInjection;
-using Orleans.Configuration;
 
 namespace BloomCoin.Node.Tests.Cluster;
 
@@ -48,7 +46,7 @@ internal sealed class SiloCluster : IAsyncDisposable
         return Start(database, [Hosted("compute-1"), Hosted("gateway-1")]);
 
         ClusterSilo Hosted(string name) =>
-            new(name, database, store => detectsFailures ? settings(store) : WithPatientProbes(settings(store))) { IsHosted = true };
+            new(name, database, store => settings(store) with { DetectsFailures = detectsFailures }) { IsHosted = true };
     }
 
     /// <summary>Starts silos, and waits until all are ready.</summary>
@@ -87,12 +85,6 @@ internal sealed class SiloCluster : IAsyncDisposable
     {
         foreach (var silo in Enumerable.Reverse(_silos)) await silo.DisposeAsync();
     }
-
-    private static NodeSettings WithPatientProbes(NodeSettings settings) => settings with
-    {
-        Services = settings.Services
-            + (services => services.PostConfigure<ClusterMembershipOptions>(options => options.NumMissedProbesLimit = 1000)),
-    };
 }
 
 /// <summary>A silo that can be killed and started again at the same ports.</summary>

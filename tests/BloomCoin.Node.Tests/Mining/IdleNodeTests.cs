@@ -35,7 +35,6 @@ public sealed class IdleNodeTests(PostgreSqlServer server)
     /// <summary>The same with a gateway on a silo of its own.</summary>
     private static readonly Dictionary<string, double> ClusterHeartbeats = new(Heartbeats)
     {
-        ["IGatewayService.OnPhases"] = 1,
         ["IConditionsGrain.Report"] = 1,   // from each of the two silos
         ["IChainFeed.WaitForProofs"] = 2,
     };
@@ -44,10 +43,10 @@ public sealed class IdleNodeTests(PostgreSqlServer server)
     public async Task An_idle_sealer_makes_no_calls_but_its_heartbeats()
     {
         using var store = NodeStore.Sqlite();
-        await AssertIdle(store, hasSeparateGateway: false);
+        Assert.Contains("IGatewayService.OnPhases", await AssertIdle(store, hasSeparateGateway: false));
     }
 
-    [Fact, Trait("Needs", "PostgreSQL")]   // only a push to another silo passes a call filter
+    [Fact, Trait("Needs", "PostgreSQL")]
     public async Task An_idle_sealer_pushes_nothing_but_its_phases_to_a_gateway()
     {
         using var store = NodeStore.PostgreSql(await server.CreateDatabase());

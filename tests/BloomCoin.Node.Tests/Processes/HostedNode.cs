@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using BloomCoin.Node.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using OpenTelemetry.Metrics;
+using Orleans.Configuration;
 
 namespace BloomCoin.Node.Tests.Processes;
 
@@ -39,6 +40,8 @@ internal sealed class HostedNode : TestNode
     public static async Task<HostedNode> Start(NodeSettings settings, NodePorts? ports = null)
     {
         var configure = settings.Services + (services => Lighten(services, settings));
+        if (!settings.DetectsFailures)
+            configure += services => services.PostConfigure<ClusterMembershipOptions>(options => options.NumMissedProbesLimit = 1000);
         for (var attempt = 1; ; attempt++)
         {
             var chosen = ports ?? NodePorts.Free();

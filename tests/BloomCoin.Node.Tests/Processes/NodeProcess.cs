@@ -116,6 +116,9 @@ internal sealed record NodeSettings(NodeStore Store, string Network = "mainnet",
     /// <summary>Whether a <see cref="HostedNode"/> exports its metrics. A process always does.</summary>
     public bool HasMetrics { get; init; }
 
+    /// <summary>Whether a <see cref="HostedNode"/> declares silent silos dead, as a process does. A busy machine can silence one.</summary>
+    public bool DetectsFailures { get; init; }
+
     /// <summary>Changes the services of a <see cref="HostedNode"/>.</summary>
     public Action<IServiceCollection>? Services { get; init; }
 
