@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using BloomCoin.Web.Api;
 using BloomCoin.Web.Live;
+using Microsoft.AspNetCore.Diagnostics;
 using Microsoft.AspNetCore.Http.Timeouts;
 using Microsoft.AspNetCore.HttpOverrides;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -47,9 +48,9 @@ public static class WebExtensions
             Timeout = RequestTimeout,
             WriteTimeoutResponse = _ => throw new TimeoutException($"no answer within {RequestTimeout.TotalSeconds} s"),   // lets NodeProblems log and explain it
         });
-        services.AddSingleton<ApiRate>().AddSingleton<StoppingNode>();
+        services.AddSingleton<ApiRate>().AddSingleton<StoppingNode>().AddSingleton<PaymentGate>();
         services.AddProblemDetails(problems => problems.CustomizeProblemDetails = NodeProblems.AddDetail);
-        services.AddExceptionHandler<NodeProblems>();
+        services.AddSingleton<NodeProblems>().AddSingleton<IExceptionHandler>(provider => provider.GetRequiredService<NodeProblems>());
         services.AddValidation();
         services.AddOpenApi(ApiPath.Version, ApiDescription.Configure);
         services.Configure<RouteHandlerOptions>(options => options.ThrowOnBadRequest = true);   // lets NodeProblems explain the error
@@ -97,12 +98,14 @@ public static class WebExtensions
         application.Use(NodeProblems.RefuseForeignCharset);
         application.UseRouting();   // after the method of HEAD was changed
         application.UseEntranceFilter();
+        application.Use(PaymentGate.WatchCaller);
         Use<StoppingNode>();
         // The API page has a script of over 1 MB, which takes longer than the time limit on a slow link or a busy machine.
         application.UseWhen(context => !ApiDescription.IsPage(context), limited => limited.UseRequestTimeouts());
         application.UseAuthentication();
         Use<ApiRate>();   // before the policies, so that it also limits guesses of tokens
         application.UseAuthorization();
+        Use<PaymentGate>();
         Use<AccessControl>();
         application.UseApiPage();
         // The first document of a process can take longer than the time limit on a busy machine.

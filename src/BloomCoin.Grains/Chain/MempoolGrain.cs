@@ -63,6 +63,8 @@ internal sealed class MempoolGrain : Grain, IMempoolGrain, IMempoolFeed, IMempoo
 
     bool ILocalPool.HasPayments => _mempool.HasPayments;
 
+    int? IMempoolHost.FinalHeight => _local.End?.FinalHeight;
+
     public override async Task OnActivateAsync(CancellationToken cancellationToken)
     {
         await StoreFailures.Translated(() => _fence.TakeOver(this, "mempool", cancellationToken, _ => _mempool.CompareWithStore()));

@@ -6,6 +6,9 @@ namespace BloomCoin.Ledger.Pool;
 /// <summary>What the mempool needs from the rest of the node, and where its news go.</summary>
 internal interface IMempoolHost
 {
+    /// <summary>The height up to which votes have made the chain final; null without votes, or if the host does not know it.</summary>
+    int? FinalHeight => null;
+
     /// <summary>Returns the tip of the chain's writer.</summary>
     ValueTask<ChainTip> ReadTip();
 

@@ -29,6 +29,9 @@ internal sealed partial class Mempool
     /// </summary>
     private int? _fork;
 
+    /// <summary>The bytes of clients' transactions that blocks have taken since the pool's last tip.</summary>
+    private long _taken;
+
     public PaymentTraces Traces => _traces;
 
     /// <summary>Receives the hash of a new block, and when the pool had accepted those of its transactions that it held.</summary>
@@ -136,6 +139,9 @@ internal sealed partial class Mempool
         _orphans.Clear();
         _poolTip = tip;
         _loaded.TrySetResult();
+        _drain?.NoteTip(tip.Height, _taken);
+        _taken = 0;
+        StartJudging();   // batches may have waited for these blocks
         return tip;
     }
 
@@ -179,7 +185,12 @@ internal sealed partial class Mempool
         var accepted = new List<DateTimeOffset>();
         foreach (var transaction in block.Transactions.Where(one => !one.IsCoinbase))
         {
-            if (_pool.Find(transaction.Id) is { } held) accepted.Add(held.Received);
+            if (_pool.Find(transaction.Id) is { } held)
+            {
+                accepted.Add(held.Received);
+                if (held.IsLocal) _taken += held.Length;
+            }
+
             Confirm(transaction);
             _traces.Confirmed(transaction.Id, block.Hash);
         }

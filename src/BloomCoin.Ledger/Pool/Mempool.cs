@@ -60,6 +60,7 @@ internal sealed partial class Mempool : IDisposable
     private readonly OrphanTransactions _orphans = new();
     private readonly PaymentTraces _traces = new();
     private readonly SubmitQueue _waiting;
+    private readonly DrainRate? _drain;
     private readonly SemaphoreSlim _turn = new(1, 1);
 
     /// <summary>Completes when the stored transactions are loaded. Reads wait for it.</summary>
@@ -88,7 +89,8 @@ internal sealed partial class Mempool : IDisposable
         _connected = new ConnectedBlocks(chain, network.Heights(ConnectedBlocks.MaxBlocks));
         _rebroadcast = new Rebroadcast(host.Announce, limits.AnnounceAgain, time, random);
         _pool = new TransactionPool(limits.MaxBytes);
-        _waiting = new SubmitQueue(time);
+        _drain = network.Definition is { } definition ? new DrainRate(definition.BusyBlockTime, time) : null;
+        _waiting = new SubmitQueue(time, () => _drain?.GetAllowance(host.FinalHeight) - _pool.LocalLength, StartJudging);
     }
 
     /// <summary>True while transactions wait for a block. May be read on any thread.</summary>
@@ -105,7 +107,7 @@ internal sealed partial class Mempool : IDisposable
     /// <summary>Returns the text of <see cref="Peering.ConditionKind.MempoolSaturated"/>; null if the pool keeps up.</summary>
     public string? DescribeSaturation() =>
         _waiting.IsSaturated
-            ? "the mempool is saturated: payments arrive faster than the processor and the database can check and store them"
+            ? "the mempool is saturated: payments arrive faster than they can be checked, stored and put into blocks"
         : Backlog > 2
             ? "the mempool is saturated: more payments wait than two blocks can take, and the highest fee rates go first"
             : null;
@@ -116,11 +118,9 @@ internal sealed partial class Mempool : IDisposable
         if (call.Transactions.Count > MaxBatch)
             throw new ArgumentException($"{call.Transactions.Count} transactions were submitted in one call; the limit is {MaxBatch}", nameof(transactions));
 
-        var report = _waiting.Wait(call);
-        if (!_isJudging) _ = JudgeWaiting();
         try
         {
-            return await report;
+            return await _waiting.Wait(call);
         }
         catch (LimitExceededException)
         {
@@ -225,12 +225,17 @@ internal sealed partial class Mempool : IDisposable
         }
     }
 
-    /// <summary>Judges the waiting calls until there are none.</summary>
+    private void StartJudging()
+    {
+        if (!_isJudging) _ = JudgeWaiting();
+    }
+
+    /// <summary>Judges the waiting calls until none is ready.</summary>
     private async Task JudgeWaiting()
     {
         const double HalfBlock = 0.5;   // with a smaller backlog, a pause would only make payments miss the next block
         _isJudging = true;
-        while (!_waiting.IsEmpty)
+        while (_waiting.HasReady)
         {
             if (Backlog >= HalfBlock) await _host.WaitForSlowBlocks();
             await InBackground(JudgeNext);

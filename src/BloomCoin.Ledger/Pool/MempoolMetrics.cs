@@ -46,5 +46,6 @@ internal sealed class MempoolMetrics
     public void Dropped(Submission call) => _dropped.Add(call.Source is null ? Sender.Client : Sender.Peer, call.Transactions.Count);
 
     private IEnumerable<Measurement<int>> MeasureQueue(Sender sender) => _held.Measure(
-        held => (sender == Sender.Client ? held.Queue.Clients : held.Queue.Peers).Transactions, new KeyValuePair<string, object?>("sender", sender.ToString()));
+        held => sender == Sender.Client ? held.Queue.OfClients : held.Queue.OfPeers,
+        new KeyValuePair<string, object?>("sender", sender.ToString()));
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 
@@ -8,8 +9,13 @@ namespace BloomCoin.Ledger.Pool;
 /// <summary>The calls whose transactions wait to be judged.</summary>
 /// <remarks>
 /// <para>
-/// Clients and peers have a line each, and the lines take turns, so that neither keeps the other waiting. Calls from the same source are judged together: many
-/// payments that arrive at the same time cost one write to the store.
+/// Single payments of clients, batches of clients, and peers have a line each. The lines take turns, so that none keeps another waiting.
+/// Calls from the same source are judged together: many payments that arrive at the same time cost one write to the store.
+/// </para>
+/// <para>
+/// Batches also wait while more payments are pending than the chain takes soon. Otherwise blocks would grow until every payment takes many
+/// seconds. The front of that line is judged after <see cref="LongestHold"/> at the latest, so a program that sends one batch after the
+/// other is slowed down, but not refused. Batches further back are refused after <see cref="ShortWait"/>.
 /// </para>
 /// <para>
 /// While the store does not answer, calls arrive faster than they are judged, and their callers give up after ten seconds. So a call that waits for
@@ -17,7 +23,10 @@ namespace BloomCoin.Ledger.Pool;
 /// it. When the store is back, only calls are left that somebody waits for.
 /// </para>
 /// </remarks>
-internal sealed class SubmitQueue(TimeProvider time)
+/// <param name="time">The clock.</param>
+/// <param name="getRoom">Returns the bytes that batches may add to the pool now; null while the chain stands.</param>
+/// <param name="onReady">Called when <see cref="HasReady"/> may have become true.</param>
+internal sealed class SubmitQueue(TimeProvider time, Func<long?> getRoom, Action onReady)
 {
     /// <summary>The largest number of transactions that are judged together, unless one call has more.</summary>
     public const int MaxTogether = 1000;
@@ -31,20 +40,32 @@ internal sealed class SubmitQueue(TimeProvider time)
     /// <summary>How long a call waits for its turn. Less than the time limits of all callers, which are 10 s or more.</summary>
     public static readonly TimeSpan TurnTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>A batch is at the front of its line while fewer transactions than these are before it.</summary>
+    public const int Front = 250;
+
+    /// <summary>How long a batch waits behind the front of its line, and how long for the chain.</summary>
+    public static readonly TimeSpan ShortWait = TimeSpan.FromMilliseconds(300), LongestHold = TimeSpan.FromSeconds(3);
+
     private const ConfigureAwaitOptions Quietly = ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing;
 
-    private bool _arePeersNext;
+    private readonly Line _singles = new(), _batches = new(), _peers = new();
+
+    /// <summary>The position of the line whose turn is next.</summary>
+    private int _turn;
 
     /// <summary>The timestamp since which calls have waited without a break.</summary>
     private long _busySince;
 
-    /// <summary>The transactions of this node's clients.</summary>
-    public Line Clients { get; } = new();
+    /// <summary>The number of waiting transactions of this node's clients.</summary>
+    public int OfClients => _singles.Transactions + _batches.Transactions;
 
-    /// <summary>The transactions that peers have sent.</summary>
-    public Line Peers { get; } = new();
+    /// <summary>The number of waiting transactions that peers have sent.</summary>
+    public int OfPeers => _peers.Transactions;
 
-    public bool IsEmpty => Clients.IsEmpty && Peers.IsEmpty;
+    public bool IsEmpty => _singles.IsEmpty && _batches.IsEmpty && _peers.IsEmpty;
+
+    /// <summary>Whether <see cref="TakeNext"/> would return a call.</summary>
+    public bool HasReady => RoomFor(_singles) > 0 || RoomFor(_peers) > 0 || RoomFor(_batches) > 0;
 
     /// <summary>
     /// Whether calls have waited without a break for <see cref="TurnTimeout"/>, so that they come faster than they are judged.
@@ -55,30 +76,57 @@ internal sealed class SubmitQueue(TimeProvider time)
     /// <exception cref="LimitExceededException">Too many transactions wait, or the call has waited too long. None of its transactions was judged.</exception>
     public async Task<SubmitReport> Wait(Submission call)
     {
-        var line = call.Source is null ? Clients : Peers;
+        var line = call.Source is not null ? _peers : call.Transactions.Count > 1 ? _batches : _singles;
         if (IsEmpty) _busySince = time.GetTimestamp();
         if (!line.TryAdd(call)) throw Busy($"{line.Transactions} transactions wait already");
-        await Judged().WaitAsync(TurnTimeout, time).ConfigureAwait(Quietly);
+        var (start, judged) = (time.GetTimestamp(), Judged());
+        onReady();
+        if (line == _batches)
+        {
+            await WaitUntil(ShortWait);
+            if (Line.IsBehind(call, Front) && getRoom() is not null && line.TryRemove(call))
+                throw Busy($"batches arrive faster than blocks take them");
+            await WaitUntil(LongestHold);
+            call.IsOverdue = true;
+            onReady();
+        }
+
+        await WaitUntil(TurnTimeout);
         if (line.TryRemove(call)) throw Busy($"the transactions have waited for {TurnTimeout.TotalSeconds} s");
         return await call.Report.Task;
 
         // WaitAsync on the report itself would take a detour through the thread pool.
         async Task Judged() => await ((Task)call.Report.Task).ConfigureAwait(Quietly);
+
+        ConfiguredTaskAwaitable WaitUntil(TimeSpan age) =>
+            judged.WaitAsync(new TimeSpan(Math.Max(0, (age - time.GetElapsedTime(start)).Ticks)), time).ConfigureAwait(Quietly);
     }
 
-    /// <summary>Removes and returns the calls to judge next; none if nobody waits.</summary>
+    /// <summary>Removes and returns the calls to judge next; none if no call is ready.</summary>
     public IReadOnlyList<Submission> TakeNext()
     {
-        var line = Clients.IsEmpty || (_arePeersNext && !Peers.IsEmpty) ? Peers : Clients;
-        _arePeersNext = line == Clients;
-        return line.Take(MaxTogether);
+        ReadOnlySpan<Line> lines = [_singles, _batches, _peers];
+        for (var tried = 0; tried < lines.Length; tried++)
+        {
+            (var line, _turn) = (lines[_turn], (_turn + 1) % lines.Length);
+            if (RoomFor(line) is > 0 and var bytes) return line.Take(MaxTogether, bytes);
+        }
+
+        return [];
+    }
+
+    /// <summary>Returns the bytes that a line may add to the pool now. The call that reaches this number may exceed it.</summary>
+    private long RoomFor(Line line)
+    {
+        if (line.First is not { } first) return 0;
+        return line == _batches && getRoom() is { } room ? Math.Max(room, first.IsOverdue ? 1 : 0) : long.MaxValue;
     }
 
     private static LimitExceededException Busy(FormattableString reason) =>
         new(FormattableString.Invariant($"the mempool is busy: {reason.ToString(CultureInfo.InvariantCulture)}"));
 
     /// <summary>Calls in the order of their arrival.</summary>
-    public sealed class Line
+    private sealed class Line
     {
         private readonly LinkedList<Submission> _calls = [];
         private long _bytes;
@@ -87,6 +135,16 @@ internal sealed class SubmitQueue(TimeProvider time)
 
         /// <summary>The number of waiting transactions.</summary>
         public int Transactions { get; private set; }
+
+        public Submission? First => _calls.First?.Value;
+
+        /// <summary>Returns whether a call waits behind at least a number of transactions.</summary>
+        public static bool IsBehind(Submission call, int transactions)
+        {
+            for (var before = call.Place?.Previous; before is not null && transactions > 0; before = before.Previous)
+                transactions -= before.Value.Transactions.Count;
+            return transactions <= 0;
+        }
 
         public bool TryAdd(Submission call)
         {
@@ -108,15 +166,17 @@ internal sealed class SubmitQueue(TimeProvider time)
             return true;
         }
 
-        /// <summary>Removes and returns the first call, and those after it that have the same source, up to a number of transactions.</summary>
-        public IReadOnlyList<Submission> Take(int most)
+        /// <summary>Removes and returns the first call, and those after it that have the same source, within two limits.</summary>
+        public IReadOnlyList<Submission> Take(int most, long bytes)
         {
             var taken = new List<Submission>();
-            while (_calls.First?.Value is { } next && (taken.Count == 0 || (next.Source == taken[0].Source && next.Transactions.Count <= most)))
+            while (bytes > 0 && First is { } next
+                && (taken.Count == 0 || (next.Source == taken[0].Source && next.Transactions.Count <= most)))
             {
                 TryRemove(next);
                 taken.Add(next);
                 most -= next.Transactions.Count;
+                bytes -= next.Bytes;
             }
 
             return taken;
@@ -143,6 +203,9 @@ internal sealed class Submission(TransactionBatch transactions, Guid? source)
 
     /// <summary>The place in the line; null while the call does not wait.</summary>
     public LinkedListNode<Submission>? Place { get; set; }
+
+    /// <summary>True for a batch that has waited long enough for the chain.</summary>
+    public bool IsOverdue { get; set; }
 
     public TaskCompletionSource<SubmitReport> Report { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

@@ -37,6 +37,9 @@ internal sealed class TransactionPool(long maxBytes)
     /// <summary>The serialized size of all transactions, in bytes.</summary>
     public long Length { get; private set; }
 
+    /// <summary>The part of <see cref="Length"/> that the clients of this node have sent.</summary>
+    public long LocalLength { get; private set; }
+
     public long MaxBytes => maxBytes;
 
     /// <summary>The transactions by fee rate, highest first.</summary>
@@ -136,6 +139,7 @@ internal sealed class TransactionPool(long maxBytes)
         _outputs.Add(entry);
         Bytes += entry.Cost;
         Length += entry.Length;
+        if (entry.IsLocal) LocalLength += entry.Length;
         foreach (var victim in victims)
         {
             Remove(victim);
@@ -227,6 +231,7 @@ internal sealed class TransactionPool(long maxBytes)
         _outputs.Remove(entry);
         Bytes -= entry.Cost;
         Length -= entry.Length;
+        if (entry.IsLocal) LocalLength -= entry.Length;
     }
 
     /// <summary>

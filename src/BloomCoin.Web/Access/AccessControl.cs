@@ -55,7 +55,7 @@ internal sealed partial class AccessControl(WebSettings settings, TimeProvider t
         return isStream && !context.HasToken && !settings.IsClosed() ? EndWhenClosed(context, next) : next(context);
     }
 
-    /// <summary>Logs also a request that has failed, which may have been carried out in part.</summary>
+    /// <summary>Logs also a request that has failed, which may have been carried out in part, unless the node was too busy.</summary>
     private async Task LogChange(HttpContext context, RequestDelegate next)
     {
         var outcome = "no answer";
@@ -64,11 +64,16 @@ internal sealed partial class AccessControl(WebSettings settings, TimeProvider t
             await next(context);
             outcome = FormattableString.Invariant($"status {context.Response.StatusCode}");
         }
+        catch (LimitExceededException)
+        {
+            outcome = null;
+            throw;
+        }
         finally
         {
             var caller = context.HasToken ? $"The token {context.User.Identity?.Name}" : "The node's own user";
             var request = $"{context.Request.Method} {context.Request.Path.ToUriComponent()}";
-            LogRequested(log, caller, context.Connection.RemoteIpAddress, request, outcome);
+            if (outcome is not null) LogRequested(log, caller, context.Connection.RemoteIpAddress, request, outcome);
         }
     }
 

@@ -19,18 +19,29 @@ namespace BloomCoin.Web.Api;
 /// </summary>
 internal sealed partial class NodeProblems(TimeProvider time, ILogger<NodeProblems> log) : IExceptionHandler
 {
+    private const string Busy = "the node is busy and has not carried out the request; repeat it";
+
     private const string TooLong = "the body is too long";
 
     private const string JsonRequired = "the body must be JSON in UTF-8: Content-Type: application/json";
 
-    /// <summary>The second in which the last 503 was logged. Under overload, thousands of requests fail for the same reason.</summary>
+    /// <summary>The second in which the last 503 was logged. In an outage, thousands of requests fail for the same reason.</summary>
     private long _loggedSecond;
+
+    /// <summary>The minute in which the last refusal of a busy node was logged.</summary>
+    private long _loggedMinute;
 
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
+        if (exception is LimitExceededException)
+        {
+            await RefuseBusy(httpContext, exception.Message);
+            return true;
+        }
+
         var (status, detail) = Convert(exception, httpContext.Request);
         if (status == StatusCodes.Status503ServiceUnavailable) detail ??= await ExplainSilence(httpContext);
-        var request = $"{httpContext.Request.Method} {httpContext.Request.Path.ToUriComponent()}";
+        var request = Describe(httpContext.Request);
         if (status == StatusCodes.Status500InternalServerError) LogFailed(log, exception, request);
         if (status == StatusCodes.Status503ServiceUnavailable)
         {
@@ -41,6 +52,15 @@ internal sealed partial class NodeProblems(TimeProvider time, ILogger<NodeProble
 
         await TypedResults.Problem(detail, statusCode: status).ExecuteAsync(httpContext);
         return true;
+    }
+
+    /// <summary>Answers a request that was not carried out, because too many others wait.</summary>
+    public Task RefuseBusy(HttpContext context, string reason)
+    {
+        var minute = time.GetUtcNow().ToUnixTimeSeconds() / 60;
+        if (Interlocked.Exchange(ref _loggedMinute, minute) != minute)
+            LogUnavailable(log, Describe(context.Request), nameof(LimitExceededException), reason);
+        return TypedResults.Problem(Busy, statusCode: StatusCodes.Status503ServiceUnavailable).ExecuteAsync(context);
     }
 
     /// <summary>Explains the errors that the framework answers by itself.</summary>
@@ -64,6 +84,8 @@ internal sealed partial class NodeProblems(TimeProvider time, ILogger<NodeProble
             ? TypedResults.Problem(JsonRequired, statusCode: StatusCodes.Status415UnsupportedMediaType).ExecuteAsync(context)
             : next(context);
 
+    private static string Describe(HttpRequest request) => $"{request.Method} {request.Path.ToUriComponent()}";
+
     private static (int Status, string? Detail) Convert(Exception exception, HttpRequest request) => exception switch
     {
         BadHttpRequestException bad => (bad.StatusCode, Explain(bad, request)),
@@ -71,7 +93,6 @@ internal sealed partial class NodeProblems(TimeProvider time, ILogger<NodeProble
             StatusCodes.Status503ServiceUnavailable,
             request.HttpContext.Has(Right.Operate) ? exception.Message : $"{NodeHealth.StoreFails}; repeat the request"),
         SignerException => (StatusCodes.Status503ServiceUnavailable, ApprovalReport.SignerDown.Refusal),
-        LimitExceededException => (StatusCodes.Status503ServiceUnavailable, "the node is busy and has not carried out the request; repeat it"),
         NodeUnreachableException or OrleansException or TimeoutException or OperationCanceledException => (StatusCodes.Status503ServiceUnavailable, null),
         _ => (StatusCodes.Status500InternalServerError, null),
     };

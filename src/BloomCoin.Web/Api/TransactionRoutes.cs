@@ -35,11 +35,13 @@ internal static class TransactionRoutes
             .WithDescription("The body is `{\"hex\": \"...\"}`. An accepted transaction is stored durably, and you can safely submit "
                 + "it again. If it is already in a block, the answer contains the height.")
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).ProducesProblem(StatusCodes.Status413PayloadTooLarge)
+            .WithMetadata(new PaymentGate.Submits(IsBatch: false))
             .WithMetadata(new RequestSizeLimitAttribute(MaxBody)).DisableValidation();   // it has no rules, and would search for some by reflection
         api.MapPost("/transactions/batch", SubmitAll).Requires(Right.Pay).WithName("submitTransactions")
             .WithSummary("Submits up to 1000 signed transactions").WithTags("Transactions")
             .WithDescription("The body is `{\"hex\": [\"...\", \"...\"]}`, and the answer has a result for each. All accepted "
                 + "transactions are stored durably together, which is much faster than one after the other.")
+            .WithMetadata(new PaymentGate.Submits(IsBatch: true))
             .ProducesProblem(StatusCodes.Status413PayloadTooLarge).WithMetadata(new RequestSizeLimitAttribute(MaxBatchBody)).DisableValidation();
     }
 

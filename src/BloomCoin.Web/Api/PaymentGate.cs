@@ -1,0 +1,102 @@
+using System.Threading.RateLimiting;
+
+namespace BloomCoin.Web.Api;
+
+/// <summary>Limits the submissions of payments that are in progress. Further ones wait briefly, and are then refused.</summary>
+/// <remarks>
+/// Without a limit, all requests share the processor until none ends before its caller has left. Single payments and batches have a limiter
+/// each, so that a bulk sender keeps no till waiting. A refusal throws no exception, which would cost more than the payment.
+/// </remarks>
+internal sealed class PaymentGate(NodeProblems problems, TimeProvider time) : IMiddleware, IDisposable
+{
+    /// <summary>The small requests of one kind that can be in progress, and those that can wait.</summary>
+    public const int Places = 64, MaxWaiting = 4096;
+
+    /// <summary>A long body takes several places, but leaves room for three others.</summary>
+    private const int BytesPerPlace = 4096, MostPlaces = Places / 4;
+
+    /// <summary>The longest wait for a place. It leaves time to answer a client that gives up after a second.</summary>
+    public static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(300);
+
+    /// <summary>The further delay of a refusal. Clients that repeat at once would otherwise keep the processor busy with refusals.</summary>
+    public static readonly TimeSpan RefusalDelay = TimeSpan.FromMilliseconds(400);
+
+    private readonly ConcurrencyLimiter _singles = NewLimiter(), _batches = NewLimiter();
+
+    /// <summary>Drops a submission whose caller has left. Must come before the middleware that adds time limits to the request.</summary>
+    /// <remarks>
+    /// From here on, only the gate notices that the caller leaves. The mempool finishes what it was given, so a request that ended early
+    /// would free its place while its work goes on.
+    /// </remarks>
+    public static Task WatchCaller(HttpContext context, RequestDelegate next)
+    {
+        if (context.GetEndpoint()?.Metadata.GetMetadata<Submits>() is not { } route) return next(context);
+        if (context.RequestAborted.IsCancellationRequested)
+        {
+            context.Abort();   // or the server would try to read the body
+            return Task.CompletedTask;
+        }
+
+        context.Features.Set(new Caller(route, context.RequestAborted));
+        context.RequestAborted = CancellationToken.None;
+        return next(context);
+    }
+
+    public Task InvokeAsync(HttpContext context, RequestDelegate next) =>
+        context.Features.Get<Caller>() is { } caller ? Admit(context, next, caller) : next(context);
+
+    public void Dispose()
+    {
+        _singles.Dispose();
+        _batches.Dispose();
+    }
+
+    private static ConcurrencyLimiter NewLimiter() => new(new() { PermitLimit = Places, QueueLimit = MaxWaiting });
+
+    /// <summary>Waits for the whole body, so that a slow sender holds no place. Returns its length; null if it has broken off.</summary>
+    private static async ValueTask<long?> AwaitBody(HttpContext context)
+    {
+        try
+        {
+            while (true)
+            {
+                var read = await context.Request.BodyReader.ReadAsync(context.RequestAborted);
+                var length = read.Buffer.Length;
+                context.Request.BodyReader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
+                if (read.IsCompleted) return length;
+            }
+        }
+        catch (IOException failure) when (failure is not BadHttpRequestException { StatusCode: not StatusCodes.Status400BadRequest })
+        {
+            context.Abort();
+            return null;
+        }
+    }
+
+    private async Task Admit(HttpContext context, RequestDelegate next, Caller caller)
+    {
+        if (await AwaitBody(context) is not { } length) return;
+        var places = (int)Math.Clamp(length / BytesPerPlace, 1, MostPlaces);
+        using var lease = await Enter(caller.Route.IsBatch ? _batches : _singles, places, caller.Left);
+        if (caller.Left.IsCancellationRequested) context.Abort();
+        else await (lease is { IsAcquired: true } ? next(context) : problems.RefuseBusy(context, "too many payments are in progress"));
+    }
+
+    /// <summary>Returns null if the wait was too long, or the caller has left.</summary>
+    private async ValueTask<RateLimitLease?> Enter(ConcurrencyLimiter limiter, int places, CancellationToken left)
+    {
+        if (limiter.AttemptAcquire(places) is { IsAcquired: true } free) return free;
+        using var timeout = new CancellationTokenSource(LongestWait, time);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(left, timeout.Token);
+        var waiting = limiter.AcquireAsync(places, end.Token).AsTask();
+        await ((Task)waiting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!waiting.IsCanceled) return await waiting;
+        await Task.Delay(RefusalDelay, time, left).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return null;
+    }
+
+    /// <summary>The metadata of a route that submits payments.</summary>
+    public sealed record Submits(bool IsBatch);
+
+    private sealed record Caller(Submits Route, CancellationToken Left);
+}
