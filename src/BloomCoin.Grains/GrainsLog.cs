@@ -58,6 +58,9 @@ internal static partial class GrainsLog
     [LoggerMessage(2063, LogLevel.Warning, "A gateway does not answer")]
     public static partial void GatewaySilent(this ILogger log, Exception exception);
 
+    [LoggerMessage(2239, LogLevel.Warning, "The gateway of this silo has failed to process a notification")]
+    public static partial void PushFailed(this ILogger log, Exception exception);
+
     [LoggerMessage(2064, LogLevel.Warning, "Stored {Count} changes of the ban list again, which the store had acknowledged and lost")]
     public static partial void BansStoredAgain(this ILogger log, int count);
 

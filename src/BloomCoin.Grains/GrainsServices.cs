@@ -52,7 +52,8 @@ public static class GrainsServices
         silo.UseRoles(roles, sealer, shared ?? []);
         silo.Configure<GrainDirectoryOptions>(options => options.CacheSize = LocationCacheSize);
         silo.Services.AddSingleton<StoreFailures>()
-            .AddSingleton<IIncomingGrainCallFilter>(provider => provider.GetRequiredService<StoreFailures>());
+            .AddSingleton<IIncomingGrainCallFilter>(provider => provider.GetRequiredService<StoreFailures>())
+            .AddSingleton<IIncomingGrainCallFilter, PushFailures>();
         if (roles.HasFlag(SiloRoles.Gateway)) silo.AddGrainService<SignatureService>();
         else silo.Services.AddHostedService<GatewaysWatch>();
         var services = silo.Services;

@@ -13,12 +13,12 @@ internal sealed class DrainRate(TimeSpan blockTime, TimeProvider time)
     public const int LeastPerSecond = 50_000;
 
     /// <summary>The periods without a final payment of a client after which the chain counts as standing.</summary>
-    private const int StandsAfter = 3;
+    public const int StandsAfter = 3;
 
     private readonly Queue<(long Time, int Height, long Bytes)> _blocks = new();
 
     /// <summary>Two blocks, and time for the work on them.</summary>
-    public TimeSpan Period { get; } = (2 * blockTime) + TimeSpan.FromMilliseconds(600);
+    public TimeSpan Period { get; } = (2 * blockTime) + TimeSpan.FromSeconds(1);
 
     /// <summary>Notes a new tip, and the bytes of clients' payments that its blocks have taken.</summary>
     public void NoteTip(int height, long bytes)

@@ -17,6 +17,9 @@ public sealed class SqliteDataSource : DbDataSource
 
     private const int EnableTriggers = 1003;   // SQLITE_DBCONFIG_ENABLE_TRIGGER
 
+    /// <summary>Makes plans independent of bound values. Otherwise SQLite parses a statement again for another position of an output.</summary>
+    private const int StablePlans = 1007;   // SQLITE_DBCONFIG_ENABLE_QPSG
+
     private readonly string _pragmas;
 
     /// <summary>Stays true until the process ends, because its connections keep the old file open.</summary>
@@ -145,6 +148,7 @@ public sealed class SqliteDataSource : DbDataSource
             base.Open();
             if (Configured.TryGetValue(Handle!, out var applied) && applied == pragmas) return;
             SqliteException.ThrowExceptionForRC(raw.sqlite3_db_config(Handle, EnableTriggers, hasTriggers ? 1 : 0, out _), Handle);
+            SqliteException.ThrowExceptionForRC(raw.sqlite3_db_config(Handle, StablePlans, 1, out _), Handle);
             using var command = CreateCommand();
 #pragma warning disable CA2100 // The text is a constant of this class or of a test.
             command.CommandText = pragmas;

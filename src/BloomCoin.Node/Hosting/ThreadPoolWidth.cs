@@ -24,10 +24,12 @@ internal sealed class ThreadPoolWidth
 
     public bool IsWide { get; private set; } = true;
 
-    /// <summary>Adjusts the pool until the process ends. Does nothing if the operator has set the pool's minimum.</summary>
-    public static void Start()
+    /// <summary>Adjusts the pool until the process ends. Returns false and does nothing if the operator has set its minimum.</summary>
+    public static bool Start()
     {
-        if (SetMinimum(Wide)) new Thread(Run) { Name = "Pool width", IsBackground = true }.UnsafeStart();
+        if (!SetMinimum(Wide)) return false;
+        new Thread(Run) { Name = "Pool width", IsBackground = true }.UnsafeStart();
+        return true;
     }
 
     /// <summary>Records one check of the pool, and returns whether <see cref="IsWide"/> has changed.</summary>
@@ -41,10 +43,20 @@ internal sealed class ThreadPoolWidth
         return true;
     }
 
+    /// <summary>Retires all workers but one, which only a lower maximum does. Returns false if the runtime refuses that maximum.</summary>
+    /// <remarks>.NET documents the number of processors as the least maximum, but accepts any that is not below the minimum.</remarks>
+    public static bool RetireWorkers()
+    {
+        ThreadPool.GetMaxThreads(out var most, out var mostForPorts);
+        var isAccepted = ThreadPool.SetMaxThreads(1, mostForPorts);
+        ThreadPool.SetMaxThreads(most, mostForPorts);   // the pool must still be able to replace blocked workers
+        return isAccepted;
+    }
+
     private static void Run()
     {
         var width = new ThreadPoolWidth();
-        ThreadPool.GetMaxThreads(out var most, out var mostForPorts);
+        ThreadPool.GetMaxThreads(out var most, out _);
         while (true)
         {
 #pragma warning disable RS0030 // A timer would wait for the pool that it is to watch.
@@ -53,11 +65,7 @@ internal sealed class ThreadPoolWidth
             ThreadPool.GetAvailableThreads(out var available, out _);
             if (!width.Check(most - available, ThreadPool.PendingWorkItemCount, ThreadPool.CompletedWorkItemCount)) continue;
             SetMinimum(width.IsWide ? Wide : 1);
-            if (width.IsWide) continue;
-
-            // Only a lower maximum retires workers. The pool must still be able to replace blocked ones.
-            ThreadPool.SetMaxThreads(1, mostForPorts);
-            ThreadPool.SetMaxThreads(most, mostForPorts);
+            if (!width.IsWide) RetireWorkers();
         }
     }
 

@@ -12,7 +12,7 @@ internal sealed class PaymentGate(NodeProblems problems, TimeProvider time) : IM
     /// <summary>The small requests of one kind that can be in progress, and those that can wait.</summary>
     public const int Places = 64, MaxWaiting = 4096;
 
-    /// <summary>A long body takes several places, but leaves room for three others.</summary>
+    /// <summary>A long batch takes several places, but leaves room for three others.</summary>
     private const int BytesPerPlace = 4096, MostPlaces = Places / 4;
 
     /// <summary>The longest wait for a place. It leaves time to answer a client that gives up after a second.</summary>
@@ -76,8 +76,8 @@ internal sealed class PaymentGate(NodeProblems problems, TimeProvider time) : IM
     private async Task Admit(HttpContext context, RequestDelegate next, Caller caller)
     {
         if (await AwaitBody(context) is not { } length) return;
-        var places = (int)Math.Clamp(length / BytesPerPlace, 1, MostPlaces);
-        using var lease = await Enter(caller.Route.IsBatch ? _batches : _singles, places, caller.Left);
+        var (limiter, places) = caller.Route.IsBatch ? (_batches, (int)Math.Clamp(length / BytesPerPlace, 1, MostPlaces)) : (_singles, 1);
+        using var lease = await Enter(limiter, places, caller.Left);
         if (caller.Left.IsCancellationRequested) context.Abort();
         else await (lease is { IsAcquired: true } ? next(context) : problems.RefuseBusy(context, "too many payments are in progress"));
     }

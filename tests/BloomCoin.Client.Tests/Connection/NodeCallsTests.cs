@@ -1,5 +1,8 @@
 using System.IO.Pipelines;
+using System.Reflection;
+using BloomCoin.Abstractions;
 using BloomCoin.Client.Connection;
+using BloomCoin.Client.Tests.Events;
 using Microsoft.AspNetCore.Connections;
 using Polly;
 
@@ -32,6 +35,31 @@ public sealed class NodeCallsTests
         if (repeatsRefused) await call;
         else await Assert.ThrowsAsync<LimitExceededException>(() => call);
         Assert.Equal(calls, _call.Made);
+    }
+
+    [Fact]
+    public async Task Single_payments_beyond_the_limit_wait_in_the_client_and_are_dropped_when_their_caller_leaves()
+    {
+        var (grains, mempool) = (DispatchProxy.Create<IGrainFactory, Proxy>(), DispatchProxy.Create<IMempoolGrain, Proxy>());
+        var (report, sent) = (new TaskCompletionSource<SubmitReport>(), 0);
+        ((Proxy)(object)grains).Answer = _ => mempool;
+        ((Proxy)(object)mempool).Answer = _ =>
+        {
+            Interlocked.Increment(ref sent);
+            return report.Task;
+        };
+        var (client, payment) = (new TransactionsClient(grains, Calls()), TransactionBatch.Of([new byte[1]]));
+        using var leave = new CancellationTokenSource();
+        var left = Task.WhenAll(Enumerable.Range(0, 2 * TransactionsClient.MaxSingles).Select(_ => client.Submit(payment, leave.Token)));
+
+        await leave.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => left);
+        var next = client.Submit(payment);
+        Assert.Equal(TransactionsClient.MaxSingles, sent);
+
+        report.SetResult(new SubmitReport([]));
+        await next;
+        Assert.Equal(TransactionsClient.MaxSingles + 1, sent);
     }
 
     [Fact]

@@ -8,7 +8,8 @@ using BloomCoin.Testing;
 namespace BloomCoin.Ledger.Tests.Pool;
 
 /// <summary>The mempool and the chain's writer on SQLite, without a silo and its timers.</summary>
-internal sealed class PoolScene(WriterScene chain) : PoolFixture(TestBranch.Parameters), IMempoolHost, IWriterFence, IAsyncDisposable
+internal sealed class PoolScene(WriterScene chain, ChainParameters network)
+    : PoolFixture(network), IMempoolHost, IWriterFence, IAsyncDisposable
 {
     private readonly ConcurrentQueue<TransactionNews> _announcements = new();
     private readonly TestMeters _meters = new();
@@ -19,13 +20,15 @@ internal sealed class PoolScene(WriterScene chain) : PoolFixture(TestBranch.Para
 
     public ShownMetrics Metrics => ShownMetrics.Of(_meters);
 
+    public int? FinalHeight { get; set; }
+
     public WriterEpoch Epoch => Failing.Writers["mempool"];
 
     protected override IEnumerable<TransactionNews> Announcements => _announcements;
 
-    public static async Task<PoolScene> Start()
+    public static async Task<PoolScene> Start(ChainParameters? network = null)
     {
-        var scene = new PoolScene(await WriterScene.Start());
+        var scene = new PoolScene(await WriterScene.Start(network), network ?? TestBranch.Parameters);
         await scene.Restart();
         await scene.Append(scene.Branch, 1);
         return scene;

@@ -12,14 +12,17 @@ public sealed class SubmitQueueTests
     private readonly FakeTimeProvider _time = new();
     private readonly SubmitQueue _queue;
 
-    public SubmitQueueTests() => _queue = new SubmitQueue(_time);
+    /// <summary>The bytes that batches may add to the pool; null while the chain stands.</summary>
+    private long? _room;
+
+    public SubmitQueueTests() => _queue = new SubmitQueue(_time, () => _room, () => { });
 
     [Fact]
     public void Calls_of_clients_are_judged_together_and_peers_take_turns_with_them()
     {
         var (one, other) = (Guid.NewGuid(), Guid.NewGuid());
         Submission[] peers = [Call(100, one), Call(100, one), Call(100, other)];
-        Submission[] clients = [Call(1), Call(1), Call(SubmitQueue.MaxTogether - 2), Call(1)];
+        Submission[] clients = [Call(2), Call(2), Call(SubmitQueue.MaxTogether - 4), Call(2)];
         foreach (var call in peers.Concat(clients)) _ = _queue.Wait(call);
 
         Assert.Equal(clients[..3], _queue.TakeNext());
@@ -28,6 +31,46 @@ public sealed class SubmitQueueTests
         Assert.Equal(peers[2..], _queue.TakeNext());
         Assert.Empty(_queue.TakeNext());
         Assert.True(_queue.IsEmpty);
+    }
+
+    [Fact]
+    public void Single_payments_and_peers_pass_the_batches_that_wait_for_the_chain()
+    {
+        _room = 0;
+        Submission[] batches = [Call(2), Call(2), Call(2)], others = [Call(1), Call(2, Guid.NewGuid())];
+        foreach (var call in batches.Concat(others)) _ = _queue.Wait(call);
+
+        Assert.Equal(others, _queue.TakeNext().Concat(_queue.TakeNext()));
+        Assert.False(_queue.HasReady);
+        Assert.Empty(_queue.TakeNext());
+        _room = batches[0].Bytes + 1;
+        Assert.Equal(batches[..2], _queue.TakeNext());
+    }
+
+    [Fact]   // bloom send of 0.10.0 sends one batch after the other, and repeats none
+    public void The_first_batch_is_only_delayed_and_one_far_behind_it_is_refused_soon()
+    {
+        SynchronizationContext.SetSynchronizationContext(null);   // timers continue the calls on this thread
+        _room = 0;
+        var first = Call(SubmitQueue.Front);
+        var (delayed, refused) = (_queue.Wait(first), _queue.Wait(Call(2)));
+
+        _time.Advance(SubmitQueue.ShortWait);
+        Assert.IsType<LimitExceededException>(refused.Exception?.InnerException);
+        Assert.False(_queue.HasReady);
+        _time.Advance(SubmitQueue.LongestHold - SubmitQueue.ShortWait);
+        Assert.Equal([first], _queue.TakeNext());
+        Assert.False(delayed.IsCompleted);
+    }
+
+    [Fact]
+    public void While_the_chain_stands_no_batch_is_held_or_refused_early()
+    {
+        SynchronizationContext.SetSynchronizationContext(null);
+        Submission[] batches = [Call(SubmitQueue.Front), Call(2)];
+        foreach (var call in batches) _ = _queue.Wait(call);
+        _time.Advance(SubmitQueue.ShortWait);
+        Assert.Equal(batches, _queue.TakeNext());
     }
 
     [Fact]   // as after an outage of the store: what is left is what somebody waits for

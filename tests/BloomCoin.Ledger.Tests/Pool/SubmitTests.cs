@@ -193,7 +193,7 @@ public sealed class SubmitTests : IAsyncLifetime
     }
 
     [Fact]   // callers repeat the call; neither clients nor peers can take the place of the others
-    public async Task While_too_many_transactions_of_clients_wait_further_ones_are_refused_at_once_and_those_of_peers_are_not()
+    public async Task While_too_many_batches_wait_further_ones_are_refused_at_once_and_single_payments_and_peers_are_not()
     {
         var answers = new TaskCompletionSource();
         _scene.Failing.Held = answers.Task;
@@ -203,12 +203,14 @@ public sealed class SubmitTests : IAsyncLifetime
         var waiting = Enumerable.Range(0, SubmitQueue.MaxWaiting / 1000).Select(_ => _scene.Mempool.Submit(garbage, source: null)).ToList();
         await AwaitQueue("Client", SubmitQueue.MaxWaiting);
 
-        await Assert.ThrowsAsync<LimitExceededException>(() => _scene.Submit(_scene.Pay(2)));
+        await Assert.ThrowsAsync<LimitExceededException>(() => _scene.Submit(_scene.Pay(2), _scene.Pay(4)));
+        var single = _scene.Submit(_scene.Pay(2));
         var fromPeer = _scene.Submit(Peer, _scene.Pay(3));
         await AwaitQueue("Peer", 1);
-        Assert.Equal(1, _scene.Metrics.Find("bloom.mempool.queue_dropped", "sender=Client"));
+        Assert.Equal(2, _scene.Metrics.Find("bloom.mempool.queue_dropped", "sender=Client"));
         answers.SetResult();
         Assert.Equal([SubmitOutcome.Accepted], Outcomes(await fromPeer));
+        Assert.Equal([SubmitOutcome.Accepted], Outcomes(await single));
         await Task.WhenAll([first, .. waiting]);
     }
 

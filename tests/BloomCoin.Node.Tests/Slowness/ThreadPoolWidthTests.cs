@@ -26,20 +26,28 @@ public sealed class ThreadPoolWidthTests
     }
 
     [Fact]
-    public async Task With_the_settings_of_the_node_a_blocked_worker_gets_company_for_each_of_32_cores()
+    public async Task With_the_settings_of_the_node_a_blocked_worker_gets_company_for_each_of_32_cores() =>
+        Assert.Equal((0, ""), await RunChild(("DOTNET_ThreadPool_DisableStarvationDetection", "1")));
+
+    [Fact]
+    public async Task An_operator_who_sets_the_minimum_keeps_it() =>
+        Assert.Equal((8, ""), await RunChild(("DOTNET_ThreadPool_ForceMinWorkerThreads", "8")));
+
+    private static async Task<(int, string)> RunChild((string, string) variable)
     {
         var settings = Path.Combine(AppContext.BaseDirectory, "BloomCoin.Node.runtimeconfig.json");
         await using var child = ChildProcess.StartCommand(
             Argument, ["dotnet", "exec", "--runtimeconfig", settings, typeof(Program).Assembly.Location, Argument],
-            environment: [("DOTNET_PROCESSOR_COUNT", "32"), ("DOTNET_ThreadPool_DisableStarvationDetection", "1")]);
-
-        Assert.Equal((0, ""), await child.ExitAndLines());
+            environment: [("DOTNET_PROCESSOR_COUNT", "32"), variable]);
+        return await child.ExitAndLines();
     }
 
     /// <summary>In the child: repeatedly waits for a narrow pool, and queues work that ends only when all of it runs at once.</summary>
+    /// <returns>0, or the minimum of a pool that is left alone.</returns>
     internal static int BlockWorkers()
     {
-        ThreadPoolWidth.Start();
+        if (ThreadPool.SetMinThreads(1, 1)) Assert.True(ThreadPoolWidth.RetireWorkers(), "the runtime refuses a maximum of one worker");
+        if (!ThreadPoolWidth.Start()) return ReadMinimum();
         using var all = new Barrier(Environment.ProcessorCount + 1);
         for (var round = 0; round < 3; round++)
         {
@@ -50,10 +58,12 @@ public sealed class ThreadPoolWidthTests
 
         return SpinWait.SpinUntil(IsNarrow, Eventually.Limit) ? 0 : 1;
 
-        static bool IsNarrow()
+        static bool IsNarrow() => ReadMinimum() == 1;
+
+        static int ReadMinimum()
         {
             ThreadPool.GetMinThreads(out var workers, out _);
-            return workers == 1;
+            return workers;
         }
     }
 }

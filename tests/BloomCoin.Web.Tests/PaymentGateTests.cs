@@ -1,0 +1,123 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+using BloomCoin.Abstractions;
+using BloomCoin.Chain;
+using BloomCoin.Client;
+using BloomCoin.Testing;
+using BloomCoin.Web.Api;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
+
+namespace BloomCoin.Web.Tests;
+
+/// <summary>More submissions than the node can have in progress. Its mempool answers only when the test says so.</summary>
+public sealed class PaymentGateTests : ITransactionsClient, IAsyncLifetime
+{
+    private const string Token = "the token of these tests";
+
+    private readonly TaskCompletionSource<SubmitReport> _report = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly HttpClient _http = new() { DefaultRequestHeaders = { Authorization = new("Bearer", Token) } };
+    private NodeServer _node = null!;
+    private int _submitted;
+
+    public async ValueTask InitializeAsync()
+    {
+        var node = SilentNode.Make();
+        node.Transactions = this;
+        _node = await NodeServer.Start(node.Client, Token);
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        Answer();
+        _http.Dispose();
+        _node.Dispose();
+        return ValueTask.CompletedTask;
+    }
+
+    [Fact]
+    public async Task Further_batches_are_refused_with_a_pause_and_a_single_payment_passes_them()
+    {
+        var admitted = await FillPlaces(isBatch: true, CancellationToken.None);
+        await AssertRefused(isBatch: true);
+        Assert.InRange(_node.Log.Count(), 1, 4);   // one for each minute
+
+        var single = Post(isBatch: false, CancellationToken.None);
+        await Eventually.True("the payment has reached the mempool", () => _submitted == PaymentGate.Places + 1);
+        Answer();
+        Assert.All(await Task.WhenAll([single, .. admitted]), answer => Assert.Equal(HttpStatusCode.OK, answer.StatusCode));
+    }
+
+    [Fact]
+    public async Task A_caller_that_leaves_frees_its_place_only_when_its_work_has_ended()
+    {
+        using var leave = new CancellationTokenSource();
+        var left = await FillPlaces(isBatch: false, leave.Token);
+        await leave.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(left));
+        await AssertRefused(isBatch: false);
+
+        Answer();
+        using var answer = await Post(isBatch: false, CancellationToken.None);
+        Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+    }
+
+    [Fact]
+    public async Task Senders_whose_bodies_never_arrive_hold_no_place()
+    {
+        var slow = Enumerable.Range(0, PaymentGate.Places).Select(_ => new TcpClient()).ToList();
+        try
+        {
+            foreach (var sender in slow)
+            {
+                await sender.ConnectAsync(IPAddress.Loopback, new Uri(_node.Address).Port);
+                await sender.Client.SendAsync(Encoding.ASCII.GetBytes("POST /api/v1/transactions HTTP/1.1\r\nHost: localhost\r\n"
+                    + "Content-Type: application/json\r\nContent-Length: 12\r\nExpect: 100-continue\r\n\r\n"));
+                await sender.Client.ReceiveAsync(new byte[100]);   // the node has begun to read the body
+            }
+
+            Answer();
+            using var answer = await Post(isBatch: false, CancellationToken.None);
+            Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+        }
+        finally
+        {
+            slow.ForEach(sender => sender.Dispose());
+        }
+    }
+
+    Task<SubmitReport> ITransactionsClient.Submit(TransactionBatch transactions, CancellationToken cancellation)
+    {
+        Interlocked.Increment(ref _submitted);
+        return _report.Task.WaitAsync(cancellation);
+    }
+
+    private void Answer() => _report.TrySetResult(new SubmitReport([new(default(Hash256), SubmitOutcome.Accepted, 0, "")]));
+
+    private async Task<List<Task<HttpResponseMessage>>> FillPlaces(bool isBatch, CancellationToken cancellation)
+    {
+        var requests = Enumerable.Range(0, PaymentGate.Places).Select(_ => Post(isBatch, cancellation)).ToList();
+        await Eventually.True("all places are taken", () => _submitted == PaymentGate.Places);
+        return requests;
+    }
+
+    private async Task AssertRefused(bool isBatch)
+    {
+        var answers = Task.WhenAll(Enumerable.Range(0, 20).Select(_ => Post(isBatch, CancellationToken.None)));
+        await Eventually.True("the requests are answered", () =>
+        {
+            ((FakeTimeProvider)_node.Services.GetRequiredService<TimeProvider>()).Advance(PaymentGate.LongestWait / 3);
+            Assert.Equal(PaymentGate.Places, _submitted);
+            return answers.IsCompleted;
+        });
+        Assert.All(await answers, answer =>
+            Assert.Equal((HttpStatusCode.ServiceUnavailable, TimeSpan.FromSeconds(2)), (answer.StatusCode, answer.Headers.RetryAfter?.Delta)));
+    }
+
+    private async Task<HttpResponseMessage> Post(bool isBatch, CancellationToken cancellation)
+    {
+        using var body = new StringContent(isBatch ? """{"hex":["00"]}""" : """{"hex":"00"}""", Encoding.UTF8, "application/json");
+        return await _http.PostAsync(new Uri(new Uri(_node.Address), $"/api/v1/transactions{(isBatch ? "/batch" : "")}"), body, cancellation);
+    }
+}
