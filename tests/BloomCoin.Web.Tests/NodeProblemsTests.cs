@@ -54,10 +54,10 @@ public sealed class NodeProblemsTests
     public async Task Requests_that_a_busy_node_refuses_are_logged_once_a_minute()
     {
         using var web = await WebServer.Start();
-        for (var second = 1; second <= 2; second++, web.Time.Advance(TimeSpan.FromMinutes(1)))
+        for (var minute = 1; minute <= 2; minute++, web.Time.Advance(TimeSpan.FromMinutes(1)))
         {
             for (var count = 0; count < 15; count++) await web.Post("/api/v1/transactions", "application/json", """{ "hex": "00" }""");
-            Assert.Equal(second, web.Log.Count(line => line.Contains("POST /api/v1/transactions failed", StringComparison.Ordinal)));
+            Assert.Equal(minute, web.Log.Count(line => line.Contains("POST /api/v1/transactions failed", StringComparison.Ordinal)));
         }
     }
 
