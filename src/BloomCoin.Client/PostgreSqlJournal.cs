@@ -122,7 +122,10 @@ public sealed class PostgreSqlJournal(NpgsqlDataSource database) : IPaymentJourn
         await wait.ExecuteNonQueryAsync(cancellation);
         var table = _table ?? await JournalTable.Open(transaction, cancellation);
         if (table.IsNew) IsNew = true;
-        await transaction.CommitAsync(cancellation);
+
+        // Closing a reader ignores a timeout. A COMMIT alone would then roll back without an error, but the query before it fails.
+        await using var commit = new NpgsqlCommand("SELECT; COMMIT", session);
+        await commit.ExecuteNonQueryAsync(cancellation);
         Interlocked.CompareExchange(ref _table, table, null);
         return _table.Name;
     }

@@ -72,6 +72,15 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
         """;
 
     /// <summary>
+    /// Begins a transaction as part of a batch, whose rest PostgreSQL skips if this fails. Npgsql sends its own BEGIN apart, so the batch
+    /// would then commit by itself. Closing the connection rolls the transaction back.
+    /// </summary>
+    private const string Begin = "BEGIN ISOLATION LEVEL READ COMMITTED";
+
+    /// <summary>In an aborted transaction, a COMMIT alone rolls back and reports no error. The query before it fails there.</summary>
+    private const string Commit = "SELECT; COMMIT";
+
+    /// <summary>
     /// Makes PostgreSQL end the transaction, and with it the lock on the tip's row, when this silo is paused or its machine hangs between two statements. The lock
     /// would otherwise last until TCP gives up, which takes hours. After ten seconds the other silos have declared this one dead.
     /// </summary>
@@ -174,13 +183,12 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
         Placement.RequireChain(expected, blocks);
         return Read(async db =>
         {
-            await using var transaction = await db.Connection.BeginTransactionAsync(cancellation);
             var last = blocks[^1];
             var move = new NpgsqlBatchCommand(MoveTip) { Parameters = { new("hash", last.Hash.ToArray()), new("height", last.Height), new("work", last.Work.ToArray()), Expected() } };
             move.Parameters.AddWithValue("epoch", epoch);
             var index = new NpgsqlBatchCommand(MoveIndexed) { Parameters = { new("hash", last.Hash.ToArray()), Expected() } };
             var changes = HistoryChanges.Of(blocks);
-            NpgsqlBatchCommand[] moves = [new(LimitIdle), new(LimitSending), new(PostgreSqlLayout.UseIndexes), index, move];
+            NpgsqlBatchCommand[] moves = [new(Begin), new(LimitIdle), new(LimitSending), new(PostgreSqlLayout.UseIndexes), index, move];
             if (await Place(db, blocks, moves, changes) is not var (placed, before)) return false;
 
             await using var batch = BatchOf(db);
@@ -235,7 +243,10 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
         Add(batch, CommitDurably);
         try
         {
-            return await batch.ExecuteScalarAsync(cancellation);
+            await using var reader = await batch.ExecuteReaderAsync(cancellation);
+            var first = await reader.ReadAsync(cancellation) ? reader.GetValue(0) : null;
+            await StoreSession.ReadToEnd(reader, cancellation);   // the commit follows the last result
+            return first;
         }
         catch (PostgresException e) when (e.SqlState == Superseded)
         {
@@ -310,7 +321,7 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
     {
         await using var transaction = await db.Connection.BeginTransactionAsync(cancellation);
         if (!await write(db)) return false;
-        using (Commits.Begin()) await transaction.CommitAsync(cancellation);
+        using (Commits.Begin()) await db.Execute(Commit);
         return true;
     }, cancellation);
 
@@ -438,6 +449,7 @@ internal sealed partial class PostgreSqlChainStore(PostgreSqlHosts source, Postg
             else if (StoredRows.SumOf(reader, 3) is { } balance) balances.Add(address, balance);
         }
 
+        await StoreSession.ReadToEnd(reader, cancellation);
         return new HistoryBefore(supply, spent, balances);
     }
 

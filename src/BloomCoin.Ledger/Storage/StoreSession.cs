@@ -30,8 +30,12 @@ internal sealed class StoreSession(DbConnection connection, CancellationToken ca
     /// <summary>Reads the first row of a query; the default value if it has none.</summary>
     public async Task<T?> First<T>(string sql, Func<DbDataReader, T> read, params (string Name, object? Value)[] parameters)
     {
-        await foreach (var row in Rows(sql, read, parameters)) return row;
-        return default;
+        using var lease = Lease(sql, parameters);
+        await using var reader = await lease.Command.ExecuteReaderAsync(cancellation);
+        if (reader.FieldCount == 0) await reader.NextResultAsync(cancellation);   // settings have preceded the query
+        var first = await reader.ReadAsync(cancellation) ? read(reader) : default;
+        await ReadToEnd(reader, cancellation);
+        return first;
     }
 
     /// <summary>Reads all rows of a query.</summary>
@@ -49,6 +53,16 @@ internal sealed class StoreSession(DbConnection connection, CancellationToken ca
         await using var reader = await lease.Command.ExecuteReaderAsync(cancellation);
         if (reader.FieldCount == 0) await reader.NextResultAsync(cancellation);   // settings have preceded the query
         while (await reader.ReadAsync(cancellation)) yield return read(reader);
+        await ReadToEnd(reader, cancellation);
+    }
+
+    /// <summary>Waits for the remaining results of a command, and throws if any statement or the commit has failed.</summary>
+    /// <remarks>
+    /// Closing Npgsql's reader, as ExecuteScalar does, ignores a timeout or a cancellation, although that has aborted the transaction.
+    /// </remarks>
+    public static async Task ReadToEnd(DbDataReader reader, CancellationToken cancellation)
+    {
+        while (await reader.NextResultAsync(cancellation)) continue;
     }
 
     private CommandLease Lease(string sql, (string Name, object? Value)[] parameters)

@@ -1,5 +1,6 @@
 using System.Transactions;
 using BloomCoin.Client;
+using BloomCoin.Testing.Writes;
 using Npgsql;
 
 namespace BloomCoin.Node.Tests.Client;
@@ -20,6 +21,12 @@ public sealed class PostgreSqlJournalTests(PostgreSqlServer server)
         foreach (var i in winners) Assert.Equal([$"entry {i}"], await later.Read(ids[i % 3], default));
         Assert.Equal((true, false), (journals.Exists(journal => journal.IsNew), later.IsNew));
     }
+
+    [Theory, InlineData(StatementFault.IsCancelled), InlineData(StatementFault.Fails), InlineData(StatementFault.LosesConnection)]
+    public Task An_acknowledged_entry_is_stored_whatever_happens_to_a_step(StatementFault fault) => Search(fault);
+
+    [Fact, Trait("Needs", "Time"), Trait("Part", "Shipping")]
+    public Task An_acknowledged_entry_is_stored_whichever_step_times_out() => Search(StatementFault.TimesOut);
 
     [Fact, Trait("Needs", "Time")]
     public async Task No_call_reports_an_entry_that_the_synchronous_standby_lacks()
@@ -69,5 +76,22 @@ public sealed class PostgreSqlJournalTests(PostgreSqlServer server)
         await using var delete = database.CreateCommand("DELETE FROM payment_journal WHERE number = 0");
         await delete.ExecuteNonQueryAsync();
         await Assert.ThrowsAsync<InvalidDataException>(() => journal.Read("a", default));
+    }
+
+    private async Task Search(StatementFault fault)
+    {
+        var twin = await server.CreateDatabase();
+        using var search = new WriteSearch(await server.CreateDatabase(), twin, fault);
+        await using NpgsqlDataSource faulty = NpgsqlDataSource.Create(search.ConnectionString), sound = NpgsqlDataSource.Create(twin);
+        PostgreSqlJournal journal = new(faulty), twinJournal = new(sound);
+        await search.Run<NpgsqlException>("the table", end => journal.Read("a", end), () => twinJournal.Read("a", default));
+        foreach (var number in (int[])[0, 1])
+        {
+            await search.Run<NpgsqlException>(
+                $"entry {number}", end => journal.TryAppend("a", number, "paid", end),
+                () => twinJournal.TryAppend("a", number, "paid", default));
+        }
+
+        Assert.Empty(search.Violations);
     }
 }

@@ -121,7 +121,7 @@ public abstract partial class ChainStoreRules
         Assert.Equal(later.Amendment.Id, Assert.Single(await Votes.ReadProposals()).Amendment.Id);
     }
 
-    private static AmendmentProof ReadVectorProof() => AmendmentProof.Read(Convert.FromHexString(
+    internal static AmendmentProof ReadVectorProof() => AmendmentProof.Read(Convert.FromHexString(
         (string)JsonNode.Parse(File.ReadAllBytes(RepositoryFile.Path("tests", "vectors", "amendment-vectors.json")))!["proof"]!["bytes"]!));
 
     internal static VoteSet CommitsOf(StoredBlock block) =>
