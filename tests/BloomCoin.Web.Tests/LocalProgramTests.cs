@@ -34,6 +34,21 @@ public sealed class LocalProgramTests
         Assert.Equal(!isRelay, LocalProgram.Opened((IPEndPoint)connection.RemoteEndPoint!, (IPEndPoint)node.LocalEndpoint));
     }
 
+    [Theory, InlineData(0u), InlineData(65534u), Trait("Needs", "Root"), NeedsLinux("the owners of sockets")]
+    public async Task A_node_that_runs_as_root_recognises_only_the_programs_of_root(uint user)
+    {
+        Assert.SkipUnless(Environment.IsPrivilegedProcess, "only root can act as another user");
+        using var node = new TcpListener(IPAddress.Loopback, 0);
+        node.Start();
+        await using var program = ChildProcess.StartCommand(
+            "perl", ["setpriv", $"--reuid={user}", "perl", "-MIO::Socket::INET", "-e", Connect, $"{node.LocalEndpoint}"]);
+        using var connection = await node.AcceptSocketAsync().WaitAsync(Eventually.Limit);
+
+        Assert.Equal(user == 0, LocalProgram.Opened((IPEndPoint)connection.RemoteEndPoint!, (IPEndPoint)node.LocalEndpoint));
+        await Eventually.Passes(() =>
+            Assert.Contains(SocketTable.ReadFiles(), socket => socket.Local.Equals(connection.RemoteEndPoint) && socket.User == user));
+    }
+
     /// <summary>
     /// The helper has the socket and serves nobody. It has fewer files than the relay, so the search finds it first. The relay has the
     /// socket after its other files, or far beyond them.

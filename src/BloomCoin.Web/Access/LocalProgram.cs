@@ -5,8 +5,8 @@ namespace BloomCoin.Web.Access;
 
 /// <summary>Recognises requests of programs on this machine, such as <c>bloom</c>, curl or a browser, that do not pass on the requests of others.</summary>
 /// <remarks>
-/// What a request says about its way is up to the proxy, and some say nothing. But each reverse proxy accepts connections itself, which the kernel knows. A
-/// program of another user is not recognised, because the node may not look at its sockets. The same holds for systems other than Linux.
+/// Not every proxy adds forwarding headers. But each reverse proxy accepts connections itself, which the kernel knows. Only programs of the
+/// node's own user count, also for root, who can see the sockets of all users. On systems other than Linux, no program is recognised.
 /// </remarks>
 internal static class LocalProgram
 {
@@ -42,7 +42,7 @@ internal static class LocalProgram
     {
         if (!OperatingSystem.IsLinux()) return false;
         var table = SocketTable.Read();
-        if (table.Find(client, server) is not { } inode || _servers.Exists(IsProxy)) return false;
+        if (table.FindOwn(client, server) is not { } inode || _servers.Exists(IsProxy)) return false;
 
         // The node comes last, because it has a socket for each peer. It accepts connections, but passes nothing on.
         var (node, last, others) = (Environment.ProcessId, _lastOwner, ProcessFiles.ListProcesses());

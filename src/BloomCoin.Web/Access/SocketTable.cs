@@ -8,7 +8,7 @@ using Microsoft.Win32.SafeHandles;
 namespace BloomCoin.Web.Access;
 
 /// <summary>A TCP socket of this machine. The links in /proc/PID/fd name it by its inode.</summary>
-internal sealed record TcpSocket(IPEndPoint Local, IPEndPoint Remote, bool IsListening, long Inode);
+internal sealed record TcpSocket(IPEndPoint Local, IPEndPoint Remote, bool IsListening, long Inode, uint User);
 
 /// <summary>The TCP sockets of this machine at one moment, on Linux.</summary>
 internal sealed partial class SocketTable(List<TcpSocket> sockets)
@@ -22,9 +22,9 @@ internal sealed partial class SocketTable(List<TcpSocket> sockets)
     /// <summary>Reads the table. A query takes a quarter of the time of the files, but some sandboxes have only the files.</summary>
     public static SocketTable Read() => new(Query() ?? ReadFiles());
 
-    /// <summary>Returns the inode of the socket at the client's end of a connection; null if that is on another machine.</summary>
-    public long? Find(IPEndPoint client, IPEndPoint server) =>
-        sockets.Find(socket => IsSame(socket.Local, client) && IsSame(socket.Remote, server))?.Inode;
+    /// <summary>Returns the inode of the client's end of a connection; null unless the node's user has created that socket.</summary>
+    public long? FindOwn(IPEndPoint client, IPEndPoint server) =>
+        sockets.Find(socket => IsSame(socket.Local, client) && IsSame(socket.Remote, server) && socket.User == GetUser())?.Inode;
 
     /// <summary>Returns whether a socket listens or was accepted: a relay that forks leaves the listening to its parent.</summary>
     public bool IsAnyServing(IEnumerable<long> inodes)
@@ -40,7 +40,7 @@ internal sealed partial class SocketTable(List<TcpSocket> sockets)
     /// <summary>Reads the tables of proc_pid_net(5).</summary>
     internal static List<TcpSocket> ReadFiles()
     {
-        const int Local = 1, Remote = 2, State = 3, Inode = 9;
+        const int Local = 1, Remote = 2, State = 3, User = 7, Inode = 9;
         return
         [
             .. from line in Files.Where(File.Exists).SelectMany(file => File.ReadLines(file).Skip(1))
@@ -48,7 +48,7 @@ internal sealed partial class SocketTable(List<TcpSocket> sockets)
                where row.Length > Inode
                select new TcpSocket(
                    Parse(row[Local]), Parse(row[Remote]), Hex(row[State]) == Listening,
-                   long.Parse(row[Inode], CultureInfo.InvariantCulture)),
+                   long.Parse(row[Inode], CultureInfo.InvariantCulture), uint.Parse(row[User], CultureInfo.InvariantCulture)),
         ];
 
         // 0100007F:1F90 has the words of the address in the order of the processor, and the port.
@@ -101,10 +101,11 @@ internal sealed partial class SocketTable(List<TcpSocket> sockets)
                 var type = BitConverter.ToUInt16(buffer, at + 4);
                 if (type != ByFamily) return type == Done && BitConverter.ToInt32(buffer, at + Header) == 0;
 
-                // inet_diag_msg has the state at 1, the ports at 4 and 6, the addresses at 8 and 24, and the inode at 68.
+                // inet_diag_msg has the state at 1, the ports at 4 and 6, the addresses at 8 and 24, the user at 64, and the inode at 68.
                 var row = buffer.AsSpan(at + Header);
                 found.Add(new TcpSocket(
-                    Parse(row[8..], row[4..]), Parse(row[24..], row[6..]), row[1] == Listening, BitConverter.ToUInt32(row[68..])));
+                    Parse(row[8..], row[4..]), Parse(row[24..], row[6..]), row[1] == Listening, BitConverter.ToUInt32(row[68..]),
+                    BitConverter.ToUInt32(row[64..])));
             }
         }
 
@@ -121,4 +122,7 @@ internal sealed partial class SocketTable(List<TcpSocket> sockets)
 
     [LibraryImport("libc", EntryPoint = "socket")]
     private static partial int CreateSocket(int family, int type, int protocol);
+
+    [LibraryImport("libc", EntryPoint = "geteuid")]
+    private static partial uint GetUser();
 }
