@@ -69,4 +69,8 @@ internal static partial class NodeLog
 
     [LoggerMessage(1031, LogLevel.Warning, "A limit may be too low under load: {Shortage}")]
     public static partial void LimitTooLow(this ILogger log, string shortage);
+
+    [LoggerMessage(1090, LogLevel.Warning,
+        "The log has lost {Count} lines, because standard output did not take them. Records of the use of tokens may be among them")]
+    public static partial void LogLinesLost(this ILogger log, long count);
 }

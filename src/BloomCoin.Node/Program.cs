@@ -21,7 +21,7 @@ try
     var (stopping, stopped) = (node.WatchForFailure(), application.WaitForShutdownAsync());
     var failure = await stopping;
     if (failure is not null)
-        Console.Error.WriteLine($"a part of this silo has failed: start it again. The log has more about this error: {failure.Message}");
+        ConsoleLog.WriteLastLine($"a part of this silo has failed: start it again. The log has more about this error: {failure.Message}");
     var exitCode = failure is null ? 0 : SiloEnd.ExitCode;
     await StopDeadline.Await(stopped, application, exitCode);
     application.Logger.Stopped();
@@ -29,6 +29,6 @@ try
 }
 catch (StartupException exception)
 {
-    foreach (var line in exception.Lines) Console.Error.WriteLine(line);
+    ConsoleLog.WriteLastLine(string.Join(Environment.NewLine, exception.Lines));
     return 2;
 }

@@ -121,7 +121,7 @@ internal sealed class SiloEnd(IServiceProvider services, ILogger<SiloEnd> log) :
     {
         var isDead = services.GetRequiredService<ISiloStatusOracle>().CurrentStatus == SiloStatus.Dead;
         if (!isDead) log.OrleansFailed(exception, context);
-        services.GetRequiredService<ILoggerFactory>().Dispose();   // writes the lines that are still queued
+        services.GetRequiredService<ConsoleLog>().Dispose();   // writes the lines that are still queued
         var hasStarted = services.GetRequiredService<IHostApplicationLifetime>().ApplicationStarted.IsCancellationRequested;
         var (code, line) = (isDead, hasStarted) switch
         {
@@ -130,7 +130,7 @@ internal sealed class SiloEnd(IServiceProvider services, ILogger<SiloEnd> log) :
                 + "or because another one has started with its Bloom:Cluster:AdvertisedAddress: start it again"),
             _ => (ExitCode, "Orleans cannot go on, for the reason in the log: start this silo again"),
         };
-        Console.Error.WriteLine(line);
+        ConsoleLog.WriteLastLine(line);
         Environment.Exit(code);
     }
 }

@@ -15,7 +15,7 @@ internal static class StopDeadline
         if (await Task.WhenAny(stopped, Task.Delay(Limit, TimeProvider.System)) != stopped)
         {
             node.Logger.StopTimedOut(Limit.TotalSeconds);
-            node.Services.GetRequiredService<ILoggerFactory>().Dispose();   // writes the lines that are still queued
+            node.Services.GetRequiredService<ConsoleLog>().Dispose();   // writes the lines that are still queued
             Environment.Exit(exitCode);
         }
 

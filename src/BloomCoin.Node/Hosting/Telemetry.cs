@@ -124,13 +124,19 @@ internal static class Telemetry
 }
 
 /// <summary>Logs to standard output, as text or as one JSON object per line. Times are in UTC.</summary>
-internal static class ConsoleLog
+internal static class LogFormat
 {
     private const string TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ";
 
     public static void AddBloomConsole(this ILoggingBuilder logging, LoggingOptions options)
     {
+        SelectFormatter(logging, options);
         logging.ClearProviders();
+        logging.Services.AddSingleton<ConsoleLog>().AddSingleton<ILoggerProvider>(services => services.GetRequiredService<ConsoleLog>());
+    }
+
+    private static void SelectFormatter(ILoggingBuilder logging, LoggingOptions options)
+    {
         if (options.Json)
         {
             logging.Configure(factory => factory.ActivityTrackingOptions = ActivityTrackingOptions.TraceId | ActivityTrackingOptions.SpanId);
@@ -146,6 +152,9 @@ internal static class ConsoleLog
         else
         {
             logging.AddSimpleConsole(console => (console.TimestampFormat, console.UseUtcTimestamp, console.SingleLine) = (TimestampFormat + " ", true, true));
+
+            // The older console of Windows would print the codes of the colours.
+            if (OperatingSystem.IsWindows()) logging.AddSimpleConsole(console => console.ColorBehavior = LoggerColorBehavior.Disabled);
         }
     }
 }
