@@ -28,14 +28,15 @@ public sealed class ReleasedLinksTests
         { "docs/operations.md", "run-a-silo-as-a-service" },
     };
 
-    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.9.0.</summary>
+    /// <summary>The anchors of the runbooks in deploy/prometheus/alerts.yml and in the alerts on Azure, from 0.2.0 to 0.10.0.</summary>
     private static readonly string[] Alerts =
     [
         "bloomcallsslow", "bloomdeepreorganisation", "bloomfilesnearlimit", "bloominternalerrors", "bloommanybans", "bloommanyviolations",
         "bloommemorynearlimit", "bloommempoolfull", "bloomminingstopped", "bloomneedsattention", "bloomnopeers", "bloomnosilo",
         "bloomnowriter", "bloomqueuedropping", "bloomqueuenearbound", "bloomsilodown", "bloomsilolost", "bloomsilonotready",
         "bloomsilosdisagree", "bloomstoreerrors", "bloomstoreslow", "bloomsyncstuck", "bloomtiptooold", "bloombandwidthnearlimit",
-        "bloomcertificateends", "bloomdiskfillsup", "bloomdisknearlyfull", "bloomfinalityslow",
+        "bloomcertificateends", "bloomdiskfillsup", "bloomdisknearlyfull", "bloomfinalityslow", "bloomsilorestarts", "bloomfailurerecurs",
+        "bloomnodessharejob",
     ];
 
     public static TheoryData<string> Runbooks => [.. Alerts];

@@ -6,6 +6,7 @@ using BloomCoin.Node.Tests.Backup;
 using BloomCoin.Node.Tests.Processes;
 using BloomCoin.Node.Tests.Web;
 using BloomCoin.Peering;
+using BloomCoin.Testing.Agents;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
@@ -27,6 +28,8 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
     public static TheoryData<string> Releases => [.. ReleasedBuild.Versions];
 
     public static TheoryData<string> ReleasesWithIds => [.. ReleasedBuild.Since(FirstWithIds)];
+
+    public static TheoryData<string> ReleasesWithAgents => [.. ReleasedBuild.Since("0.10.0")];
 
     [Theory, MemberData(nameof(Releases))]
     public async Task The_present_version_goes_on_with_the_store_and_the_backup_of_a_release(string version)
@@ -50,6 +53,7 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
     {
         using var network = new ReleasedNetwork(version);
         using NodeStore own = await NodeStore.Create(provider, server), other = await NodeStore.Create(provider, server);
+        await network.Create();
         var (sealerId, standbyId) = await WriteIds(network, own, other);
 
         using NodeLines sealerLog = new(), standbyLog = new();
@@ -71,10 +75,35 @@ public abstract class ReleasedDataTests(PostgreSqlServer server, StorageProvider
         bool Waits() => sealer.Services.GetRequiredService<NodeConditions>().Active.Any(one => one.Kind == ConditionKind.SealerWaits);
     }
 
+    [Theory, MemberData(nameof(ReleasesWithAgents)), Trait("Needs", "SshAgent")]
+    public async Task The_present_version_signs_with_the_agents_key_files_of_a_release_and_lists_its_known_nodes(string version)
+    {
+        using var network = new ReleasedNetwork(version);
+        using NodeStore own = await NodeStore.Create(provider, server), other = await NodeStore.Create(provider, server);
+        await using var agent = new AgentProcess();
+        await agent.Start();
+        await network.Create();
+        await network.MoveKeysTo(agent);
+        var (_, standbyId) = await WriteIds(network, own, other);
+        var settings = network.Settings(own, seals: true);
+        HashSet<string> listed;
+        await using (var released = await NodeProcess.Start(settings with { Program = await ReleasedBuild.ProgramOf(version) }))
+        {
+            listed = await Ask(released, ["nodes"]);
+            await Stop(released);
+        }
+
+        await using var sealer = await HostedNode.Start(settings);
+        Assert.Contains($"nodes.nodes[0].id = \"{standbyId}\"", listed);
+        Assert.Superset(listed, await Ask(sealer, ["nodes"]));
+        await Succeed(Bloom.Run(sealer, network.Pay("final")));   // the release has paid this id
+        await Succeed(Bloom.Run(sealer, network.Pay("new")));
+        await Eventually.Passes(async () => Assert.Equal(2 * Coin, await Balance(sealer)));
+    }
+
     /// <summary>Lets a sealer and its standby of the release meet, and returns the IDs that they log.</summary>
     private static async Task<(string Sealer, string Standby)> WriteIds(ReleasedNetwork network, NodeStore own, NodeStore other)
     {
-        await network.Create();
         var program = await ReleasedBuild.ProgramOf(network.Version);
         await using var sealer = await NodeProcess.Start(network.Settings(own, seals: true) with { Program = program });
         await using var standby = await NodeProcess.Start(StandbyOf(sealer, network, other) with { Program = program });

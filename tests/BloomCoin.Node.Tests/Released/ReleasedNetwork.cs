@@ -1,4 +1,5 @@
 using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Testing.Agents;
 using BloomCoin.Wallet;
 
 namespace BloomCoin.Node.Tests.Released;
@@ -28,6 +29,18 @@ internal sealed class ReleasedNetwork(string version) : IDisposable
         "network", "new", "shop", "--sealers=1", "--block-time=2s",
         .. If(!IsFirst, "--coins=1000"), .. If(IsSince("0.6.0"), "--min-block-time=200ms"),
     ]);
+
+    /// <summary>Gives the keys of the sealer and the payer to an agent, and lets the release write their files anew.</summary>
+    public async Task MoveKeysTo(AgentProcess agent)
+    {
+        foreach (var file in (string[])[PathOf("sealer-1.key"), PayerKey])
+        {
+            agent.MoveKey(file);
+            var address = (await File.ReadAllLinesAsync(file))[0].Split(' ')[1];
+            File.Delete(file);
+            await Run(node: null, "keygen", file, $"--agent={agent.Socket}", $"--address={address}");
+        }
+    }
 
     /// <summary>Returns the settings of the sealer's node. While it does not seal, its answers stay the same.</summary>
     public NodeSettings Settings(NodeStore store, bool seals) =>
