@@ -107,6 +107,9 @@ public sealed record PeerView(
     [NonSerialized]
     private Uncompared<string?> _addedRank;
 
+    [NonSerialized]
+    private Uncompared<DateTimeOffset?> _addedHeightAt;
+
     /// <summary>The key that it has proved (spec/members 2); null if it has proved none.</summary>
     [Id(13)]
     public Hash256? Key { get; init; }
@@ -117,6 +120,12 @@ public sealed record PeerView(
 
     [Id(15)]
     internal string? Rank { get => _addedRank.Value; set => _addedRank = new(value); }
+
+    [Id(16)]
+    internal DateTimeOffset? HeightAt { get => _addedHeightAt.Value; set => _addedHeightAt = new(value); }
+
+    /// <summary>Returns when the peer claimed <see cref="Height"/>; null from a gateway before version 0.11.0.</summary>
+    public DateTimeOffset? GetHeightAt() => HeightAt;
 
     /// <summary>Returns one of <see cref="PeerOrders.Ranks"/>; null from a gateway before version 0.10.0.</summary>
     public string? GetRank() => Rank;

@@ -22,7 +22,7 @@ public sealed record PeersFacts(
 /// <param name="Agent">The user agent.</param>
 /// <param name="Version">The protocol version.</param>
 /// <param name="Services">The service bits (spec/wire-protocol 3).</param>
-/// <param name="Height">The highest height that the peer has announced.</param>
+/// <param name="Height">The highest height that the peer has announced, at the time <c>height_at</c>. It may have more by now.</param>
 /// <param name="Coherence">The coherence r of the last phases that the peer sent or announced, [0, 1]; null if there were none.</param>
 /// <param name="Score">The reputation score of the peer's address, 0 to 2.</param>
 /// <param name="Ping">The round-trip time of the last PING, or else of the handshake, in seconds; null if it is unknown.</param>

@@ -181,5 +181,6 @@ internal sealed class ConnectedPeers(GatewayContext context, SessionRegistry ses
         Key = session.Trust.Key,
         IsEncrypted = session.Connection.IsEncrypted,
         Rank = PeerOrders.Ranks[(int)session.Rank],
+        HeightAt = session.ClaimedAt,
     };
 }

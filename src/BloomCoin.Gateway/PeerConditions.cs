@@ -14,7 +14,7 @@ namespace BloomCoin.Gateway;
 /// <summary>Reports what this gateway learns from its peers and an operator must know.</summary>
 internal sealed class PeerConditions(
     GatewayContext context, SessionRegistry sessions, Admission admission, BlockFeature blocks, FinalityFeature votes,
-    ConfiguredPeers configured, OutboundPeers outbound, SiloConditions conditions)
+    ConfiguredPeers configured, OutboundPeers outbound, BanView bans, SiloConditions conditions)
 {
     /// <summary>The time for which a peer may be missing. A restart takes less, and a configured peer is dialled every 15 s.</summary>
     public static readonly TimeSpan MissingTimeout = TimeSpan.FromSeconds(30);
@@ -27,6 +27,10 @@ internal sealed class PeerConditions(
 
     /// <summary>The time for which a block by an unknown sealer counts. On a quiet network, each of many sealers seals a block in hours.</summary>
     private static readonly TimeSpan SealersCount = TimeSpan.FromHours(3);
+
+    /// <summary>The conditions that ask the operator for other nodes.</summary>
+    private static readonly ConditionKind[] Waits =
+        [ConditionKind.TooFewSealers, ConditionKind.FinalityStalled, ConditionKind.SealerNotVoting, ConditionKind.SealerWaits];
 
     /// <summary>The timestamp since which the cluster has had no peer.</summary>
     private long _alone = context.Time.GetTimestamp();
@@ -127,7 +131,19 @@ internal sealed class PeerConditions(
         var missing = configured.Missing.Select(peer => Describe("configured peer", peer));
         if (context.Time.GetElapsedTime(_alone) >= MissingTimeout)
             missing = missing.Concat(outbound.Seeds.Missing.Select(seed => Describe("seed", seed with { Since = Math.Max(seed.Since, _alone) })));
-        return string.Join("; ", missing.OfType<string>()) is { Length: > 0 } text ? text : null;
+        return string.Join("; ", missing.Prepend(DescribeBans()).OfType<string>()) is { Length: > 0 } text ? text : null;
+    }
+
+    /// <summary>
+    /// Names the operator's bans while the node misses another node. A banned address proves no key, and can be the relay to a sealer, so
+    /// the node cannot tell which ban is in the way.
+    /// </summary>
+    private string? DescribeBans()
+    {
+        const int MostNamed = 5;
+        if (!Array.Exists(Waits, conditions.HoldsInNode) || bans.ListManual() is not { Count: > 0 } banned) return null;
+        var names = string.Join(", ", banned.Take(MostNamed)) + (banned.Count > MostNamed ? $" and {banned.Count - MostNamed} more" : "");
+        return $"an operator has banned {names}, and a ban also keeps sealers out: if a missing node connects from there, run bloom unban";
     }
 
     private string? Describe(string what, MissingPeer peer)

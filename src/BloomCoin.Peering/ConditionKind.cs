@@ -129,8 +129,10 @@ public enum ConditionKind
     // Tests: OutdatedDefinitionTests.
     DefinitionOutdated = 15,
 
-    /// <summary>A configured peer or seed cannot be reached, or belongs to another network.</summary>
-    /// <remarks>Correct the address, start the peer, or open the firewall. Test with <c>bloom connect HOST</c>.</remarks>
+    /// <summary>
+    /// A configured peer or seed cannot be reached, or belongs to another network. Or an operator's ban may keep out a missing node.
+    /// </summary>
+    /// <remarks>Correct the address, start the peer, open the firewall, or lift the ban. Test with <c>bloom connect HOST</c>.</remarks>
     // Tests: PeerConditionsTests.
     PeerUnreachable = 16,
 

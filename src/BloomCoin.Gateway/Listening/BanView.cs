@@ -13,7 +13,8 @@ namespace BloomCoin.Gateway.Listening;
 internal sealed class BanView(SessionRegistry sessions, TrustedNetworks trusted, TimeProvider time)
 {
     private readonly Lock _lock = new();
-    private readonly ConcurrentDictionary<string, (DateTimeOffset Until, bool IsManual)> _bans = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, (DateTimeOffset Since, DateTimeOffset Until, bool IsManual)> _bans =
+        new(StringComparer.Ordinal);
 
     /// <summary>The version of the list up to which no change is missing; null before the first.</summary>
     public BanVersion? Version { get; private set; }
@@ -27,6 +28,10 @@ internal sealed class BanView(SessionRegistry sessions, TrustedNetworks trusted,
     /// </summary>
     public bool IsBannedManually(string account) => _bans.TryGetValue(account, out var ban) && ban.IsManual && ban.Until > time.GetUtcNow();
 
+    /// <summary>Returns the addresses that an operator has banned, the latest first.</summary>
+    public List<string> ListManual() =>
+        [.. from ban in _bans where IsBannedManually(ban.Key) orderby ban.Value.Since descending, ban.Key select ban.Key];
+
     /// <summary>Applies a change, and closes the connections of banned addresses.</summary>
     /// <returns>The trusted addresses in it that were banned for their score, for example before the operator trusted them.</returns>
     public string[] Take(BanNews news)
@@ -39,7 +44,8 @@ internal sealed class BanView(SessionRegistry sessions, TrustedNetworks trusted,
             // A change after a gap is applied, but the version stays, so that the next heartbeat requests what was missed.
             var isNext = Version is { } version && version with { Number = version.Number + 1 } == news.Version;
             foreach (var address in news.Lifted) _bans.TryRemove(address, out _);
-            foreach (var ban in news.Bans.Where(ban => !exempt.Contains(ban.Address))) _bans[ban.Address] = (ban.Until, ban.IsManual);
+            foreach (var ban in news.Bans.Where(ban => !exempt.Contains(ban.Address)))
+                _bans[ban.Address] = (ban.Since, ban.Until, ban.IsManual);
             if (news.IsWhole || isNext) Version = news.Version;
         }
 

@@ -122,7 +122,10 @@ internal sealed class PeerSession : IFrameSink
     public TimeSpan? RoundTrip => Keepalive.RoundTrip ?? (EstablishedAt is { } end ? Context.Time.GetElapsedTime(_shownAt, end) : null);
 
     /// <summary>The greatest height that the peer has claimed, in its VERSION or by announcing a block. Not verified.</summary>
-    public uint ClaimedHeight { get; set; }
+    public uint ClaimedHeight { get; set => (field, ClaimedAt) = (value, Context.Time.GetUtcNow()); }
+
+    /// <summary>When the peer last claimed that height. A peer announces no block that it has pushed, or has got from this node.</summary>
+    public DateTimeOffset ClaimedAt { get; private set; }
 
     /// <summary>The limits on the messages that the peer sends without a request.</summary>
     public MessageLimits Limits { get; }

@@ -105,7 +105,7 @@ public sealed record NodeCondition(ConditionKind Kind, string Text, bool IsHere)
     /// </summary>
     public string PublicText => Kind switch
     {
-        ConditionKind.PeerUnreachable => "a configured peer cannot be reached; bloom status names it with the node's token",
+        ConditionKind.PeerUnreachable => "a peer cannot be reached, or is banned; bloom status names it with the node's token",
         ConditionKind.PeerSlow => "the link to a peer is slow, or that peer's machine; bloom status names the peer with the node's token",
         ConditionKind.SignerUnavailable => $"the signer of the node's key is unavailable; {AskWithToken}",
         ConditionKind.NodeIdTwice => $"two running nodes have one node ID; {AskWithToken}",

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Options;
 
 namespace BloomCoin.Node.Hosting;
 
-/// <summary>Writes the log to the console, and never lets the node wait for its reader. Counts and reports the lines that it drops.</summary>
+/// <summary>Writes the log to the console, and never lets the node wait for its reader. Counts and reports dropped lines.</summary>
 /// <remarks>
 /// The framework's provider can drop lines too. But it offers no count, and reports the loss as plain text on standard error, where a
 /// collector of JSON misses it. This provider uses the framework's formatters.

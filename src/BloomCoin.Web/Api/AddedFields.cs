@@ -12,6 +12,12 @@ internal static class AddedFields
     /// <summary>"sealer", "trusted", "member", "outbound" or "stranger".</summary>
     public static AddedField<PeerFacts, string> Rank { get; } = new("rank");
 
+    /// <summary>When the peer claimed its height.</summary>
+    public static AddedField<PeerFacts, string> HeightAt { get; } = new("height_at");
+
+    /// <summary>Names the sealers that a new ban has disconnected.</summary>
+    public static AddedField<BanFacts, string> Warning { get; } = new("warning");
+
     /// <summary>The silo that merges a height.</summary>
     public static AddedField<PhasesFacts, string> Silo { get; } = new("silo");
 
@@ -22,6 +28,8 @@ internal static class AddedFields
     public static void AddTo(JsonTypeInfo type)
     {
         Rank.AddTo(type);
+        HeightAt.AddTo(type);
+        Warning.AddTo(type);
         Silo.AddTo(type);
         Phases.AddTo(type);
     }

@@ -9,7 +9,10 @@ namespace BloomCoin.Web.Api;
 /// <summary>GET, POST and DELETE /bans, and GET /scores</summary>
 internal static class BanRoutes
 {
-    private const int MaxPage = BanPages.Length;
+    private const int MaxPage = BanPages.Length, KeyDigits = 12;
+
+    /// <summary>The connections among which a ban looks for sealers, which come first. Each costs a call for its score.</summary>
+    private const int SearchedPeers = 256;
 
     private static readonly TimeSpan DefaultLength = TimeSpan.FromHours(24), MaxLength = TimeSpan.FromDays(30);
 
@@ -23,7 +26,7 @@ internal static class BanRoutes
         api.MapPost("/bans", Ban).Requires(Right.Operate).WithName("ban").WithSummary("Bans an address, or replaces its ban")
             .WithTags("Peers")
             .WithDescription("Closes its connections and rejects new ones. Example: `{\"address\": \"203.0.113.7\", \"seconds\": "
-                + "3600, \"reason\": \"floods us\"}`.");
+                + "3600, \"reason\": \"floods us\"}`. A `warning` names the sealers that were connected from there.");
         api.MapDelete("/bans/{**address}", Unban).Requires(Right.Operate).WithName("unban")
             .WithSummary("Lifts the ban of an address and resets its score").WithTags("Peers")
             .ProducesProblem(StatusCodes.Status404NotFound);
@@ -66,9 +69,21 @@ internal static class BanRoutes
         if (reason.Length is 0 or > IReputationGrain.LongestReason || reason.Any(char.IsControl))
             return Problem.Malformed($"reason must have 1 to {IReputationGrain.LongestReason} characters and no control characters");
 
-        return (await node.Reputation.Ban(address, length, reason, cancellation)).Ban is { } result
-            ? TypedResults.Ok(BanFacts.Of(result))
-            : Problem.Missing($"the ban of {address} has already ended");
+        var warning = await WarnOfSealers(node, address, cancellation);   // while they are still connected
+        if ((await node.Reputation.Ban(address, length, reason, cancellation)).Ban is not { } result)
+            return Problem.Missing($"the ban of {address} has already ended");
+        var facts = BanFacts.Of(result);
+        AddedFields.Warning.Attach(facts, warning);
+        return TypedResults.Ok(facts);
+    }
+
+    private static async Task<string?> WarnOfSealers(IBloomClient node, string address, CancellationToken cancellation)
+    {
+        var first = await node.Peers.List(PeerOrder.Rank, descending: false, SearchedPeers, cancellation);
+        var sealers = new PeerFilter { Text = address, SearchesAddresses = true, Rank = "sealer" }.Apply(first.Peers)
+            .Select(peer => $"the sealer {peer.Key?.ToString()[..KeyDigits]}").Distinct().ToList();
+        return sealers.Count == 0 ? null
+            : $"the ban also disconnects {string.Join(" and ", sealers)}, so payments can stop. To lift it, run bloom unban {address}";
     }
 
     private static async Task<Results<NoContent, ProblemHttpResult>> Unban(

@@ -22,7 +22,7 @@ internal static class PeerRoutes
     public static void Map(IEndpointRouteBuilder api)
     {
         api.MapGet("/peers", List).WithName("listPeers").WithSummary("Lists the connected peers of all gateways").WithTags("Peers")
-            .WithDescription("Shows their `key`, and whether they are `encrypted`. "
+            .WithDescription("Shows their `key`, and whether they are `encrypted`. A `height` is as of `height_at`. "
                 + "Their addresses are \"hidden\" without the node's token.");
         api.MapGet("/peers/{peer}", Get).Requires(Right.Operate).WithName("getPeer")
             .WithSummary("Returns what the node knows of a peer, connected or not").WithTags("Peers")
@@ -79,7 +79,12 @@ internal static class PeerRoutes
         }
 
         if (!mayKnow) facts = facts with { Peers = [.. facts.Peers.Select(peer => peer with { Address = NodeRoutes.Hidden })] };
-        foreach (var (shown, peer) in facts.Peers.Zip(list.Peers)) AddedFields.Rank.Attach(shown, peer.Rank);
+        foreach (var (shown, peer) in facts.Peers.Zip(list.Peers))
+        {
+            AddedFields.Rank.Attach(shown, peer.Rank);
+            AddedFields.HeightAt.Attach(shown, peer.HeightAt is { } at ? $"{at.UtcDateTime:s}Z" : null);
+        }
+
         return TypedResults.Ok(facts);
     }
 

@@ -36,6 +36,7 @@ const Meanings = {
 
 const peerPart = make("section", { id: "history" }), scorePart = make("div"), eventsPart = make("section", { id: "events" });
 const connectionsPart = make("section", { id: "others" }), fault = make("p", { className: "fault", role: "alert" });
+const banWarning = make("p", { id: "ban-warning", className: "fault" });
 
 /** The number of the newest update. An older one could show a ban that has just been lifted. */
 let newest = 0;
@@ -50,12 +51,13 @@ export async function show(name) {
   const update = async () => {
     const request = ++newest;
     const [reputation, connected] =
-      await Promise.all([get(`scores/${name}`), get(`peers?text=${encodeURIComponent(account)}&limit=${MaxConnections}`)]);
+      await Promise.all([get(`scores/${name}`), get(`peers?text=${encodeURIComponent(account)}&sort=rank&limit=${MaxConnections}`)]);
     if (connected.total === 1) peer ??= connected.peers[0].address;
     const [history, events, own] = peer ? await readPeer(peer, connected) : [];
     if (request !== newest) return;
     showPeer(peer, history, own, connected.total);
     showScore(reputation);
+    warnOfSealers(connected.peers);
     showEvents(events?.events);
     showConnections(connected, account, own);
     [banForm.hidden, unbanButton.hidden] = [Boolean(reputation.ban), !reputation.ban];
@@ -113,7 +115,7 @@ function controls(address, update) {
   return [
     make("form", { onsubmit },
       make("div", { className: "beside" }, make("label", null, "Ban for", length), make("label", null, "Reason", reason)),
-      ban, make("p", { className: "note" }, "A ban closes all connections of the address, and refuses new ones.")),
+      banWarning, ban, make("p", { className: "note" }, "A ban closes all connections of the address, and refuses new ones.")),
     unban,
   ];
 }
@@ -139,7 +141,8 @@ function showPeer(peer, history, own, connections) {
       ["Key", own?.key && addressLink(own.key), "The peer has proved that it owns this key."],
       ["Traffic", own && `${size(own.bytes_received)} in, ${size(own.bytes_sent)} out, ${own.encrypted ? "with" : "without"} TLS`],
       ["Round trip", own && roundTrip(own.ping), "Of the last PING, or else of the handshake."],
-      ["Height", own && number(own.height), "As the peer claims it."],
+      ["Height", own && make("span", null, number(own.height), own.height_at && make("span", null, ", claimed ", ago(own.height_at))),
+        "A peer does not announce every block, so it may have more by now."],
       ["Connected for", own && duration(own.age)],
       ["First recorded", own && history.connections === 1 ? undefined : history.first_seen && ago(history.first_seen)],
       ["Last seen", isConnected ? undefined : history.last_seen && ago(history.last_seen)],
@@ -149,6 +152,13 @@ function showPeer(peer, history, own, connections) {
       ["Last disconnect", history.last_disconnect && make("bdi", { className: "whole" }, history.last_disconnect)],
     ]),
   ]);
+}
+
+/** @param {Connection[]} connections The first connections of the address, by rank. */
+function warnOfSealers(connections) {
+  const keys = new Set(connections.filter(one => one.rank === "sealer").map(one => `the sealer ${one.key?.slice(0, 12)}`));
+  banWarning.hidden = keys.size === 0;
+  banWarning.textContent = banWarning.hidden ? "" : `A ban also disconnects ${[...keys].join(" and ")}, so payments can stop.`;
 }
 
 /** @param {Reputation} reputation */

@@ -5,7 +5,8 @@ import { delayText, duration } from "./values.js";
 
 /**
  * @typedef {{ address: string, direction: string, agent: string, score: number, ping?: number, bytes_received: number,
- *   bytes_sent: number, age: number, gateway: string, rank?: string, key?: string, encrypted: boolean, height: number }} Connection
+ *   bytes_sent: number, age: number, gateway: string, rank?: string, key?: string, encrypted: boolean, height: number,
+ *   height_at?: string }} Connection
  * @typedef {{ address: string, since: string, until: string, kind: string, reason: string }} Ban
  */
 

@@ -40,9 +40,9 @@ public sealed class PeersCommandTests : IDisposable
         Assert.Equal(0, await _app.Run("peers"));
         Assert.Equal(
             """
-            address              direction  agent          height  coherence  score  ping     bytes in/out  age  gateway  tls  key
-            [2001:db8::1]:51234  inbound    /other node /  7       -          1.00   -        0 B/999 B     5 s  two      no   -
-            203.0.113.5:8333     outbound   /bloom:1/      2500    0.9123     1.26   12.3 ms  1.2 MB/890 B  2 h  one      yes  0123abcd0123abcd...
+            address              direction  agent          height  coherence  score  ping     bytes in/out  age  gateway  tls  key                  height as of
+            [2001:db8::1]:51234  inbound    /other node /  7       -          1.00   -        0 B/999 B     5 s  two      no   -                    -
+            203.0.113.5:8333     outbound   /bloom:1/      2500    0.9123     1.26   12.3 ms  1.2 MB/890 B  2 h  one      yes  0123abcd0123abcd...  -
             2 of 2 peers
 
             """.ReplaceLineEndings(),
@@ -57,6 +57,17 @@ public sealed class PeersCommandTests : IDisposable
         var lines = _app.Output.Split(Environment.NewLine);
         Assert.StartsWith("203.0.113.5:8333 ", lines[1], StringComparison.Ordinal);
         Assert.Equal(["1 of 2 peers", "1 gateway did not answer", ""], lines[2..]);
+    }
+
+    [Theory, InlineData(true, @"2500 \(\d+ \w+ ago\)"), InlineData(false, @"  2500  .*  2020-01-02T03:04:05Z")]
+    public void A_height_is_shown_with_the_time_of_its_claim(bool isTerminal, string pattern)
+    {
+        var answer = PeersFacts.Of(new PeerList([Near], 1, 0));
+        answer.Peers[0].UnmatchedJson = new() { ["height_at"] = JsonSerializer.SerializeToElement("2020-01-02T03:04:05Z") };
+        using var output = new StringWriter();
+        var screen = isTerminal ? AnsiConsole.Create(new AnsiConsoleSettings { Out = new AnsiConsoleOutput(output) }) : null;
+        answer.WriteTo(new FactSheet(output, screen));
+        Assert.Matches(pattern, output.ToString());
     }
 
     [Fact]

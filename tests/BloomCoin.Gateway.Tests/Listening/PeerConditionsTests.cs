@@ -182,6 +182,24 @@ public sealed class PeerConditionsTests : IAsyncDisposable
         Assert.Empty(_conditions.Active);
     }
 
+    [Theory, InlineData(ConditionKind.TooFewSealers), InlineData(ConditionKind.FinalityStalled)]
+    [InlineData(ConditionKind.SealerNotVoting), InlineData(ConditionKind.SealerWaits)]
+    public void The_operators_bans_are_named_while_they_last_and_a_node_is_missing(ConditionKind wait)
+    {
+        var (conditions, now) = (Make(), _gateway.Time.GetUtcNow());
+        var bans = Enumerable.Range(1, 8).Select(n => new AddressBan($"10.0.0.{n}", now.AddSeconds(-n), now.AddHours(1), "", n > 1));
+        _gateway.Bans.Take(new BanNews(default!, IsWhole: true, Bans: [.. bans], Lifted: []));
+        conditions.Beat();
+        Assert.Empty(_conditions.Active);
+
+        _conditions.NoteElsewhere([wait]);
+        conditions.Beat();
+        Assert.Matches("^an operator has banned 10.0.0.2, .*, 10.0.0.6 and 2 more, .*bloom unban$", TextOf(ConditionKind.PeerUnreachable));
+        _gateway.Time.Advance(TimeSpan.FromHours(1));
+        conditions.Beat();
+        Assert.Empty(_conditions.Active);
+    }
+
     private async Task Connect(string from, int lead) =>
         await SessionPair.Establish(_gateway, from: from, time: _gateway.Time.GetUtcNow() + TimeSpan.FromSeconds(lead));
 
@@ -195,7 +213,8 @@ public sealed class PeerConditionsTests : IAsyncDisposable
             _gateway.Context, _gateway.Sessions, host, _gateway.Admission, _gateway.Bans, _gateway.Addresses, settings, ChainParameters.Devnet, new OutboundSettings());
         if (options is not null) _dialling = Task.WhenAll(_configured.Run(_stopping.Token), _outbound.Run(_stopping.Token));
         return new PeerConditions(
-            _gateway.Context, _gateway.Sessions, _gateway.Admission, _gateway.Blocks, _gateway.Votes, _configured, _outbound, _conditions);
+            _gateway.Context, _gateway.Sessions, _gateway.Admission, _gateway.Blocks, _gateway.Votes, _configured, _outbound, _gateway.Bans,
+            _conditions);
     }
 
     private string? TextOf(ConditionKind kind) => _conditions.Active.SingleOrDefault(condition => condition.Kind == kind)?.Text;

@@ -17,7 +17,8 @@ public sealed class ConsoleLogTests : IDisposable
 
     [Theory]
     [InlineData("simple", @"(?s)warn.*\[1090\].*lost 7 lines"), InlineData("systemd", @"^<4>.*\[1090\].*lost 7 lines")]
-    [InlineData("json", """^\{"EventId":1090,.*"Count":7,"""), InlineData(nameof(JournalFormatter), """^<4>\{"EventId":1090,.*"Count":7,""")]
+    [InlineData("json", """^\{"EventId":1090,.*"Count":7,""")]
+    [InlineData(nameof(JournalFormatter), """^<4>\{"EventId":1090,.*"Count":7,""")]
     public async Task A_stuck_reader_holds_up_neither_logging_nor_the_end_and_learns_what_it_has_lost(string format, string report)
     {
         var reads = new TaskCompletionSource();

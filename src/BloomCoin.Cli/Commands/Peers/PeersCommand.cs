@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using BloomCoin.Cli.Http;
 using BloomCoin.Cli.Terminal;
 using static System.FormattableString;
@@ -12,6 +13,7 @@ public static class PeersCommand
 
     private const string Description = """
         Lists the peers that are connected to any gateway of the node. A dash stands for an unknown value, and unknown values are sorted last.
+        A peer does not announce every block, so its height can be old. The table says when the peer claimed it.
         """;
 
     private const string Example = "bloom peers --sort bytes --descending --count 20";
@@ -32,7 +34,7 @@ public static class PeersCommand
             var order = parsed.GetRequiredValue(sort);
             var (name, wanted) = ($"{char.ToUpperInvariant(order[0])}{order[1..]}", parsed.GetValue(count));
             var path = $"peers?sort={name}&descending={parsed.GetValue(descending)}&limit={Math.Min(wanted, Page)}";
-            var pages = await api.GetPages(path, ApiJson.Default.PeersFacts, page => page.Next, cancellation)
+            var pages = await api.GetPages(path, PeersText.HeightAt.KeepIn(ApiJson.Default.PeersFacts), page => page.Next, cancellation)
                 .Take((wanted + Page - 1) / Page).ToListAsync(cancellation);
             var facts = pages[0] with { Peers = [.. pages.SelectMany(page => page.Peers).Take(wanted)], Next = null };
             return context.Show(facts, ApiJson.Indented.PeersFacts, parsed.GetValue(json), PeersText.WriteTo);
@@ -46,7 +48,7 @@ public static class PeerCommand
 {
     private const string Description = """
         Shows what the node knows of a peer, connected or not. The node remembers the peers that it dialled and that stayed for some minutes, and any
-        other peer until two minutes after its connection.
+        other peer until two minutes after its connection. The height is that of the last header that a sync has got from the peer.
         """;
 
     private const string Example = "bloom peer 203.0.113.7:8333";
@@ -73,11 +75,17 @@ public static class PeersText
     /// <summary>The digits of a key that the table shows. JSON has all of them.</summary>
     private const int KeyDigits = 16;
 
+    private static readonly string[] Columns =
+        ["address", "direction", "agent", "height", "coherence", "score", "ping", "bytes in/out", "age", "gateway", "tls", "key"];
+
+    internal static AddedField<PeerFacts> HeightAt { get; } = new("height_at");
+
     public static void WriteTo(this PeersFacts facts, FactSheet sheet)
     {
-        var table = new FactTable(
-            "address", "direction", "agent", "height", "coherence", "score", "ping", "bytes in/out", "age", "gateway", "tls", "key");
-        foreach (var peer in facts.Peers) peer.AddTo(table);
+        // Programs need the height as a number in its column, and a terminal has no room for a further one.
+        var table = new FactTable(sheet.IsForPeople ? Columns : [.. Columns, "height as of"]);
+        foreach (var peer in facts.Peers)
+            table.Add(sheet.IsForPeople ? CellsOf(peer, AgeOfHeight(peer)) : [.. CellsOf(peer, ""), HeightAt.Find(peer)]);
         sheet.Add(table);
         sheet.AddLine($"{facts.Peers.Count} of {facts.Total} peers");
         if (facts.SilentGateways > 0) sheet.AddLine($"{facts.SilentGateways} {(facts.SilentGateways == 1 ? "gateway" : "gateways")} did not answer");
@@ -101,11 +109,17 @@ public static class PeersText
 
     private static string? Milliseconds(double? seconds) => seconds is { } known ? Invariant($"{known * 1000:0.#} ms") : null;
 
-    private static void AddTo(this PeerFacts facts, FactTable table) => table.Add(
+    private static string AgeOfHeight(PeerFacts facts) =>
+        DateTimeOffset.TryParse(HeightAt.Find(facts), CultureInfo.InvariantCulture, out var claimed)
+            ? $" ({Age.Format(TimeProvider.System.GetUtcNow() - claimed is { Ticks: > 0 } age ? age : TimeSpan.Zero)} ago)"
+            : "";
+
+    private static string?[] CellsOf(PeerFacts facts, string afterHeight) =>
+    [
         facts.Address,
         facts.Direction,
         facts.Agent,
-        Invariant($"{facts.Height}"),
+        Invariant($"{facts.Height}{afterHeight}"),
         facts.Coherence is { } coherence ? Invariant($"{coherence:0.0000}") : null,
         Invariant($"{facts.Score:0.00}"),
         Milliseconds(facts.Ping),
@@ -113,5 +127,6 @@ public static class PeersText
         Age.Format(TimeSpan.FromSeconds(facts.Age)),
         facts.Gateway,
         facts.Encrypted ? "yes" : "no",
-        facts.Key is { Length: > KeyDigits } key ? $"{key[..KeyDigits]}..." : null);
+        facts.Key is { Length: > KeyDigits } key ? $"{key[..KeyDigits]}..." : null,
+    ];
 }

@@ -84,7 +84,7 @@ public sealed class BlockRelay
         var isRoutine = _context.HasFastBlocks && peer.Announced is not null;
         peer.Announced = announced;
         if (IsSealed) peer.Clock?.Announced(BlockHeader.Read(last).Timestamp);
-        peer.ClaimedHeight = Math.Max(peer.ClaimedHeight, height);
+        if (height >= peer.ClaimedHeight) peer.ClaimedHeight = height;
         if (headers.Count == 1 && _fetch.TryFetch(peer, height, last, announced)) return;
 
         // On a sealed network a chain of equal length can be better than ours.
