@@ -16,7 +16,7 @@ internal static class CoherenceKernel
     /// </summary>
     public const double Error = 1e-5;
 
-    private const int Lanes = 16, Last = Oscillators.Count - Lanes;
+    private const int Lanes = 16, Fourth = 3 * Lanes;
 
     /// <summary>Returns r, the length of the mean of e^(i theta). It can exceed 1 by the error.</summary>
     /// <param name="path">The implementation to use.</param>
@@ -28,6 +28,7 @@ internal static class CoherenceKernel
         {
             KernelPath.Vector512 => Sums512(ref first),
             KernelPath.Vector256 => Sums256(ref first),
+            KernelPath.Vector128 => Sums128(ref first),
             _ => SumsScalar(ref first),
         };
 
@@ -41,7 +42,7 @@ internal static class CoherenceKernel
         Span<float> products = stackalloc float[Lanes], squares = stackalloc float[Lanes];
         for (var j = 0; j < Oscillators.Count; j++)
         {
-            var y = PhaseLoad.Turns(Unsafe.Add(ref row, j));
+            var y = HalfAngle.Turns(Unsafe.Add(ref row, j));
             var sine = HalfAngle.Sine(y, y * y);
             products[j % Lanes] = MathF.FusedMultiplyAdd(sine, HalfAngle.Cosine(y * y), products[j % Lanes]);
             squares[j % Lanes] = MathF.FusedMultiplyAdd(sine, sine, squares[j % Lanes]);
@@ -59,55 +60,59 @@ internal static class CoherenceKernel
         return (products[0], squares[0]);
     }
 
+    private static (float Products, float Squares) Sums128(ref ushort row)
+    {
+        SumLanes<Width128, Vector128<float>>(ref row, 0, out var products0, out var squares0);
+        SumLanes<Width128, Vector128<float>>(ref row, 4, out var products4, out var squares4);
+        SumLanes<Width128, Vector128<float>>(ref row, 8, out var products8, out var squares8);
+        SumLanes<Width128, Vector128<float>>(ref row, 12, out var products12, out var squares12);
+        return (Sum(products0 + products8 + (products4 + products12)), Sum(squares0 + squares8 + (squares4 + squares12)));
+    }
+
     private static (float Products, float Squares) Sums256(ref ushort row)
     {
-        Vector256<float> lowerProducts = default, lowerSquares = default, upperProducts = default, upperSquares = default;
-        for (var at = 0; at < Last; at += Lanes)
-        {
-            Fold(PhaseLoad.Turns256(ref row, (nuint)at), ref lowerProducts, ref lowerSquares);
-            Fold(PhaseLoad.Turns256(ref row, (nuint)at + 8), ref upperProducts, ref upperSquares);
-        }
-
-        // The last 15 phases. The load starts one phase early, so as not to read beyond the row; the shuffle moves them down by one lane and appends a zero.
-        Fold(PhaseLoad.Turns256(ref row, Last + 1), ref lowerProducts, ref lowerSquares);
-        var last = Vector256.Shuffle(PhaseLoad.Turns256(ref row, Last + 8), Vector256.Create(1, 2, 3, 4, 5, 6, 7, -1));
-        Fold(last, ref upperProducts, ref upperSquares);
-        return (Sum(lowerProducts + upperProducts), Sum(lowerSquares + upperSquares));
+        SumLanes<Width256, Vector256<float>>(ref row, 0, out var products0, out var squares0);
+        SumLanes<Width256, Vector256<float>>(ref row, 8, out var products8, out var squares8);
+        return (Sum(products0 + products8), Sum(squares0 + squares8));
     }
 
     private static (float Products, float Squares) Sums512(ref ushort row)
     {
-        Vector512<float> products = default, squares = default;
-        for (var at = 0; at < Last; at += Lanes)
-            Fold(PhaseLoad.Turns512(ref row, (nuint)at), ref products, ref squares);
-        var last = Vector512.Shuffle(
-            PhaseLoad.Turns512(ref row, Last), Vector512.Create(1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, -1));
-        Fold(last, ref products, ref squares);
+        SumLanes<Width512, Vector512<float>>(ref row, 0, out var products, out var squares);
         return (Sum(products.GetLower() + products.GetUpper()), Sum(squares.GetLower() + squares.GetUpper()));
     }
 
+    /// <summary>Computes as many of the 16 lanes as a vector has, beginning with the lane <paramref name="first"/>.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static void Fold(Vector256<float> y, ref Vector256<float> products, ref Vector256<float> squares)
+    private static void SumLanes<TWidth, TVector>(ref ushort row, int first, out TVector products, out TVector squares)
+        where TWidth : IWidth<TVector>
     {
-        var square = y * y;
-        var sine = HalfAngle.Sine(y, square);
-        products = Vector256.FusedMultiplyAdd(sine, HalfAngle.Cosine(square), products);
-        squares = Vector256.FusedMultiplyAdd(sine, sine, squares);
+        products = squares = TWidth.Create(0);
+        for (var at = first; at < Fourth; at += Lanes)
+            Fold<TWidth, TVector>(TWidth.LoadTurns(ref Unsafe.Add(ref row, at)), ref products, ref squares);
+
+        // The last lane has no fourth oscillator. Its vector is loaded one phase early, so as not to read beyond the row.
+        var fourth = first + TWidth.Lanes < Lanes
+            ? TWidth.LoadTurns(ref Unsafe.Add(ref row, Fourth + first))
+            : TWidth.ShiftDown(TWidth.LoadTurns(ref Unsafe.Add(ref row, Fourth + first - 1)));
+        Fold<TWidth, TVector>(fourth, ref products, ref squares);
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static void Fold(Vector512<float> y, ref Vector512<float> products, ref Vector512<float> squares)
+    private static void Fold<TWidth, TVector>(TVector y, ref TVector products, ref TVector squares) where TWidth : IWidth<TVector>
     {
-        var square = y * y;
-        var sine = HalfAngle.Sine(y, square);
-        products = Vector512.FusedMultiplyAdd(sine, HalfAngle.Cosine(square), products);
-        squares = Vector512.FusedMultiplyAdd(sine, sine, squares);
+        var square = TWidth.Multiply(y, y);
+        var sine = HalfAngle.Sine<TWidth, TVector>(y, square);
+        products = TWidth.FusedMultiplyAdd(sine, HalfAngle.Cosine<TWidth, TVector>(square), products);
+        squares = TWidth.FusedMultiplyAdd(sine, sine, squares);
     }
 
-    /// <summary>Adds the lanes in a fixed order, which Vector256.Sum does not guarantee.</summary>
-    private static float Sum(Vector256<float> lanes)
+    private static float Sum(Vector256<float> eight) => Sum(eight.GetLower() + eight.GetUpper());
+
+    /// <summary>Adds the lanes in a fixed order, which Vector128.Sum does not guarantee.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static float Sum(Vector128<float> four)
     {
-        var four = lanes.GetLower() + lanes.GetUpper();
         var two = four + Vector128.Shuffle(four, Vector128.Create(2, 3, 0, 1));
         return two.ToScalar() + two.GetElement(1);
     }

@@ -1,4 +1,4 @@
-using System.Runtime.Intrinsics;
+using System.Runtime.CompilerServices;
 
 namespace BloomCoin.Phases.Kernels;
 
@@ -15,8 +15,17 @@ internal static class HalfAngle
     /// <summary>The factor from int16(q) to y. The product is exact.</summary>
     public const float Step = 1f / 65536;
 
+    /// <summary>
+    /// The last bit of this number is worth one step, and its low 16 bits are 0x8000. With a phase in those bits by exclusive or, it is
+    /// exactly this number plus y. Vectors convert phases in that way, which leaves the multipliers to the polynomials.
+    /// </summary>
+    public const float Bias = 128.5f;
+
     private const float S0 = 3.141592589f, S1 = -5.167707268f, S2 = 2.550036244f, S3 = -0.5980688798f, S4 = 0.07725967036f;
     private const float C0 = 0.9999999535f, C1 = -4.934792859f, C2 = 4.058411915f, C3 = -1.331880163f, C4 = 0.2196967986f;
+
+    /// <summary>Returns y of a phase.</summary>
+    public static float Turns(ushort quantized) => unchecked((short)quantized) * Step;
 
     /// <summary>Returns sin(pi y), given y and y^2.</summary>
     public static float Sine(float y, float square)
@@ -37,38 +46,22 @@ internal static class HalfAngle
     }
 
     /// <inheritdoc cref="Sine(float, float)"/>
-    public static Vector256<float> Sine(Vector256<float> y, Vector256<float> square)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static TVector Sine<TWidth, TVector>(TVector y, TVector square) where TWidth : IWidth<TVector>
     {
-        var sum = Vector256.FusedMultiplyAdd(Vector256.Create(S4), square, Vector256.Create(S3));
-        sum = Vector256.FusedMultiplyAdd(sum, square, Vector256.Create(S2));
-        sum = Vector256.FusedMultiplyAdd(sum, square, Vector256.Create(S1));
-        return y * Vector256.FusedMultiplyAdd(sum, square, Vector256.Create(S0));
+        var sum = TWidth.FusedMultiplyAdd(TWidth.Create(S4), square, TWidth.Create(S3));
+        sum = TWidth.FusedMultiplyAdd(sum, square, TWidth.Create(S2));
+        sum = TWidth.FusedMultiplyAdd(sum, square, TWidth.Create(S1));
+        return TWidth.Multiply(y, TWidth.FusedMultiplyAdd(sum, square, TWidth.Create(S0)));
     }
 
     /// <inheritdoc cref="Cosine(float)"/>
-    public static Vector256<float> Cosine(Vector256<float> square)
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public static TVector Cosine<TWidth, TVector>(TVector square) where TWidth : IWidth<TVector>
     {
-        var sum = Vector256.FusedMultiplyAdd(Vector256.Create(C4), square, Vector256.Create(C3));
-        sum = Vector256.FusedMultiplyAdd(sum, square, Vector256.Create(C2));
-        sum = Vector256.FusedMultiplyAdd(sum, square, Vector256.Create(C1));
-        return Vector256.FusedMultiplyAdd(sum, square, Vector256.Create(C0));
-    }
-
-    /// <inheritdoc cref="Sine(float, float)"/>
-    public static Vector512<float> Sine(Vector512<float> y, Vector512<float> square)
-    {
-        var sum = Vector512.FusedMultiplyAdd(Vector512.Create(S4), square, Vector512.Create(S3));
-        sum = Vector512.FusedMultiplyAdd(sum, square, Vector512.Create(S2));
-        sum = Vector512.FusedMultiplyAdd(sum, square, Vector512.Create(S1));
-        return y * Vector512.FusedMultiplyAdd(sum, square, Vector512.Create(S0));
-    }
-
-    /// <inheritdoc cref="Cosine(float)"/>
-    public static Vector512<float> Cosine(Vector512<float> square)
-    {
-        var sum = Vector512.FusedMultiplyAdd(Vector512.Create(C4), square, Vector512.Create(C3));
-        sum = Vector512.FusedMultiplyAdd(sum, square, Vector512.Create(C2));
-        sum = Vector512.FusedMultiplyAdd(sum, square, Vector512.Create(C1));
-        return Vector512.FusedMultiplyAdd(sum, square, Vector512.Create(C0));
+        var sum = TWidth.FusedMultiplyAdd(TWidth.Create(C4), square, TWidth.Create(C3));
+        sum = TWidth.FusedMultiplyAdd(sum, square, TWidth.Create(C2));
+        sum = TWidth.FusedMultiplyAdd(sum, square, TWidth.Create(C1));
+        return TWidth.FusedMultiplyAdd(sum, square, TWidth.Create(C0));
     }
 }

@@ -16,8 +16,6 @@ internal static class MergeKernel
     /// <summary>The number of rows that are summed in single precision. A larger block is less accurate, a smaller one slower.</summary>
     public const int BlockRows = 64;
 
-    private const int Lanes256 = 8;
-
     /// <summary>
     /// The positions of the four 512-bit vectors that cover 63 phases. The last one overlaps: oscillator 47 is summed twice and written
     /// once.
@@ -43,7 +41,8 @@ internal static class MergeKernel
             var weight = path switch
             {
                 KernelPath.Vector512 => Sum512(ref row, block, blockSines, blockLosses),
-                KernelPath.Vector256 => Sum256(ref row, block, blockSines, blockLosses),
+                KernelPath.Vector256 => SumColumns<Width256, Vector256<float>>(ref row, block, blockSines, blockLosses),
+                KernelPath.Vector128 => SumColumns<Width128, Vector128<float>>(ref row, block, blockSines, blockLosses),
                 _ => SumScalar(ref row, block, blockSines, blockLosses),
             };
             for (var j = 0; j < Oscillators.Count; j++)
@@ -68,7 +67,7 @@ internal static class MergeKernel
         {
             for (var j = 0; j < Oscillators.Count; j++)
             {
-                var y = PhaseLoad.Turns(Unsafe.Add(ref row, j));
+                var y = HalfAngle.Turns(Unsafe.Add(ref row, j));
                 var square = y * y;
                 var sine = HalfAngle.Sine(y, square);
                 var twice = (weight + weight) * sine;
@@ -84,15 +83,16 @@ internal static class MergeKernel
     }
 
     /// <summary>
-    /// 63 phases take eight vectors; the last one overlaps the one before. The constants need most registers of AVX2, so the block is read once for each
-    /// vector. It has 8 KB and stays in the first-level cache.
+    /// Reads the block once for each vector of a row, because the registers cannot hold the constants and all sums. The block has 8 KB and
+    /// stays in the first-level cache. The last vector overlaps the one before.
     /// </summary>
-    private static double Sum256(ref ushort row, ReadOnlySpan<float> weights, Span<float> sines, Span<float> losses)
+    private static double SumColumns<TWidth, TVector>(ref ushort row, ReadOnlySpan<float> weights, Span<float> sines, Span<float> losses)
+        where TWidth : IWidth<TVector>
     {
-        for (var next = 0; next < Oscillators.Count; next += Lanes256)
+        for (var next = 0; next < Oscillators.Count; next += TWidth.Lanes)
         {
-            var at = Math.Min(next, Oscillators.Count - Lanes256);
-            SumColumn(ref Unsafe.Add(ref row, at), weights, ref sines[at], ref losses[at]);
+            var at = Math.Min(next, Oscillators.Count - TWidth.Lanes);
+            SumColumn<TWidth, TVector>(ref Unsafe.Add(ref row, at), weights, ref sines[at], ref losses[at]);
         }
 
         var total = 0.0;
@@ -101,24 +101,20 @@ internal static class MergeKernel
         return total;
     }
 
-    /// <summary>Sums eight oscillators. Inlined, its sums would be kept in memory.</summary>
+    /// <summary>Sums the oscillators of one vector. Inlined, its sums would be kept in memory.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
-    private static void SumColumn(ref ushort row, ReadOnlySpan<float> weights, ref float sines, ref float losses)
+    private static void SumColumn<TWidth, TVector>(ref ushort row, ReadOnlySpan<float> weights, ref float sines, ref float losses)
+        where TWidth : IWidth<TVector>
     {
-        Vector256<float> sineSums = default, lossSums = default;
+        TVector sineSums = TWidth.Create(0), lossSums = sineSums;
         foreach (var weight in weights)
         {
-            var y = PhaseLoad.Turns256(ref row, 0);
-            var square = y * y;
-            var sine = HalfAngle.Sine(y, square);
-            var weighted = Vector256.Create(weight + weight) * sine;
-            sineSums = Vector256.FusedMultiplyAdd(weighted, HalfAngle.Cosine(square), sineSums);
-            lossSums = Vector256.FusedMultiplyAdd(weighted, sine, lossSums);
+            Fold<TWidth, TVector>(ref row, 0, TWidth.Create(weight + weight), ref sineSums, ref lossSums);
             row = ref Unsafe.Add(ref row, Oscillators.Count);
         }
 
-        sineSums.StoreUnsafe(ref sines);
-        lossSums.StoreUnsafe(ref losses);
+        Unsafe.WriteUnaligned(ref Unsafe.As<float, byte>(ref sines), sineSums);
+        Unsafe.WriteUnaligned(ref Unsafe.As<float, byte>(ref losses), lossSums);
     }
 
     /// <summary>Keeps all eight sums in registers for the whole block.</summary>
@@ -129,10 +125,10 @@ internal static class MergeKernel
         foreach (var weight in weights)
         {
             var twice = Vector512.Create(weight + weight);
-            Fold(ref row, 0, twice, ref s0, ref l0);
-            Fold(ref row, Second512, twice, ref s1, ref l1);
-            Fold(ref row, Third512, twice, ref s2, ref l2);
-            Fold(ref row, Last512, twice, ref s3, ref l3);
+            Fold<Width512, Vector512<float>>(ref row, 0, twice, ref s0, ref l0);
+            Fold<Width512, Vector512<float>>(ref row, Second512, twice, ref s1, ref l1);
+            Fold<Width512, Vector512<float>>(ref row, Third512, twice, ref s2, ref l2);
+            Fold<Width512, Vector512<float>>(ref row, Last512, twice, ref s3, ref l3);
             total += weight;
             row = ref Unsafe.Add(ref row, Oscillators.Count);
         }
@@ -143,14 +139,15 @@ internal static class MergeKernel
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static void Fold(ref ushort row, nuint at, Vector512<float> twice, ref Vector512<float> sines, ref Vector512<float> losses)
+    private static void Fold<TWidth, TVector>(ref ushort row, int at, TVector twice, ref TVector sines, ref TVector losses)
+        where TWidth : IWidth<TVector>
     {
-        var y = PhaseLoad.Turns512(ref row, at);
-        var square = y * y;
-        var sine = HalfAngle.Sine(y, square);
-        var weighted = twice * sine;
-        sines = Vector512.FusedMultiplyAdd(weighted, HalfAngle.Cosine(square), sines);
-        losses = Vector512.FusedMultiplyAdd(weighted, sine, losses);
+        var y = TWidth.LoadTurns(ref Unsafe.Add(ref row, at));
+        var square = TWidth.Multiply(y, y);
+        var sine = HalfAngle.Sine<TWidth, TVector>(y, square);
+        var weighted = TWidth.Multiply(twice, sine);
+        sines = TWidth.FusedMultiplyAdd(weighted, HalfAngle.Cosine<TWidth, TVector>(square), sines);
+        losses = TWidth.FusedMultiplyAdd(weighted, sine, losses);
     }
 
     private static void Write(

@@ -29,6 +29,9 @@ public class ClaimBenchmark
     public double Scalar() => Sum(KernelPath.Scalar);
 
     [Benchmark(OperationsPerInvoke = PhaseRows.Count)]
+    public double Vector128() => Sum(KernelPath.Vector128);
+
+    [Benchmark(OperationsPerInvoke = PhaseRows.Count)]
     public double Vector256() => Sum(KernelPath.Vector256);
 
     [Benchmark(OperationsPerInvoke = PhaseRows.Count)]

@@ -43,6 +43,9 @@ public class MergeBenchmark
     public double Scalar() => Sum(KernelPath.Scalar);
 
     [Benchmark(OperationsPerInvoke = PhaseRows.Count)]
+    public double Vector128() => Sum(KernelPath.Vector128);
+
+    [Benchmark(OperationsPerInvoke = PhaseRows.Count)]
     public double Vector256() => Sum(KernelPath.Vector256);
 
     [Benchmark(OperationsPerInvoke = PhaseRows.Count)]

@@ -20,6 +20,8 @@ internal sealed class MergeComparison(ChildProcess python)
     /// <summary>The first turns do not count, because .NET compiles hot methods again.</summary>
     private static readonly int WarmUpTurns = Sizes.Runs(10), Turns = Sizes.Runs(41);
 
+    private static readonly KernelPath[] ByWidth = [KernelPath.Scalar, KernelPath.Vector128, KernelPath.Vector256, KernelPath.Vector512];
+
     private readonly PhaseRows _all = new();
 
     public static async Task Run()
@@ -40,7 +42,7 @@ internal sealed class MergeComparison(ChildProcess python)
             ($"NumPy {version}, one message at a time", () => InNumPy("one_by_one")),
             ($"NumPy {version}, as one matrix", () => InNumPy("as_matrix")),
             ("scalar C#, with Math.SinCos", () => InCSharp(_all.AddOneByOne)),
-            .. Enum.GetValues<KernelPath>().Where(path => path <= KernelPaths.Widest).Select(
+            .. ByWidth.Take(Array.IndexOf(ByWidth, KernelPaths.Widest) + 1).Select(
                 path => ($"the node's kernel: {path}", (Func<Task<Turn>>)(() => InCSharp(merge => AddWithKernel(merge, path))))),
         ];
 

@@ -1,3 +1,5 @@
+using System.Runtime.Intrinsics.Arm;
+using System.Runtime.Intrinsics.X86;
 using BloomCoin.Phases;
 using BloomCoin.Phases.Kernels;
 using CsCheck;
@@ -15,6 +17,13 @@ public sealed class MergeKernelTests
     private static readonly Gen<float> Weight = Gen.Select(Gen.Int[0, 2], Gen.Float[0f, 1f], (zero, weight) => zero == 0 ? 0 : weight);
 
     public static TheoryData<KernelPath> Paths => [.. Enum.GetValues<KernelPath>()];
+
+    [Fact]
+    public void Arm_merges_with_vectors_of_128_bits_and_AVX2_with_wider_ones()
+    {
+        if (AdvSimd.IsSupported) Assert.Equal(KernelPath.Vector128, KernelPaths.Widest);
+        if (Avx2.IsSupported) Assert.True(KernelPaths.Widest is KernelPath.Vector256 or KernelPath.Vector512);
+    }
 
     [Theory, MemberData(nameof(Paths))]
     public void A_kernel_agrees_with_double_precision_for_every_number_of_contributions(KernelPath path)
