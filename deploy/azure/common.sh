@@ -1,6 +1,13 @@
 # shellcheck shell=bash
 # What the scripts up and down share.
 set -euo pipefail
+
+# This comes first, because the bash of macOS fails at the next command. Git Bash lacks flock.
+if [ "$(uname -s)" != Linux ]; then
+    echo "${0##*/}: this script needs Linux: run it in WSL, in a container or in a virtual machine" >&2
+    exit 1
+fi
+
 shopt -s inherit_errexit
 umask 077
 
@@ -20,6 +27,7 @@ trap end EXIT
 
 end() {
     [[ $? -eq 0 || ! -s "$az_error" ]] || say "a call of az has failed. Unless its error asks for a change, run this again"
+    ! has_wrong_certificate || say "az does not trust a certificate. Behind a proxy, name the file with its CA in REQUESTS_CA_BUNDLE"
     rm -f "$az_error"
 }
 
@@ -30,9 +38,14 @@ lacks_capacity() {
         --regexp 'IsOfferRestricted|accept.* new customers' "$az_error"
 }
 
+# Succeeds if az has not trusted the certificate of the last call. It then also prints "Max retries exceeded".
+has_wrong_certificate() {
+    grep --quiet --extended-regexp --ignore-case 'certificate.verif(y|ication).failed|SSLCertVerificationError|CertificateError' "$az_error"
+}
+
 # Succeeds if the last call has failed with an error that passes by itself. OperationNotAllowed is also the code for a quota.
 is_busy() {
-    ! lacks_capacity && grep --quiet --extended-regexp --ignore-case \
+    ! lacks_capacity && ! has_wrong_certificate && grep --quiet --extended-regexp --ignore-case \
         --regexp 'ServerIsBusy|Server ?Busy|OperationNotAllowed|OperationInProgress|OperationPreempted|DeploymentActive|RetryableError' \
         --regexp 'Too ?Many ?Requests|Throttl|Service ?Unavailable|Internal ?(Server ?|Operation)Error|Bad ?Gateway|PrincipalNotFound' \
         --regexp '(Gateway|Server|Request) ?Time-?out|Connection (aborted|reset)|Max retries exceeded|Read timed out' "$az_error"

@@ -9,6 +9,7 @@ rules='
     def named($name): map(select((.name | .value? // . | ascii_downcase) == ($name | ascii_downcase)))[0];
     def is_refused: . == null or any(.restrictions[]?; .type == "Location");
     def zones: [.locationInfo[]?.zones[]?] - [.restrictions[]? | select(.type == "Zone") | .restrictionInfo.zones[]?];
+    def processor: .capabilities | named("CpuArchitectureType").value // "x64";
     def free: . // {} | (.limit // 0 | tonumber) - (.currentValue // 0 | tonumber);
     def pool_names: "systemPool", (select(.size != "trial") | "computePool", "gatewayPool");
 
@@ -23,6 +24,8 @@ rules='
         | [$wanted[$wanted | pool_names] | .size as $size | .offer = ($sizes | named($size))]
         | (unique_by(.size)[]
             | if .offer | is_refused then "the subscription cannot have nodes of the size \(.size) there"
+              elif (.offer | processor | ascii_downcase) != "x64" then
+                  "nodes of the size \(.size) have \(.offer | processor) processors, but up builds the image for x64"
               elif $wanted.size != "trial" and (.offer | zones | length) < 3 then "nodes of the size \(.size) are not in all three zones"
               else empty end),
           (map(select(.offer | is_refused | not) | .cores = (.offer.capabilities | named("vCPUs").value | tonumber))

@@ -80,6 +80,19 @@ public sealed class BusyCloudTests : IDisposable
         Assert.Equal(isFull, lines.Contains(OtherRegion, StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData("SSLError(SSLCertVerificationError(1, '[SSL: CERTIFICATE_VERIFY_FAILED] self-signed certificate'))", true)]
+    [InlineData("NewConnectionError('Failed to establish a new connection')", false)]
+    public async Task A_wrong_certificate_is_not_taken_for_a_busy_Azure(string cause, bool isWrong)
+    {
+        _cloud["busy"] = $"2 {Lasting} Max retries exceeded with url: /subscriptions (Caused by {cause})\n";
+
+        var (code, lines) = await _cloud.Run(Up);
+
+        Assert.Equal((1, !isWrong), (code, lines.Contains("Azure is busy", StringComparison.Ordinal)));
+        Assert.Equal(isWrong, lines.Contains("REQUESTS_CA_BUNDLE", StringComparison.Ordinal));
+    }
+
     private static async Task AssertSecondRunFinishes(StandInCloud cloud)
     {
         var secrets = Secrets.Where(file => cloud.Has(Kept(file)))

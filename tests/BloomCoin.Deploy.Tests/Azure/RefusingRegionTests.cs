@@ -58,6 +58,25 @@ public sealed class RefusingRegionTests : IDisposable
         Assert.False(_cloud.Has("home"));
     }
 
+    [Theory, InlineData(Trial, "systemPool"), InlineData(Production, "computePool"), InlineData(Production, "gatewayPool")]
+    public async Task A_pool_that_cannot_run_the_image_is_refused(string command, string pool)
+    {
+        _cloud.Change(
+            "offers.json",
+            """.quotas[].limit = 99 | .sizes += [.sizes[0] | .name = "Standard_D4ps_v5" | .capabilities[0].value = "Arm64"]""");
+        Directory.CreateDirectory(_cloud.PathOf(Kept()));
+        _cloud[Kept("parameters.json")] = $$"""{ "{{pool}}": { "size": "Standard_D4ps_v5", "min": 3, "max": 3 } }""";
+        await _cloud.Refuse(command, "Standard_D4ps_v5 have Arm64 processors, but up builds the image for x64");
+    }
+
+    [Theory, InlineData(Trial), InlineData("down --yes")]
+    public async Task Another_system_than_Linux_is_refused_before_any_call(string command)
+    {
+        File.CreateSymbolicLink(_cloud.PathOf("bin/uname"), "/bin/echo");
+        await _cloud.Refuse(command, "needs Linux: run it in WSL");
+        Assert.Empty(_cloud.Calls);
+    }
+
     [Theory, MemberData(nameof(Notices))]
     public async Task What_can_be_known_is_said_before_the_question(string command, string change, string said)
     {
