@@ -1,6 +1,7 @@
 using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Gateway.Addresses;
+using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Outbound;
 using BloomCoin.Gateway.Phases;
@@ -27,6 +28,7 @@ internal sealed class GatewayHost(
     KeyConditions keyConditions,
     SaturationWatch saturation,
     SlowPeers slowPeers,
+    TlsSupport tls,
     GatewayState state) : BackgroundService
 {
     private static readonly TimeSpan BeatEvery = TimeSpan.FromSeconds(1);
@@ -43,6 +45,7 @@ internal sealed class GatewayHost(
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
         context.Sealer.GetReach = conditions.GetReach;
+        if (tls.Obstacle is { } obstacle) context.Log.OffersNoTls(obstacle);
         await TryOpen();
         await base.StartAsync(cancellationToken);
     }

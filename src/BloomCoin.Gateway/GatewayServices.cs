@@ -1,6 +1,7 @@
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Addresses;
 using BloomCoin.Gateway.Blocks;
+using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Outbound;
 using BloomCoin.Gateway.Phases;
@@ -27,6 +28,7 @@ public static class GatewayServices
         silo.Services.TryAddSingleton<OutboundSettings>();
         silo.Services.TryAddSingleton<SiloConditions>();
         silo.Services.TryAddSingleton<SeenVotes>();
+        silo.Services.TryAddSingleton(_ => new TlsSupport());
         silo.Services
             .AddSingleton(services => TrustedNetworks.Parse(services.GetRequiredService<IOptions<GatewayOptions>>().Value.Trusted))
             .AddSingleton<Random, UnpredictableRandom>()

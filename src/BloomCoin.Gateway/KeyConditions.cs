@@ -1,4 +1,5 @@
 using BloomCoin.Chain;
+using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
@@ -10,7 +11,7 @@ namespace BloomCoin.Gateway;
 /// <summary>Tells the operator that this node is not admitted, that a sealer's key is on two nodes, and which keys misbehave.</summary>
 internal sealed class KeyConditions(
     GatewayContext context, SessionRegistry sessions, Admission admission, SessionHost host, CredentialRenewal renewal,
-    TransactionRelay transactions, SiloConditions conditions)
+    TransactionRelay transactions, SiloConditions conditions, TlsSupport tls)
 {
     /// <summary>The silence after which a node with a duplicate key gets a PING, and that after which it does not count.</summary>
     private static readonly TimeSpan PingAfter = TimeSpan.FromSeconds(5), Silent = TimeSpan.FromSeconds(15);
@@ -27,7 +28,7 @@ internal sealed class KeyConditions(
         var keys = context.Membership.Keys;
         if (keys.IsEmpty) return;
         if (admission.Others > 0 || sessions.AllEstablished.Any()) _connected = context.Time.GetTimestamp();
-        conditions.Report(ConditionKind.NotAdmitted, keys.IsPrivate && renewal.IsAnswered ? DescribeRefusal(keys) : null);
+        conditions.Report(ConditionKind.NotAdmitted, keys.IsPrivate ? DescribeRefusal(keys) : null);
         if (conditions.IsNodeSlow) transactions.Undelivered.Forget();   // it may have asked too late
         conditions.Report(ConditionKind.PaymentsWithheld, DescribeWithholding(transactions.Undelivered.FindWithholding()));
         var duplicate = FindDuplicate(keys);
@@ -38,6 +39,8 @@ internal sealed class KeyConditions(
 
     private string? DescribeRefusal(NetworkKeys keys)
     {
+        if (!tls.IsOffered) return tls.FindFault(context.Network.Definition);   // the network has become private since the start
+        if (!renewal.IsAnswered) return null;
         var add = context.Network.Definition is { HasVotes: true }
             ? "who add it with bloom network propose --add-member"
             : "who add it with bloom network change --add-member and give the new file to all";

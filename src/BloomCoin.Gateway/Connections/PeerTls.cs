@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -9,28 +10,38 @@ namespace BloomCoin.Gateway.Connections;
 
 /// <summary>The certificate of a gateway, and the TLS handshake with it (spec/members 2).</summary>
 /// <remarks>
-/// The certificate exists only in memory, and says nothing about the node. TLS shows that the peer has the private key of its certificate;
+/// The certificate is new at each start, and says nothing about the node. TLS shows that the peer has the private key of its certificate;
 /// the credential in its VERSION then shows whose certificate that is.
 /// </remarks>
-internal sealed class PeerTls
+internal sealed class PeerTls : IDisposable
 {
     /// <summary>The first byte of a TLS connection: the type of a handshake record (RFC 8446, 5.1).</summary>
     public const byte FirstByte = 0x16;
 
+    private static readonly TimeSpan OwnHandshakeTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly X509Certificate2 _withKey;
     private readonly SslStreamCertificateContext _certificate;
 
     /// <summary>Creates a P-256 key and a self-signed certificate.</summary>
-    public PeerTls()
+    /// <param name="usesKeyStore">
+    /// True to import the key, which on Windows puts it into the user's key store until <see cref="Dispose"/>. Schannel signs in another
+    /// process, which cannot use a key in this one's memory.
+    /// </param>
+    public PeerTls(bool usesKeyStore = false)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=peer", key, HashAlgorithmName.SHA256);
-        var certificate = request.CreateSelfSigned(DateTimeOffset.UnixEpoch, new DateTimeOffset(9999, 1, 1, 0, 0, 0, TimeSpan.Zero));
-        _certificate = SslStreamCertificateContext.Create(certificate, additionalCertificates: null, offline: true);
+        _withKey = request.CreateSelfSigned(DateTimeOffset.UnixEpoch, new DateTimeOffset(9999, 1, 1, 0, 0, 0, TimeSpan.Zero));
+        if (usesKeyStore)
+        {
+            using var inMemory = _withKey;
+            _withKey = X509CertificateLoader.LoadPkcs12(inMemory.Export(X509ContentType.Pkcs12), password: null);
+        }
+
+        _certificate = SslStreamCertificateContext.Create(_withKey, additionalCertificates: null, offline: true);
         CertificateHash = PeerCredential.HashOf(key.ExportSubjectPublicKeyInfo());
     }
-
-    /// <summary>Whether this system offers TLS to peers. macOS has no server for TLS 1.3, and Windows none for a key in memory.</summary>
-    public static bool IsAvailable => OperatingSystem.IsLinux();
 
     /// <summary>The hash by which a credential names this certificate.</summary>
     public Hash256 CertificateHash { get; }
@@ -58,6 +69,26 @@ internal sealed class PeerTls
             throw;
         }
     }
+
+    /// <summary>Runs both sides of a handshake over loopback. Throws the first failure.</summary>
+    public async Task ConnectToItself()
+    {
+        using var timeout = new CancellationTokenSource(OwnHandshakeTimeout, TimeProvider.System);
+        using var listener = new TcpListener(IPAddress.Loopback, port: 0);
+        listener.Start();
+        using var client = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        await client.ConnectAsync(listener.LocalEndpoint, timeout.Token);
+        using var server = await listener.AcceptSocketAsync(timeout.Token);
+        client.Blocking = server.Blocking = false;
+        await foreach (var side in Task.WhenEach(Open(client, isClient: true, timeout.Token), Open(server, isClient: false, timeout.Token)))
+        {
+            var channel = await side;
+            await channel.Stream.DisposeAsync();
+            if (channel.PeerCertificate != CertificateHash) throw new AuthenticationException("another certificate was shown");
+        }
+    }
+
+    public void Dispose() => _withKey.Dispose();
 
     /// <summary>
     /// Returns a policy that reads nothing from the network or from the system's store. SslStream builds the peer's chain before it calls

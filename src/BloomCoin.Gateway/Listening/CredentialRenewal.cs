@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using BloomCoin.Chain;
-using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Sessions;
 using BloomCoin.Peering;
 
@@ -54,7 +53,7 @@ internal sealed class CredentialRenewal(GatewayContext context, IClusterMembersh
     /// <summary>Asks once. Does not throw: the gateway also works while no compute silo answers.</summary>
     public async Task Renew()
     {
-        if (!PeerTls.IsAvailable) return;
+        if (!context.Membership.OffersTls) return;
         _askedAt = silos.CurrentSnapshot.Version;
         try
         {

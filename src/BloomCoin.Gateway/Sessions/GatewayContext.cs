@@ -30,9 +30,10 @@ internal sealed class GatewayContext : IRelayContext, IDisposable
     /// <param name="time">The clock.</param>
     /// <param name="random">A generator whose numbers peers cannot predict; seeded in tests.</param>
     /// <param name="loggers">Creates the gateway's log.</param>
+    /// <param name="tls">Whether the gateway offers TLS, and its certificate.</param>
     public GatewayContext(
         ChainParameters network, SiloAddress silo, IOptions<GatewayOptions> options, TrustedNetworks trusted, IGrainFactory grains,
-        SessionMetrics metrics, TimeProvider time, Random random, ILoggerFactory loggers)
+        SessionMetrics metrics, TimeProvider time, Random random, ILoggerFactory loggers, TlsSupport tls)
     {
         (Network, Silo, Trusted, Grains, Metrics, Time, Random) = (network, silo, trusted, grains, metrics, time, random);
         Identity = new NetworkIdentity(network.Name, network.GenesisHash.ToArray());
@@ -46,7 +47,7 @@ internal sealed class GatewayContext : IRelayContext, IDisposable
         HandshakeLimiter = new HandshakeLimiter(trusted, time);
         LogFailedAnswer = new OncePerMinute(time);
         LogOutdatedCredential = new OncePerMinute(time);
-        Membership = new Membership(network, () => NetworkKeys.FinalHeightOf(network.Definition, Tip.Height, Finality?.FinalHeight));
+        Membership = new Membership(network, () => NetworkKeys.FinalHeightOf(network.Definition, Tip.Height, Finality?.FinalHeight), tls);
         Nonce = NodeNonce.Create(network.Definition is null ? null : time.GetUtcNow());
         IsOurs = nonce => nonce == Nonce || Cluster.Holds(nonce);
         if (options.Value.ExternalAddress is { } external) ExternalAddress = NetworkAddress.From(EndpointAttribute.Parse(external));

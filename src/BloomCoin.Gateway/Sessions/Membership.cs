@@ -6,15 +6,15 @@ namespace BloomCoin.Gateway.Sessions;
 /// <summary>Who this node is to its peers, and whose keys count in its network (spec/members 1 and 3). Thread-safe.</summary>
 /// <param name="network">The network, whose definition can change.</param>
 /// <param name="finalHeight">Returns the height that decides which sealers are in charge.</param>
-internal sealed class Membership(ChainParameters network, Func<int> finalHeight)
+/// <param name="tls">Has the gateway's certificate.</param>
+internal sealed class Membership(ChainParameters network, Func<int> finalHeight, TlsSupport tls)
 {
-    /// <summary>Created with the first use, so that a node without a key and without encrypted peers does not load TLS.</summary>
-    private readonly Lazy<PeerTls> _tls = new(() => new PeerTls());
-
     private volatile NetworkKeys _keys = new(network.Definition, 0);
     private volatile PeerCredential? _credential;
 
-    public PeerTls Tls => _tls.Value;
+    public PeerTls Tls => tls.Tls;
+
+    public bool OffersTls => tls.IsOffered;
 
     /// <summary>
     /// What this gateway adds to its VERSION inside TLS; null if the node has no key, or until a compute silo has answered.

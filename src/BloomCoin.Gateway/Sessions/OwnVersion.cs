@@ -28,7 +28,7 @@ internal sealed record OwnVersion(Hash256? Key, ulong Nonce, bool OffersNodeId)
             Version = VersionMessage.CurrentVersion,
             Services = Services | (context.Rates.AllowFastSync ? NodeServices.FastSync : NodeServices.None)
                 | (context.FastRates is null ? NodeServices.None : NodeServices.FastRelay | NodeServices.FlowControl)
-                | (PeerTls.IsAvailable ? NodeServices.Tls : NodeServices.None)
+                | (context.Membership.OffersTls ? NodeServices.Tls : NodeServices.None)
                 | (hasVotes ? NodeServices.NodeId : NodeServices.None),
             Timestamp = (ulong)context.Time.GetUtcNow().ToUnixTimeSeconds(),
             Receiver = NetworkAddress.From(connection.Remote),

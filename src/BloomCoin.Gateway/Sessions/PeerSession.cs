@@ -173,14 +173,15 @@ internal sealed class PeerSession : IFrameSink
     /// <param name="dialsTls">Whether an outbound connection begins with TLS. On an inbound one, the peer decides.</param>
     public async Task<CloseCause> Run(bool dialsTls = false)
     {
-        if (Outbound ? dialsTls : await Connection.BeginsWithTls() && PeerTls.IsAvailable)
+        if ((Outbound ? dialsTls : await Connection.BeginsWithTls()) && Context.Membership.OffersTls)
         {
             if (Outbound || await Context.HandshakeLimiter.AwaitTurn(Connection.Remote.Address, Connection.Closing))
                 await Connection.Encrypt(Context.Membership.Tls, isClient: Outbound);
         }
         else if (Context.Membership.Keys.IsPrivate)
         {
-            Connection.Close(DisconnectReason.NotAdmitted, "the network is private, and the peer does not use TLS");
+            var plain = Context.Membership.OffersTls ? "the peer" : "this node";
+            Connection.Close(DisconnectReason.NotAdmitted, $"the network is private, and {plain} does not use TLS");
         }
 
         Act(_handshake.Open());

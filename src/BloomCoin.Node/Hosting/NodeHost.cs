@@ -1,7 +1,9 @@
 using System.Data.Common;
 using System.Net.Sockets;
+using BloomCoin.Chain;
 using BloomCoin.Client.Tls;
 using BloomCoin.Gateway;
+using BloomCoin.Gateway.Connections;
 using BloomCoin.Grains;
 using BloomCoin.Ledger.Storage;
 using BloomCoin.Node.Configuration;
@@ -28,6 +30,7 @@ internal sealed class NodeHost : IAsyncDisposable
         var joining = node.Application.Services.GetRequiredService<JoinFailure>();
         try
         {
+            await CheckPeerTls(node.Application.Services);
             await node.Application.StartAsync();
             await RunningSilos.RequireSupportedVersions(node.Application, TimeProvider.System);
             return node;
@@ -64,6 +67,14 @@ internal sealed class NodeHost : IAsyncDisposable
     {
         await Application.DisposeAsync();
         await _storage.DisposeAsync();
+    }
+
+    /// <summary>Finds out whether a gateway can offer TLS, and refuses a network whose nodes it could never reach.</summary>
+    private static async Task CheckPeerTls(IServiceProvider services)
+    {
+        if (services.GetService<TlsSupport>() is not { } tls) return;
+        await tls.Probe();
+        if (tls.FindFault(services.GetRequiredService<ChainParameters>().Definition) is { } fault) throw new StartupException(fault);
     }
 
     private static bool IsPortTaken(Exception? failure) =>

@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using BloomCoin.Chain;
 using BloomCoin.Gateway.Addresses;
 using BloomCoin.Gateway.Blocks;
+using BloomCoin.Gateway.Connections;
 using BloomCoin.Gateway.Listening;
 using BloomCoin.Gateway.Phases;
 using BloomCoin.Gateway.Sessions;
@@ -56,7 +57,7 @@ internal sealed class SessionContext : IDisposable, IAsyncDisposable
         Context = new GatewayContext(
             network ?? ChainParameters.Mainnet, SiloAddress.Zero, options, trusted ?? TrustedNetworks.None,
             ScriptedGrains.With(Mempool, Chain, Phases, Peers, Reputation, Book, Finality),
-            new SessionMetrics(meters), Time, new Random(1), NullLoggerFactory.Instance)
+            new SessionMetrics(meters), Time, new Random(1), NullLoggerFactory.Instance, new TlsSupport())
         {
             Nonce = nonce,
         };
