@@ -29,6 +29,9 @@ internal class LightPeer(int number, Func<int> choosePort)
     /// <summary>The highest height that it has heard of.</summary>
     protected uint Height { get; set; }
 
+    /// <summary>False on macOS, which has only 127.0.0.1. The demo trusts that address, and would merge the made-up phases.</summary>
+    private static bool HasOwnAddress => !OperatingSystem.IsMacOS();
+
     /// <summary>
     /// Returns an address of this machine for each peer, because a node has budgets and scores for each address. Each /16 network has one
     /// peer in 200.
@@ -111,7 +114,7 @@ internal class LightPeer(int number, Func<int> choosePort)
     /// <summary>Connects from the peer's own address, and sends its VERSION.</summary>
     protected async Task Connect(Socket socket, int port, CancellationToken end)
     {
-        if (!OperatingSystem.IsMacOS()) socket.Bind(new IPEndPoint(AddressOf(number), 0));   // macOS has only 127.0.0.1
+        if (HasOwnAddress) socket.Bind(new IPEndPoint(AddressOf(number), 0));
         await socket.ConnectAsync(IPAddress.Loopback, port, end);
         await socket.SendAsync(Encode(Greet()), end);
     }
@@ -127,7 +130,10 @@ internal class LightPeer(int number, Func<int> choosePort)
     private async Task SendPhases(Socket socket, CancellationToken end)
     {
         using var timer = new PeriodicTimer(PhaseEvery);
-        while (await timer.WaitForNextTickAsync(end)) await socket.SendAsync(NextPhase(), end);
+        while (await timer.WaitForNextTickAsync(end))
+        {
+            if (HasOwnAddress) await socket.SendAsync(NextPhase(), end);
+        }
     }
 
     /// <summary>Ends with the connection, and at a frame that breaks the rules.</summary>

@@ -87,7 +87,8 @@ public sealed class NodeException : Exception
             HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized when problem is not null => hasToken
                 ? $"the node does not accept the token in {ApiNames.TokenVariable}"
                 : $"this needs the node's token in the environment variable {ApiNames.TokenVariable}; "
-                    + "without a token, a node allows it only to programs of its own user and machine",
+                    + "without a token, a node allows it only to programs of its own user and machine, "
+                    + "and only on Linux: otherwise set Bloom:Http:Token at the node",
             _ when problem is { Outcome: not null } => $"the transaction was rejected: {problem.Detail}",
             _ when problem?.Detail is { } detail => detail.ReplaceLineEndings(" ").TrimEnd('.'),
             HttpStatusCode.InternalServerError when problem is not null => "the node failed; its log has the details",

@@ -38,7 +38,8 @@ internal sealed class NetworkRun(CommandContext context, string folder, string[]
         if (NodeProgram.Find(context.Variable) is not { } program)
         {
             return Fail("bloomcoin is not installed: run ./dev install --node in a clone, or install a package (docs/install.md). "
-                + $"If you have it, put its folder on the PATH, or name it in {NodeProgram.Variable}");
+                + "With dotnet run, first run dotnet build src/BloomCoin.Node. "
+                + $"If you have bloomcoin, put its folder on the PATH, or name it in {NodeProgram.Variable}");
         }
 
         if (ChoosePorts(count) is not { } first) return ExitCode.Refused;
@@ -144,7 +145,7 @@ internal sealed class NetworkRun(CommandContext context, string folder, string[]
                 continue;
             }
 
-            foreach (var line in File.ReadLines(LogOf(number)).TakeLast(3)) context.Error.WriteLine(line);
+            foreach (var line in node.ReadLog().TakeLast(3)) context.Error.WriteLine(line);
             Warn($"node-{number} ended: see {LogOf(number)}");
         }
 

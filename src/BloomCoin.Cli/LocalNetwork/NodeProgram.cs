@@ -18,6 +18,15 @@ internal static class NodeProgram
         var onPath = (variable("PATH") ?? "").Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
             .Select(folder => Path.Combine(folder, $"bloomcoin{extension}"));
         var beside = Path.Combine(AppContext.BaseDirectory, $"BloomCoin.Node{extension}");
-        return onPath.Prepend(beside).FirstOrDefault(File.Exists) is { } found ? [found] : null;
+        return onPath.Prepend(beside).FirstOrDefault(File.Exists) is { } found ? [found] : FindInClone();
+    }
+
+    /// <summary>Finds the node's build if bloom runs from its own build in a clone, such as src/BloomCoin.Cli/bin/Debug/net10.0.</summary>
+    private static string[]? FindInClone()
+    {
+        if (new DirectoryInfo(AppContext.BaseDirectory).Parent?.Parent?.Parent is not { Name: "BloomCoin.Cli" } project) return null;
+        var output = Path.GetRelativePath(project.FullName, AppContext.BaseDirectory);
+        var node = Path.Combine(project.Parent!.FullName, "BloomCoin.Node", output, "BloomCoin.Node.dll");
+        return File.Exists(node) ? ["dotnet", node] : null;
     }
 }

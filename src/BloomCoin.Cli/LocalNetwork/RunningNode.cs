@@ -71,6 +71,13 @@ internal sealed partial class RunningNode : IAsyncDisposable
         return false;
     }
 
+    /// <summary>Returns the lines of the log. Windows refuses <see cref="File.ReadLines(string)"/> while the log is open.</summary>
+    public IEnumerable<string> ReadLog()
+    {
+        using var reader = new StreamReader(new FileStream(_log.Name, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        while (reader.ReadLine() is { } line) yield return line;
+    }
+
     /// <summary>Asks the node to stop, and does not wait for it.</summary>
     public void Stop()
     {

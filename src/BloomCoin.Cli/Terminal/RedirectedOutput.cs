@@ -38,7 +38,8 @@ public sealed partial class RedirectedOutput(int file, TimeSpan? patience) : Str
         var exited = new CancellationTokenSource();
         new Thread(() =>
         {
-            if ((Wait(StandardOutput, events: 0, limit: null) & (HasFailed | HasNoReader)) != 0) exited.Cancel();
+            // Linux reports these events unasked, but macOS does not.
+            if ((Wait(StandardOutput, HasNoReader, limit: null) & (HasFailed | HasNoReader)) != 0) exited.Cancel();
         })
         { IsBackground = true }.Start();
         return exited.Token;

@@ -34,7 +34,7 @@ internal sealed partial class Abandonment
 
     private static bool IsUnread()
     {
-        var output = new PolledFile { File = StandardOutput };
+        var output = new PolledFile { File = StandardOutput, Events = HasNoReader };   // macOS reports only what is asked for
         return Poll(ref output, count: 1, milliseconds: 0) > 0 && (output.Occurred & HasNoReader) != 0;
     }
 

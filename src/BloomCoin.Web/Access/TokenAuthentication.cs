@@ -39,12 +39,13 @@ internal sealed class TokenAuthentication(AccessTokens tokens) : IAuthentication
         {
             return Refuse(
                 $"this needs a token with the right to {RightRequirement.Of(_context).Right.Name}, as in Authorization: Bearer TOKEN; "
-                + "a node without Bloom:Http:Token also allows it to programs of its own user and machine, and to no proxy");
+                + "on Linux, a node without Bloom:Http:Token also allows it to programs of its own user and machine, and to no proxy");
         }
 
         return tokens.AnyHas(Right.Read)
             ? Refuse($"this node belongs to a private network: send one of its tokens, {HowToSend}", AskForPassword("BloomCoin"))
-            : Refuse("this node belongs to a private network and has no token, so it answers only programs of its own user and machine");
+            : Refuse("this node belongs to a private network and has no token, so it answers only programs of its own user and machine, "
+                + "and those only on Linux: set Bloom:Http:Token");
     }
 
     /// <summary>Refuses a caller whose token lacks the right.</summary>

@@ -74,7 +74,9 @@ public sealed class NodeApiTests : IDisposable
         Assert.Equal(0, await _app.Run("tip"));
         Assert.Equal(2, await _app.Run("bans"));
         Assert.Equal(
-            "bloom: this needs the node's token in the environment variable BLOOM_TOKEN; without a token, a node allows it only to programs of its own user and machine", _app.Error.TrimEnd());
+            "bloom: this needs the node's token in the environment variable BLOOM_TOKEN; without a token, a node allows it only to "
+            + "programs of its own user and machine, and only on Linux: otherwise set Bloom:Http:Token at the node",
+            _app.Error.TrimEnd());
 
         _app.Variables[NodeApi.TokenVariable] = "another token of 16";
         Assert.Equal(2, await _app.Run("bans"));

@@ -163,6 +163,7 @@ internal static class NewNetwork
                 """);
         }
 
+        if (OperatingSystem.IsWindows()) text.AppendLine().AppendLine("Windows has no ./dev: docs/platforms.md says what to type instead.");
         return text.Append($"""
 
             Without a clone, type bloomcoin for ./dev run, bloom network run for ./dev network, and bloom for ./dev bloom.

@@ -44,6 +44,7 @@ public abstract partial class ChainStoreRules
     {
         var (beside, connections) = OpenBeside();
         await using var _ = connections;
+        using var writerOfBeside = beside as IDisposable;
         ChainTip? tip = null;
         for (var round = 0; round < 60; round++)
         {

@@ -104,6 +104,7 @@ public abstract partial class ChainStoreRules
     {
         var (beside, connections) = OpenBeside();
         await using var _ = connections;
+        using var writerOfBeside = beside as IDisposable;
         var chain = TestChain.New(5);
         await Fill(chain);
         var tip = TestChain.Tip(chain[^1]);

@@ -5,6 +5,7 @@ using BloomCoin.Testing;
 namespace BloomCoin.Ledger.Tests.Storage.Faults;
 
 /// <summary>Somebody deletes the data folder of a running node. Its open connections could write on, but the data would be gone with the process.</summary>
+[NeedsLinux("deleting an open database")]
 public sealed class DeletedFileTests : IDisposable
 {
     private readonly DirectoryInfo _folder = StoreFolder.Create("bloom-deleted-");

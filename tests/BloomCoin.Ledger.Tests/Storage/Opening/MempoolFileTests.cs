@@ -56,6 +56,7 @@ public sealed class MempoolFileTests : IDisposable
     }
 
     [Fact]
+    [NeedsLinux("deleting an open database")]
     public async Task No_payment_is_stored_once_the_file_is_deleted()
     {
         await using var storage = await ChainStorage.OpenSqlite(_folder.FullName);
