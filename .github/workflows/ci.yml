@@ -39,7 +39,7 @@ jobs:
       - name: Install micromamba, with which ./dev gets a new OpenSSH
         if: matrix.part == 'shipping'
         uses: mamba-org/setup-micromamba@v2
-      # The tests of partitions, of the image and of the Debian package need root.
+      # The tests of partitions, of the image, of the Debian package and under emulators need root.
       - name: Run .ci/run
         run: |
           sudo git config --system --add safe.directory "$PWD"
@@ -56,7 +56,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        system: [windows-2025, macos-15]
+        system: [windows-2025, macos-15, ubuntu-24.04-arm]
     runs-on: ${{ matrix.system }}
     timeout-minutes: 45
     steps:
@@ -68,7 +68,16 @@ jobs:
           global-json-file: global.json
       # The job test runs the analyzers, and the tests that need Linux.
       - run: dotnet build --configuration Release -p:RunAnalyzers=false
-      - run: dotnet test --configuration Release --no-build --report-xunit-xml --results-directory TestResults
+      - name: Run all tests that need no Linux, of which ThisSystemTests starts nodes and pays
+        if: runner.os != 'Linux'
+        run: dotnet test --configuration Release --no-build --report-xunit-xml --results-directory TestResults
+      # Linux skips no test, so this step chooses those that need no tools. Exit code 8 says that a project has none.
+      - name: Run the quick tests, start nodes and pay
+        if: runner.os == 'Linux'
+        run: |
+          options=(--configuration Release --no-build --report-xunit-xml --results-directory TestResults)
+          dotnet test "${options[@]}" --filter-not-trait 'Needs=*' --ignore-exit-code 8
+          dotnet test --project tests/BloomCoin.Platforms.Tests "${options[@]}" --filter-class '*ThisSystemTests'
       - name: Keep the reports and the logs
         if: always()
         uses: actions/upload-artifact@v6
