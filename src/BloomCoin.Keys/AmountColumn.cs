@@ -1,5 +1,5 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
-using BloomCoin.Chain;
 
 namespace BloomCoin.Keys;
 
@@ -52,8 +52,21 @@ internal sealed partial class AmountColumn
     public bool AreEqual(string one, string other) =>
         Read(one, out var first) is null && Read(other, out var second) is null && first == second;
 
-    /// <summary>Returns whether a text is an amount that is not a whole number.</summary>
-    public bool HasFraction(string cell) => Read(cell, out var units) is null && units % Constants.UnitsPerBloom != 0;
+    /// <summary>Returns the value of a factor such as 1.0000, x1000, 1e-8 or 50%; null for another text.</summary>
+    /// <remarks>1.000 is one and 1,000 a thousand, unless the amounts have a decimal comma.</remarks>
+    public double? ReadFactor(string cell)
+    {
+        var text = cell.Trim('x', 'X', '×', '%', ' ');
+        if (Number().Match(text) is { Success: true } number)
+        {
+            var point = IsAmbiguous(number) && MarkOf(number) != (_mark ?? '.') ? "" : ".";
+            text = string.Concat(number.Groups["whole"].Value.Where(char.IsAsciiDigit)) + point + number.Groups["fraction"].Value;
+        }
+
+        return double.TryParse(text, CultureInfo.InvariantCulture, out var value) && double.IsFinite(value)
+            ? value / (cell.EndsWith('%') ? 100 : 1)
+            : null;
+    }
 
     /// <summary>Returns whether a text is an amount whose decimal mark does not contradict the other amounts.</summary>
     public bool Fits(string cell) => Number().Match(Clean(cell)) is { Success: true } number

@@ -15,7 +15,7 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
     private readonly bool _namesCoins = columns.Names is { } names
         && WordsOf(names[columns.Amount]).Contains(symbol, StringComparer.OrdinalIgnoreCase);
 
-    private AmountQualifiers Qualifiers => field ??= new(columns, amounts, rows, symbol, _namesCoins);
+    private AmountUnits Units => field ??= new(columns, amounts, rows, symbol, _namesCoins);
 
     /// <summary>Returns the words in the name of a column, also of one like tokenAddress or net_amount.</summary>
     public static IEnumerable<string> WordsOf(string name) => Word().Matches(TableRow.Excerpt(name)).Select(word => word.Value);
@@ -30,16 +30,16 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
         if (filled.Count == 0) return null;
         var name = columns.WordsOf(column);
         return FindAddresses(column, name, filled) ?? FindMark(column, name, filled)
-            ?? FindAmounts(column, name, filled) ?? FindCurrency(column, name, filled) ?? FindQualifier(column, filled);
+            ?? FindAmounts(column, name, filled) ?? FindCurrency(column, name, filled) ?? FindUnit(column);
     }
 
     /// <summary>Returns the same for a line above the row of names.</summary>
-    public string? Find(TableRow title) => columns.IgnoredLines.Contains(title.Line) || !Qualifiers.IsQualifiedBy(title) ? null
+    public string? Find(TableRow title) => columns.IgnoredLines.Contains(title.Line) || !Units.IsNamedBy(title) ? null
         : $"line {title.Line}: \"{TableRow.Excerpt(title.Text)}\" can mean that the amounts are not in {symbol}: "
             + $"write the amounts in {symbol}, and delete the line or ignore \"line {title.Line}\" like a column";
 
-    private string? FindQualifier(int column, List<TableRow> filled) => Say(
-        Qualifiers.Find(column, filled),
+    private string? FindUnit(int column) => Say(
+        Units.Find(column),
         row => $"\"{TableRow.Excerpt(row[column])}\" in {columns.Describe(column)} can change what the amount means: "
             + $"write the amounts in {symbol}, and delete or ignore the column");
 
@@ -147,7 +147,7 @@ internal sealed partial class ColumnAmbiguity(PayeeColumns columns, AmountColumn
     private static partial Regex StatusName();
 
     [GeneratedRegex("^(1|y|yes|true|x|ok|ja|oui|wahr|✓|✔)$", Options, Timeout.Infinite)]
-    public static partial Regex Yes();
+    private static partial Regex Yes();
 
     [GeneratedRegex("^(0+([.,]0+)?|n|no|false|-|n/a|none|null|nein|non|falsch)$", Options, Timeout.Infinite)]
     private static partial Regex No();

@@ -72,7 +72,7 @@ internal sealed partial record PayeeColumns(TableRow? Names, int Address, int Am
         return (columns with { Chosen = chosen, IgnoredLines = lines.Select(line => line.Key).OfType<int>().ToHashSet() }, null);
 
         bool HasOtherUnit(string name) =>
-            UnitName.HasScale(name, symbol) || ColumnAmbiguity.WordsOf(name).Any(word => !IsSymbol(word) && Currencies.Contains(word));
+            ColumnAmbiguity.WordsOf(name).Any(word => AmountUnits.IsScale(word, symbol) || (!IsSymbol(word) && Currencies.Contains(word)));
 
         bool IsSymbol(string text) => text.Equals(symbol, StringComparison.OrdinalIgnoreCase);
 

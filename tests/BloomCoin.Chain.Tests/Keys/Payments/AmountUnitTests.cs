@@ -5,9 +5,9 @@ using CsCheck;
 
 namespace BloomCoin.Chain.Tests.Keys.Payments;
 
-/// <summary>What may qualify an amount is understood or refused, and what does not is paid (spec/payments 5).</summary>
+/// <summary>A listed unit or a factor is refused, and all else is paid (spec/payments 5).</summary>
 /// <remarks>A case has the names of further columns, and their cells with | between the rows. Each row pays 50 coins.</remarks>
-public sealed class QualifiedAmountTests
+public sealed class AmountUnitTests
 {
     private const string A = "f8ec1bcac79f0864e618e456fc0937a99840fcf7f0ab9335e312ae888c1c2d20";
 
@@ -30,22 +30,15 @@ public sealed class QualifiedAmountTests
         ("description", "hours|points"), ("frequency", "monthly"), ("code", "000|1E5|X100"), ("in units", "no"), ("reference", "units"),
         ("Valuta", "05.01.2026"), ("pay unit", "Hour|Month"), ("power;power unit", "120;units"), ("factor", "Acme Finance"),
         ("precision", "high"), ("note", "amount in EUR: 45|the amount in USD was 48"), ("discount;discount unit", "5;%"),
+        ("description", "Fix NaN values in CSV export"), ("github", "wei|ann"), ("points;multiplier", "50;1.0000"),
+        ("multiplier", "1.0000|1,00|1.000|01|1e0|x1|100 %|NaN|-"), ("note", "amounts are in cents|50 units|EUR"),
     ];
 
     private static readonly (string Name, string Cells)[] Qualifying =
     [
-        ("unit", "units|SHOP"), ("unit", "units"),
-        ("Unit", "SHOP|Units"), ("units", "unit"), ("unit", "base units"), ("unit", "SHOP units"),
-        ("unit", "smallest unit"), ("unit", "SHOP|petals"), ("unit", "coins|XYZ"), ("unit", "Sales|units"), ("unit", "SEK|XYZ"),
-        ("unit", "Satoshi"), ("unit", "mSHOP"), ("unit", "micro-SHOP"), ("unit", "k"), ("unit", "'000"), ("unit", "1e-8"), ("unit", "%"),
-        ("unit", "0.00000001"), ("unit", "units (10^-8)"), ("unit", "CAD|n/a"), ("unit", "PEN"), ("unit", "hours"), ("unit", "US dollars"),
-        ("UoM", "cents"), ("unit of measure", "thousands"), ("Einheit", "Einheiten"), ("Einheit", "Tsd. EUR"), ("unit_type", "raw"),
-        ("denomination", "petals"), ("amount_unit", "grains"), ("amountUnit", "units"), ("Währung", "XYZ"), ("curr", "SHOP|ABC"),
-        ("単位", "SHOP|枚"), ("kind", "units"), ("x", "SHOP|sats"), ("note", "rent|in units"), ("note", "rent|EUR"), ("type", "satoshi"),
-        ("comment", "the amount is in cents!"), ("note", "amounts in XYZ"), ("memo", "50 units"), ("original", "$50"), ("in_units", "TRUE"),
-        ("multiplier", "1000"), ("multiplier", "1|2"), ("factor", "0.001"), ("divisor", "100000000"), ("scale", "1000"), ("scale", "8"),
-        ("scale", "thousands"), ("scale", "k"), ("decimals", "8"), ("exponent", "-8"), ("sign", "+|-"), ("type", "debit|credit"),
-        ("Dr/Cr", "DR|CR"), ("direction", "out|in"),
+        ("unit", "units"), ("unit", "cents"), ("unit", "EUR"), ("Unit", "SHOP|Units"), ("unit", "Sales|units"), ("amountUnit", "units"),
+        ("multiplier", "1000"), ("multiplier", "1|2"), ("multiplier", "1,000"), ("multiplier", "x1000"), ("multiplier", "1%"),
+        ("factor", "0.001"), ("factor", "1e-8"), ("factor", "-1"), ("factor", "0"), ("factor", "1,5"), ("divisor", "100 000 000"),
     ];
 
     public static TheoryData<string, string> OrdinaryColumns => [.. Ordinary];
@@ -53,19 +46,19 @@ public sealed class QualifiedAmountTests
     public static TheoryData<string, string> QualifyingColumns => [.. Qualifying];
 
     [Theory, MemberData(nameof(OrdinaryColumns))]
-    public void A_column_that_is_understood_or_about_something_else_is_paid(string names, string cells) =>
+    public void Any_other_column_is_paid(string names, string cells) =>
         AssertPaid(Read(Table(names, cells)));
 
     [Theory, MemberData(nameof(QualifyingColumns))]
-    public void A_column_that_may_qualify_the_amount_is_refused_until_it_is_ignored(string name, string cells) =>
+    public void A_listed_unit_or_a_factor_is_refused_until_it_is_ignored(string name, string cells) =>
         AssertSettled(Table(name, cells), $"the column \"{name}\"", name);
 
     [Theory]
-    [InlineData("id;unit", "7;hours"), InlineData("quantity;unit", "2;units|3;SHOP"), InlineData("quantity;unit", "2;cents")]
-    public void Another_number_excuses_only_a_unit_that_fits_it(string names, string cells) =>
+    [InlineData("user_id;unit", "7;units"), InlineData("#;unit", "1;units"), InlineData("quantity;unit", "2;cents")]
+    public void Only_a_quantity_excuses_a_unit_and_only_the_word_units(string names, string cells) =>
         AssertSettled(Table(names, cells), "the column \"unit\"", "unit");
 
-    [Theory, InlineData("units"), InlineData("base units"), InlineData("mSHOP"), InlineData("thousand"), InlineData("in cents")]
+    [Theory, InlineData("units"), InlineData("Thousands")]
     public void A_unit_in_a_third_cell_without_a_name_is_no_reference(string cell) => AssertSettled($"{A};50;{cell}", "column 3", "3");
 
     [Fact]
@@ -80,9 +73,8 @@ public sealed class QualifiedAmountTests
         Assert.Empty(Read($"address;amount;decimals\n{A};50;8\n{A};1.5;8").Faults);
 
     [Theory]
-    [InlineData("All amounts in units"), InlineData("Amounts are in SHOP units unless noted"), InlineData("Payroll March (EUR)")]
-    [InlineData("in thousands of SHOP"), InlineData("Currency;XYZ"), InlineData("Unit: cents"), InlineData("Bonuses in CAD")]
-    [InlineData("Payouts;;units"), InlineData("Budget (in '000)"), InlineData("Beträge in Euro"), InlineData("Unit;EUR")]
+    [InlineData("All amounts in units"), InlineData("Amounts are in cents unless noted"), InlineData("Payroll March (EUR)")]
+    [InlineData("Amounts in thousands of SHOP"), InlineData("Currency;USD"), InlineData("Unit: cents"), InlineData("Bonuses in €;May")]
     public void A_title_with_another_unit_is_refused_until_its_line_is_ignored(string title) =>
         AssertSettled($"\n{title}\naddress;amount\n{A};50", "line 2: ", "Line 2");
 
@@ -98,26 +90,42 @@ public sealed class QualifiedAmountTests
         Assert.Equal(["line 1 has no column \"line 2\""], Read($"address;amount\n{A};50", new() { Ignored = ["line 2"] }).Faults);
 
     [Theory]
-    [InlineData("Amount (units)", false), InlineData("units", false), InlineData("total_mSHOP", false), InlineData("Total (000s)", false)]
+    [InlineData("Amount (units)", false), InlineData("units", false), InlineData("total_thousands", false)]
     [InlineData("unit price", true), InlineData("base pay", true), InlineData("Total (SHOP)", true), InlineData("incl. 19 %", true)]
     public void A_column_of_another_unit_cannot_be_chosen_for_the_amounts(string name, bool isPaid) => Assert.Equal(
         isPaid ? [] : [$"line 1 has the column {name}, but the coins are SHOP"],
         Read($"address;{name}\n{A};50", new() { Amount = name }).Faults);
 
     [Fact]
-    public void Beside_one_unit_no_other_text_is_paid_in_any_row_or_order_of_columns()
+    public void The_lists_are_those_of_the_specification()
+    {
+        var lines = File.ReadAllLines(RepositoryFile.Path("docs", "spec", "payments.md"));
+        Assert.Equal(AmountUnits.UnitColumns.Concat(AmountUnits.FactorColumns), List("columns"));
+        Assert.Equal(AmountUnits.Scales.Concat(AmountUnits.OtherMoney), List("units"));
+
+        IEnumerable<string> List(string name) =>
+            lines.Single(line => line.StartsWith($"| {name} |", StringComparison.Ordinal)).Split('`').Where((_, index) => index % 2 == 1);
+    }
+
+    [Fact]
+    public void A_unit_counts_only_as_a_whole_cell_of_a_listed_column_in_any_row_and_order_of_columns()
     {
         int[] columns = [0, 1, 2, 3];
-        var unknown = Gen.String[Gen.Char["bcdfgjqvwz"], 4, 12];
         var cases = Gen.Select(
-            OneOf("unit", "Units", "UOM", "denomination", "amount unit"), OneOf("SHOP", "shop", "coins"), unknown,
-            Gen.Int[2, 30].SelectMany(count => Gen.Int[0, count - 1].Select(odd => (count, odd))), Gen.Shuffle(columns));
-        cases.Seeded().Sample((name, coins, text, rows, order) =>
+            OneOf([.. AmountUnits.UnitColumns, .. AmountUnits.FactorColumns]), OneOf([.. AmountUnits.Scales, .. AmountUnits.OtherMoney]),
+            Gen.Int[0, 4], Gen.Shuffle(columns));
+        cases.Seeded().Sample((name, unit, odd, order) =>
         {
-            string[][] table = [["address", "amount", name, "note"],
-                .. Enumerable.Range(0, rows.count).Select(row => new[] { A, "50", row == rows.odd ? text : coins, "rent" })];
-            var lines = table.Select(row => string.Join(';', order.Select(column => row[column])));
-            AssertSettled(string.Join('\n', lines), $"line {rows.odd + 2}: \"{text}\"", name);
+            AssertSettled(Write(name.ToUpperInvariant(), unit), $"line {odd + 2}: \"{unit}\"", name);
+            AssertPaid(Read(Write(name, $"{unit} desk")));
+            AssertPaid(Read(Write("team", unit)));
+
+            string Write(string heading, string cell)
+            {
+                string[][] table = [["address", "amount", heading, "note"],
+                    .. Enumerable.Range(0, 5).Select(row => new[] { A, "50", row == odd ? cell : "coins", $"amounts in {unit}" })];
+                return string.Join('\n', table.Select(row => string.Join(';', order.Select(column => row[column]))));
+            }
         });
     }
 
