@@ -20,8 +20,14 @@ internal sealed partial class PayeeTableReader
     private readonly char _separator;
     private readonly string _symbol;
 
-    private PayeeTableReader(PayeeColumns columns, List<TableRow> rows, char separator, string symbol) =>
+    /// <summary>Whether no row begins with a letter or a digit, so that the sign in #1001 is the style of the column.</summary>
+    private readonly bool _hasSignedNumbers;
+
+    private PayeeTableReader(PayeeColumns columns, List<TableRow> rows, char separator, string symbol)
+    {
         (_columns, _amounts, _separator, _symbol) = (columns, new(rows.Select(row => row[columns.Amount]), symbol), separator, symbol);
+        _hasSignedNumbers = !rows.Exists(row => row[0] is [var first, ..] && char.IsLetterOrDigit(first) && HasAddress(row));
+    }
 
     public static PayeeFile Read(string text, string symbol, ColumnChoice choice)
     {
@@ -32,10 +38,11 @@ internal sealed partial class PayeeTableReader
         }
 
         // Without names, the table begins with an address or a link. Anything above it could be names that mean something else.
+        // Comments are passed over only here: they become faults with their lines.
         foreach (var separator in Separators)
         {
-            if (Rows(separator).FirstOrDefault() is { } first && OnlyPayee().IsMatch(first[0]))
-                return Read(names: null, first.Line, separator);
+            var first = Rows(separator).FirstOrDefault(row => OnlyPayee().IsMatch(row[0]) || PlainStart().IsMatch(row[0]));
+            if (first is not null && OnlyPayee().IsMatch(first[0])) return Read(names: null, first.Line, separator);
         }
 
         return PayeeFile.Unusable("no row names the columns address and amount");
@@ -110,6 +117,12 @@ internal sealed partial class PayeeTableReader
     {
         if (row.Fault is not null) return row.Fault;
         if (row.Cells.Any(cell => HidesRow(cell.Text))) return "a quotation mark makes one cell of this line and of payees below it";
+        if (MayBeComment(row.Cells[0]))
+        {
+            return $"{TableRow.Excerpt(row[0])} begins like a comment: delete the line, "
+                + "or put quotation marks around the cell if the sign is a part of its text";
+        }
+
         if (row.Cells.Count > _columns.Count)
         {
             return _columns.Names is null
@@ -129,6 +142,10 @@ internal sealed partial class PayeeTableReader
         if (currency.Length == 0 || IsSymbol(currency)) return null;
         return $"its currency is {TableRow.Excerpt(currency)}, but the coins are {_symbol}";
     }
+
+    /// <summary>Returns whether a row may be switched off. A column of names or references would accept the mark as text.</summary>
+    private bool MayBeComment(TableCell first) => first is { IsQuoted: false, Text: not "" } && !PlainStart().IsMatch(first.Text)
+        && !(_hasSignedNumbers && SignedNumber().IsMatch(first.Text));
 
     private bool IsSymbol(string text) => text.Equals(_symbol, StringComparison.OrdinalIgnoreCase);
 
@@ -161,6 +178,16 @@ internal sealed partial class PayeeTableReader
             ? Payment.CheckAmount(payee.Amount)?.Reason
             : fault;
     }
+
+    /// <summary>Matches how names, numbers and notes begin. Any other sign may be the mark of a comment, and so is REM.</summary>
+    [GeneratedRegex(
+        @"^(?!@?(REM|rem)(\s|$))([^\p{P}\p{Sm}\p{Sk}]|[\p{Ps}\p{Pi}@+=._?¿¡]|""\w|\p{Pd}([0-9]|$))",
+        RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex PlainStart();
+
+    /// <summary>Matches #1001 and #INV-7, and '007, with which a spreadsheet keeps the zeros.</summary>
+    [GeneratedRegex("^[#'][A-Z-]*[0-9]", RegexOptions.ExplicitCapture, Timeout.Infinite)]
+    private static partial Regex SignedNumber();
 
     /// <summary>Matches most of an address, so that a mistyped one counts too.</summary>
     [GeneratedRegex("[0-9a-fA-F]{30}", RegexOptions.ExplicitCapture | RegexOptions.NonBacktracking)]

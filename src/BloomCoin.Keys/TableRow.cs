@@ -6,7 +6,8 @@ namespace BloomCoin.Keys;
 /// <summary>A cell of a table.</summary>
 /// <param name="Text">The text, without the quotation marks and blanks around it.</param>
 /// <param name="IsBare">Whether the file has nothing around the text, so that it may be a part of a number that was cut at a comma.</param>
-internal readonly record struct TableCell(string Text, bool IsBare);
+/// <param name="IsQuoted">Whether the file has quotation marks around the text.</param>
+internal readonly record struct TableCell(string Text, bool IsBare, bool IsQuoted = false);
 
 /// <summary>A row of a table in CSV (RFC 4180). A quoted cell can contain separators, line breaks and doubled quotation marks.</summary>
 /// <param name="Line">The number of its first line in the file.</param>
@@ -81,7 +82,7 @@ internal sealed record TableRow(int Line, IReadOnlyList<TableCell> Cells, string
         at = FindEnd(text, ends, closing + 1);
         var quoted = text.AsSpan((opening + 1)..closing);
         if (Trim(text.AsSpan((closing + 1)..at)).IsEmpty)
-            return new TableCell(Trim(quoted).ToString().Replace("\"\"", "\"", StringComparison.Ordinal), IsBare: false);
+            return new TableCell(Trim(quoted).ToString().Replace("\"\"", "\"", StringComparison.Ordinal), IsBare: false, IsQuoted: true);
 
         // Text follows the second mark. In one line, the marks belong to the text, as in "Best" Ltd. In two, they have nothing in common.
         return quoted.ContainsAny('\r', '\n') ? null : Literal(text.AsSpan(start..at));
