@@ -41,9 +41,9 @@ internal static partial class HistoryTable
                 [Description("An Ed25519 public key, 64 hexadecimal digits.")] string address,
                 [Description("Write decimal commas, and semicolons between the cells, as spreadsheets in many countries expect.")]
                 bool? comma,
-                [Description("The first day in UTC, such as 2026-03-01, or the first second, such as 2026-01-01T00:00:00+01:00.")]
+                [Description("The first day in UTC, such as 2026-03-01, or the first minute or second, such as 2026-01-01T00:00:00+01:00.")]
                 string? from,
-                [Description("The last day in UTC, such as 2026-03-31, or the last second, such as 2026-12-31T23:59:59+01:00.")]
+                [Description("The last day in UTC, such as 2026-03-31, or the last minute or second, such as 2026-12-31T23:59:59+01:00.")]
                 string? to,
                 [Description("Add the line \"end\" after the last row, which shows a program that the table is whole.")] bool? end) =>
                 Get(tables, form, node, mempool, context, address, comma == true, StatementPeriod.Parse(from, to), end == true))

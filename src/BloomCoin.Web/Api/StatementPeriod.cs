@@ -11,13 +11,18 @@ internal sealed record StatementPeriod(DateTimeOffset First, DateTimeOffset Last
     public const string Form = "from and to must be days such as 2026-03-31, or times with an offset such as 2026-12-31T23:59:59+01:00, "
         + "and from must not be after to";
 
-    private static readonly string[] Times = ["yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz", "yyyy-MM-dd'T'HH:mmzzz"];
+    /// <summary>The accepted forms, and how long the time lasts that each names. A block's time is a whole second.</summary>
+    private static readonly (string Format, long Ticks)[] Forms =
+    [
+        ("yyyy-MM-dd", TimeSpan.TicksPerDay), ("yyyy-MM-dd'T'HH:mmzzz", TimeSpan.TicksPerMinute),
+        ("yyyy-MM-dd'T'HH:mm:sszzz", TimeSpan.TicksPerSecond), ("yyyy-MM-dd'T'HH:mm:ss.FFFFFFFzzz", 1),
+    ];
 
     /// <summary>Returns null unless the texts have the <see cref="Form"/>. A missing one leaves that end of the period open.</summary>
     public static StatementPeriod? Parse(string? from, string? to)
     {
-        var first = from is null ? DateTimeOffset.MinValue : ParseMoment(from, TimeOnly.MinValue);
-        var last = to is null ? DateTimeOffset.MaxValue : ParseMoment(to, TimeOnly.MaxValue);
+        var first = from is null ? DateTimeOffset.MinValue : ParseEnd(from)?.First;
+        var last = to is null ? DateTimeOffset.MaxValue : ParseEnd(to)?.Last;
         return first <= last ? new(first.Value, last.Value) : null;
     }
 
@@ -47,14 +52,17 @@ internal sealed record StatementPeriod(DateTimeOffset First, DateTimeOffset Last
             ? DateTimeOffset.FromUnixTimeSeconds(BlockHeader.Read(block.Header).Timestamp)
             : null;
 
-    /// <summary>Reads a time with an offset, or a day, which gets a time of day in UTC.</summary>
-    private static DateTimeOffset? ParseMoment(string text, TimeOnly ofDay)
+    /// <summary>Returns all that one end of a period names: a whole day in UTC, or a whole minute or second.</summary>
+    private static StatementPeriod? ParseEnd(string text)
     {
-        if (DateOnly.TryParseExact(text, "O", CultureInfo.InvariantCulture, DateTimeStyles.None, out var day))
-            return new DateTimeOffset(day, ofDay, TimeSpan.Zero);
-
         // A plus that is typed into a URL arrives as a blank.
         text = text.ToUpperInvariant().Replace(' ', '+').Replace("Z", "+00:00", StringComparison.Ordinal);
-        return DateTimeOffset.TryParseExact(text, Times, CultureInfo.InvariantCulture, DateTimeStyles.None, out var time) ? time : null;
+        foreach (var (format, ticks) in Forms)
+        {
+            if (DateTimeOffset.TryParseExact(text, format, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var first))
+                return new(first, first.AddTicks(ticks - 1));
+        }
+
+        return null;
     }
 }

@@ -1,7 +1,9 @@
+using System.Globalization;
 using BloomCoin.Abstractions;
 using BloomCoin.Chain;
 using BloomCoin.Cli.Tests.Proxies;
 using BloomCoin.Testing;
+using CsCheck;
 
 namespace BloomCoin.Cli.Tests.Commands;
 
@@ -15,8 +17,39 @@ public sealed class StatementTests(StatementTests.Books books) : IClassFixture<S
     [InlineData("2026-01-01T00:00:00+01:00", "2026-12-31T23:59:59+01:00", "3 2")]
     [InlineData("2026-01-01T00:00 01:00", "2026-12-31T22:59:59.999Z", "3 2")]
     [InlineData("2025-12-31T17:59:59-05:00", "2025-12-31", "2 1")]
+    [InlineData("2026-01-01T00:00+01:00", "2026-12-31T23:59+01:00", "3 2"), InlineData("0001-01-01", "9999-12-31T23:59Z", "4 3 2 1")]
     public async Task A_period_is_given_by_days_in_UTC_or_by_times_with_an_offset(string from, string to, string blocks) =>
         Assert.Equal(blocks, string.Join(' ', (await Rows("--from", from, "--to", to)).Select(row => row.Split(',')[1])));
+
+    [Fact]
+    public Task Each_payment_is_in_exactly_one_of_two_adjoining_statements_whatever_form_their_ends_have()
+    {
+        (string Time, long Ticks)[] forms =
+        [
+            ("", TimeSpan.TicksPerDay), ("THH:mm", TimeSpan.TicksPerMinute), ("THH:mm:ss", TimeSpan.TicksPerSecond),
+            ("THH:mm:ss.f", 1_000_000), ("THH:mm:ss.fff", 10_000), ("THH:mm:ss.fffffff", 1),
+        ];
+        var ends = Gen.Select(Gen.OneOfConst(forms), Gen.Int[-48, 56]);
+        return Gen.Select(ends, ends, Gen.Int[0, 3], Gen.Int[0, 1]).Seeded().SampleAsync(async (to, from, payment, after) =>
+        {
+            // The border is the nearest one before or after a payment that both forms can name.
+            var step = Math.Max(to.Item1.Ticks, from.Item1.Ticks);
+            var paid = DateTimeOffset.FromUnixTimeSeconds(books.Node.History[TestBlocks.Bob][payment].Timestamp);
+            var border = paid.AddTicks((after * step) - (paid.Ticks % step));
+            var (later, earlier) = (await Blocks("from", border, from), await Blocks("to", border.AddTicks(-1), to));
+            Assert.Equal(["4", "3", "2", "1"], later.Concat(earlier));
+            Assert.Contains($"{4 - payment}", after == 1 ? earlier : later);
+        }, iter: 150, threads: 1);
+
+        async Task<string[]> Blocks(string name, DateTimeOffset time, ((string Time, long) Form, int Quarters) end)
+        {
+            var (zone, quarters) = end.Form.Time == "" ? ("", 0) : end.Quarters % 5 == 0 ? ("'Z'", 0) : ("zzz", end.Quarters);
+            var local = time.ToOffset(TimeSpan.FromMinutes(15 * quarters));
+            var text = local.ToString($"yyyy-MM-dd{end.Form.Time}{zone}", CultureInfo.InvariantCulture);
+            var table = await books.Http.GetStringAsync($"api/v1/addresses/{TestBlocks.Bob}/statement.csv?{name}={text}");
+            return [.. table.Split("\r\n")[1..^1].Select(row => row.Split(',')).Where(row => row[3] != "balance").Select(row => row[1])];
+        }
+    }
 
     [Theory, InlineData("2026-01-01T00:00:00"), InlineData("2026-01-01T00:00:00+15:00"), InlineData("0001-01-01T00:00:00+01:00")]
     [InlineData("2026-01-01+01:00"), InlineData("9999-12-31T23:59:59-01:00"), InlineData("2026")]
@@ -110,7 +143,7 @@ public sealed class StatementTests(StatementTests.Books books) : IClassFixture<S
             var (block, rows) = (TestBlocks.Genesis, Node.History[TestBlocks.Bob] = []);
             foreach (var (index, text) in times.Index())
             {
-                var time = (uint)DateTimeOffset.Parse(text, System.Globalization.CultureInfo.InvariantCulture).ToUnixTimeSeconds();
+                var time = (uint)DateTimeOffset.Parse(text, CultureInfo.InvariantCulture).ToUnixTimeSeconds();
                 var reward = Transaction.CreateCoinbase(index + 1, Constants.UnitsPerBloom, TestBlocks.Bob);
                 block = Block.Create(block.Header with { PrevHash = block.Hash, Timestamp = time }, block.Certificate, [reward]);
                 Node.Add(block.Bytes.ToArray());
