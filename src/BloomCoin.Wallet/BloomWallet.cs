@@ -31,7 +31,7 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     /// <summary>The clock for pauses and time limits.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    /// <summary>Receives a line whenever a payment has to wait, joins coins or is made again, and if the journal may be lost.</summary>
+    /// <summary>Receives a line whenever a payment has to wait, joins coins or is made again, and if the journal is new.</summary>
     /// <remarks>Over HTTP, it also receives the lines of <see cref="NodeApi.OnNote"/>, which is its default.</remarks>
     public Action<string>? OnNote
     {
@@ -142,8 +142,13 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
     private async Task<PaymentRun> Prepare(string id, WalletOrder order, CancellationToken cancellation)
     {
         var record = await Open(id, order, cancellation);
-        if (!_isJournalChecked && OnNote is not null && journal.IsNew && await node.HasPaid(key.Address, cancellation))
-            OnNote($"the journal {journal} is new, but this key has paid before: ids in a journal that was lost or moved are paid again");
+        if (!_isJournalChecked && OnNote is not null && journal.IsNew)
+        {
+            OnNote(await node.HasPaid(key.Address, cancellation)
+                ? $"the journal {journal} is new, but this key has paid before: ids in a journal that was lost or moved are paid again"
+                : $"the journal {journal} is new: if this key replaces another one, the ids in that key's journal are paid again");
+        }
+
         if (!_isJournalChecked && journal.Warning is { } warning) OnNote?.Invoke(warning);
         _isJournalChecked = true;
         return new(node, key, order, record, _signing, Time, OnNote);

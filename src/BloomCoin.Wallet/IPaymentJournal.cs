@@ -8,7 +8,7 @@ namespace BloomCoin.Wallet;
 /// </remarks>
 public interface IPaymentJournal
 {
-    /// <summary>Whether the journal does not exist yet. It may be lost, so a wallet says so if its key has paid before.</summary>
+    /// <summary>Whether the journal does not exist yet. A wallet says so, because an earlier journal may have the ids.</summary>
     bool IsNew => false;
 
     /// <summary>What the journal's operator should mend, as the first call has found it; null if nothing. A wallet says it once.</summary>

@@ -111,12 +111,31 @@ public sealed class PayOnceTests : IDisposable
         Assert.Equal(2, Payments);
     }
 
+    [Theory, InlineData(false, 4, 2, "new.key.journal is new"), InlineData(true, 1, 1, "r-1 has a payment of another key")]
+    [NeedsLinux("symbolic links")]
+    public async Task A_replaced_key_refuses_the_ids_of_a_copied_journal_or_announces_a_new_one(
+        bool isCopied, int code, int payments, string said)
+    {
+        var link = File.CreateSymbolicLink(_app.PathOf("hot.key"), "my.key");
+        string[] pay = ["pay", link.FullName, $"{TestBlocks.Bob}", "10", "--id", "r-1"];
+        Assert.Equal(4, await _app.RunInTime(pay));
+
+        using var next = PrivateKey.Generate();
+        KeyFile.Create(_app.PathOf("new.key"), next);
+        _node.Own(next.Address, 400 * Bloom);
+        if (isCopied) File.Copy($"{KeyPath}.journal", _app.PathOf("new.key.journal"));
+        link.Delete();
+        link.CreateAsSymbolicLink("new.key");
+        Assert.Equal((code, payments), (await _app.RunInTime(pay), Payments));
+        Assert.Contains(said, _app.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
-    public async Task A_new_journal_is_announced_if_its_key_has_paid()
+    public async Task A_new_journal_is_announced_once_and_says_if_its_key_has_paid()
     {
         await Pay("1", "--id", "a");
         await Pay("1", "--id", "b");
-        Assert.DoesNotContain("journal", _app.Error, StringComparison.Ordinal);
+        Assert.Single(_app.Error.Split('\n'), line => line.Contains("journal", StringComparison.Ordinal));
         File.Delete($"{KeyPath}.journal");
         await Pay("1", "--id", "a");
         Assert.Contains($"the journal {KeyPath}.journal is new, but this key has paid before", _app.Error, StringComparison.Ordinal);
