@@ -26,7 +26,7 @@ internal sealed partial class PayeeTableReader
     private PayeeTableReader(PayeeColumns columns, List<TableRow> rows, char separator, string symbol)
     {
         (_columns, _amounts, _separator, _symbol) = (columns, new(rows.Select(row => row[columns.Amount]), symbol), separator, symbol);
-        _hasSignedNumbers = !rows.Exists(row => row[0] is [var first, ..] && char.IsLetterOrDigit(first) && HasAddress(row));
+        _hasSignedNumbers = !rows.Exists(row => PlainStart().IsMatch(row[0]) && char.IsLetterOrDigit(row[0][0]) && HasAddress(row));
     }
 
     public static PayeeFile Read(string text, string symbol, ColumnChoice choice)
