@@ -29,7 +29,7 @@ public sealed class StatementTests(StatementTests.Books books) : IClassFixture<S
             ("", TimeSpan.TicksPerDay), ("THH:mm", TimeSpan.TicksPerMinute), ("THH:mm:ss", TimeSpan.TicksPerSecond),
             ("THH:mm:ss.f", 1_000_000), ("THH:mm:ss.fff", 10_000), ("THH:mm:ss.fffffff", 1),
         ];
-        var ends = Gen.Select(Gen.OneOfConst(forms), Gen.Int[-48, 56]);
+        var ends = Gen.Select(Gen.Int[0, forms.Length - 1].Select(index => forms[index]), Gen.Int[-48, 56]);
         return Gen.Select(ends, ends, Gen.Int[0, 3], Gen.Int[0, 1]).Seeded().SampleAsync(async (to, from, payment, after) =>
         {
             // The border is the nearest one before or after a payment that both forms can name.
