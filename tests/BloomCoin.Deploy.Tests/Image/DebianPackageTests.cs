@@ -31,6 +31,10 @@ public sealed class DebianPackageTests(Published published) : IDisposable
         Assert.InRange(double.Parse(exposure, CultureInfo.InvariantCulture), 0, 2.4);
         await Run("cd /; grep usr/bin/bloom /var/lib/dpkg/info/bloomcoin.md5sums | md5sum --check; test -f /usr/share/bloomcoin/Caddyfile");
         Assert.Contains("_bloom_complete", await Run(". /usr/share/bash-completion/completions/bloom && complete -p bloom"), StringComparison.Ordinal);
+        Assert.Equal("bloomcoin-agent.service 0", await Run("""
+            perl -e 'do "/etc/needrestart/conf.d/bloomcoin.conf"; ($units, $restarts) = %{$nrconf{override_rc}};
+                print "$_ $restarts" for grep /$units/, @ARGV' bloomcoin.service bloomcoin-agent.service
+            """));
 
         await using var agent = await StartAgent();
         await using (var node = StartService())
