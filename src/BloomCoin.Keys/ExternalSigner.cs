@@ -7,7 +7,7 @@ namespace BloomCoin.Keys;
 /// <param name="sign">Asks the holder of the private key.</param>
 internal sealed class ExternalSigner(Hash256 address, Func<byte[], byte[]> sign)
 {
-    /// <summary>The time between two probes of a node.</summary>
+    /// <summary>The least time between two probes of a node.</summary>
     public static readonly TimeSpan ProbePeriod = TimeSpan.FromSeconds(1);
 
     /// <summary>The most characters that an error quotes from the message of a key service.</summary>
@@ -15,8 +15,8 @@ internal sealed class ExternalSigner(Hash256 address, Func<byte[], byte[]> sign)
 
     private volatile string? _fault;
 
-    /// <summary>The socket of the SSH agent that signs; null for another signer.</summary>
-    public string? AgentSocket { get; init; }
+    /// <summary>The SSH agent that signs; null for another signer.</summary>
+    public SshAgent? Agent { get; init; }
 
     /// <summary>
     /// Whether calls fail at once after a failure, until a probe succeeds. A node signs under the lock of its chain, so a node must not
@@ -26,6 +26,9 @@ internal sealed class ExternalSigner(Hash256 address, Func<byte[], byte[]> sign)
 
     /// <summary>The cause of the last failure; null if there was none, or if a probe has succeeded since.</summary>
     public string? Fault => _fault;
+
+    /// <summary>False while signatures succeed: a probe would then show nothing new, and would delay a vote.</summary>
+    public bool NeedsProbe => _fault is not null || Agent?.IsIdle != false;
 
     /// <exception cref="SignerException">The signer has given no valid signature.</exception>
     public byte[] Sign(ReadOnlySpan<byte> message) =>

@@ -8,7 +8,7 @@ namespace BloomCoin.Keys;
 /// <summary>A client of an SSH agent on a Unix socket. Each request has a connection of its own, so a late answer reaches nobody.</summary>
 /// <remarks>The calls block, and need no other thread. A full thread pool therefore cannot make the agent look silent.</remarks>
 /// <param name="socket">A path that <see cref="IsSocketPath"/> accepts.</param>
-/// <param name="timeout">The time limit of a whole call.</param>
+/// <param name="timeout">The time limit of a request, from when the request before it has ended.</param>
 internal sealed class SshAgent(string socket, TimeSpan timeout)
 {
     /// <summary>The time limit outside a node. An agent may ask a person before it signs.</summary>
@@ -22,14 +22,36 @@ internal sealed class SshAgent(string socket, TimeSpan timeout)
     /// The longest message to sign. OpenSSH's process for a device ends at a request of about 10 KiB, and the agent then refuses every
     /// request for that device, also those of a sealer. Tests: SoftHsmTests.
     /// </summary>
-    private const int MaxSignedBytes = 10_000;
+    public const int MaxSignedBytes = 10_000;
+
+    /// <summary>The end of the error for an empty list of keys. The protocol does not tell the two causes apart.</summary>
+    public const string LockedOrEmpty = "is locked, or has no Ed25519 key";
 
     /// <summary>The longest path of a socket that both Linux and macOS accept.</summary>
     private const int MaxPathBytes = 103;
 
     private const string PathSigns = "/._-+@:=,~";
 
-    private readonly TimeProvider _time = TimeProvider.System;
+    /// <summary>An agent is idle after so many times the duration of its last request. Probes thus take a tenth of its time.</summary>
+    private const int IdleFactor = 9;
+
+    /// <summary>OpenSSH serves one request at a time, so a second request would spend its time limit in the agent's queue.</summary>
+    private readonly Lock _turn = new();
+
+    private long _ended, _durationTicks;
+    private volatile bool _isUnanswered;
+
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>The path of the socket.</summary>
+    public string Path => socket;
+
+    /// <summary>How long the last request for a signature took.</summary>
+    public TimeSpan Duration => TimeSpan.FromTicks(Volatile.Read(ref _durationTicks));
+
+    /// <summary>Whether the agent has had nothing to sign for a while.</summary>
+    public bool IsIdle => !_isUnanswered && Time.GetElapsedTime(Volatile.Read(ref _ended)) is var pause
+        && pause >= ExternalSigner.ProbePeriod && pause >= IdleFactor * Duration;
 
     /// <summary>Returns whether a path can name a socket in a key file and in a message.</summary>
     public static bool IsSocketPath(string path) => path is ['/', .., not ' '] && Encoding.UTF8.GetByteCount(path) <= MaxPathBytes
@@ -39,29 +61,50 @@ internal sealed class SshAgent(string socket, TimeSpan timeout)
     /// <param name="address">The public key.</param>
     /// <param name="failsFast">See <see cref="ExternalSigner.FailsFast"/>.</param>
     public PrivateKey OpenKey(Hash256 address, bool failsFast = false) =>
-        new(address, new ExternalSigner(address, message => Sign(address, message)) { AgentSocket = socket, FailsFast = failsFast });
+        new(address, new ExternalSigner(address, message => Sign(address, message)) { Agent = this, FailsFast = failsFast });
 
     /// <summary>Returns the addresses of the agent's Ed25519 keys: at least one.</summary>
     /// <exception cref="SignerException">The agent has no such key, or gives no valid answer in time.</exception>
-    public List<Hash256> ListKeys() => ListKeys(_time.GetTimestamp());
+    public List<Hash256> ListKeys() => ListKeys(Time.GetTimestamp());
 
     private List<Hash256> ListKeys(long start) => AgentMessages.ReadKeys(Exchange(AgentMessages.ListRequest(), start)) switch
     {
         null => throw Malformed(),
-        [] => throw Failed("is locked, or has no Ed25519 key"),
+        [] => throw Failed(LockedOrEmpty),
         var keys => keys,
     };
 
     private byte[] Sign(Hash256 address, byte[] message)
     {
-        if (message.Length > MaxSignedBytes)
-            throw new SignerException($"an agent signs at most {MaxSignedBytes} bytes, so pay fewer payees or a smaller amount at a time");
-        var start = _time.GetTimestamp();
-        var answer = Exchange(AgentMessages.SignRequest(address, message), start);
-        if (answer is not [AgentMessages.Failure]) return AgentMessages.ReadSignature(answer) ?? throw Malformed();
+        if (message.Length > MaxSignedBytes) throw new SignerException($"an agent signs at most {MaxSignedBytes} bytes");
+        lock (_turn)
+        {
+            // The agent also signs abandoned requests, which would pile up. A list needs no device, and comes when the agent is free.
+            if (_isUnanswered) ListKeys();
+            var start = Time.GetTimestamp();
+            var answer = RequestSignature(address, message, start);
+            if (answer is not [AgentMessages.Failure]) return AgentMessages.ReadSignature(answer) ?? throw Malformed();
 
-        // A refusal has no reason, but the list of keys tells the causes apart.
-        throw Failed(ListKeys(start).Contains(address) ? "has the key, but the agent or its device refuses" : $"lacks the key {address}");
+            // A refusal has no reason, but the list of keys tells the causes apart.
+            var hasKey = ListKeys(start).Contains(address);
+            throw Failed(hasKey ? "has the key, but the agent or its device refuses" : $"lacks the key {address}");
+        }
+    }
+
+    private byte[] RequestSignature(Hash256 address, byte[] message, long start)
+    {
+        byte[]? answer = null;
+        _isUnanswered = true;
+        try
+        {
+            return answer = Exchange(AgentMessages.SignRequest(address, message), start);
+        }
+        finally
+        {
+            Volatile.Write(ref _ended, Time.GetTimestamp());
+            Volatile.Write(ref _durationTicks, Time.GetElapsedTime(start).Ticks);
+            _isUnanswered = answer is null;
+        }
     }
 
     private byte[] Exchange(ReadOnlySpan<byte> request, long start)
@@ -106,7 +149,7 @@ internal sealed class SshAgent(string socket, TimeSpan timeout)
     /// <remarks>Bytes that have arrived count after the limit too, because this process may be the one that was late.</remarks>
     private void Wait(Socket connection, SelectMode mode, long start)
     {
-        var left = timeout - _time.GetElapsedTime(start);
+        var left = timeout - Time.GetElapsedTime(start);
         if (connection.Poll(left > TimeSpan.Zero ? left : TimeSpan.Zero, mode)) return;
         throw Failed(FormattableString.Invariant($"does not answer within {timeout.TotalSeconds} s"));
     }

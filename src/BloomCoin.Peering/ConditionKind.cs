@@ -69,7 +69,7 @@ public enum ConditionKind
     /// The <see href="docs/external-signer.md">agent that holds the silo's key</see> is absent, locked or silent, lacks the key, or gives
     /// wrong answers. A sealer neither seals nor votes meanwhile.
     /// </summary>
-    /// <remarks>Start or unlock the agent, and add the key with <c>ssh-add</c>. The node continues without a restart.</remarks>
+    /// <remarks>Unlock the agent, or restart it and add the key, with the commands in the message. The node needs no restart.</remarks>
     // Tests: SignerOutageTests.
     SignerUnavailable = 9,
 

@@ -23,7 +23,7 @@ internal static class KeyFiles
     {
         if (!node.Roles.HasFlag(SiloRoles.Compute)) return new NodeKey(null);
         const string Setting = $"{NodeOptions.Section}:{nameof(NodeOptions.NodeKeyFile)}";
-        if (node.NodeKeyFile is { } path) return new NodeKey(Read(Setting, path, mining.PasswordFile)) { Sealer = sealer };
+        if (node.NodeKeyFile is { } path) return new NodeKey(Read(Setting, path, mining.PasswordFile, sealer)) { Sealer = sealer };
         try
         {
             return new NodeKey(sealer ?? ReadSealerKey(mining));
@@ -34,12 +34,16 @@ internal static class KeyFiles
         }
     }
 
-    private static PrivateKey Read(string setting, string path, string? passwordFile)
+    private static PrivateKey Read(string setting, string path, string? passwordFile, PrivateKey? other = null)
     {
         const string PasswordSetting = $"{MiningOptions.Section}:{nameof(MiningOptions.PasswordFile)}";
         var password = passwordFile is null ? null : Use(PasswordSetting, passwordFile, () => KeyFile.ReadPassword(passwordFile));
         var key = Use(setting, path, () => KeyFile.Read(path, () => password));
-        return key.Signer?.AgentSocket is { } socket ? new SshAgent(socket, AgentTimeout).OpenKey(key.Address, failsFast: true) : key;
+        if (key.Signer?.Agent?.Path is not { } socket) return key;
+
+        // Two keys in one agent share its client, so that their requests take turns.
+        var agent = other?.Signer?.Agent is { } shared && shared.Path == socket ? shared : new SshAgent(socket, AgentTimeout);
+        return agent.OpenKey(key.Address, failsFast: true);
     }
 
     private static T Use<T>(string setting, string path, Func<(T? Value, string? Fault)> read)

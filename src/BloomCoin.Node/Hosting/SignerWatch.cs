@@ -5,23 +5,25 @@ using BloomCoin.Peering;
 
 namespace BloomCoin.Node.Hosting;
 
-/// <summary>Probes the agents that hold this silo's keys, and reports a condition while an agent does not sign.</summary>
+/// <summary>Probes the idle agents that hold this silo's keys, and reports a condition while an agent does not sign.</summary>
 /// <remarks>
 /// Only a probe ends an outage. The chain takes a step every second, so the sealer then votes without waiting for a block.
 /// </remarks>
 internal sealed class SignerWatch : BackgroundService
 {
+    /// <summary>The socket of deploy/package/bloomcoin-agent.service.</summary>
+    private const string PackagedSocket = "/run/bloomcoin/agent.sock";
+
     private readonly ExternalSigner[] _signers;
     private readonly SiloConditions _conditions;
     private readonly TimeProvider _time;
-    private double _seconds;
 
     public SignerWatch(NodeKey keys, SiloConditions conditions, IMeterFactory meters, TimeProvider time)
     {
         (_conditions, _time) = (conditions, time);
         _signers = [.. new[] { keys.Sealer?.Signer, keys.Key?.Signer }.OfType<ExternalSigner>()];
-        meters.CreateBloomMeter().CreateObservableGauge("bloom.signer.duration", () => Volatile.Read(ref _seconds), "s",
-            "Time that the agent of the silo's key took for the last probe; 0 without an external signer.");
+        meters.CreateBloomMeter().CreateObservableGauge("bloom.signer.duration", ReadSeconds, "s",
+            "Time that the agent of the silo's key took for the last signature; 0 without an external signer.");
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -34,19 +36,31 @@ internal sealed class SignerWatch : BackgroundService
         while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
+    private double ReadSeconds() => _signers.Max(signer => signer.Agent?.Duration.TotalSeconds) ?? 0;
+
     private void Check()
     {
-        var probes = Array.ConvertAll(_signers, Probe);
-        Volatile.Write(ref _seconds, probes.Max(probe => probe.Time.TotalSeconds));
-        var causes = string.Join("; ", probes.Select(probe => probe.Fault).OfType<string>().Distinct(StringComparer.Ordinal));
-        _conditions.Report(ConditionKind.SignerUnavailable, causes.Length == 0 ? null
-            : $"the node cannot sign: {causes}. Start or unlock the agent, and add the key with ssh-add; the node needs no restart");
+        string? text = null;
+        foreach (var signer in Array.FindAll(_signers, signer => signer.NeedsProbe))
+        {
+            // A failure since the last probe counts too. Otherwise nobody would learn of an agent that signs only the probes.
+            var earlier = signer.Fault;
+            if ((signer.Probe() ?? earlier) is { } fault) text ??= $"the node cannot sign: {fault}. {Advise(signer.Agent!.Path, fault)}";
+        }
+
+        _conditions.Report(ConditionKind.SignerUnavailable, text);
     }
 
-    /// <remarks>A failure since the last probe counts too. Otherwise nobody would learn of an agent that signs only the probes.</remarks>
-    private (string? Fault, TimeSpan Time) Probe(ExternalSigner signer)
+    /// <summary>Returns commands for a shell. A new agent helps in every case, whereas a running agent opens a device only once.</summary>
+    private static string Advise(string socket, string fault)
     {
-        var (earlier, start) = (signer.Fault, _time.GetTimestamp());
-        return (signer.Probe() ?? earlier, _time.GetElapsedTime(start));
+        var add = $"SSH_AUTH_SOCK='{socket}' ssh-add";
+        var first = fault.EndsWith(SshAgent.LockedOrEmpty, StringComparison.Ordinal)
+            ? $"Unlock the agent with `{add} -X`, or"
+            : "Check the device, and";
+        var restart = socket == PackagedSocket
+            ? "restart the agent as root: `systemctl restart bloomcoin-agent"
+            : $"replace the agent: end the old one, and run as the node's user `rm -f '{socket}' && ssh-agent -a '{socket}'";
+        return $"{first} {restart} && {add} -s MODULE`, where MODULE is the device's library; the node needs no restart";
     }
 }

@@ -60,6 +60,36 @@ public sealed class SignerOutageTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_commands_of_the_status_unlock_the_agent_and_replace_a_killed_one()
+    {
+        await using var network = Create(sealers: 1);
+        _agent.Lock();
+        await network.Start(network.All);
+        await Paste("is locked", """
+            printf '#!/bin/sh\necho password\n' >password && chmod +x password
+            export SSH_ASKPASS=./password SSH_ASKPASS_REQUIRE=force
+            """);
+        await network.Pay(network.All);
+
+        // No device is here, so ssh-add only has to reach the new agent.
+        await _agent.Kill();
+        await Paste("does not run", """
+            ssh-agent() { command ssh-agent -s "$@" >agent.env && trap '. ./agent.env; kill $SSH_AGENT_PID' EXIT; }
+            ssh-add() { command ssh-add -D; }
+            """);
+
+        async Task Paste(string cause, string preparation)
+        {
+            var status = "";
+            await Eventually.Passes(async () => Assert.Contains(cause, status = (await Bloom.Run(network[0], "status")).Line));
+            var command = status.Split(cause)[1].Split('`')[1];
+            await using var shell = ChildProcess.StartCommand("remedy", ["bash", "-c", $"{preparation}\n{command}"], _agent.PathOf(""));
+            var (code, lines) = await shell.ExitAndLines();
+            Assert.True(code == 0, lines);
+        }
+    }
+
+    [Fact]
     public async Task A_node_that_starts_without_its_agent_follows_the_chain_and_proves_its_key_later()
     {
         await using var network = Create(sealers: 3);
