@@ -45,11 +45,11 @@ public sealed record Payee([property: JsonRequired] Hash256 Address, ulong Amoun
         Purse purse, IReadOnlyList<Payee> payees, PaymentFee fee, Hash256 change,
         [NotNullWhen(true)] out Payment? payment, out int count, [NotNullWhen(false)] out PaymentRefusal? refusal)
     {
-        var length = Payment.LengthOf(inputs: 1, outputs: 1);
+        var outputs = 1;   // the change
         for (count = 0; count < payees.Count; count++)
         {
-            length += payees[count].ToOutputs().Length * TransactionOutput.Length;
-            if (length > Payment.MaxLength) break;
+            outputs += payees[count].ToOutputs().Length;
+            if (purse.MostInputs(outputs) < 1) break;
         }
 
         // More coins need more room, and leave less for payees.

@@ -45,14 +45,14 @@ public sealed record Payment(Transaction Transaction, UInt128 Inputs, ulong Fee,
         refusal = CheckAmount(order.Amount);
         if (refusal is not null) return false;
 
-        var confirmed = purse.Largest.Where(coin => !coin.IsPending);
-        if (TryChoose(confirmed, order, out var inputs, out var sum) || TryChoose(purse.Largest, order, out inputs, out sum))
+        var (confirmed, most) = (purse.Largest.Where(coin => !coin.IsPending), purse.MostInputs(order.Outputs + 1));
+        if (TryChoose(confirmed, order, most, out var inputs, out var sum) || TryChoose(purse.Largest, order, most, out inputs, out sum))
         {
             payment = Complete(order, inputs, sum);
             return true;
         }
 
-        refusal = Insufficient(purse, order, inputs.Count, sum);
+        refusal = Insufficient(purse, order, most, inputs.Count, sum);
         return false;
     }
 
@@ -67,7 +67,7 @@ public sealed record Payment(Transaction Transaction, UInt128 Inputs, ulong Fee,
             ? new(PaymentFault.InsufficientFunds,
                 $"all spendable outputs hold {Amount.Format(purse.Total)} coins, and the fee leaves nothing")
             : isFull && payment.Inputs < purse.Total
-                ? new(PaymentFault.TooManyInputs, $"one transaction of {MaxLength} bytes cannot spend all outputs")
+                ? new(PaymentFault.TooManyInputs, $"one transaction of {purse.MaxSignedBytes} bytes cannot spend all outputs")
                 : null;
         if (refusal is not null) payment = null;
         return refusal is null;
@@ -99,7 +99,7 @@ public sealed record Payment(Transaction Transaction, UInt128 Inputs, ulong Fee,
     /// </summary>
     private static Payment? Sweep(Purse purse, Payee payee, PaymentFee fee, out bool isFull)
     {
-        var most = (MaxLength - LengthOf(0, CountOutputs(SumOf(purse.Largest)))) / TransactionInput.Length;
+        var most = Math.Max(1, purse.MostInputs(CountOutputs(SumOf(purse.Largest))));
         var cost = fee.For(TransactionInput.Length) - fee.For(0);
         var coins = purse.Largest.TakeWhile(coin => coin.Amount > cost).Take(most).ToList();
         isFull = coins.Count == most;
@@ -119,7 +119,8 @@ public sealed record Payment(Transaction Transaction, UInt128 Inputs, ulong Fee,
     }
 
     /// <summary>Adds coins to those of the order, largest first, until they are worth the amounts and the fee.</summary>
-    private static bool TryChoose(IEnumerable<SpendableCoin> coins, PaymentOrder order, out List<TransactionInput> inputs, out UInt128 sum)
+    private static bool TryChoose(
+        IEnumerable<SpendableCoin> coins, PaymentOrder order, int most, out List<TransactionInput> inputs, out UInt128 sum)
     {
         inputs = [.. order.Spends.Select(coin => new TransactionInput(coin.Output, default))];
         sum = order.Spends.Aggregate((UInt128)0, (held, coin) => held + coin.Amount);
@@ -128,7 +129,7 @@ public sealed record Payment(Transaction Transaction, UInt128 Inputs, ulong Fee,
         foreach (var coin in coins.Except(order.Spends))
         {
             var cost = order.Fee.For(LengthOf(inputs.Count + 1, order.Outputs)) - order.Fee.For(LengthOf(inputs.Count, order.Outputs));
-            if (inputs.Count >= order.MostInputs) break;
+            if (inputs.Count >= most) break;
             if (coin.Amount <= cost) break;   // its input costs more than it is worth, and the following coins are smaller
             inputs.Add(new TransactionInput(coin.Output, default));
             sum += coin.Amount;
@@ -160,14 +161,14 @@ public sealed record Payment(Transaction Transaction, UInt128 Inputs, ulong Fee,
     /// </summary>
     private static uint NextVersion() => (uint)RandomNumberGenerator.GetInt32(int.MinValue, int.MaxValue);
 
-    private static PaymentRefusal Insufficient(Purse purse, PaymentOrder order, int inputs, UInt128 sum)
+    private static PaymentRefusal Insufficient(Purse purse, PaymentOrder order, int most, int inputs, UInt128 sum)
     {
-        var (needed, most) = (order.Total + order.Fee.For(LengthOf(Math.Max(inputs, 1), order.Outputs)), order.MostInputs);
+        var needed = order.Total + order.Fee.For(LengthOf(Math.Max(inputs, 1), order.Outputs));
         if (inputs == most && purse.Total >= needed)
         {
             return new(PaymentFault.TooManyInputs,
-                $"one transaction of {MaxLength} bytes spends at most {most} outputs, and the largest hold {Amount.Format(sum)} coins "
-                + $"where {Amount.Format(needed)} are needed, the fee included: pay in parts");
+                $"one transaction of {purse.MaxSignedBytes} bytes spends at most {most} outputs, and the largest hold "
+                + $"{Amount.Format(sum)} coins where {Amount.Format(needed)} are needed, the fee included: pay in parts");
         }
 
         var dust = inputs < most && inputs < purse.Count ? $" ({purse.Count - inputs} more are worth less than the fee for spending them)" : "";
@@ -199,9 +200,6 @@ public sealed record PaymentOrder(Hash256 Recipient, ulong Amount, PaymentFee Fe
 
     /// <summary>The number of outputs without the change.</summary>
     internal int Outputs => 1 + More.Count;
-
-    /// <summary>The most inputs for which a transaction with these outputs and change has room.</summary>
-    internal int MostInputs => (Payment.MaxLength - Payment.LengthOf(0, Outputs + 1)) / TransactionInput.Length;
 }
 
 /// <summary>The miner's fee for a payment: a fixed amount, or an amount per byte of the signed transaction.</summary>

@@ -38,16 +38,26 @@ public sealed class Purse
     /// <summary>The largest coins, at most <see cref="Payment.MaxInputs"/>, in descending order.</summary>
     public IReadOnlyCollection<SpendableCoin> Largest => _largest;
 
+    /// <summary>The most bytes that the key of the coins signs.</summary>
+    internal int MaxSignedBytes { get; private init; } = Payment.MaxLength;
+
+    /// <summary>Returns the same coins, from which only transactions are made that a key can sign. An SSH agent has a limit.</summary>
+    public Purse For(PrivateKey key) =>
+        new(_largest, Total, Count) { MaxSignedBytes = key.Signer?.Agent is null ? Payment.MaxLength : SshAgent.MaxSignedBytes };
+
     /// <summary>Returns what is left after a payment, its change included. Assumes that coins beyond the largest ones are as large as the smallest of these.</summary>
     public Purse After(Payment payment)
     {
         var spent = payment.Transaction.Inputs.Select(input => input.Spends).ToHashSet();
         var left = _largest.Where(coin => !spent.Contains(coin.Output)).ToList();
         var (others, least) = (Total - _largest.Aggregate((UInt128)0, (sum, coin) => sum + coin.Amount), _largest.Max.Amount);
-        for (var i = 0u; i < spent.Count && least > 0 && others >= least; i++, others -= least)
+
+        // An assumed coin must not displace a listed one, which another transaction of the same plan may spend.
+        var room = Math.Min(spent.Count, Payment.MaxInputs - left.Count - (payment.Change >= least ? 1 : 0));
+        for (var i = 0u; i < room && least > 0 && others >= least; i++, others -= least)
             left.Add(new SpendableCoin(new OutPoint(payment.Transaction.Id, uint.MaxValue - i), least));
         if (payment.Change > 0) left.Add(new SpendableCoin(new OutPoint(payment.Transaction.Id, (uint)payment.Transaction.Outputs.Count - 1), payment.Change) { IsPending = true });
-        return new Purse(left, Total - payment.Inputs + payment.Change);
+        return new Purse(left, Total - payment.Inputs + payment.Change) { MaxSignedBytes = MaxSignedBytes };
     }
 
     /// <summary>Adds a coin. Add each coin only once: a duplicate is noticed only while the coin is among the largest.</summary>
@@ -58,6 +68,11 @@ public sealed class Purse
         Total += coin.Amount;
         if (_largest.Count > Payment.MaxInputs) _largest.Remove(_largest.Max);
     }
+
+    /// <summary>Returns for how many inputs a transaction has room, within the limits of the network and of the key.</summary>
+    internal int MostInputs(int outputs) => Math.Min(
+        (Payment.MaxLength - Payment.LengthOf(0, outputs)) / TransactionInput.Length,
+        (MaxSignedBytes - Payment.LengthOf(0, outputs)) / (TransactionInput.Length - TransactionInput.SignatureLength));
 }
 
 /// <summary>An output that the next block may spend.</summary>

@@ -170,5 +170,5 @@ public sealed class BloomWallet(IWalletNode node, PrivateKey key, IPaymentJourna
         return Payee.RefuseNetwork(order.Payees, name, genesis) is { } stranger ? throw new PaymentException(stranger) : genesis;
     }
 
-    private Task<Funds> ReadFunds(WalletOrder order, CancellationToken cancellation) => Funds.Read(node, key.Address, order, cancellation);
+    private Task<Funds> ReadFunds(WalletOrder order, CancellationToken cancellation) => Funds.Read(node, key, order, cancellation);
 }

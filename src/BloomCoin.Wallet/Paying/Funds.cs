@@ -4,7 +4,7 @@ using BloomCoin.Keys;
 namespace BloomCoin.Wallet.Paying;
 
 /// <summary>Chooses the transactions that pay an order with what its key can spend now.</summary>
-internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder order, TimeSpan? blockTime)
+internal sealed class Funds(AvailableFacts available, PrivateKey key, WalletOrder order, TimeSpan? blockTime)
 {
     /// <summary>
     /// The inputs of a small join. Each signature covers all inputs, and blocks limit the signed bytes: a block has room for one join of
@@ -21,28 +21,22 @@ internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder
     /// </summary>
     private static readonly TimeSpan QuickBlocks = TimeSpan.FromSeconds(20);
 
-    private readonly Purse _purse = new(available.Outputs.Select(Convert), available.Available);
+    private readonly Purse _purse = new Purse(available.Outputs.Select(Convert), available.Available).For(key);
     private readonly PaymentFee _fee = order.Fee ?? PaymentFee.PerByte(available.FeeRate ?? Payment.DefaultFeeRate);
 
     /// <summary>The name of the network if the key owns nothing there, as a key of another network does; otherwise null.</summary>
     private string? EmptyOn { get; init; }
 
-    /// <summary>The sum of the largest coins, as many as one transaction can spend.</summary>
-    private UInt128 Listed => _purse.Largest.Aggregate((UInt128)0, (sum, coin) => sum + coin.Amount);
-
-    private bool HasUnlisted => _purse.Count >= Payment.MaxInputs && _purse.Total > Listed;
-
     /// <summary>A fixed fee would be due for each of the many small joins.</summary>
     private bool JoinsInParallel => blockTime <= QuickBlocks && _fee.For(0) == 0;
 
-    public static async Task<Funds> Read(IWalletNode node, Hash256 owner, WalletOrder order, CancellationToken cancellation)
+    public static async Task<Funds> Read(IWalletNode node, PrivateKey key, WalletOrder order, CancellationToken cancellation)
     {
-        var available = await node.GetAvailable(owner, cancellation);
+        var available = await node.GetAvailable(key.Address, cancellation);
         if (available is { Available: 0, Immature: 0, Waiting: 0 })
-            return new Funds(available, owner, order, blockTime: null) { EmptyOn = (await node.GetNetwork(cancellation)).Name };
-        var funds = new Funds(available, owner, order, blockTime: null);
-        var mayJoin = funds.HasUnlisted && (order.PaysAll || funds.Listed < 2 * Sum(order.Payees));
-        return mayJoin ? new Funds(available, owner, order, await node.FindBlockTime(cancellation)) : funds;
+            return new Funds(available, key, order, blockTime: null) { EmptyOn = (await node.GetNetwork(cancellation)).Name };
+        var funds = new Funds(available, key, order, blockTime: null);
+        return funds.MayNeedUnlisted(funds._purse) ? new Funds(available, key, order, await node.FindBlockTime(cancellation)) : funds;
     }
 
     /// <summary>Returns the pending transactions whose outputs a transaction spends.</summary>
@@ -59,7 +53,7 @@ internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder
         if (steps is [{ Payees: > 0 } payment]) return (refusal = Check(payees.Take(payment.Payees))) is null ? steps : [];
         if (!hasPendingJoins || available.Waiting == 0 || !JoinsInParallel || refusal is { IsTemporary: false }) return steps;
 
-        steps = HasUnlisted && (order.PaysAll || Listed + available.Waiting < payees[0].Amount) ? SmallJoins(_purse) : [];
+        steps = HasUnlisted(_purse) && (order.PaysAll || Listed(_purse) + available.Waiting < payees[0].Amount) ? SmallJoins(_purse) : [];
         refusal = steps.Count > 0 ? null : new("the joined coins wait for a block", IsTemporary: true);
         return steps;
     }
@@ -70,11 +64,11 @@ internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder
     /// </summary>
     public Payment? RaiseFee(Transaction refused, IReadOnlyList<Payee> payees)
     {
-        var coins = new Purse(_purse.Largest.IntersectBy(refused.Inputs.Select(input => input.Spends), coin => coin.Output));
+        var coins = new Purse(_purse.Largest.IntersectBy(refused.Inputs.Select(input => input.Spends), coin => coin.Output)).For(key);
         var paid = refused.Outputs.Aggregate((UInt128)0, (sum, output) => sum + output.Amount);
         if (coins.Count < refused.Inputs.Count || coins.Total >= paid + _fee.For(refused.Bytes.Length)) return null;
         if (order.PaysAll) return Payment.TryPayAll(coins, payees[0], _fee, out var all, out _) ? all : null;
-        var same = Payee.Order(payees, _fee, owner) with { Spends = [.. coins.Largest] };
+        var same = Payee.Order(payees, _fee, key.Address) with { Spends = [.. coins.Largest] };
         return Payment.TryBuild(_purse, same, out var payment, out _) ? payment : null;
     }
 
@@ -92,7 +86,7 @@ internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder
             }
 
             // Blocks confirm small joins while the next ones are made.
-            if (JoinsInParallel) purse = new Purse(purse.Largest.Select(coin => coin with { IsPending = false }), purse.Total);
+            if (JoinsInParallel) purse = new Purse(purse.Largest.Select(coin => coin with { IsPending = false }), purse.Total).For(key);
         }
 
         // The refusal of a later transaction would name what is left of the coins, and would know nothing of the payees before it.
@@ -118,6 +112,14 @@ internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder
 
     public static UInt128 Sum(IEnumerable<Payee> payees) => payees.Aggregate((UInt128)0, (sum, payee) => sum + payee.Amount);
 
+    /// <summary>Returns the sum of the largest coins, as many as the node lists.</summary>
+    private static UInt128 Listed(Purse purse) => purse.Largest.Aggregate((UInt128)0, (sum, coin) => sum + coin.Amount);
+
+    private static bool HasUnlisted(Purse purse) => purse.Count >= Payment.MaxInputs && purse.Total > Listed(purse);
+
+    /// <summary>Returns whether small joins are worth their fees. The listed coins alone need at most four full joins.</summary>
+    private bool MayNeedUnlisted(Purse purse) => HasUnlisted(purse) && (order.PaysAll || Listed(purse) < 2 * Sum(order.Payees));
+
     private static SpendableCoin Convert(AvailableOutputFacts facts) => OutPoint.TryParse(facts.Output, out var output)
         ? new SpendableCoin(output, facts.Amount) { IsPending = facts.Pending }
         : throw new NodeException($"the node returned an invalid output: {facts.Output}");
@@ -138,8 +140,8 @@ internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder
     /// <summary>Joins the confirmed coins in transactions that do not depend on each other.</summary>
     private List<FundsStep> SmallJoins(Purse purse) =>
     [
-        .. purse.Largest.Where(coin => !coin.IsPending).Chunk(SmallJoin)
-            .Select(coins => Payment.TryJoin(new Purse(coins), owner, _fee, out var join) ? new FundsStep(join, Payees: 0) : null)
+        .. purse.Largest.Where(coin => !coin.IsPending).Chunk(SmallJoin).Select(coins => new Purse(coins).For(key))
+            .Select(coins => Payment.TryJoin(coins, key.Address, _fee, out var join) ? new FundsStep(join, Payees: 0) : null)
             .OfType<FundsStep>(),
     ];
 
@@ -151,15 +153,15 @@ internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder
         var count = 1;
         if (order.PaysAll
             ? Payment.TryPayAll(purse, payees[0], _fee, out var payment, out var reason)
-            : Payee.TryPay(purse, payees, _fee, owner, out payment, out count, out reason))
+            : Payee.TryPay(purse, payees, _fee, key.Address, out payment, out count, out reason))
         {
             return [new(payment, count)];
         }
 
         if (reason.Fault == PaymentFault.TooManyInputs)
         {
-            if (JoinsInParallel && SmallJoins(purse) is [_, ..] joins) return joins;
-            if (Payment.TryJoin(purse, owner, _fee, out var join)) return [new(join, Payees: 0)];
+            if (JoinsInParallel && MayNeedUnlisted(purse) && SmallJoins(purse) is [_, ..] joins) return joins;
+            if (Payment.TryJoin(purse, key.Address, _fee, out var join)) return [new(join, Payees: 0)];
         }
 
         refusal = reason.Fault == PaymentFault.InsufficientFunds
@@ -171,7 +173,8 @@ internal sealed class Funds(AvailableFacts available, Hash256 owner, WalletOrder
     /// <summary>Adds to a reason which coins of the key cannot be spent now.</summary>
     private FundsRefusal Insufficient(string reason, IReadOnlyList<Payee> payees)
     {
-        if (EmptyOn is not null) return new($"{reason}; the address {owner} has no coins on the network {EmptyOn}", IsTemporary: false);
+        if (EmptyOn is not null)
+            return new($"{reason}; the address {key.Address} has no coins on the network {EmptyOn}", IsTemporary: false);
         if (available.Immature > 0)
         {
             reason += $"; {Amount.Format(available.Immature)} coins are in coinbase outputs that are less than "

@@ -51,7 +51,7 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
         var (first, payees) = record.Gaps.First();
         if (await Joins.IsBacklogFull(cancellation)) return WaitForBlock(JoinsPending);
         var isJoining = await Joins.IsAnyPending(cancellation);
-        var funds = await Funds.Read(node, key.Address, order, cancellation);
+        var funds = await Funds.Read(node, key, order, cancellation);
         FundsRefusal? refusal = null;
         if (!_isAffordable)
             _coinsToJoin = funds.Plan(record.Unpaid, out refusal).Sum(one => one.Payees == 0 ? one.Payment.Transaction.Inputs.Count : 0);
@@ -74,7 +74,7 @@ internal sealed class PaymentSigner(IWalletNode node, PrivateKey key, WalletOrde
     /// <summary>Stores a replacement for a version of a part whose fee is too low. Returns false if there can be none.</summary>
     public async Task<bool> TryReplace(StoredPart part, Transaction refused, CancellationToken cancellation)
     {
-        var funds = await Funds.Read(node, key.Address, order, cancellation);
+        var funds = await Funds.Read(node, key, order, cancellation);
         if (funds.RaiseFee(refused, [.. order.Payees.Skip(part.First).Take(part.Count)]) is not { } payment) return false;
         var signed = key.Sign(payment.Transaction);
         if (await ReadAncestors(funds, signed, cancellation) is not { } parents) return true;   // look again

@@ -222,6 +222,15 @@ public sealed class PayOnceTests : IDisposable
     }
 
     [Fact]
+    public async Task A_dry_run_of_a_payment_that_joins_coins_prints_its_plan()
+    {
+        for (var coin = 0; coin < 1200; coin++) _node.Own(_key.Address, Bloom);
+        Assert.Equal((0, "not sent", "1600.00000000 BLOOM"), (await Pay("1600", "--dry-run"), _app.Fact("state"), _app.Fact("amount")));
+        Assert.Contains("no signed transaction", _app.Error, StringComparison.Ordinal);
+        Assert.Equal((1, 0), (await Pay("1700", "--dry-run"), Payments));
+    }
+
+    [Fact]
     public async Task All_pays_everything_less_the_fee_but_not_to_a_link_with_an_amount()
     {
         Assert.Equal(2, await _app.Run("pay", KeyPath, $"bloom:{TestBlocks.Bob}?amount=2", "all"));

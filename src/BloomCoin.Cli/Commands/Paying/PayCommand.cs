@@ -63,7 +63,7 @@ public sealed class PayCommand
     private readonly Option<bool> _dryRun = new("--dry-run")
     {
         Description = "Print the signed transaction without submitting it. You can submit it later with bloom send. "
-            + "With --file, print only what would be paid.",
+            + "With --file, or if coins must be joined first, print only what would be paid.",
     };
 
     private readonly ReferenceOption _reference = new();

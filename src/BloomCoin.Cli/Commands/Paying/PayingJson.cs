@@ -9,7 +9,7 @@ namespace BloomCoin.Cli.Commands.Paying;
 /// <param name="Payees">The number of payees; in a dry run of a table, of those that are not paid yet.</param>
 /// <param name="Amount">What they get.</param>
 /// <param name="Fee">The sum of the fees, with <see cref="JoinFee"/>; null if one is unknown.</param>
-/// <param name="Transactions">The transactions: one for one payee, and none in a dry run of a table.</param>
+/// <param name="Transactions">The transactions: one for one payee, and none in a dry run of a table or with joins.</param>
 internal sealed record PaidFacts(
     string State, string From, int Payees, UInt128 Amount, UInt128? Fee, IReadOnlyList<PaidPartFacts> Transactions)
 {

@@ -33,13 +33,7 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
         {
             if (_order.Payees[0] is { Reference: not null } to && to.Address == session.Key.Address)
                 session.Note("this pays the key's own address, which tills and shops do not count as a payment");
-            if (_options.IsDry)
-            {
-                var signed = new Payout([await wallet.Sign(_order, cancellation)]);
-                if (await session.EstimateFee(_order, cancellation) is { } estimate) session.WarnOfFee(estimate);
-                return Print(signed, change: null, sheet => Write(sheet, signed));
-            }
-
+            if (_options.IsDry) return await DryRun(wallet, cancellation);
             if (!await session.IsFeeAgreed(_order, cancellation)) return _context.End(ExitCode.Refused, PaySession.FeeNotAgreed);
             return _options.Waits && !_options.AsJson ? await PayAndWait(wallet, cancellation) : await Pay(wallet, cancellation);
         }
@@ -68,6 +62,30 @@ internal sealed class SinglePayment(PaySession session, WalletOrder payee, strin
         catch (Exception e) when (id is not null && e is IOException or UnauthorizedAccessException or ArgumentException)
         {
             return _context.End(ExitCode.Unusable, BlockFile.Describe("write", $"{journal}", e));
+        }
+    }
+
+    /// <summary>Prints the signed transaction. A payment that must join coins first has none yet, so its plan is printed.</summary>
+    private async Task<int> DryRun(BloomWallet wallet, CancellationToken cancellation)
+    {
+        try
+        {
+            var signed = new Payout([await wallet.Sign(_order, cancellation)]);
+            if (await session.EstimateFee(_order, cancellation) is { } estimate) session.WarnOfFee(estimate);
+            return Print(signed, change: null, sheet => Write(sheet, signed));
+        }
+        catch (PaymentException)
+        {
+            if (await wallet.Estimate(_id, _order, cancellation) is not { Refusal: null } plan) throw;
+            session.Note("this payment joins small coins first, so there is no signed transaction for bloom send");
+            session.WarnOfFee(plan);
+            var facts = new PaidFacts(PaidFacts.NotSent, session.Key.Address.ToString(), 1, plan.Amount, plan.Fee, []);
+            return _options.AsJson ? _context.Report(null, facts, PayingJson.Default.PaidFacts) : _context.Report(null, sheet =>
+            {
+                sheet.Add("state", "not sent");
+                sheet.Add("amount", sheet.Coins(plan.Amount));
+                sheet.Add("fee", sheet.Coins(plan.Fee));
+            });
         }
     }
 
