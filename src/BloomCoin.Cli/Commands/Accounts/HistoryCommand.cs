@@ -34,12 +34,12 @@ public static class HistoryCommand
         var csv = new Option<bool>("--csv") { Description = "Print a table with a row for each transaction" };
         var from = new Option<string?>("--from")
         {
-            Description = "The table's first day in UTC, such as 2026-03-01, or its first minute or second, such as 2026-01-01T00:00:00+01:00",
+            Description = "The table's first day in UTC, such as 2026-03-01, or its first minute or second: 2026-01-01T00:00:00+01:00",
             HelpName = "DAY",
         };
         var to = new Option<string?>("--to")
         {
-            Description = "The table's last day in UTC, such as 2026-03-31, or its last minute or second, such as 2026-12-31T23:59:59+01:00",
+            Description = "The table's last day in UTC, such as 2026-03-31, or its last minute or second: 2026-12-31T23:59:59+01:00",
             HelpName = "DAY",
         };
         var command = new Verb("history", Description, Example) { address, count, json, statement, csv, from, to };
