@@ -255,7 +255,7 @@ public enum ConditionKind
     // Tests: UndeliveredCountsTests, HoardingKeyTests.
     PaymentsWithheld = 29,
 
-    /// <summary>The network is private, and this node has no key, is no member, or is refused.</summary>
+    /// <summary>The network is private, and this node has no key, is no member, is refused, or cannot offer TLS.</summary>
     /// <remarks>
     /// Send the key in the message to the sealers' operators, who <see href="docs/own-network.md#a-private-network">add it as a
     /// member</see>.

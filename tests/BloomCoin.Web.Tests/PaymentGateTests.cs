@@ -112,12 +112,12 @@ public sealed class PaymentGateTests : ITransactionsClient, IAsyncLifetime
             return answers.IsCompleted;
         });
         Assert.All(await answers, answer =>
-            Assert.Equal((HttpStatusCode.ServiceUnavailable, TimeSpan.FromSeconds(2)), (answer.StatusCode, answer.Headers.RetryAfter?.Delta)));
+            Assert.Equal((HttpStatusCode.ServiceUnavailable, "2"), (answer.StatusCode, $"{answer.Headers.RetryAfter}")));
     }
 
     private async Task<HttpResponseMessage> Post(bool isBatch, CancellationToken cancellation)
     {
         using var body = new StringContent(isBatch ? """{"hex":["00"]}""" : """{"hex":"00"}""", Encoding.UTF8, "application/json");
-        return await _http.PostAsync(new Uri(new Uri(_node.Address), $"/api/v1/transactions{(isBatch ? "/batch" : "")}"), body, cancellation);
+        return await _http.PostAsync(new Uri($"{_node.Address}/api/v1/transactions{(isBatch ? "/batch" : "")}"), body, cancellation);
     }
 }

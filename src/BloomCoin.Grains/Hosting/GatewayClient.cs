@@ -7,7 +7,8 @@ using Orleans.Serialization;
 namespace BloomCoin.Grains.Hosting;
 
 /// <summary>Calls the gateways, which hold the sockets of the peers.</summary>
-internal sealed class GatewayClient(IServiceProvider services, ISiloStatusOracle silos, ISiloMetadataCache metadata, ILogger<GatewayClient> log)
+internal sealed class GatewayClient(
+    IServiceProvider services, ISiloStatusOracle silos, ISiloMetadataCache metadata, ILogger<GatewayClient> log)
     : GrainServiceClient<IGatewayService>(services)
 {
     /// <summary>The gateways for one view of the cluster, because making a reference takes as long as a push.</summary>

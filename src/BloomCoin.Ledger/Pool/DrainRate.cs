@@ -27,7 +27,7 @@ internal sealed class DrainRate(TimeSpan blockTime, TimeProvider time)
         if (bytes > 0) _blocks.Enqueue((time.GetTimestamp(), height, bytes));
     }
 
-    /// <summary>Returns the bytes that should be pending at most; null while the chain stands, because waiting would not help then.</summary>
+    /// <summary>Returns the bytes that should be pending at most; null while the chain stands, when waiting would not help.</summary>
     /// <param name="finalHeight">The height of the last final block; null if every block counts as progress.</param>
     public long? GetAllowance(int? finalHeight)
     {

@@ -17,7 +17,7 @@ public sealed class SqliteDataSource : DbDataSource
 
     private const int EnableTriggers = 1003;   // SQLITE_DBCONFIG_ENABLE_TRIGGER
 
-    /// <summary>Makes plans independent of bound values. Otherwise SQLite parses a statement again for another position of an output.</summary>
+    /// <summary>Makes plans independent of bound values. Otherwise SQLite parses a statement again when some values change.</summary>
     private const int StablePlans = 1007;   // SQLITE_DBCONFIG_ENABLE_QPSG
 
     private readonly string _pragmas;

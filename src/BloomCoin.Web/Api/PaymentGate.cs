@@ -18,7 +18,7 @@ internal sealed class PaymentGate(NodeProblems problems, TimeProvider time) : IM
     /// <summary>The longest wait for a place. It leaves time to answer a client that gives up after a second.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>The further delay of a refusal. Clients that repeat at once would otherwise keep the processor busy with refusals.</summary>
+    /// <summary>The further delay of a refusal. Clients that repeat at once would otherwise fill the processor with refusals.</summary>
     public static readonly TimeSpan RefusalDelay = TimeSpan.FromMilliseconds(400);
 
     private readonly ConcurrencyLimiter _singles = NewLimiter(), _batches = NewLimiter();

@@ -4,7 +4,7 @@ using BloomCoin.Benchmarks.Scale;
 
 namespace BloomCoin.Benchmarks.Overload;
 
-/// <summary>Offers a network several times its capacity. The baseline is its best rate with clients that send no more than it takes.</summary>
+/// <summary>Offers a network several times its capacity. The baseline is its best rate under rising, patient loads.</summary>
 /// <remarks>
 /// BLOOM_BENCH_NETWORKS selects "sqlite", "cluster" or "starved", BLOOM_BENCH_PARTS the rows whose titles have one of some texts, and
 /// BLOOM_BENCH_SECONDS the duration of a row.
@@ -77,7 +77,8 @@ internal sealed class OverloadBenchmark(string name, Deployment network)
         await Task.Delay(Sizes.Seconds(10) - Settling, TimeProvider.System);
         await MeasureChosen("64 clients, 10 s later", Singles(64, Usual));
 
-        Func<CancellationToken, Task> Singles(int clients, Manner manner) => end => _senders.SendSingles(Sizes.Limit(clients, 2), manner, end);
+        Func<CancellationToken, Task> Singles(int clients, Manner manner) =>
+            end => _senders.SendSingles(Sizes.Limit(clients, 2), manner, end);
     }
 
     private Task MeasureChosen(string title, Func<CancellationToken, Task> send) =>
@@ -97,7 +98,8 @@ internal sealed class OverloadBenchmark(string name, Deployment network)
         await Task.WhenAll(sending, watching);
 
         var rate = 0.0;
-        for (var height = first + 1; height <= last; height++) rate += ((await network.ReadBlock(witness, height)).Transactions - 1) / seconds;
+        for (var height = first + 1; height <= last; height++)
+            rate += ((await network.ReadBlock(witness, height)).Transactions - 1) / seconds;
         var (refused, abandoned) = _senders.Failures;
         Console.WriteLine($"| {name} | {title} | {rate:0} | {(_best > 0 ? $"{rate / _best:0.00}" : "")} | {(last - first) / seconds:0.0} "
             + $"| {bystanders.Payments.Quantile(0.5):0} | {refused} | {abandoned} "

@@ -4,6 +4,7 @@ using System.Net;
 using BloomCoin.Abstractions;
 using BloomCoin.Benchmarks.Payments;
 using BloomCoin.Chain;
+using BloomCoin.Client.Connection;
 
 namespace BloomCoin.Benchmarks.Overload;
 
@@ -49,13 +50,19 @@ internal sealed class Senders(Deployment network)
     }
 
     /// <summary>Lets each client send one payment after the other.</summary>
-    public Task SendSingles(int clients, Manner manner, CancellationToken end) => Task.WhenAll(Enumerable.Range(0, clients).Select(async _ =>
+    public Task SendSingles(int clients, Manner manner, CancellationToken end)
     {
-        while (!end.IsCancellationRequested)
+        return Task.WhenAll(Enumerable.Range(0, clients).Select(_ => Send()));
+
+        async Task Send()
         {
-            if (await Offer(1, manner) is { } pause && manner.IsPatient) await Task.Delay(pause, TimeProvider.System, CancellationToken.None);
+            while (!end.IsCancellationRequested)
+            {
+                if (await Offer(1, manner) is { } pause && manner.IsPatient)
+                    await Task.Delay(pause, TimeProvider.System, CancellationToken.None);
+            }
         }
-    }));
+    }
 
     /// <summary>Returns null if the node has acknowledged the payments, and otherwise the pause that it asks for.</summary>
     public async Task<TimeSpan?> Post(Transaction[] payments, CancellationToken cancellation)
@@ -81,7 +88,7 @@ internal sealed class Senders(Deployment network)
         {
             pause = await (manner.UsesOrleans ? Call(payments, limit.Token) : Post(payments, limit.Token));
         }
-        catch (Exception failure) when (failure is OperationCanceledException or HttpRequestException or Client.Connection.NodeUnreachableException)
+        catch (Exception failure) when (failure is OperationCanceledException or HttpRequestException or NodeUnreachableException)
         {
             Interlocked.Increment(ref _abandoned);
         }
