@@ -7,7 +7,7 @@ public enum Delivery
 {
     Now,
 
-    /// <summary>After <see cref="DirectLinks.LateAfter"/>, unless the peer has committed that height by then.</summary>
+    /// <summary>After a wait of <see cref="DirectLinks"/>, unless the peer has committed that height by then.</summary>
     IfLate,
 
     Never,

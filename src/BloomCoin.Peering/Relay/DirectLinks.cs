@@ -14,12 +14,13 @@ public sealed class DirectLinks(IRelayHost host)
     /// <summary>How long a copy waits. Half the wait for an older sealer, so a sealer that needs the copy still has its turn.</summary>
     public static readonly TimeSpan LateAfter = TimeSpan.FromMilliseconds(200);
 
-    private readonly Lock _lock = new();
-
     /// <summary>
-    /// The oldest first. Only what the chain has counted or stored is postponed, so sealers' signatures bound the number.
+    /// How long the copy of a single vote waits. Over links of up to 200 ms, the peer's commit has arrived by then, and a copy still brings
+    /// a commit before the miners' pause of a second is over.
     /// </summary>
-    private readonly Queue<Copy> _postponed = new();
+    public static readonly TimeSpan VoteLateAfter = TimeSpan.FromMilliseconds(500);
+
+    private readonly LateCopies _copies = new(host, LateAfter), _votes = new(host, VoteLateAfter);
 
     private bool IsOn => host.Network.MinBlockTime is not null;
 
@@ -74,50 +75,10 @@ public sealed class DirectLinks(IRelayHost host)
     }
 
     /// <summary>Sends a copy after <see cref="LateAfter"/>, unless the peer has committed its height by then.</summary>
-    public void Postpone(RelayPeer peer, int height, Action send)
-    {
-        lock (_lock)
-        {
-            _postponed.Enqueue(new Copy(peer, height, host.Time.GetTimestamp(), send));
-            if (_postponed.Count > 1) return;
-        }
+    public void Postpone(RelayPeer peer, int height, Action send) => _copies.Add([peer], height, _ => send());
 
-        _ = SendLate();
-    }
-
-    /// <summary>Runs while copies wait.</summary>
-    private async Task SendLate()
-    {
-        for (TimeSpan? pause = LateAfter; pause is not null;)
-        {
-            await Task.Delay(pause.Value, host.Time);
-            (var late, pause) = TakeLate();
-            try
-            {
-                foreach (var copy in late) copy.Send();
-            }
-            catch (Exception exception)
-            {
-                host.Log.VotesUnavailable(exception);
-            }
-        }
-    }
-
-    /// <summary>Removes the copies that are late or needless. Returns the late ones, and the time until the next one is.</summary>
-    private (List<Copy> Late, TimeSpan? Pause) TakeLate()
-    {
-        var late = new List<Copy>();
-        using var locked = _lock.EnterScope();
-        for (; _postponed.TryPeek(out var copy); _postponed.Dequeue())
-        {
-            if (copy.Peer.CommittedHeight >= copy.Height || !copy.Peer.IsOpen) continue;
-            var rest = LateAfter - host.Time.GetElapsedTime(copy.Since);
-            if (rest > TimeSpan.Zero) return (late, TimerDelay.RoundUp(rest));
-            late.Add(copy);
-        }
-
-        return (late, null);
-    }
-
-    private sealed record Copy(RelayPeer Peer, int Height, long Since, Action Send);
+    /// <summary>Postpones the copies of a single vote. They are dropped if its height becomes final, whose commits replace them.</summary>
+    /// <remarks>Below the tip, the first attempt has failed, and the rounds rely on the shorter wait.</remarks>
+    public void PostponeVote(IReadOnlyList<RelayPeer> peers, int height, Action<RelayPeer> send) =>
+        (host.Tip.Height > height ? _copies : _votes).Add(peers.TakeWhile(_ => height > (host.Finality?.FinalHeight ?? 0)), height, send);
 }

@@ -56,18 +56,30 @@ public sealed class VoteAudience(IRelayHost host)
 
     /// <summary>Sends single votes to the peers that get them, except to the connection that delivered them.</summary>
     /// <param name="votes">The votes.</param>
-    /// <param name="source">That connection. Without one, the votes are this node's own or a repetition, and none is postponed.</param>
+    /// <param name="source">That connection. Without one, the votes are this node's own, and none is postponed.</param>
     public void SendSingle(IEnumerable<VoteSet> votes, Guid? source)
     {
         foreach (var some in votes)
         {
             var (payload, height) = (some.ToArray(), some.Ballot.Height);
             Hash256[] origins = source is null ? [] : [.. some.Keys];
+            List<RelayPeer>? linked = null;
             foreach (var peer in SingleVotePeers.Where(peer => peer.Id != source))
             {
                 if (Links.ChooseAt(height, RelayItem.Votes, origins, peer) == Delivery.Now) Send(peer, payload);
-                else Links.Postpone(peer, height, () => Send(peer, payload));
+                else (linked ??= []).Add(peer);
             }
+
+            if (linked is not null) Links.PostponeVote(linked, height, peer => Send(peer, payload));
+        }
+    }
+
+    /// <summary>Repeats votes. Sealers that report their links get late copies anyway, and need more only when the votes stall.</summary>
+    public void Repeat(IEnumerable<VoteSet> votes, bool isStalled)
+    {
+        foreach (var payload in votes.Select(some => some.ToArray()))
+        {
+            foreach (var peer in SingleVotePeers.Where(peer => isStalled || peer.Links is null)) Send(peer, payload);
         }
     }
 

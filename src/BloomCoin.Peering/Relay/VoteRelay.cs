@@ -16,6 +16,9 @@ public sealed class VoteRelay
 {
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
+    /// <summary>The linked sealers that get the newest commits in one beat. Each sealer then receives about as many copies.</summary>
+    private const int SealersPerBeat = 3;
+
     private readonly IRelayHost _host;
     private readonly VoteInbox _inbox;
     private readonly MissingCommits _missing;
@@ -27,7 +30,7 @@ public sealed class VoteRelay
     /// <summary>The commits of the newest final block; null before the first.</summary>
     private volatile VoteSet? _final;
 
-    /// <summary>The commits that <see cref="Beat"/> has last sent.</summary>
+    /// <summary>The commits that <see cref="Beat"/> has last sent to all peers without links.</summary>
     private VoteSet? _broadcast;
 
     /// <summary>The number of pushed news. An answer to a heartbeat is outdated if one arrived while it was under way.</summary>
@@ -102,8 +105,11 @@ public sealed class VoteRelay
     public void Beat()
     {
         Audience.Links.Report(Audience.SingleVotePeers);
-        if (_host.Network.MinBlockTime is null || _final is not { } final || ReferenceEquals(final, _broadcast)) return;
-        SendCommits(_broadcast = final, Audience.All);
+        if (_host.Network.MinBlockTime is null || _final is not { } final) return;
+        var sealers = Audience.SingleVotePeers.Where(peer => peer.Links is not null && !ReferenceEquals(peer.LastCommits, final)).ToArray();
+        if (sealers.Length > SealersPerBeat) _host.Random.Shuffle(sealers);
+        SendCommits(final, sealers.Take(SealersPerBeat));
+        if (!ReferenceEquals(final, _broadcast)) SendCommits(_broadcast = final, Audience.All.Where(peer => peer.Links is null));
     }
 
     /// <summary>Runs one heartbeat.</summary>
@@ -112,6 +118,7 @@ public sealed class VoteRelay
         if (!HasVotes) return;
         var pushed = Interlocked.Read(ref _pushed);
         var view = await _host.ReadView();
+        var isStalled = view.Scope.FinalHeight == _view?.Scope.FinalHeight || view.Scope.TipHeight - 1 > view.Scope.FinalHeight;
         lock (_lock)
         {
             _view = view;
@@ -123,7 +130,7 @@ public sealed class VoteRelay
             }
         }
 
-        if (!view.IsTipFinal) Audience.SendSingle(view.Greeting, source: null);
+        if (!view.IsTipFinal) Audience.Repeat(view.Greeting, isStalled);
         BlockRequestRelay.Send(view, Audience.SingleVotePeers);
         await _missing.Request(view);
     }
