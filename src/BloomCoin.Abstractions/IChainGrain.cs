@@ -66,6 +66,9 @@ public interface IChainGrain : IGrainWithIntegerKey
 public sealed record ChainEnd(
     [property: Id(0)] ChainTip Tip, [property: Id(1)] uint Timestamp, [property: Id(2)] uint Difficulty, [property: Id(3)] Hash256[] Sealers)
 {
+    [NonSerialized]
+    private Uncompared<Hash256[]?> _addedAbsent;
+
     /// <summary>How many blocks follow the last one with a payment; null if none is known.</summary>
     [Id(4)]
     public int? BlocksSincePayment { get; init; }
@@ -119,6 +122,10 @@ public sealed record ChainEnd(
     /// <summary>Whether this node's sealer waits for nodes that may have later final blocks.</summary>
     [Id(16)]
     internal bool MayLackBlocks { get; init; }
+
+    /// <summary>The sealers that neither vote nor are connected to this sealer's node; null if that is not known.</summary>
+    [Id(17)]
+    internal Hash256[]? Absent { get => _addedAbsent.Value; set => _addedAbsent = new(value); }
 }
 
 /// <summary>Whether a sealed chain goes on as it should.</summary>

@@ -24,11 +24,11 @@ public interface ISyncGrain : IGrainWithIntegerKey
 
 /// <summary>The peers of one gateway from which the node can sync.</summary>
 /// <param name="Gateway">The silo of the gateway.</param>
-/// <param name="Peers">At most 64 peers: trusted ones first, then outbound ones, then those that claim the greatest height.</param>
+/// <param name="Peers">The peers: trusted ones first, then outbound ones, then those that claim the greatest height.</param>
 [GenerateSerializer, Immutable, Alias("sync.peers.v1")]
 public sealed record GatewayPeers([property: Id(0)] SiloAddress Gateway, [property: Id(1)] SyncPeer[] Peers)
 {
-    /// <summary>The most peers in one report.</summary>
+    /// <summary>The most peers in one report, unless the connections to sealers are more.</summary>
     public const int Limit = 64;
 
     /// <summary>Whether the gateway has not tried all its configured peers and seeds yet.</summary>

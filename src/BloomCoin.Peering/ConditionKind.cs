@@ -282,6 +282,14 @@ public enum ConditionKind
     // Tests: KnownNodesTests, KnownNodesTrialTests.
     KnownNodesFull = 32,
 
+    /// <summary>
+    /// Another sealer has voted for five minutes without a connection to this sealer. The
+    /// <see href="docs/consensus.md#beside-a-byzantine-sealer">guarantee beside a Byzantine sealer</see> needs that connection.
+    /// </summary>
+    /// <remarks>Open the port for peers at one of the two, and name its address in the other's <c>Bloom:Gateway:Connect</c>.</remarks>
+    // Tests: AttendanceTests.
+    SealerNotConnected = 35,
+
     /// <summary>The compute silos have had different sealer's keys for 15 minutes. The delay allows a rollout to change the key.</summary>
     /// <remarks>Give all compute silos the same <c>Bloom:Mining</c> settings, and restart the named silos.</remarks>
     // Tests: SealerKeyRolloutTests.
@@ -365,7 +373,7 @@ public static class ConditionKinds
         or ConditionKind.NotSealing or ConditionKind.DefinitionTooLate or ConditionKind.FinalityStalled or ConditionKind.SealerNotVoting
         or ConditionKind.SealerWaits or ConditionKind.FinalityContradicted or ConditionKind.ParentNeeded or ConditionKind.VotesSplit
         or ConditionKind.HeightsRunOut or ConditionKind.SealerLate or ConditionKind.DiskSlow or ConditionKind.PaymentsWithheld
-        or ConditionKind.NodeIdTwice or ConditionKind.KnownNodesFull
+        or ConditionKind.NodeIdTwice or ConditionKind.KnownNodesFull or ConditionKind.SealerNotConnected
         or ConditionKind.NotAdmitted or ConditionKind.SiloKeysDiffer or ConditionKind.SiloSettingsDiffer or ConditionKind.NoGateway
         or ConditionKind.MempoolSaturated;
 }

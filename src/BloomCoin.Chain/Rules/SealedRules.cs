@@ -11,10 +11,10 @@ namespace BloomCoin.Chain.Rules;
 /// <param name="genesisHash">The hash of its genesis block.</param>
 public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) : IRuleSet
 {
-    /// <summary>The longest time that a miner leaves to each sealer whose turn it is rather.</summary>
+    /// <summary>The longest time that a miner leaves to each sealer with a higher priority.</summary>
     private static readonly TimeSpan LongestCourtesy = TimeSpan.FromSeconds(1);
 
-    /// <summary>The rounds of turns within which a connected sealer that has lost its turn is offered one.</summary>
+    /// <summary>The rounds of turns within which a sealer that has lost its turn is offered one.</summary>
     private const int RoundsPerOffer = 4;
 
     private volatile NetworkDefinition _network = network;
@@ -87,7 +87,7 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
             $"{block.Sealer} sealed the block {since + 1} before this one; {others} blocks of other sealers must lie between");
     }
 
-    /// <summary>Returns how long a miner waits with its block after a bloom, so that sealers whose turn it is rather come first.</summary>
+    /// <summary>Returns how long a miner waits with its block after a bloom, so that sealers with a higher priority come first.</summary>
     /// <remarks>
     /// This is a policy and not a rule (spec/networks 2.9). Without it, the oscillators of miners that share their phases bloom together, and all of them
     /// seal. Sealers without a block among the last 2n are probably down, and waiting for them would slow every block. The sealers of a new
@@ -104,21 +104,36 @@ public sealed class SealedRules(NetworkDefinition network, Hash256 genesisHash) 
         TimeSpan.FromSeconds(network.MinBlockTimeMs is null ? network.BlockTime : NetworkDefinition.MinBlockTime) / 5 is var courtesy
             && courtesy < LongestCourtesy ? courtesy : LongestCourtesy;
 
-    /// <summary>Returns the wait of a miner that knows which sealers are connected to its node.</summary>
+    /// <summary>Returns the wait of a miner that knows which sealers are there.</summary>
     /// <remarks>
-    /// A distant sealer wins no race, so it would never get a lost turn back. Each key therefore has one height in 4n at which the others
-    /// wait for it, if it is connected. A sealer that is down costs nothing, and one that does not seal costs one wait in 4n blocks.
+    /// Nobody waits for an absent sealer. One that is there keeps its turn for 2n blocks, because liars that seal as often as they may
+    /// cannot delay it for so long. After that it must win a race, or use its one height in 4n at which the others wait for it: a distant
+    /// sealer wins no race. Only one sealer races at each height, or the return of many would split every vote.
     /// </remarks>
-    internal TimeSpan? WaitAfterBloom(Hash256 sealer, int height, SealerHistory before, Hash256[] connected)
+    /// <param name="sealer">The miner's own key.</param>
+    /// <param name="height">The height of the next block.</param>
+    /// <param name="before">The sealers of the blocks before it.</param>
+    /// <param name="connected">The sealers that are connected to the miner's node.</param>
+    /// <param name="absent">The sealers that neither vote nor are connected; null if that is not known.</param>
+    internal TimeSpan? WaitAfterBloom(Hash256 sealer, int height, SealerHistory before, Hash256[] connected, Hash256[]? absent = null)
     {
         var sealers = Network.SealersAt(height);
         if (!sealers.Contains(sealer) || before.BlocksSince(sealer) < OthersBetween(sealers.Count)) return null;
         var own = AgeOf(sealer);
-        return GetCourtesy(Network) * sealers.Count(other => other != sealer && ComesFirst(other, AgeOf(other)));
+        var hasTurn = sealers.Where(key => key == sealer || absent?.Contains(key) != true).ToLookup(key => AgeOf(key) < 2 * sealers.Count);
+        return GetCourtesy(Network) * (hasTurn[true].Count(IsOlder) + CountWithoutTurn([.. hasTurn[false]]));
 
-        bool ComesFirst(Hash256 other, long age) => age < 2 * sealers.Count
-            ? age > own || (age == own && other < sealer)
-            : connected.Contains(other) && height % (RoundsPerOffer * sealers.Count) == RoundsPerOffer * sealers.Count(key => key < other);
+        bool IsOlder(Hash256 other) => AgeOf(other) is var age && (age > own || (age == own && other < sealer));
+
+        int CountWithoutTurn(Hash256[] keys)
+        {
+            var offers = keys.Count(key => key != sealer && HasOffer(key) && (absent is not null || connected.Contains(key)));
+            return absent is null || !keys.Contains(sealer) || HasOffer(sealer)
+                ? offers
+                : offers + (int)(((long)height + keys.Count(key => key < sealer)) % keys.Length);
+        }
+
+        bool HasOffer(Hash256 key) => height % (RoundsPerOffer * sealers.Count) == RoundsPerOffer * sealers.Count(other => other < key);
 
         long AgeOf(Hash256 key) => before.BlocksSince(key) is var since && since < height - JoinedAt(key)
             ? since

@@ -23,7 +23,7 @@ internal sealed class ChainWatch(
         ConditionKind.BlocksLost, ConditionKind.FinalityStalled, ConditionKind.SealerNotVoting, ConditionKind.SealerWaits,
         ConditionKind.FinalityContradicted, ConditionKind.ParentNeeded, ConditionKind.ClockDiffers, ConditionKind.VotesSplit,
         ConditionKind.HeightsRunOut, ConditionKind.SealerLate, ConditionKind.DiskSlow, ConditionKind.NodeIdTwice,
-        ConditionKind.KnownNodesFull,
+        ConditionKind.KnownNodesFull, ConditionKind.SealerNotConnected,
     ];
 
     private readonly PaceWatch _pace = new(time);
@@ -93,6 +93,7 @@ internal sealed class ChainWatch(
         conditions.Report(ConditionKind.SealerWaits, report.DescribeWait(votes.Recovery.Status, votes.Uptime));
         conditions.Report(ConditionKind.SealerNotVoting, report.DescribeAbsent(votes.Turnout));
         conditions.Report(ConditionKind.SealerLate, report.DescribeLate(votes.Turnout));
+        conditions.Report(ConditionKind.SealerNotConnected, report.DescribeUnconnected(votes.Gate.Attendance.FindUnconnected()));
         conditions.Report(ConditionKind.DiskSlow, DescribeDisk(votes.Writes));
         var lacksVotes = _pace.LacksVotes && !IsOwnFault(chain, votes);
         conditions.Report(ConditionKind.FinalityStalled, lacksVotes ? report.DescribeStall(votes.Turnout) : null);

@@ -37,7 +37,11 @@ internal sealed record BlockTemplate(ChainEnd Parent, SealedRules Rules, Private
 
     /// <summary>How long the sealer leaves to those whose turn comes first; null if it may not seal this block.</summary>
     public TimeSpan? Wait { get; } =
-        Rules.WaitAfterBloom(Key.Address, Parent.Tip.Height + 1, new SealerHistory(Parent.Sealers), Parent.Connected ?? []);
+        Rules.WaitAfterBloom(Key.Address, Parent.Tip.Height + 1, new SealerHistory(Parent.Sealers), Parent.Connected ?? [], Parent.Absent);
+
+    /// <summary>Whether the sealer has lost its turn, and tries to win it back with this block.</summary>
+    public bool IsRacing => Wait == TimeSpan.Zero && Parent.Absent is not null
+        && Parent.Sealers.Length - 1 - Array.LastIndexOf(Parent.Sealers, Key.Address) >= 2 * _network.SealersAt(Height).Count;
 
     public bool HasFastBlocks => _network.MinBlockTimeMs is not null;
 

@@ -114,6 +114,7 @@ internal sealed class MinerLoop(
         if (_search.Run is not { } run || _isSealed || !run.Template.IsNext(work.End.Tip)) run = Begin(work);
 
         var (demand, hadBloom) = (_selected with { HasPayments = work.HasPayments }, run.IsBloomed);
+        FollowAbsences(run, work.End, demand);
         var plan = Plan(run, work.End, demand);
         if (SealPlanner.UntilSearch(run.Template.Rules.Network, work.End, _timer!.Read(work.End)) is { Ticks: > 0 } early)
             return TimerDelay.RoundUp(early);
@@ -148,10 +149,24 @@ internal sealed class MinerLoop(
         return _search.Run;
     }
 
+    /// <summary>Takes a new place in the line when sealers have left or returned since the tip came.</summary>
+    /// <remarks>
+    /// A wait that has begun starts again, or all sealers whose new wait is already over would seal together. It does so only if it then
+    /// ends sooner, so that a liar that keeps reconnecting delays nothing.
+    /// </remarks>
+    private void FollowAbsences(MiningRun run, ChainEnd end, Demand demand)
+    {
+        if (run.Template.Parent.Absent.AsSpan().SequenceEqual(end.Absent)) return;
+        var (next, waited) = (template(end), _timer!.Read(end).SinceReady);
+        if (waited > TimeSpan.Zero && (run.Template.Wait - next.Wait) * SealPlanner.CountWaits(demand) <= waited) return;
+        run.Template = next;
+        _timer.RestartWait();
+    }
+
     private SealPlan Plan(MiningRun run, ChainEnd end, Demand demand)
     {
         var next = run.Template;
-        var plan = SealPlanner.Plan(next.Rules, end, next.Wait, demand, _timer!.Read(end), run.IsBloomed, time.GetUtcNow());
+        var plan = SealPlanner.Plan(next.Rules, end, next.Wait, demand, _timer!.Read(end), run.IsBloomed, time.GetUtcNow(), next.IsRacing);
         _timer.Note(plan);
         NoteWait(plan.WaitsFor);
         return plan;

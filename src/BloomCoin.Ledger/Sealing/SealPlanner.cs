@@ -38,13 +38,15 @@ internal static class SealPlanner
     /// <param name="times">How long the sealer has waited.</param>
     /// <param name="hasBloom">Whether its oscillators have bloomed.</param>
     /// <param name="now">The time of day.</param>
+    /// <param name="isRacing">The value of <see cref="BlockTemplate.IsRacing"/>.</param>
     public static SealPlan Plan(
-        SealedRules rules, ChainEnd end, TimeSpan? turn, Demand demand, SealTimes times, bool hasBloom, DateTimeOffset now)
+        SealedRules rules, ChainEnd end, TimeSpan? turn, Demand demand, SealTimes times, bool hasBloom, DateTimeOffset now,
+        bool isRacing = false)
     {
         var network = rules.Network;
         var idle = BlockDemand.UntilNext(network, end, demand.HasPayments, now);
         var votes = UntilVotesEnd(network, end, times);
-        var spacing = UntilSpaced(network, end, demand, times);
+        var spacing = UntilSpaced(network, end, demand, times, isRacing);
         var isDue = !end.IsSealingHeld && idle <= TimeSpan.Zero && votes <= TimeSpan.Zero && spacing <= TimeSpan.Zero;
         var pace = turn is not null && IsLate(network, end, demand, times, isDue) ? BloomPace.Late
             : KeepsPhases(network, end) || BlockDemand.IsFast(network, end, demand.HasPayments) ? BloomPace.FullSpeed
@@ -56,7 +58,7 @@ internal static class SealPlanner
         if (votes > TimeSpan.Zero) return new(SealWait.Votes, votes, pace);
         if (spacing > TimeSpan.Zero) return new(SealWait.Spacing, spacing, pace);
         if (!hasBloom) return new(SealWait.Bloom, null, pace);
-        if (UntilOlderHaveSealed(turn.Value, demand, times) is { Ticks: > 0 } older) return new(SealWait.OlderSealer, older, pace);
+        if ((turn * CountWaits(demand)) - times.SinceReady is { Ticks: > 0 } older) return new(SealWait.OlderSealer, older, pace);
         if (UntilDateIsValid(rules, end, now) is { Ticks: > 0 } date) return new(SealWait.ParentDate, date, pace);
         return new(null, null, pace);
     }
@@ -75,26 +77,25 @@ internal static class SealPlanner
 
     /// <remarks>
     /// Without fast blocks, the blooms set the pace. With them, the spacing includes the storing of the tip and the sealing of the block.
-    /// These count for at most half of it, so that an overloaded node still gets to its payments.
+    /// These count for at most half of it, so that an overloaded node still gets to its payments. A sealer that races takes that half as
+    /// a head start, so that its block arrives before the next sealer makes a rival.
     /// </remarks>
-    private static TimeSpan UntilSpaced(NetworkDefinition network, ChainEnd end, Demand demand, SealTimes times)
+    private static TimeSpan UntilSpaced(NetworkDefinition network, ChainEnd end, Demand demand, SealTimes times, bool isRacing)
     {
         if (network.MinBlockTimeMs is null) return TimeSpan.Zero;
         if (!BlockDemand.IsFast(network, end, demand.HasPayments)) return TimeSpan.FromSeconds(network.BlockTime) - times.SinceTip;
         var spacing = network.BusyBlockTime;
         var work = (times.Storing / spacing) + Math.Min(times.Sealing / spacing, MaxHeadStart);
-        return (spacing * Math.Max(0.5, 1 - work)) - times.SinceTip;
+        return (spacing * Math.Max(0.5, isRacing ? 0 : 1 - work)) - times.SinceTip;
     }
 
+    /// <summary>Returns how many times a sealer waits for each one whose turn comes first.</summary>
     /// <remarks>
     /// An older sealer has about the same block and the same load, and needs longer to store and send a long block. Sealing meanwhile would
     /// make a fork, which costs each node a second block when it is busiest.
     /// </remarks>
-    private static TimeSpan UntilOlderHaveSealed(TimeSpan turn, Demand demand, SealTimes times)
-    {
-        var waits = (demand.Bytes / BytesPerWait) + Math.Max(1, demand.SelectionDelay.TotalMilliseconds / DelayPerWait);
-        return (turn * Math.Min(waits, MaxWaits)) - times.SinceReady;
-    }
+    public static double CountWaits(Demand demand) =>
+        Math.Min(MaxWaits, (demand.Bytes / BytesPerWait) + Math.Max(1, demand.SelectionDelay.TotalMilliseconds / DelayPerWait));
 
     /// <remarks>A block may not be dated before its parent, which can be ahead of the clock.</remarks>
     private static TimeSpan UntilDateIsValid(SealedRules rules, ChainEnd end, DateTimeOffset now) =>

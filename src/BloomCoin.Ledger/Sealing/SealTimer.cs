@@ -22,5 +22,7 @@ internal sealed class SealTimer(MiningWork first, TimeSpan sealing, TimeProvider
         TimeSpan Since(long start) => time.GetElapsedTime(start, now);
     }
 
+    public void RestartWait() => _readySince = null;
+
     public void Note(SealPlan plan) => _readySince = plan.IsReady ? _readySince ?? time.GetTimestamp() : null;
 }

@@ -3,12 +3,13 @@ using BloomCoin.Chain;
 using BloomCoin.Peering;
 using BloomCoin.Peering.Limits;
 using BloomCoin.Peering.Protocol;
+using BloomCoin.Peering.Relay.Blocks;
 using BloomCoin.Peering.Sync;
 
 namespace BloomCoin.Ledger.Sync;
 
 /// <summary>The peers that the sync can use, as reported by the gateways.</summary>
-/// <remarks>Bounded: a gateway reports at most 64 peers, and they are removed when the gateway has sent no report for ten seconds.</remarks>
+/// <remarks>Bounded: a gateway reports at most 200 peers, which are removed when it has sent no report for ten seconds.</remarks>
 internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider time)
 {
     /// <summary>The time for which the peers of a round without progress are avoided.</summary>
@@ -78,7 +79,7 @@ internal sealed class SyncCandidates(Func<string, IPeerLink> peers, TimeProvider
         var connections = new HashSet<Guid>();
         foreach (var report in _gateways.Values)
         {
-            foreach (var peer in report.Peers.Peers.Take(GatewayPeers.Limit))
+            foreach (var peer in report.Peers.Peers.Take(SyncHeartbeat.MaxReported))
             {
                 connections.Add(peer.Connection);
                 if (_candidates.TryGetValue(peer.Connection, out var known)) known.Update(peer);

@@ -337,7 +337,8 @@ internal sealed class SyncRound(HeaderSource source, BranchDownload download, He
 
     private RoundEnd Refused(BlockRefusal refusal)
     {
-        var detail = refusal.ToString();
+        var mayBeValid = refusal.Kind is RefusalKind.NotNews or RefusalKind.Orphan;
+        var detail = mayBeValid ? $"{refusal.Name} was not stored: {refusal.Reason}" : refusal.ToString();
         var later = refusal.Kind switch
         {
             RefusalKind.TooEarly => HeaderStep.Pause(detail, TooEarlyRetry),

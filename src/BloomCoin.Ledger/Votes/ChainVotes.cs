@@ -121,6 +121,7 @@ internal sealed class ChainVotes : IFinality
     public void Observe(VoteSet votes)
     {
         Turnout.Add(votes);
+        Gate.Attendance.Add(votes);
         Splits.Add(votes.Ballot);
     }
 
@@ -252,7 +253,7 @@ internal sealed class ChainVotes : IFinality
         foreach (var proof in Voter.Apply(network, step)) Evidence.Add(proof);
         var next = Amendments.FindNext(network, step, tip.Best.Timestamp, _time.GetUtcNow());
         next = next with { Round = FindContestedRound(step), RoundNumber = step.Round?.Number };
-        Gate.Follow(pending.News, next, network.SealersAt(step.Tip.Height + 1));
+        Gate.Follow(pending.News, next, network, step);
         Recovery.Apply(network, pending.Assessment, pending.News, step.Tip.Height, AwaitsChain(step.Tip.Height));
         Id.Apply(step.State);
         (_published, _settledUnder, Amendments.Offered) = (step.State, network, null);

@@ -82,6 +82,11 @@ internal sealed class FinalityReport(NetworkDefinition network, FinalityState st
     /// <summary>Names the sealers that run, but without which blocks become final.</summary>
     public string? DescribeLate(Turnout turnout) => DescribeSilent(turnout, areRunning: true, "before the votes of");
 
+    /// <summary>Names the sealers whose votes come only through other nodes, if the network is meant to tolerate a liar.</summary>
+    public string? DescribeUnconnected(IReadOnlyList<Hash256> keys) => keys.Count == 0 || Round.CountLiars(state.FinalList) == 0 ? null
+        : $"This sealer has no connection to {Name(keys)}, whose votes come through other nodes. A sealer that lies can then delay "
+            + "payments. Name the addresses of these sealers in Bloom:Gateway:Connect, or let them name this node";
+
     /// <summary>Names the sealers whose votes are missing while no block becomes final.</summary>
     public string? DescribeStall(Turnout turnout)
     {

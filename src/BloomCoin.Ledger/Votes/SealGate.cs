@@ -18,6 +18,9 @@ namespace BloomCoin.Ledger.Votes;
 internal sealed class SealGate(
     IFinality finality, Hash256? key, Voter voter, SealerRecovery recovery, ChainParameters parameters, TimeProvider time)
 {
+    /// <summary>The longest wait for one block with a quorum. After restores, no node may have that block any more.</summary>
+    public static readonly TimeSpan LongestCatchUp = TimeSpan.FromSeconds(10);
+
     private readonly SealerClock _clock = new(time);
     private volatile PeerNews _news = PeerNews.None;
     private volatile NextBlock _next = new(null, HasRoom: true, null);
@@ -25,6 +28,14 @@ internal sealed class SealGate(
 
     /// <summary>Changes only with a step, because a step tells the miners of a new <see cref="Summary"/>.</summary>
     private volatile bool _isSignerDown;
+
+    /// <summary>Whether a quorum has voted for a block above the tip. Changes only with a step too.</summary>
+    private volatile bool _isOvertaken;
+
+    /// <summary>That block, and since when the node has lacked it.</summary>
+    private (BlockId? Block, long Since) _lacking;
+
+    public Attendance Attendance { get; } = new(key, time);
 
     /// <summary>The external signer of the key; null if there is none.</summary>
     public ExternalSigner? Signer { get; init; }
@@ -36,12 +47,16 @@ internal sealed class SealGate(
     public BlockId? Stop => _next.Stop;
 
     /// <summary>What miners must hear of at once when it changes.</summary>
-    public (SealWait?, bool, NextBlock) Summary => (FindHold(), _news.IsBlockRequested, _next);
+    public (SealWait?, bool, NextBlock, Hash256[]?) Summary => (FindHold(), _news.IsBlockRequested, _next, Attendance.Absent);
 
     /// <summary>Takes over what a stored step has decided.</summary>
-    public void Follow(PeerNews news, NextBlock next, IReadOnlyList<Hash256> sealers)
+    public void Follow(PeerNews news, NextBlock next, NetworkDefinition network, FinalityStep step)
     {
-        if (!ReferenceEquals(news.Nodes, _news.Nodes)) _connected = [.. sealers.Where(news.IsConnected)];
+        var height = step.Tip.Height + 1;
+        if (!ReferenceEquals(news.Nodes, _news.Nodes)) _connected = [.. network.SealersAt(height).Where(news.IsConnected)];
+        Attendance.Follow(SealerList.At(network, height), news, step.State.Final.Height);
+        if (step.Wanted != _lacking.Block) _lacking = (step.Wanted, time.GetTimestamp());
+        _isOvertaken = step.Wanted?.Height >= height && time.GetElapsedTime(_lacking.Since) < LongestCatchUp;
         (_news, _next, _isSignerDown) = (news, next, Signer?.Fault is not null);
     }
 
@@ -66,6 +81,7 @@ internal sealed class SealGate(
             Round = next.Round,
             RoundNumber = next.RoundNumber,
             Connected = _connected,
+            Absent = Attendance.Absent,
             MayLackBlocks = recovery.Status.MayLackBlocks,
         };
     }
@@ -91,7 +107,7 @@ internal sealed class SealGate(
         : _isSignerDown ? SealWait.Signer
         : !MayUseKey() || !voter.Follows(parameters.Definition!) ? SealWait.Recovery
         : _news.IsClockAhead ? SealWait.Clock
-        : _news.IsBehind ? SealWait.Sync
+        : _news.IsBehind || _isOvertaken ? SealWait.Sync
         : !_next.HasRoom ? SealWait.Amendment
         : null;
 }

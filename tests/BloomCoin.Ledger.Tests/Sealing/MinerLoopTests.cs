@@ -167,6 +167,21 @@ public sealed partial class MinerLoopTests
         Assert.Equal(payments + 1, Assert.Single(miner.Chain.Blocks).Transactions.Count);
     }
 
+    [Theory, InlineData(0), InlineData(1_500)]   // spec/networks 2.9
+    public async Task It_stops_waiting_for_an_older_sealer_that_leaves_before_or_during_the_wait(int earlierPayments)
+    {
+        var network = WithOneOlderSealer();
+        await using var miner = new SimulatedMiner(network);
+        miner.Run(TimeSpan.FromSeconds(60));
+        miner.Chain.Waiting = [.. Enumerable.Repeat(miner.Chain.Payment, earlierPayments)];
+        miner.Run(TimeSpan.FromSeconds(1.5));
+        Assert.Empty(miner.Chain.Blocks);
+        miner.Chain.Absent = [.. network.Definition!.Sealers.Where(key => key < Miner.Key.Address)];
+        miner.Chain.Waiting = [.. miner.Chain.Waiting, miner.Chain.Payment];
+        miner.Run(TimeSpan.FromSeconds(0.2));
+        Assert.Single(miner.Chain.Blocks);
+    }
+
     [Theory, InlineData(200, 4), InlineData(1_500, 16)]   // spec/networks 2.9
     public async Task It_waits_longer_for_an_older_sealer_when_its_mempool_answers_late(int milliseconds, int seconds)
     {
@@ -312,6 +327,8 @@ public sealed partial class MinerLoopTests
 
         public Hash256[] Sealers { get; set; } = [];
 
+        public Hash256[]? Absent { get; set; }
+
         /// <summary>Whether each block is final at once.</summary>
         public bool IsFinal { get; set; }
 
@@ -353,6 +370,7 @@ public sealed partial class MinerLoopTests
         private async Task<ChainEnd> GetEnd() =>
             new(await GetTip(), Headers()[^1].Header.Timestamp, Headers()[^1].Header.Difficulty, Sealers)
             {
+                Absent = Absent,
                 FinalHeight = IsFinal ? Blocks.Count : null,
                 BlocksSincePayment = IsFinal && Headers()[^1].Transactions.Count > 1 ? 0 : null,
             };

@@ -14,6 +14,9 @@ namespace BloomCoin.Peering.Relay.Blocks;
 /// <param name="announce">Announces a tip to the peers.</param>
 public sealed class SyncHeartbeat(IRelayContext context, IBlockHost host, Predicate<Hash256> isUnderWay, Action<TipNews> announce)
 {
+    /// <summary>The most peers in a report. Only sealers make it longer than <see cref="GatewayPeers.Limit"/>.</summary>
+    public const int MaxReported = NetworkDefinition.MaxSealers * Bounds.SyncPeersPerKey;
+
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(2);
 
     /// <summary>How long the push of a tip may take. Peers that get the header before it would have to ask for the block.</summary>
@@ -45,12 +48,13 @@ public sealed class SyncHeartbeat(IRelayContext context, IBlockHost host, Predic
     {
         var best = new PriorityQueue<BlockPeer, (int, bool, uint, long)>();
         var fewOfEachKey = host.KnownPeers.Where(peer => peer.Link.IsFullNode && KeyOf(peer) is not null)
-            .GroupBy(KeyOf).SelectMany(same => same.OrderByDescending(Usefulness).Take(Bounds.SyncPeersPerKey));
+            .GroupBy(KeyOf).SelectMany(same => same.OrderByDescending(Usefulness).Take(Bounds.SyncPeersPerKey)).ToList();
+        var limit = Math.Clamp(fewOfEachKey.Count(peer => peer.Link.Rank == PeerRank.Sealer), GatewayPeers.Limit, MaxReported);
         foreach (var peer in fewOfEachKey.Concat(host.Peers.Where(one => one.Link.IsFullNode && KeyOf(one) is null)))
         {
             var (news, age) = Usefulness(peer);
             var rank = (-(int)peer.Link.Rank, peer.IsOutbound, news, age);
-            if (best.Count < GatewayPeers.Limit) best.Enqueue(peer, rank);
+            if (best.Count < limit) best.Enqueue(peer, rank);
             else best.EnqueueDequeue(peer, rank);
         }
 
