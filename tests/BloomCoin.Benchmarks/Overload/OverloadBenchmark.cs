@@ -105,6 +105,7 @@ internal sealed class OverloadBenchmark(string name, Deployment network)
             + $"| {bystanders.Payments.Quantile(0.5):0} | {refused} | {abandoned} "
             + $"| {(_senders.Refusals.Quantile(0.99) is > 0 and var refusal ? $"{refusal:0}" : "")} "
             + $"| {bystanders.Liveness.Quantile(1):0} | {CountLogLines() - lines} |");
+        await _senders.Finish();
         return rate;
     }
 

@@ -64,6 +64,12 @@ internal sealed class Senders(Deployment network)
         }
     }
 
+    /// <summary>Repeats the payments that are left, so that they take no share of the next load.</summary>
+    public async Task Finish()
+    {
+        while (!_repeated.IsEmpty) await Offer(Math.Min(_repeated.Count, MaxBatch), new Manner(UsesOrleans: false, IsPatient: true));
+    }
+
     /// <summary>Returns null if the node has acknowledged the payments, and otherwise the pause that it asks for.</summary>
     public async Task<TimeSpan?> Post(Transaction[] payments, CancellationToken cancellation)
     {

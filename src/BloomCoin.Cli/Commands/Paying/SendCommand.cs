@@ -23,6 +23,9 @@ public static class SendCommand
     /// <summary>The most transactions in one request, and the most bytes of them.</summary>
     private const int MaxBatch = 1000, MaxBatchBytes = 4_000_000;
 
+    /// <summary>How often a batch is offered to a node that other bulk senders keep busy.</summary>
+    private const int MaxAttempts = 30;
+
     public static Command Create(CommandContext context, NodeOption node)
     {
         var source = new Argument<string[]>("FILE|HEX")
@@ -114,9 +117,21 @@ public static class SendCommand
     private static async Task<IReadOnlyList<SubmissionFacts>> Submit(NodeApi node, Transaction[] batch, CancellationToken cancellation)
     {
         var hex = new SignedTransactions(Array.ConvertAll(batch, one => Convert.ToHexStringLower(one.Bytes.Span)));
-        var answer = await node.Post(
-            "transactions/batch", hex, ApiJson.Default.SignedTransactions, ApiJson.Default.SubmittedListFacts, cancellation);
-        return answer.Transactions;
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                var answer = await node.Post(
+                    "transactions/batch", hex, ApiJson.Default.SignedTransactions, ApiJson.Default.SubmittedListFacts, cancellation);
+                return answer.Transactions;
+            }
+            catch (NodeException busy) when (busy.RetryAfter is { } pause && attempt < MaxAttempts
+                && busy.Message.StartsWith("the node is busy", StringComparison.Ordinal))
+            {
+                if (attempt == 1) node.OnNote?.Invoke("the node is busy; trying again");
+                await Task.Delay(pause, node.Reader.Time, cancellation);
+            }
+        }
     }
 
     /// <summary>Submits one transaction, which needs no token, and answers as a batch does.</summary>
