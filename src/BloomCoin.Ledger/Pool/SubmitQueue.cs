@@ -167,7 +167,7 @@ internal sealed class SubmitQueue(TimeProvider time, Func<long?> getRoom, Action
         }
 
         /// <summary>Removes and returns the first call, and those after it that have the same source, within two limits.</summary>
-        public IReadOnlyList<Submission> Take(int most, long bytes)
+        public List<Submission> Take(int most, long bytes)
         {
             var taken = new List<Submission>();
             while (bytes > 0 && First is { } next

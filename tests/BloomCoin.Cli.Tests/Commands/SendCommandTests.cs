@@ -50,6 +50,18 @@ public sealed class SendCommandTests : IDisposable
         Assert.EndsWith($"{all[^1].Id} pending{Environment.NewLine}", _app.Output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_batch_that_a_busy_node_refuses_is_repeated()
+    {
+        var (other, attempts) = (TestBlocks.Spend(TestBlocks.Somewhere(2), 5, TestBlocks.Alice), 0);
+        _node.BeforeSubmit = () =>
+        {
+            if (++attempts < 3) throw new Orleans.Runtime.LimitExceededException("the mempool is busy");
+        };
+        Assert.Equal(0, await _app.RunInTime("send", Hex, Convert.ToHexString(other.Bytes.Span)));
+        Assert.Equal([Payment.Id, other.Id], _node.Submitted.Select(one => one.Id));
+    }
+
     public static TheoryData<string, string> Written => new()
     {
         { "utf-8", Hex }, { "utf-16", Hex + "\r\n" }, { "latin1", $"# to Alice\n0x{Hex}" }, { "latin1", $"\"{Hex}\"," }, { "latin1", $" {Hex} " },
