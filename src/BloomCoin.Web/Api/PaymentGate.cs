@@ -10,7 +10,7 @@ namespace BloomCoin.Web.Api;
 internal sealed class PaymentGate(NodeProblems problems, TimeProvider time) : IMiddleware, IDisposable
 {
     /// <summary>The small requests of one kind that can be in progress, and those that can wait.</summary>
-    public const int Places = 64, MaxWaiting = 4096;
+    public const int Places = 64, MaxWaiting = 1024;
 
     /// <summary>A long batch takes several places, but leaves room for three others.</summary>
     private const int BytesPerPlace = 4096, MostPlaces = Places / 4;
