@@ -5,6 +5,7 @@ using BloomCoin.Simulation.Attacks;
 using BloomCoin.Simulation.Cooperation;
 using BloomCoin.Simulation.Finality;
 using BloomCoin.Simulation.Finality.Procedures;
+using BloomCoin.Simulation.Finality.Sizes;
 using BloomCoin.Simulation.Finality.Slowness;
 using BloomCoin.Simulation.Propagation;
 using BloomCoin.Simulation.Sealing;
@@ -27,7 +28,7 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
     private static readonly IScenario[] Scenarios =
     [
         new GossipScenario(), new CooperationScenario(), new SealingScenario(), new FinalityScenario(),
-        new ProceduresScenario(), new SlownessScenario(), new PropagationScenario(), new AttackScenario(),
+        new ProceduresScenario(), new SlownessScenario(), new SealersScenario(), new PropagationScenario(), new AttackScenario(),
     ];
 
     public async Task<int> Run(IReadOnlyList<string> arguments, CancellationToken cancellation = default)
@@ -59,10 +60,10 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
         var chart = new Option<string?>("--chart") { Description = "Also draws the results into this SVG image.", HelpName = "FILE" };
         var command = new Command(scenario.Name, scenario.Description) { runs, seed, csv };
         foreach (var alias in scenario.Aliases) command.Aliases.Add(alias);
-        var schedule = scenario is ProceduresScenario ? NewProcedure() : NewSchedule();
+        var schedule = scenario switch { ProceduresScenario => NewProcedure(), SealersScenario => NewSize(), _ => NewSchedule() };
         var length = NewNumber("--length", "Runs all sequences of up to so many steps.", ProceduresScenario.DefaultLength, 0, 4);
         if (scenario.HasChart) command.Add(chart);
-        if (scenario is FinalityScenario or ProceduresScenario) command.Add(schedule);
+        if (scenario is FinalityScenario or ProceduresScenario or SealersScenario) command.Add(schedule);
         if (scenario is ProceduresScenario) command.Add(length);
         command.SetAction((parsed, stop) => Task.Run(() =>   // Ctrl+C is handled only while the action runs in the background
             Simulate(
@@ -131,6 +132,22 @@ public sealed class SimulateApp(IAnsiConsole console, TextWriter error, TextWrit
         {
             if (result.Tokens is [{ Value: var name }] && Procedure.Parse(name) is null)
                 result.AddError($"{name} is no sequence such as 1-open:Switch or 3-private:Switch,HandOver; the steps are {steps}");
+        });
+        return option;
+    }
+
+    private static Option<string?> NewSize()
+    {
+        var words = string.Join(", ", SizeSetting.Words.Keys);
+        var option = new Option<string?>("--schedule")
+        {
+            Description = $"Runs only these networks of 4 to 100 sealers, such as 100-killed,16-far. The words are {words}.",
+            HelpName = "SEALERS[-WORD...],...",
+        };
+        option.Validators.Add(result =>
+        {
+            if (result.Tokens is [{ Value: var names }] && names.Split(',').Any(name => SizeSetting.Parse(name) is null))
+                result.AddError($"{names} is no list of networks of 4 to 100 sealers, such as 100-killed,16-far; the words are {words}");
         });
         return option;
     }

@@ -23,7 +23,7 @@ public sealed class FinalityTests
 
     /// <summary>The settings without a test of their own.</summary>
     public static TheoryData<string> OtherSettings =>
-        [.. FinalitySetting.Whole.Select(setting => setting.Name).Except([.. Quick, "cartel", "fast-improvised"])];
+        [.. FinalitySetting.Whole.Where(one => !one.IsLarge).Select(one => one.Name).Except([.. Quick, "cartel", "fast-improvised"])];
 
     [Theory, MemberData(nameof(QuickSettings))]
     public void A_small_network_ends_well(string faults)
@@ -64,6 +64,13 @@ public sealed class FinalityTests
 
     [Fact, Trait("Needs", "Time"), Trait("Part", "Shipping")]
     public void Seven_sealers_with_two_liars_and_mixed_faults_end_well() => AssertSevenSealersEndWell("mixed");
+
+    [Theory, InlineData("many-mixed", 16), InlineData("many-cartel", 10), Trait("Needs", "Time"), Trait("Part", "Shipping")]
+    public void Many_sealers_end_well(string faults, int sealers)
+    {
+        var result = FinalityScenario.Run(Named(faults), FindSeeds(Named(faults), sealers).First());
+        Assert.True(result.IsGood, $"{result}");
+    }
 
     [Fact, Trait("Needs", "Time")]
     public void The_payments_of_a_stranger_become_final_beside_a_liar_that_has_drawn_to_hoard()

@@ -13,6 +13,9 @@ public sealed class FinalityScenario : IScenario
 
     private const int MostNamed = 20;
 
+    /// <summary>How many usual schedules cost about as much as a large one. A run of all settings has fewer large ones.</summary>
+    private const int CostOfLarge = 10;
+
     private static readonly int[] TimedSealers = [3, 7, 21];
 
     public string Name => "finality";
@@ -32,9 +35,11 @@ public sealed class FinalityScenario : IScenario
         var chosen = input.Schedule is null ? null : Parse(input.Schedule);
         if (chosen is (var only, { } seed)) return [Tell(only, seed)];
         var settings = chosen is null ? FinalitySetting.Whole : [chosen.Value.Setting];
-        var runs = settings.Zip(input.RunAll(settings, Run, cancellation)).ToList();
+        var runs = settings.GroupBy(setting => chosen is null && setting.IsLarge ? Math.Max(1, input.Runs / CostOfLarge) : input.Runs)
+            .SelectMany(same => same.Zip((input with { Runs = same.Key }).RunAll([.. same], Run, cancellation))).ToList();
         var failed = runs.SelectMany(row => row.Second.Where(run => !run.IsGood).Select(run => (row.First, run.Seed))).ToList();
-        List<IRenderable> results = [new Text(Invariant($"{input.Runs} schedules each, seed {input.Seed}\n")), TabulateFaults(runs)];
+        var fewer = runs[^1].Second.Length is var count && count < input.Runs ? Invariant($" ({count} with many sealers)") : "";
+        List<IRenderable> results = [new Text(Invariant($"{input.Runs} schedules each{fewer}, seed {input.Seed}\n")), TabulateFaults(runs)];
         if (chosen is null)
         {
             var timed = input with { Runs = Math.Min(input.Runs, MaxTimedRuns) };

@@ -146,10 +146,15 @@ internal sealed record FinalitySetting(string Name, Faults Faults)
         new("fast-combined", Faults.None) { HasFastBlocks = true, IsCombined = true },
         new("fast-cartel", Faults.Liars) { HasFastBlocks = true, Tactics = Tactics.All },
         new("fast-improvised", Faults.Liars) { HasFastBlocks = true, Tactics = Tactics.Improvised },
+        new("many-mixed", Amended | Machines | Faults.Liars) { HasFastBlocks = true, IsLarge = true },
+        new("many-cartel", Faults.Liars) { HasFastBlocks = true, IsLarge = true, Tactics = Tactics.All },
     ];
 
     /// <summary>Whether lists have at most four sealers. Such schedules are quick, and hit a weakness most often.</summary>
     public bool IsSmall { get; init; }
+
+    /// <summary>Whether the first list has 10 to 16 sealers.</summary>
+    public bool IsLarge { get; init; }
 
     /// <summary>Whether databases go back without any sign of it, as with the snapshot of a whole disk. No rule survives that.</summary>
     public bool KeepsPlace { get; init; }

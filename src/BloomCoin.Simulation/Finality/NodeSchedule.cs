@@ -209,6 +209,7 @@ internal sealed class NodeSchedule : IDisposable
             ConditionKind.SealerNotVoting => _setting.IsCalm,   // it lasts until the sealer's next turn
             ConditionKind.SealerKeyTwice => !_nodes.Exists(one => one.IsFaulty || one.Database.Setbacks > 0),
             ConditionKind.VotesSplit => _setting.IsCalm,   // honest sealers do seal rivals when blocks are lost or travel far
+            ConditionKind.SealerNotConnected => _setting.Shape == Shape.Mesh,
             _ => true,
         }
         select $"{node.Name} reports {complaint.Kind}").FirstOrDefault();

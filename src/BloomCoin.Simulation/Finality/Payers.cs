@@ -46,7 +46,10 @@ internal sealed class Payers(World world, PrivateKey key, Transaction genesis)
     public Transaction PayNew(Machine node) => Submit(node, Create(NextCoin()));
 
     /// <summary>Pays with a new coin to so many outputs that no sealer pushes the payment.</summary>
-    public Transaction PayLong(Machine node) => Submit(node, Create([NextCoin()], outputs: TransactionPushes.MaxLength / Hash256.Length));
+    public Transaction PayLong(Machine node) => PayMany(node, outputs: TransactionPushes.MaxLength / Hash256.Length);
+
+    /// <summary>Pays with a new coin to a number of outputs.</summary>
+    public Transaction PayMany(Machine node, int outputs) => Submit(node, Create([NextCoin()], outputs));
 
     /// <summary>Gives each node another payment of one new coin.</summary>
     public List<Transaction> PayRivals(List<Machine> nodes)

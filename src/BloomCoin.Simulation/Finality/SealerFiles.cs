@@ -18,7 +18,8 @@ internal sealed class SealerFiles : List<NetworkDefinition>
     public SealerFiles(FinalitySetting setting, Random random, Func<Hash256> newKey, Func<NetworkDefinition, NetworkDefinition> complete)
     {
         var needsRounds = setting.Tactics != Tactics.None || setting.Has(Faults.OldVoters);
-        var (size, quorum) = !needsRounds ? PickSize() : setting.IsSmall ? (4, 3) : Pick([(4, 3), (7, 5), (7, 5)]);
+        var (size, quorum) = setting.IsLarge ? Pick([(10, 7), (13, 9), (16, 11)])
+            : !needsRounds ? PickSize() : setting.IsSmall ? (4, 3) : Pick([(4, 3), (7, 5), (7, 5)]);
         var first = complete(new NetworkDefinition("simulated", 0, 2, NewKeys(size), [], []) { Quorum = quorum });
         if (setting.Has(Faults.Changes) && !setting.HasFastBlocks && random.Next(6) == 0)
             first = first with { Quorum = null };   // the change switches votes on

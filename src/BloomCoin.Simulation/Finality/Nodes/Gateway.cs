@@ -58,6 +58,9 @@ internal sealed class Links
     /// <summary>Sees every warning and error in a node's log.</summary>
     public Action<string>? OnWarning { get; set; }
 
+    /// <summary>The number of signatures that all gateways would have verified.</summary>
+    public long SignatureChecks { get; set; }
+
     public Guid NewConnectionId() => new(++_connections, 0, 0, new byte[8]);
 }
 
@@ -152,7 +155,11 @@ internal sealed class Gateway : IRelayHost, IBlockHost, ITransactionHost
     public void RefreshSoon() => Silo.Begin(Relay.Refresh);
 
     /// <remarks>Nobody forges a signature here, and verifying them would take most of the time.</remarks>
-    bool IRelayHost.Verifies(Hash256 key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature) => true;
+    bool IRelayHost.Verifies(Hash256 key, ReadOnlySpan<byte> message, ReadOnlySpan<byte> signature)
+    {
+        Node.Links.SignatureChecks++;
+        return true;
+    }
 
     Task<FinalityView> IRelayHost.ReadView() => Task.FromResult(Silo.Voting.GetView());
 

@@ -70,6 +70,12 @@ internal sealed class Machine
     /// <summary>False if its next silo votes as those of version 0.5.0 do.</summary>
     public bool KnowsRounds { get; set; } = true;
 
+    /// <summary>False if its miner takes turns as those of version 0.10.0 do.</summary>
+    public bool KnowsAbsences { get; set; } = true;
+
+    /// <summary>Whether it votes, but never seals.</summary>
+    public bool SkipsTurns { get; set; }
+
     public Database Database { get; } = new();
 
     /// <summary>How far its clock is ahead.</summary>

@@ -200,7 +200,9 @@ internal sealed class Silo : IReplicaHost, IMempoolHost, IMinerHost, IWriterFenc
     async Task<MiningWork> IMinerHost.WaitForWork(MiningWork? known)
     {
         if (known is not null && ReferenceEquals(known, _work)) await Task.WhenAny(Changed(), Task.Delay(TimeSpan.FromSeconds(2), Time));
-        return _work = new MiningWork(null, Writer.End, _hasPayments) { TipAge = Writer.GetAge(Writer.Tip.Hash) };
+        var end = Machine.KnowsAbsences ? Writer.End : Writer.End with { Absent = null };
+        if (Machine.SkipsTurns) end = end with { IsSealingHeld = true };
+        return _work = new MiningWork(null, end, _hasPayments) { TipAge = Writer.GetAge(Writer.Tip.Hash) };
 
         // WhenAny on the task itself would continue on the thread pool.
         async Task Changed() => await _changed.Task;

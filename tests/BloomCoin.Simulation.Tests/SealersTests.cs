@@ -1,0 +1,40 @@
+using BloomCoin.Simulation.Finality.Sizes;
+
+namespace BloomCoin.Simulation.Tests;
+
+/// <summary>Many sealers in virtual time. <c>./dev simulate sealers</c> prints the figures.</summary>
+[Trait("Needs", "Time")]
+public sealed class SealersTests
+{
+    [Fact]
+    public void Sixteen_sealers_keep_their_pace_without_five_which_then_get_their_turns_back_without_a_fork() =>
+        Assert.Equal(0, RunWell("16-killed-back").Orphans);
+
+    [Fact]
+    public void Distant_sealers_receive_few_more_votes_than_they_need() => RunWell("7-far");
+
+    [Theory, Trait("Part", "Shipping")]
+    [InlineData("31-killed"), InlineData("16-cut"), InlineData("16-far"), InlineData("16-sparse-killed"), InlineData("7-heavy-paused")]
+    [InlineData("7-blooms-killed-back"), InlineData("4-outpost-killed-back"), InlineData("10-mixed-killed-back")]
+    public void The_network_keeps_its_promises(string network) => RunWell(network);
+
+    [Fact, Trait("Part", "Shipping")]
+    public void Sealers_that_wake_from_a_pause_seal_nothing_on_their_old_tip() => Assert.Equal(0, RunWell("7-paused-back").Orphans);
+
+    [Fact, Trait("Part", "Shipping")]
+    public void Sealers_that_wait_for_absent_ones_are_found_to_be_slow()
+    {
+        var result = RunWell("16-killed-old");
+        Assert.True(result.After > 3 * result.Before, $"{result}");
+    }
+
+    [Theory, InlineData(""), InlineData("3"), InlineData("101"), InlineData("16-"), InlineData("16-dead"), InlineData("killed-16")]
+    public void A_wrong_name_is_no_network(string name) => Assert.Null(SizeSetting.Parse(name));
+
+    private static SizeResult RunWell(string network)
+    {
+        var result = SealersScenario.Run(network, seed: 1);
+        Assert.False(result.FindBroken().Any(), $"{string.Join("; ", result.FindBroken())}: {result}");
+        return result;
+    }
+}
