@@ -46,6 +46,7 @@ public sealed class GatewayOptions
 
     /// <summary>
     /// The number of peers that the node finds and connects to by itself, in addition to <c>Connect</c>. 0 disables the search.
+    /// A sealer does not count the other sealers, and so connects to all that it finds.
     /// </summary>
     [Range(0, 100_000), Description("0 to 100000 connections")]
     public int MaxPeers { get; init; } = 8;

@@ -45,7 +45,14 @@ internal sealed class OutboundDials(
 
     public bool Contains(NetworkAddress address) => _dials.ContainsKey(address);
 
-    public List<OutboundConnection> View() => [.. _dials.Values.Select(dial => dial.View(context.Time))];
+    /// <summary>Returns the connections that count towards the limits. A sealer keeps one to each other sealer beyond them.</summary>
+    public List<OutboundConnection> View()
+    {
+        var all = _dials.Values;
+        var mesh = all.Where(dial => dial is { Kind: OutboundKind.Chosen, Session.IsBetweenSealers: true })
+            .DistinctBy(dial => dial.Session!.Trust.Key);
+        return [.. all.Except(mesh).Select(dial => dial.View(context.Time))];
+    }
 
     public void Close(NetworkAddress address, DisconnectReason reason, string detail) =>
         _dials.GetValueOrDefault(address)?.Close(reason, detail);

@@ -1,5 +1,9 @@
+using System.Net;
 using System.Runtime.Versioning;
+using BloomCoin.Abstractions;
 using BloomCoin.Node.Tests.Processes;
+using BloomCoin.Peering.Protocol;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace BloomCoin.Node.Tests.Finality;
 
@@ -34,6 +38,30 @@ public sealed class SealerConnectionTests
         {
             More = [.. sealer.More, "--Bloom:Gateway:AllowPrivateAddresses=true", $"--Bloom:Gateway:Seeds:0={link.Address}"],
         });
+
+        await network.Pay(network.All);
+    }
+
+    [Fact]
+    public async Task A_sealer_dials_all_sealers_in_its_address_book_however_few_peers_it_looks_for()
+    {
+        await using var network = new RelayedNetwork(nodes: 3, all => all with { Quorum = 3 });
+        foreach (var number in network.All)
+        {
+            var sealer = network.Files.Sealer(number, network.Stores[number], roundsPerSecond: 400);
+            network[number] = await HostedNode.Start(sealer with
+            {
+                More = [.. sealer.More, "--Bloom:Gateway:AllowPrivateAddresses=true", $"--Bloom:Gateway:MaxPeers={(number == 0 ? 1 : 0)}"],
+            });
+        }
+
+        var book = ((HostedNode)network[0]).Services.GetRequiredService<IGrainFactory>().GetGrain<IAddressBookGrain>(IAddressBookGrain.Key);
+        foreach (var other in network.All[1..])
+        {
+            var address = new IPEndPoint(IPAddress.Loopback, network[other].Ports.Gateway);
+            await book.Good(address, (ulong)NodeServices.Blocks, isHeld: false);
+            await book.Left(address);
+        }
 
         await network.Pay(network.All);
     }

@@ -17,7 +17,7 @@ internal enum Loss
     Lying,
 }
 
-/// <summary>A network with a quorum of over two thirds, and its fault. Unless a word says otherwise, it has fast blocks and a mesh.</summary>
+/// <summary>A network with a quorum of over two thirds, and its fault. By default, it has fast blocks and a mesh.</summary>
 internal sealed record SizeSetting(string Name, int Sealers)
 {
     public static IReadOnlyDictionary<string, Func<SizeSetting, SizeSetting>> Words { get; } =
