@@ -57,7 +57,12 @@ public sealed class SealerConnectionTests
 
         var book = ((HostedNode)network[0]).Services.GetRequiredService<IGrainFactory>().GetGrain<IAddressBookGrain>(IAddressBookGrain.Key);
         foreach (var other in network.All[1..])
-            await book.Good(new IPEndPoint(IPAddress.Loopback, network[other].Ports.Gateway), (ulong)NodeServices.Blocks, isHeld: false);
+        {
+            var address = new IPEndPoint(IPAddress.Loopback, network[other].Ports.Gateway);
+            await book.Good(address, (ulong)NodeServices.Blocks, isHeld: false);
+            await book.Left(address);
+        }
+
         await network.Pay(network.All);
     }
 
