@@ -1,7 +1,7 @@
 namespace BloomCoin.Platforms.Tests;
 
 /// <summary>The programs on arm64 under QEMU, and on the runtime for Windows under Wine.</summary>
-[Trait("Needs", "Emulators"), Trait("Needs", "Root"), Trait("Part", "Shipping"), NeedsLinux("QEMU and Wine")]
+[Trait("Needs", "Emulators"), Trait("Needs", "Root"), NeedsLinux("QEMU and Wine")]
 public sealed class EmulatedTests : IAsyncDisposable
 {
     private readonly TrialNetwork _network = new();

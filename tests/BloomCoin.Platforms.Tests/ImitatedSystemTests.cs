@@ -5,11 +5,12 @@ using BloomCoin.Node.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 [assembly: CaptureConsole]
+[assembly: Trait("Part", "Shipping")]
 
 namespace BloomCoin.Platforms.Tests;
 
 /// <summary>Nodes in the test's process that decide about TLS between peers as they would on another system.</summary>
-[Trait("Needs", "Time"), Trait("Part", "Shipping"), NeedsLinux("a handshake that certainly succeeds")]
+[Trait("Needs", "Time"), NeedsLinux("a handshake that certainly succeeds")]
 public sealed class ImitatedSystemTests : IAsyncDisposable
 {
     private readonly TrialNetwork _network = new();

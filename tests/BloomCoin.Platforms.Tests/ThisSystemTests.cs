@@ -1,7 +1,7 @@
 namespace BloomCoin.Platforms.Tests;
 
 /// <summary>Whole nodes on the system that runs the tests. The workflow runs these on Windows, macOS and Arm.</summary>
-[Trait("Needs", "Time"), Trait("Part", "Shipping")]
+[Trait("Needs", "Time")]
 public sealed class ThisSystemTests : IAsyncDisposable
 {
     private readonly TrialNetwork _network = new();
