@@ -52,8 +52,8 @@ public sealed class ForgetfulSealersTests(PostgreSqlServer server)
         await using var first = new ClusterSilo("compute-1", database, store => network.SettingsOf(2, store));
         await first.Start();   // the oldest compute silo hosts the chain
         using NodeStore second = NodeStore.PostgreSql(database), third = NodeStore.PostgreSql(database);
-        await using var standby = await HostedNode.Start(WithRole(network.SettingsOf(2, second), "Compute"));
-        network[2] = await HostedNode.Start(WithRole(network.SettingsOf(2, third), "Gateway"));
+        await using var standby = await HostedNode.Start(WithRole(network.SettingsOf(2, second), "Compute") with { DetectsFailures = true });
+        network[2] = await HostedNode.Start(WithRole(network.SettingsOf(2, third), "Gateway") with { DetectsFailures = true });
         await network.Pay(network.All);
 
         var (x, y) = network.Rivals();

@@ -182,7 +182,11 @@ internal sealed class SlowNetwork(SlowNode role, SlowPart part, PostgreSqlServer
             More = [.. settings.More, .. more, "--Bloom:Gateway:AllowPrivateAddresses=false", name],
         };
         _nodes.Add(part == SlowPart.SiloLink
-            ? await HostedNode.Start(settings with { Services = services => services.PostConfigure<EndpointOptions>(ListenBehindLink) })
+            ? await HostedNode.Start(settings with
+            {
+                DetectsFailures = true,
+                Services = services => services.PostConfigure<EndpointOptions>(ListenBehindLink),
+            })
             : await NodeProcess.Start(settings));
     }
 
